@@ -57,7 +57,7 @@ function(_wasmtime_build cargo directory)
   if(EXISTS "${directory}")
     return()
   endif()
-  message(STATUS "Building Wasmtime into ${directory} (once; about 3 minutes on two cores)")
+  message(STATUS "Building Wasmtime into ${directory} (once; it takes minutes)")
   set(work "${directory}.partial")
   file(REMOVE_RECURSE "${work}")
   execute_process(
