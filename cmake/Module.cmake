@@ -33,6 +33,12 @@ function(vcp_module name)
   endif()
 endfunction()
 
+# vcp_compile_quickly(target...): for code that parses flags, connects parts and prints. Less
+# optimisation takes a third less time to compile.
+function(vcp_compile_quickly)
+  set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
+endfunction()
+
 # vcp_test(MODULE file...): the module's unit tests, one program, one ctest entry a test. With
 # sanitizers a process takes longer to start than most tests do, so that a few processes share them.
 function(vcp_test module)

@@ -37,6 +37,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # for uninitialised.
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-mismatched-new-delete>
                       -Wno-maybe-uninitialized)
+  # GCC collects its garbage from 128 MiB on, which takes a tenth of its time and frees little.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
 
 set(VCP_SANITIZE "" CACHE STRING "Sanitizers to build with, as for -fsanitize=")

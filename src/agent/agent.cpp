@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/agent/agent.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <atomic>
 #include <boost/asio/basic_waitable_timer.hpp>
@@ -18,6 +16,7 @@
 #include "ledger.hpp"
 #include "log_sharing.hpp"
 #include "look_ahead.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"
 #include "workers.hpp"

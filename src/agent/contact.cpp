@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "contact.hpp"
 
-#include <spdlog/spdlog.h>
+#include "vcp/base/logging.hpp"
 
 namespace vcp::agent {
 

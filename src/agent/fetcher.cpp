@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fetcher.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <exception>
 #include <utility>
 
+#include "vcp/base/logging.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"

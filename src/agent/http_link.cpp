@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/agent/http_link.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
@@ -10,6 +8,7 @@
 #include <utility>
 
 #include "identity.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/http.hpp"

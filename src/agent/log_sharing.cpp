@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "log_sharing.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <chrono>
 #include <utility>
 
+#include "vcp/base/logging.hpp"
 #include "vcp/client/backoff.hpp"
 
 namespace vcp::agent {

@@ -8,7 +8,9 @@ add_custom_command(
           "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
   DEPENDS ${web_files} "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
   VERBATIM)
-set_source_files_properties(web_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# A library of its own: a target with a generated source is compiled only after all that it links.
+add_library(vcp_web_files STATIC "${CMAKE_CURRENT_BINARY_DIR}/web_files.cpp")
+target_include_directories(vcp_web_files PRIVATE .)
 
 vcp_module(
   api
@@ -64,6 +66,5 @@ vcp_module(
           tasks.cpp
           tokens.cpp
           usage.cpp
-          "${CMAKE_CURRENT_BINARY_DIR}/web_files.cpp"
   LINKS base protocol zk wasm circom circuit fl log mesh store coordinator http
-  PRIVATE fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
+  PRIVATE vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)

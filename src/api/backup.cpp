@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <spdlog/spdlog.h>
-
 #include <chrono>
 
 #include "answers.hpp"
 #include "change_log.hpp"
 #include "content.hpp"
 #include "handlers.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::api {
 

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "content.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "answers.hpp"
 #include "vcp/base/http_date.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/http/conditions.hpp"
 
 namespace vcp::api {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "ndjson.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <map>
@@ -11,6 +9,7 @@
 #include <stdexcept>
 
 #include "spool.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/signal.hpp"
 
 namespace vcp::api {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The files that tasks leave below /out.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "answers.hpp"
 #include "content.hpp"
 #include "handlers.hpp"
 #include "render.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/coordinator/payload.hpp"
 #include "vcp/protocol/member_writer.hpp"

@@ -17,7 +17,8 @@ target_link_libraries(vcp-node PRIVATE vcp::agent vcp::config CLI11::CLI11 spdlo
 
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.cpp)
 add_executable(vcp vcp.cpp ${cli_sources})
-set_target_properties(vcp PROPERTIES UNITY_BUILD OFF) # its files share names
 target_include_directories(vcp PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(vcp PRIVATE vcp::circom vcp::circuit vcp::client vcp::config vcp::agent vcp::log vcp::wasm vcp::zk
                                   CLI11::CLI11)
+
+vcp_compile_quickly(vcpd vcp-node vcp)

@@ -2,7 +2,6 @@
 // vcp-node: makes a machine a node of the mesh. Everything is put together here.
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -25,6 +24,7 @@
 #include "vcp/agent/train.hpp"
 #include "vcp/agent/wasm_execute.hpp"
 #include "vcp/base/config.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/compiler.hpp"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // vcpd: the coordinator. Everything is put together here.
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <CLI/CLI.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -20,6 +19,7 @@
 #include "vcp/api/api.hpp"
 #include "vcp/api/metrics.hpp"
 #include "vcp/base/config.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/output.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/coordinator/backup.hpp"

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 vcp_module(
   base
-  SOURCES arguments.cpp
-          cgroup.cpp
+  SOURCES cgroup.cpp
           encoding.cpp
           file.cpp
           file_list.cpp
@@ -14,7 +13,6 @@ vcp_module(
           json_parser.cpp
           json_value.cpp
           json_writer.cpp
-          nearest.cpp
           output.cpp
           plain_text.cpp
           random.cpp
@@ -33,8 +31,14 @@ file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/include/base/vcp/release.hpp"
      CONTENT "#define VCP_RELEASE \"@PROJECT_VERSION@\"\n" @ONLY)
 
 if(PROJECT_IS_TOP_LEVEL)
+  # An object of its own, so that a program that compiles Asio itself does not get it twice.
+  target_sources(vcp_base PRIVATE asio.cpp)
+  set_source_files_properties(asio.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  target_compile_definitions(vcp_base PUBLIC $<BUILD_INTERFACE:BOOST_ASIO_SEPARATE_COMPILATION>)
+
   # Settings are for programs, which alone need these libraries.
-  add_library(vcp_config STATIC config.cpp)
+  add_library(vcp_config STATIC arguments.cpp config.cpp nearest.cpp)
   add_library(vcp::config ALIAS vcp_config)
   target_link_libraries(vcp_config PUBLIC vcp::base PRIVATE CLI11::CLI11 PkgConfig::TOMLPLUSPLUS)
+  vcp_compile_quickly(vcp_config)
 endif()

@@ -5,6 +5,17 @@
 
 namespace vcp {
 
+std::unexpected<Error> fail(Code code, std::string message) {
+  return std::unexpected(Error{.code = code, .message = std::move(message)});
+}
+
+std::unexpected<Error> fail_field(std::string pointer, std::string detail) {
+  std::string message = pointer + ": " + detail;
+  return std::unexpected(Error{.code = Code::invalid,
+                               .message = std::move(message),
+                               .fields = {{std::move(pointer), std::move(detail)}}});
+}
+
 std::string_view to_string(Code code) {
   switch (code) {
     case Code::malformed:

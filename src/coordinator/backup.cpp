@@ -2,12 +2,12 @@
 #include "vcp/coordinator/backup.hpp"
 
 #include <fcntl.h>
-#include <spdlog/spdlog.h>
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/coordinator/restored.hpp"
 #include "vcp/store/committer.hpp"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tasks whose predecessors have ended. The files that those wrote for a task each become a content
 // of their own, which nodes fetch once however many tasks read it.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -13,6 +11,7 @@
 #include "loop.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/coordinator/handover.hpp"
 #include "vcp/coordinator/payload.hpp"
 

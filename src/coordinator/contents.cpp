@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/coordinator/contents.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <vector>
+
+#include "vcp/base/logging.hpp"
 
 namespace vcp::coordinator {
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Nodes of the mesh as clients: a task asks as many of them as a round lacks updates.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <mutex>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/coordinator/fl_jobs.hpp"
 
 namespace vcp::coordinator {

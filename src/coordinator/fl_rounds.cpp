@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // How rounds are opened and closed.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -9,6 +7,7 @@
 
 #include "fl_closing.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::coordinator {
 

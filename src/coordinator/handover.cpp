@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/coordinator/handover.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/plain_text.hpp"
 #include "vcp/log/canonical_json.hpp"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "kept_answers.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
+
+#include "vcp/base/logging.hpp"
 
 namespace vcp::coordinator {
 

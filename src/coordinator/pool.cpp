@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/coordinator/pool.hpp"
 
-#include <spdlog/spdlog.h>
+#include "vcp/base/logging.hpp"
 
 namespace vcp::coordinator {
 

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/coordinator/restored.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "stored.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/coordinator/event_log.hpp"
 
 namespace vcp::coordinator {

@@ -2,13 +2,12 @@
 // Which ended tasks are kept. Those that go are looked for on the pool, a batch at a time in the
 // order of their making, and come back as a command. The tasks of a set are kept as long as the
 // set: when it is old enough it goes first, and then they do.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "loop.hpp"
 #include "reuse.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::coordinator {
 

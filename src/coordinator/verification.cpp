@@ -2,8 +2,6 @@
 // What a task in verification needs beside the core's decision: its ranks run again, its proof
 // verified, and the parts of a gang put together. All happens on the pool and comes back as a
 // command.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
@@ -13,6 +11,7 @@
 
 #include "loop.hpp"
 #include "proof_check.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/coordinator/handover.hpp"
 
 namespace vcp::coordinator {

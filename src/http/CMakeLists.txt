@@ -3,6 +3,7 @@ vcp_module(
   http
   SOURCES access_log.cpp
           admission.cpp
+          asio_ssl.cpp
           conditions.cpp
           connection.cpp
           connection_slow.cpp

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "access_log.hpp"
 
-#include <spdlog/spdlog.h>
+#include "vcp/base/logging.hpp"
 
 namespace vcp::http {
 namespace {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "listener.hpp"
 
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -14,6 +13,7 @@
 
 #include "connection.hpp"
 #include "problem.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::http {
 namespace {

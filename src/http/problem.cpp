@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "problem.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <array>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::http {
 namespace {

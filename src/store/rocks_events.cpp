@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rocks_events.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <array>
 #include <cstdio>
 #include <string>
@@ -10,6 +8,7 @@
 
 #include "rocks_database.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/store/rocksdb.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <cassert>
 #include <optional>
 #include <span>
@@ -18,6 +16,7 @@
 #include "rocks_database.hpp"
 #include "rocks_events.hpp"
 #include "vcp/base/file.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
 
 namespace vcp::store {

@@ -43,8 +43,5 @@ vcp_module(
           wasi_tree.cpp
   LINKS base
   PRIVATE PkgConfig::SODIUM Wasmtime::Wasmtime spdlog::spdlog)
-set_source_files_properties(
-  configuration.cpp PROPERTIES COMPILE_DEFINITIONS "VCP_WASMTIME_VERSION=\"${Wasmtime_VERSION}\"")
-set_source_files_properties(compiler_child.cpp
-                            PROPERTIES COMPILE_DEFINITIONS VCP_SANITIZED=${VCP_SANITIZED})
-set_target_properties(vcp_wasm PROPERTIES UNITY_BUILD OFF) # its files share names
+target_compile_definitions(vcp_wasm PRIVATE VCP_WASMTIME_VERSION="${Wasmtime_VERSION}"
+                                            VCP_SANITIZED=${VCP_SANITIZED})

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sodium.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 #include "descriptor.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
 
 namespace vcp::wasm {

@@ -16,7 +16,7 @@
 namespace vcp::wasm {
 namespace {
 
-using ModulePtr = std::shared_ptr<const CompiledModule>;
+using CompiledPtr = std::shared_ptr<const CompiledModule>;
 
 /// So many modules are known at a time to be beyond this machine's limits.
 constexpr std::size_t kMostRefused = 1'000;
@@ -29,14 +29,14 @@ class RecentModules {
  public:
   explicit RecentModules(std::size_t budget_bytes) : budget_bytes_(budget_bytes) {}
 
-  ModulePtr find(const Digest& digest) {
+  CompiledPtr find(const Digest& digest) {
     const auto found = index_.find(digest);
     if (found == index_.end()) return nullptr;
     order_.splice(order_.begin(), order_, found->second);
     return found->second->second;
   }
 
-  void insert(const Digest& digest, const ModulePtr& module) {
+  void insert(const Digest& digest, const CompiledPtr& module) {
     if (find(digest) != nullptr) return;
     order_.emplace_front(digest, module);
     index_[digest] = order_.begin();
@@ -54,8 +54,8 @@ class RecentModules {
 
   std::size_t budget_bytes_;
   std::size_t bytes_ = 0;
-  std::list<std::pair<Digest, ModulePtr>> order_;
-  std::unordered_map<Digest, std::list<std::pair<Digest, ModulePtr>>::iterator> index_;
+  std::list<std::pair<Digest, CompiledPtr>> order_;
+  std::unordered_map<Digest, std::list<std::pair<Digest, CompiledPtr>>::iterator> index_;
 };
 
 }  // namespace
@@ -69,14 +69,14 @@ struct ModuleCache::State {
         compilations(std::max(1, options.compilations)),
         recent(options.memory_bytes) {}
 
-  using Loaded = Result<ModulePtr>;
+  using Loaded = Result<CompiledPtr>;
 
-  ModulePtr find_in_memory(const Digest& digest) {
+  CompiledPtr find_in_memory(const Digest& digest) {
     const std::lock_guard lock(mutex);
     return recent.find(digest);
   }
 
-  void remember(const Digest& digest, const ModulePtr& module) {
+  void remember(const Digest& digest, const CompiledPtr& module) {
     const std::lock_guard lock(mutex);
     recent.insert(digest, module);
   }
@@ -86,7 +86,7 @@ struct ModuleCache::State {
     return sha256(std::string(digest.view()) + engine.name()).hex();
   }
 
-  ModulePtr load_from_disk(const Digest& digest) {
+  CompiledPtr load_from_disk(const Digest& digest) {
     const auto entry = disk.load(file_name(digest));
     if (!entry) return nullptr;
     auto info = inspect(entry->binary, options.shape, options.host);
@@ -167,15 +167,15 @@ Result<ModuleCache> ModuleCache::open(Engine& engine, Compiler compiler, CacheOp
       std::make_unique<State>(engine, std::move(compiler), std::move(options), std::move(*store)));
 }
 
-ModulePtr ModuleCache::find(const Digest& digest) {
+CompiledPtr ModuleCache::find(const Digest& digest) {
   if (auto module = state_->find_in_memory(digest)) return module;
   auto module = state_->load_from_disk(digest);
   if (module != nullptr) state_->remember(digest, module);
   return module;
 }
 
-Result<ModulePtr> ModuleCache::get(const Digest& digest, std::string_view binary,
-                                   const std::stop_token& stop) {
+Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view binary,
+                                     const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     std::promise<State::Loaded> promise;
     std::unique_lock lock(state_->mutex);

@@ -38,7 +38,7 @@ struct Order {
   std::uint64_t output_bytes;
 };
 
-void write_all(int fd, std::string_view bytes) {
+void write_or_exit(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = write(fd, bytes.data(), bytes.size());
     if (written <= 0) _exit(EXIT_FAILURE);
@@ -47,13 +47,13 @@ void write_all(int fd, std::string_view bytes) {
 }
 
 /// Ends the process without destructors: nothing here outlives it.
-[[noreturn]] void refuse(std::string_view reason) {
-  write_all(STDERR_FILENO, reason);
+[[noreturn]] void exit_refusing(std::string_view reason) {
+  write_or_exit(STDERR_FILENO, reason);
   _exit(kRefusedExitCode);
 }
 
 void check(wasmtime_error_t* error) {
-  if (error != nullptr) refuse(message(*error));
+  if (error != nullptr) exit_refusing(message(*error));
 }
 
 void set_limit(__rlimit_resource resource, std::uint64_t soft, std::uint64_t hard) {
@@ -81,10 +81,6 @@ std::string_view map_input() {
   return {static_cast<const char*>(bytes), size};
 }
 
-const std::uint8_t* as_bytes(std::string_view text) {
-  return reinterpret_cast<const std::uint8_t*>(text.data());
-}
-
 void compile(wasm_engine_t* engine, std::string_view binary) {
   const auto joined = join_data_segments(binary);
   if (joined) binary = *joined;
@@ -94,14 +90,14 @@ void compile(wasm_engine_t* engine, std::string_view binary) {
   check(wasmtime_module_new(engine, as_bytes(binary), binary.size(), &module));
   ByteVector artifact;
   check(wasmtime_module_serialize(module, artifact.get()));
-  write_all(STDOUT_FILENO, artifact.view());
+  write_or_exit(STDOUT_FILENO, artifact.view());
 }
 
 void run(CompilerTask task, std::string_view input) {
   if (task == CompilerTask::wat_to_wasm) {
     ByteVector binary;
     check(wasmtime_wat2wasm(input.data(), input.size(), binary.get()));
-    return write_all(STDOUT_FILENO, binary.view());
+    return write_or_exit(STDOUT_FILENO, binary.view());
   }
   wasm_engine_t* engine = wasm_engine_new_with_config(make_configuration().release());
   if (task == CompilerTask::validate) {

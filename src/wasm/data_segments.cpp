@@ -17,8 +17,6 @@ constexpr std::size_t kFewSegments = 100;
 /// Zeros that all joints together may add to a module.
 constexpr std::size_t kMostFillerBytes = std::size_t{32} << 20;
 
-constexpr std::uint64_t kPageBytes = 65'536;
-
 struct Segment {
   std::string_view source;   ///< as it stands in the module
   std::string_view bytes;    ///< what it writes

@@ -18,10 +18,6 @@ EnginePtr make_engine(MemoryPool& memories) {
   return EnginePtr(wasm_engine_new_with_config(config.release()));
 }
 
-const std::uint8_t* as_bytes(std::string_view text) {
-  return reinterpret_cast<const std::uint8_t*>(text.data());
-}
-
 }  // namespace
 
 Engine::State::State()

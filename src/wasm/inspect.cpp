@@ -18,7 +18,6 @@ namespace vcp::wasm {
 namespace {
 
 constexpr std::string_view kMagic{"\0asm", 4};
-constexpr std::uint64_t kPageBytes = 65'536;
 
 /// Reads a module section by section (Core 2.0, section 5.5).
 class Inspector {

@@ -31,7 +31,7 @@ T take(const wasmtime_val_raw_t& value) {
 template <class T>
 constexpr char kLetter = std::is_same_v<T, uint64_t> ? 'I' : 'i';
 
-struct HostFunction {
+struct WasiFunction {
   std::string_view name;
   wasmtime_func_unchecked_callback_t callback;
   std::string params;
@@ -72,10 +72,10 @@ struct Adapter<Function> {
     }
   }
 
-  static HostFunction named(std::string_view name) { return {name, call, {kLetter<Args>...}}; }
+  static WasiFunction named(std::string_view name) { return {name, call, {kLetter<Args>...}}; }
 };
 
-std::vector<HostFunction> host_functions() {
+std::vector<WasiFunction> host_functions() {
   return {
       Adapter<wasi::args_get>::named("args_get"),
       Adapter<wasi::args_sizes_get>::named("args_sizes_get"),
@@ -147,9 +147,9 @@ FunctionTypePtr make_type(const WasiSignature& signature) {
 }  // namespace
 
 void define_wasi(wasmtime_linker_t& linker) {
-  const std::vector<HostFunction> functions = host_functions();
+  const std::vector<WasiFunction> functions = host_functions();
   assert(functions.size() == kWasiSignatures.size());
-  for (const HostFunction& function : functions) {
+  for (const WasiFunction& function : functions) {
     const WasiSignature* signature = find_wasi_signature(function.name);
     assert(signature != nullptr && signature->params == function.params);
     const FunctionTypePtr type = make_type(*signature);

@@ -3,8 +3,10 @@
 
 #include <wasmtime.h>
 
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace vcp::wasm {
 
@@ -43,6 +45,10 @@ class ByteVector {
  private:
   wasm_byte_vec_t bytes_;
 };
+
+[[nodiscard]] inline const std::uint8_t* as_bytes(std::string_view text) {
+  return reinterpret_cast<const std::uint8_t*>(text.data());
+}
 
 [[nodiscard]] inline std::string message(const wasmtime_error_t& error) {
   ByteVector text;

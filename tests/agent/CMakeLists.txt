@@ -17,6 +17,5 @@ vcp_test(
   sensors_test.cpp
   train_test.cpp
   wire_test.cpp)
-set_target_properties(test_agent PROPERTIES UNITY_BUILD OFF) # its files share names
 target_compile_definitions(test_agent
                            PRIVATE VCP_ZK_DATA_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/zk/data")

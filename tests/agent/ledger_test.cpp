@@ -15,7 +15,7 @@ using ::testing::UnorderedElementsAre;
 
 constexpr Load::Seconds kQuick{0.001};
 
-Lease lease(std::uint64_t epoch, std::uint32_t memory_mb = 10) {
+Lease sized_lease(std::uint64_t epoch, std::uint32_t memory_mb = 10) {
   return {.task_id = "t" + std::to_string(epoch),
           .epoch = Epoch{epoch},
           .limits = {.memory_mb = memory_mb},
@@ -25,7 +25,7 @@ Lease lease(std::uint64_t epoch, std::uint32_t memory_mb = 10) {
 class LedgerTest : public ::testing::Test {
  protected:
   HeldPtr accept_ready(std::uint64_t epoch, std::uint32_t memory_mb = 10) {
-    HeldPtr held = ledger_.accept(lease(epoch, memory_mb));
+    HeldPtr held = ledger_.accept(sized_lease(epoch, memory_mb));
     ledger_.ready(held);
     return held;
   }
@@ -58,7 +58,7 @@ TEST_F(LedgerTest, ALeaseIsHeldUntilItsResultIsSettled) {
 
 TEST_F(LedgerTest, TimeOfATaskDoesNotRunWhileItIsPrepared) {
   const auto renewal = [this] { return ledger_.renewals().at(0); };
-  HeldPtr held = ledger_.accept(lease(1));
+  HeldPtr held = ledger_.accept(sized_lease(1));
   EXPECT_TRUE(renewal().preparing);
   ledger_.ready(held);
   EXPECT_EQ(ledger_.take(), held);
@@ -74,10 +74,10 @@ TEST_F(LedgerTest, TimeOfATaskDoesNotRunWhileItIsPrepared) {
 }
 
 TEST_F(LedgerTest, ALeaseThatWantsAProofWithoutItsFilesIsHandedBack) {
-  Lease wanting = lease(1);
+  Lease wanting = sized_lease(1);
   wanting.proof.emplace();
   EXPECT_EQ(ledger_.accept(std::move(wanting)), nullptr);
-  EXPECT_THAT(finished(), testing::ElementsAre(Field(&Report::status, Status::handed_back)));
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, Status::handed_back)));
 }
 
 TEST_F(LedgerTest, OnlyTheFirstUnreportedResultAsksForTheReporter) {
@@ -90,14 +90,14 @@ TEST_F(LedgerTest, OnlyTheFirstUnreportedResultAsksForTheReporter) {
 }
 
 TEST_F(LedgerTest, WhatCanNeverFitIsHandedBackAtOnce) {
-  EXPECT_EQ(ledger_.accept(lease(1, 101)), nullptr);
+  EXPECT_EQ(ledger_.accept(sized_lease(1, 101)), nullptr);
   auto reports = finished();
   ASSERT_EQ(reports.size(), 1U);
   EXPECT_EQ(reports[0].status, Status::handed_back);
 }
 
 TEST_F(LedgerTest, WhatMayRunForLongerThanAnyTaskIsHandedBack) {
-  Lease endless = lease(1);
+  Lease endless = sized_lease(1);
   endless.max_execution_time = std::chrono::hours(2);
   EXPECT_EQ(ledger_.accept(endless), nullptr);
   endless.epoch = Epoch{2};
@@ -107,8 +107,8 @@ TEST_F(LedgerTest, WhatMayRunForLongerThanAnyTaskIsHandedBack) {
 
 TEST_F(LedgerTest, MoreLeasesThanSlotsAreHandedBack) {
   for (std::uint64_t epoch = 1; epoch <= 8; ++epoch) accept_ready(epoch);
-  EXPECT_EQ(ledger_.accept(lease(9)), nullptr);
-  EXPECT_THAT(finished(), testing::ElementsAre(Field(&Report::status, Status::handed_back)));
+  EXPECT_EQ(ledger_.accept(sized_lease(9)), nullptr);
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, Status::handed_back)));
 }
 
 TEST_F(LedgerTest, ALeaseInExchangeForAResultThatWasSentIsTaken) {
@@ -118,12 +118,13 @@ TEST_F(LedgerTest, ALeaseInExchangeForAResultThatWasSentIsTaken) {
     ledger_.finish(held, ok(held), kQuick);
   }
   EXPECT_EQ(finished().size(), 8U);
-  for (std::uint64_t epoch = 9; epoch <= 16; ++epoch) EXPECT_TRUE(ledger_.accept(lease(epoch)));
-  EXPECT_FALSE(ledger_.accept(lease(17)));
+  for (std::uint64_t epoch = 9; epoch <= 16; ++epoch)
+    EXPECT_TRUE(ledger_.accept(sized_lease(epoch)));
+  EXPECT_FALSE(ledger_.accept(sized_lease(17)));
 }
 
 TEST_F(LedgerTest, OutputIsBoundedByTheMemoryOfTheNode) {
-  Lease greedy = lease(1);
+  Lease greedy = sized_lease(1);
   greedy.limits.output_bytes = std::uint64_t{1} << 40;
   const HeldPtr held = ledger_.accept(greedy);
   EXPECT_EQ(held->lease.limits.output_bytes, std::uint64_t{25} << 20);
@@ -131,12 +132,12 @@ TEST_F(LedgerTest, OutputIsBoundedByTheMemoryOfTheNode) {
   // That it wrote too much for this node says nothing of the task.
   const HeldPtr taken = ledger_.take();
   ledger_.finish(taken, {.status = Status::output_too_large}, kQuick);
-  EXPECT_THAT(finished(), testing::ElementsAre(Field(&Report::status, Status::handed_back)));
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, Status::handed_back)));
 }
 
 TEST_F(LedgerTest, FilesAreBoundedByTheDiskOfTheNode) {
   Ledger ledger({.slots = 8, .threads = 2, .memory_mb = 100, .file_bytes = 1'000});
-  Lease greedy = lease(1);
+  Lease greedy = sized_lease(1);
   greedy.limits.files_bytes = 501;
   const HeldPtr held = ledger.accept(greedy);
   EXPECT_EQ(held->lease.limits.files_bytes, 500U);
@@ -149,7 +150,7 @@ TEST_F(LedgerTest, FilesAreBoundedByTheDiskOfTheNode) {
 
 TEST_F(LedgerTest, FilesThatAreNotSentYetHoldUpOthers) {
   Ledger ledger({.slots = 8, .threads = 2, .memory_mb = 100, .file_bytes = 1'000});
-  for (const std::uint64_t epoch : {1, 2}) ledger.ready(ledger.accept(lease(epoch)));
+  for (const std::uint64_t epoch : {1, 2}) ledger.ready(ledger.accept(sized_lease(epoch)));
   const HeldPtr first = ledger.take();
   Report report = ok(first);
   report.file_bytes.size = 1'001;
@@ -163,7 +164,7 @@ TEST_F(LedgerTest, FilesThatAreNotSentYetHoldUpOthers) {
 }
 
 TEST_F(LedgerTest, OutputThatTheLeaseCountsIsAllowed) {
-  Lease training = lease(1);
+  Lease training = sized_lease(1);
   training.memory_mb = 90;
   training.limits.output_bytes = std::uint64_t{80} << 20;
   EXPECT_EQ(ledger_.accept(training)->lease.limits.output_bytes, std::uint64_t{80} << 20);
@@ -211,7 +212,7 @@ TEST_F(LedgerTest, HandsBackWhatHasNotBegun) {
   accept_ready(1);
   HeldPtr running = ledger_.take();
   accept_ready(2);
-  HeldPtr fetching = ledger_.accept(lease(3));
+  HeldPtr fetching = ledger_.accept(sized_lease(3));
   ledger_.hand_back_not_begun();
   EXPECT_THAT(finished(), UnorderedElementsAre(Field(&Report::epoch, Epoch{2}),
                                                Field(&Report::epoch, Epoch{3})));
@@ -228,7 +229,7 @@ TEST_F(LedgerTest, HandsBackOnlyWhatHasWaitedTooLong) {
 }
 
 TEST_F(LedgerTest, ALongFetchIsNotTakenForAWait) {
-  HeldPtr fetching = ledger_.accept(lease(1));
+  HeldPtr fetching = ledger_.accept(sized_lease(1));
   ledger_.hand_back_ready_before(Held::Clock::now() + std::chrono::hours(1));
   EXPECT_TRUE(finished().empty());
 }
@@ -255,7 +256,7 @@ TEST_F(LedgerTest, WhatEndsAtTheLastMomentCounts) {
 
 TEST_F(LedgerTest, OnceClosedItHandsBackEverythingNew) {
   ledger_.close();
-  EXPECT_EQ(ledger_.accept(lease(1)), nullptr);
+  EXPECT_EQ(ledger_.accept(sized_lease(1)), nullptr);
   EXPECT_EQ(finished().at(0).status, Status::handed_back);
 }
 

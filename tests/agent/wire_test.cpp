@@ -11,14 +11,14 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Pair;
 
-const std::string kModule =
+const std::string kModuleId =
     "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 std::string lease_json(const std::string& input) {
   return R"({"task_id":"t","epoch":18446744073709551615,"deadline":"2026-01-01T00:00:30.000Z",)"
          R"("expires_in_ms":29500,)"
          R"("task_type":"wasm_execution","module_id":")" +
-         kModule +
+         kModuleId +
          R"(","function":null,"args":[1, 9007199254740993],"argv":["a"],"env":{"K":"V"},)" + input +
          R"(,"limits":{"gas":10000000000,"memory_mb":256,"output_bytes":1048576},)"
          R"("max_execution_time_sec":60,"rank":1,"size":3,"proof":null,"fl":null})";
@@ -31,7 +31,7 @@ TEST(Wire, ReadsALease) {
   EXPECT_EQ(lease.task_id, "t");
   EXPECT_EQ(lease.epoch, Epoch{18446744073709551615U});
   EXPECT_EQ(lease.lasts, std::chrono::milliseconds(29'500));
-  EXPECT_EQ(lease.module_id.to_string(), kModule);
+  EXPECT_EQ(lease.module_id.to_string(), kModuleId);
   EXPECT_EQ(lease.function, "");
   EXPECT_EQ(lease.args, "[1, 9007199254740993]");
   EXPECT_THAT(lease.argv, ElementsAre("a"));
@@ -59,10 +59,11 @@ TEST(Wire, ReadsWhatALeaseIsToBeProvedWith) {
   const Lease bare = lease_with(none, R"("proof":{"circuit_id":"c","bind":[]})");
   ASSERT_TRUE(bare.proof);
   EXPECT_FALSE(bare.proof->proving_key);
-  const std::string files = R"("proving_key":")" + kModule + R"(","witness_generator":")" + kModule;
+  const std::string files =
+      R"("proving_key":")" + kModuleId + R"(","witness_generator":")" + kModuleId;
   const Lease lease = lease_with(none, R"("proof":{"circuit_id":"c","bind":[],)" + files + "\"}");
-  EXPECT_EQ(lease.proof->proving_key, Digest::parse(kModule));
-  EXPECT_EQ(lease.proof->witness_generator, Digest::parse(kModule));
+  EXPECT_EQ(lease.proof->proving_key, Digest::parse(kModuleId));
+  EXPECT_EQ(lease.proof->witness_generator, Digest::parse(kModuleId));
   EXPECT_FALSE(lease.proof_only());
   EXPECT_TRUE(lease_with("wasm_execution", "zk_proof").proof_only());
 }
@@ -77,9 +78,9 @@ TEST(Wire, ReadsTheRoundThatALeaseTrainsFor) {
 
 TEST(Wire, ReadsALeaseWhoseInputIsABlob) {
   auto leases =
-      parse_leases(R"({"leases":[)" + lease_json(R"("input_blob":")" + kModule + "\"") + "]}");
+      parse_leases(R"({"leases":[)" + lease_json(R"("input_blob":")" + kModuleId + "\"") + "]}");
   ASSERT_TRUE(leases);
-  EXPECT_EQ(leases->at(0).input_blob, Digest::parse(kModule));
+  EXPECT_EQ(leases->at(0).input_blob, Digest::parse(kModuleId));
 }
 
 TEST(Wire, ALeaseThatLacksAMemberIsNamed) {

@@ -9,7 +9,6 @@ vcp_test(
   receipt_test.cpp
   tile_test.cpp
   tree_test.cpp)
-set_target_properties(test_log PROPERTIES UNITY_BUILD OFF) # its files share names
 
 # Clients that are not ours, where Go and their modules are: see peers/run.
 add_executable(log_sample peers/sample.cpp)

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "notes.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp::log {
@@ -20,16 +21,6 @@ constexpr std::string_view kExample =
     "example.com/behind-the-sofa\n"
     "20852163\n"
     "CsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n";
-
-SignerKey make_key(std::string name, std::uint64_t seed) {
-  SeededRandom random(seed);
-  return SignerKey::generate(std::move(name), random).value();
-}
-
-template <class T>
-std::string why(const Result<T>& result) {
-  return result ? "accepted" : result.error().message;
-}
 
 TEST(Checkpoint, ReadsTheExampleOfTlogCheckpoint) {
   const Checkpoint checkpoint = parse_checkpoint(kExample).value();

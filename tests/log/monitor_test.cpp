@@ -11,7 +11,7 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr std::string_view kOrigin = "vcp.example/log";
+constexpr std::string_view kMonitored = "vcp.example/log";
 
 /// A log of `size` entries, all of which may be another's from `rewritten` on.
 class Log {
@@ -22,7 +22,7 @@ class Log {
     tiles_.put(tree_.append(leaves));
   }
 
-  [[nodiscard]] Checkpoint checkpoint() const { return {std::string(kOrigin), tree_.head()}; }
+  [[nodiscard]] Checkpoint checkpoint() const { return {std::string(kMonitored), tree_.head()}; }
   [[nodiscard]] ReadTile reader() const { return reference::served(tree_, tiles_); }
 
  private:
@@ -30,7 +30,9 @@ class Log {
   reference::Tiles tiles_;
 };
 
-std::string why(const Result<>& result) { return result ? "consistent" : result.error().message; }
+std::string verdict_of(const Result<>& result) {
+  return result ? "consistent" : result.error().message;
+}
 
 TEST(Monitor, AcceptsALogThatGrew) {
   const Log next(1500);
@@ -42,14 +44,14 @@ TEST(Monitor, AcceptsALogThatGrew) {
 TEST(Monitor, RefusesALogThatShrank) {
   const Log seen(700);
   const Log next(699);
-  EXPECT_EQ(why(check_growth(seen.checkpoint(), next.checkpoint(), next.reader())),
+  EXPECT_EQ(verdict_of(check_growth(seen.checkpoint(), next.checkpoint(), next.reader())),
             "the tree shrank from 700 leaves to 699");
 }
 
 TEST(Monitor, RefusesTwoHistoriesOfOneSize) {
   const Log seen(700);
   const Log next(700, 699);
-  EXPECT_THAT(why(check_growth(seen.checkpoint(), next.checkpoint(), next.reader())),
+  EXPECT_THAT(verdict_of(check_growth(seen.checkpoint(), next.checkpoint(), next.reader())),
               HasSubstr("different roots"));
 }
 
@@ -57,7 +59,7 @@ TEST(Monitor, RefusesAHistoryThatWasRewritten) {
   const Log seen(700);
   const Log next(900, 300);
   const auto result = check_growth(seen.checkpoint(), next.checkpoint(), next.reader());
-  EXPECT_EQ(why(result), "the proof leads to another root of the old tree of 700 leaves");
+  EXPECT_EQ(verdict_of(result), "the proof leads to another root of the old tree of 700 leaves");
   EXPECT_EQ(result.error().code, Code::corrupt);
 }
 
@@ -65,7 +67,7 @@ TEST(Monitor, RefusesTilesThatAreNotThoseOfTheCheckpoint) {
   const Log seen(700);
   const Log next(900);
   const Log other(900, 800);
-  EXPECT_EQ(why(check_growth(seen.checkpoint(), next.checkpoint(), other.reader())),
+  EXPECT_EQ(verdict_of(check_growth(seen.checkpoint(), next.checkpoint(), other.reader())),
             "the proof leads to another root of the new tree of 900 leaves");
 }
 
@@ -73,7 +75,8 @@ TEST(Monitor, RefusesTheCheckpointOfAnotherLog) {
   const Log log(10);
   Checkpoint other = log.checkpoint();
   other.origin = "elsewhere.example/log";
-  EXPECT_THAT(why(check_growth(log.checkpoint(), other, log.reader())), HasSubstr("two logs"));
+  EXPECT_THAT(verdict_of(check_growth(log.checkpoint(), other, log.reader())),
+              HasSubstr("two logs"));
 }
 
 TEST(Monitor, PassesOnThatATileCannotBeRead) {

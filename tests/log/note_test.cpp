@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "notes.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp::log {
@@ -28,11 +29,6 @@ constexpr std::string_view kPublicNote =
     "x08go/ZJkuBS9UG/SffcvIAQxVBtiFupLLr8pAcElZInNIuGUgYN1FFYC2pZSNXgKvqfqdngotpRZb6KE6RyyBwJnAM="
     "\n";
 
-SignerKey make_key(std::string name, std::uint64_t seed) {
-  SeededRandom random(seed);
-  return SignerKey::generate(std::move(name), random).value();
-}
-
 std::string sign(std::string_view text, std::vector<SignerKey> keys) {
   return sign_note(text, keys);
 }
@@ -41,11 +37,6 @@ Result<std::vector<VerifierKey>> verify(std::string_view bytes, std::vector<Veri
   const Result<Note> note = parse_note(bytes);
   if (!note) return std::unexpected(note.error());
   return verify_note(*note, keys);
-}
-
-template <class T>
-std::string why(const Result<T>& result) {
-  return result ? "accepted" : result.error().message;
 }
 
 TEST(Key, ReadsTheKeysOfGosExample) {

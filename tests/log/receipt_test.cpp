@@ -20,7 +20,7 @@ constexpr std::string_view kReceipt =
     R"("salt":"00112233445566778899aabbccddeeff","task_id":"t1","version":1})";
 constexpr std::string_view kOrigin = "vcp.example/log";
 
-SignerKey make_key(std::uint64_t seed) {
+SignerKey log_key(std::uint64_t seed) {
   SeededRandom random(seed);
   return SignerKey::generate(std::string(kOrigin), random).value();
 }
@@ -62,7 +62,7 @@ class Receipt : public testing::Test {
     return result ? "accepted" : result.error().message;
   }
 
-  SignerKey key_ = make_key(1);
+  SignerKey key_ = log_key(1);
   Evidence evidence_;
 };
 
@@ -140,7 +140,7 @@ TEST_F(Receipt, WithAFlippedBitInItsProofIsRefused) {
 }
 
 TEST_F(Receipt, ByAnotherKeyIsRefused) {
-  const auto result = verify_receipt(json(), std::vector{make_key(2).verifier()});
+  const auto result = verify_receipt(json(), std::vector{log_key(2).verifier()});
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().message, "/checkpoint: none of the given keys signed the note");
 }

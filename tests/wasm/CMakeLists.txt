@@ -23,15 +23,11 @@ vcp_test(
   session_test.cpp
   wasi_suite_test.cpp
   wasi_test.cpp)
-set_target_properties(test_wasm PROPERTIES UNITY_BUILD OFF) # its files share names
-set_source_files_properties(compiler_test.cpp
-                            PROPERTIES COMPILE_DEFINITIONS VCP_SANITIZED=${VCP_SANITIZED})
+target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
 if(TARGET examples)
   target_sources(test_wasm PRIVATE examples_test.cpp)
-  set_source_files_properties(
-    examples_test.cpp PROPERTIES COMPILE_DEFINITIONS
-                                 "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
+  target_compile_definitions(test_wasm PRIVATE "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
   add_dependencies(test_wasm examples)
 
   # A program that reads files as C programs do.
@@ -43,8 +39,7 @@ if(TARGET examples)
     DEPENDS columns.c
     VERBATIM)
   target_sources(test_wasm PRIVATE libc_test.cpp "${program}")
-  set_source_files_properties(libc_test.cpp PROPERTIES COMPILE_DEFINITIONS
-                                                       "VCP_COLUMNS_PROGRAM=\"${program}\"")
+  target_compile_definitions(test_wasm PRIVATE "VCP_COLUMNS_PROGRAM=\"${program}\"")
 endif()
 
 vcp_fuzz(wasm_module ../fuzz/wasm_module.cpp LINKS vcp::wasm)

@@ -61,7 +61,7 @@ class Cache : public testing::Test {
   fs::path directory_;
 };
 
-std::string read(const fs::path& path) {
+std::string bytes_in(const fs::path& path) {
   std::ifstream file(path, std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -82,7 +82,7 @@ TEST_F(Cache, ModuleBeyondThisMachineIsTriedOnce) {
     ASSERT_FALSE(module);
     EXPECT_EQ(module.error().code, Code::too_large);
   }
-  EXPECT_EQ(read(tries), "again\n");
+  EXPECT_EQ(bytes_in(tries), "again\n");
 }
 
 TEST_F(Cache, CallerThatStopsLeavesTheCompilationToTheNext) {
@@ -124,7 +124,7 @@ TEST_F(Cache, FileThatWasChangedAnywhereIsCompiledAnew) {
   const std::string binary = module_number(3);
   ASSERT_TRUE(open().get(sha256(binary), binary));
   const fs::path path = files().at(0);
-  const std::string good = read(path);
+  const std::string good = bytes_in(path);
   for (const std::size_t at : {std::size_t{0}, std::size_t{33}, good.size() / 2, good.size() - 1}) {
     std::string bad = good;
     bad[at] = static_cast<char>(bad[at] ^ 1);
@@ -132,14 +132,14 @@ TEST_F(Cache, FileThatWasChangedAnywhereIsCompiledAnew) {
     EXPECT_EQ(open_without_compiler().find(sha256(binary)), nullptr) << at;
     EXPECT_EQ(run(*open().get(sha256(binary), binary).value()), "[3]");
   }
-  EXPECT_EQ(read(path).size(), good.size());
+  EXPECT_EQ(bytes_in(path).size(), good.size());
 }
 
 TEST_F(Cache, FileThatWasCutOrEmptiedIsNotUsed) {
   const std::string binary = module_number(4);
   ASSERT_TRUE(open().get(sha256(binary), binary));
   const fs::path path = files().at(0);
-  const std::string good = read(path);
+  const std::string good = bytes_in(path);
   for (const std::size_t size : {std::size_t{0}, std::size_t{10}, good.size() - 1}) {
     write(path, good.substr(0, size));
     fs::permissions(path, fs::perms::owner_read | fs::perms::owner_write);
@@ -152,7 +152,7 @@ TEST_F(Cache, FileCannotStandInForAnother) {
   const std::string two = module_number(6);
   ASSERT_TRUE(open().get(sha256(one), one));
   const fs::path first = files().at(0);
-  const std::string bytes = read(first);
+  const std::string bytes = bytes_in(first);
   fs::remove(first);
   ASSERT_TRUE(open().get(sha256(two), two));
   write(files().at(0), bytes);

@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::uint64_t kMuchGas = 1'000'000'000'000;
+constexpr std::uint64_t kAmpleGas = 1'000'000'000'000;
 
 /// What a command gets that opens each of these and asks for its state.
 Numbers try_all(const std::vector<std::string>& paths, const Invocation& invocation) {
@@ -205,13 +205,13 @@ constexpr std::string_view kReadForEver = R"(
 TEST_F(DataDirectory, DoesNotKeepAProgramFromItsDeadline) {
   write("file", std::string(1'000, 'x'));
   Invocation brief = invocation();
-  brief.limits = {.gas = kMuchGas, .time = std::chrono::milliseconds(50)};
+  brief.limits = {.gas = kAmpleGas, .time = std::chrono::milliseconds(50)};
   const std::string body = must(open("file")) + must(read(1'000)) + std::string(kReadForEver);
   EXPECT_EQ(run(command(body), brief).status, Status::timeout);
 
   std::stop_source source;
   Invocation stopped = invocation();
-  stopped.limits.gas = kMuchGas;
+  stopped.limits.gas = kAmpleGas;
   stopped.stop = source.get_token();
   std::jthread canceller([&source] { source.request_stop(); });
   EXPECT_EQ(run(command(body), stopped).status, Status::cancelled);
@@ -221,7 +221,7 @@ TEST_F(DataDirectory, DoesNotKeepOneLongReadFromItsDeadline) {
   write("large", "");
   fs::resize_file(data / "large", std::uintmax_t{1} << 40);
   Invocation brief = invocation();
-  brief.limits = {.gas = kMuchGas,
+  brief.limits = {.gas = kAmpleGas,
                   .memory_bytes = std::uint64_t{4} << 30,
                   .time = std::chrono::milliseconds(1)};
   const std::string body = "(drop (memory.grow (i32.const 32767)))" + must(open("large")) +

@@ -48,17 +48,10 @@ template <class T = void>
 using Result = std::expected<T, Error>;
 
 /// `return fail(Code::not_found, "no such task");`
-[[nodiscard]] inline std::unexpected<Error> fail(Code code, std::string message) {
-  return std::unexpected(Error{.code = code, .message = std::move(message)});
-}
+[[nodiscard, gnu::cold]] std::unexpected<Error> fail(Code code, std::string message);
 
 /// An `invalid` error about the field at `pointer`.
-[[nodiscard]] inline std::unexpected<Error> fail_field(std::string pointer, std::string detail) {
-  std::string message = pointer + ": " + detail;
-  return std::unexpected(Error{.code = Code::invalid,
-                               .message = std::move(message),
-                               .fields = {{std::move(pointer), std::move(detail)}}});
-}
+[[nodiscard, gnu::cold]] std::unexpected<Error> fail_field(std::string pointer, std::string detail);
 
 /// The code's name as in the `error` member of API responses, such as "not_found".
 [[nodiscard]] std::string_view to_string(Code code);

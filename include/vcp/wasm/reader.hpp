@@ -13,6 +13,8 @@
 
 namespace vcp::wasm {
 
+inline constexpr std::uint64_t kPageBytes = 65'536;
+
 /// Thrown while a binary is read, caught in `inspect`: no reader function has to hand it up.
 struct Refusal {
   Error error;

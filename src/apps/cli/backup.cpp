@@ -13,7 +13,7 @@ namespace vcp::cli {
 namespace {
 
 /// The server reads its copy whole before it sends any of it.
-constexpr std::chrono::hours kPatience{2};
+constexpr std::chrono::hours kBackupPatience{2};
 
 /// Writes an archive as it comes, but for what may be its seal.
 class SealedFile {
@@ -51,7 +51,7 @@ Result<Exit> back_up(Session& session, const std::string& path) {
   SealedFile file(path);
   const auto sink = [&file](std::string_view part) { return file.write(part); };
   const Result<> received =
-      session.download("/backup", sink, kPatience, std::numeric_limits<std::uint64_t>::max());
+      session.download("/backup", sink, kBackupPatience, std::numeric_limits<std::uint64_t>::max());
   if (!received) return std::unexpected(received.error());
   const Result<std::string> remark = file.finish();
   if (!remark) return std::unexpected(remark.error());

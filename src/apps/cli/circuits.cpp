@@ -15,8 +15,7 @@ namespace vcp::cli {
 
 namespace {
 
-constexpr std::size_t kMaxKeyBytes = std::size_t{16} << 20;
-constexpr std::size_t kMaxProvingKeyBytes = std::size_t{4} << 30;
+constexpr std::size_t kMaxVerifyingKeyBytes = std::size_t{16} << 20;
 
 struct CircuitArguments {
   std::string id;
@@ -29,8 +28,8 @@ struct CircuitArguments {
 };
 
 /// Refuses here what the server would refuse, so that an unsafe key goes nowhere.
-Result<std::string> upload(Session& session, const std::string& path) {
-  const auto key = read_file(path, kMaxKeyBytes);
+Result<std::string> upload_key(Session& session, const std::string& path) {
+  const auto key = read_file(path, kMaxVerifyingKeyBytes);
   if (!key) return key;
   auto verifiers = zk::ReceiptVerifiers::make();
   if (!verifiers) return std::unexpected(std::move(verifiers.error()));
@@ -52,7 +51,7 @@ Result<> give_file(Session& session, const std::string& id, std::string_view kin
 }
 
 Result<Exit> add(Session& session, const CircuitArguments& arguments) {
-  const auto circuit = upload(session, arguments.key);
+  const auto circuit = upload_key(session, arguments.key);
   if (!circuit) return std::unexpected(circuit.error());
   json::Document document;
   const auto made = read(document, *circuit);
@@ -65,7 +64,7 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
   return print_member(circuit, "circuit_id", arguments.json);
 }
 
-Columns columns() {
+Columns circuit_columns() {
   Time now = SystemClock().now();
   return {.header = {"CIRCUIT", "FORMAT", "SIGNALS", "AGE"},
           .row = [now](const json::Value& circuit) -> std::vector<std::string> {
@@ -111,7 +110,9 @@ void add_circuits(CLI::App& app, Commands& commands) {
   add_list(
       *circuits, "List circuits", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) { return print_list(s, "/circuits", arguments->list, columns()); });
+      [arguments](Session& s) {
+        return print_list(s, "/circuits", arguments->list, circuit_columns());
+      });
 }
 
 }  // namespace vcp::cli

@@ -77,4 +77,9 @@ Table describe(const json::Value& object, std::string_view left_out) {
   return table;
 }
 
+std::uint64_t integer_at(const json::Value& object, std::string_view name) {
+  const auto member = object.find(name);
+  return member ? member->as_uint64().value_or(0) : 0;
+}
+
 }  // namespace vcp::cli

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -31,5 +32,8 @@ namespace vcp::cli {
 /// A line for each member that is there, those of nested objects by their paths; without those of
 /// the name `left_out`.
 [[nodiscard]] Table describe(const json::Value& object, std::string_view left_out);
+
+/// A member that is an unsigned integer; 0 if there is none.
+[[nodiscard]] std::uint64_t integer_at(const json::Value& object, std::string_view name);
 
 }  // namespace vcp::cli

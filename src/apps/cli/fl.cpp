@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kMaxJobBytes = 1 << 20;
 constexpr std::size_t kMaxModelBytes = std::size_t{4} << 30;
 constexpr std::size_t kCurveHeight = 10;
-constexpr std::chrono::seconds kInterval{1};
+constexpr std::chrono::seconds kJobRefresh{1};
 
 struct FlArguments {
   std::string id;
@@ -34,12 +34,7 @@ struct FlArguments {
   bool json = false;
 };
 
-std::string path_of(std::string_view id) { return "/fl/jobs/" + client::percent_encode(id); }
-
-std::uint64_t integer_at(const json::Value& object, std::string_view name) {
-  const auto member = object.find(name);
-  return member ? member->as_uint64().value_or(0) : 0;
-}
+std::string job_path(std::string_view id) { return "/fl/jobs/" + client::percent_encode(id); }
 
 // --- create
 
@@ -56,9 +51,9 @@ void warn_of_budget(const json::Value& job) {
 /// Gives the new job its first model. If that comes to nothing the job goes, too, or is named: a
 /// second try would leave one behind that nobody knows of.
 Result<std::string> start(Session& session, const std::string& id, const std::string& model) {
-  auto started = session.put(path_of(id) + "/model", model, "application/vnd.safetensors");
+  auto started = session.put(job_path(id) + "/model", model, "application/vnd.safetensors");
   if (started) return started;
-  if (!session.remove(path_of(id))) {
+  if (!session.remove(job_path(id))) {
     started.error().message += "; the job " + id + " is left without a model";
   }
   return started;
@@ -119,7 +114,7 @@ void take_round(const json::Value& round, Training& training) {
 
 /// Asks how the job stands and for the rounds that were closed since.
 Result<> look(Session& session, const FlArguments& arguments, Training& training) {
-  auto answer = session.get(path_of(arguments.id));
+  auto answer = session.get(job_path(arguments.id));
   if (!answer) return std::unexpected(answer.error());
   json::Document document;
   const auto job = read(document, *answer);
@@ -134,7 +129,7 @@ Result<> look(Session& session, const FlArguments& arguments, Training& training
   if (!training.reason.empty()) training.line += "\n" + training.reason;
   while (training.closed + 1 < open) {
     auto text =
-        session.get(path_of(arguments.id) + "/rounds/" + std::to_string(training.closed + 1));
+        session.get(job_path(arguments.id) + "/rounds/" + std::to_string(training.closed + 1));
     if (!text) return std::unexpected(text.error());
     json::Document parsed;
     const auto round = read(parsed, *text);
@@ -173,7 +168,7 @@ Result<Exit> watch(Session& session, const FlArguments& arguments) {
     if (const auto told = print(news(training, on_terminal)); !told) return told;
     if (training.state == "completed" || training.state == "paused") break;
     training.news.clear();
-    std::this_thread::sleep_for(kInterval);
+    std::this_thread::sleep_for(kJobRefresh);
   }
   const auto told = print(on_terminal ? "" : training.line + "\n");
   if (!told) return told;
@@ -184,14 +179,14 @@ Result<Exit> watch(Session& session, const FlArguments& arguments) {
 // --- model
 
 Result<Exit> save_model(Session& session, const FlArguments& arguments) {
-  std::string target = path_of(arguments.id) + "/model";
+  std::string target = job_path(arguments.id) + "/model";
   if (arguments.round > 0) target += "?round=" + std::to_string(arguments.round);
   return save(session, std::move(target), arguments.file);
 }
 
 // --- list
 
-Columns columns() {
+Columns job_columns() {
   const Time now = SystemClock().now();
   return {
       .header = {"JOB", "NAME", "STATE", "ROUND", "OF", "STRATEGY", "UPDATES", "EPSILON", "AGE"},
@@ -211,7 +206,7 @@ Columns columns() {
 Result<Exit> list(Session& session, const FlArguments& arguments) {
   std::string target = "/fl/jobs";
   if (!arguments.state.empty()) target += "?state=" + client::percent_encode(arguments.state);
-  return print_list(session, target, arguments.list, columns());
+  return print_list(session, target, arguments.list, job_columns());
 }
 
 }  // namespace
@@ -237,7 +232,7 @@ void add_fl(CLI::App& app, Commands& commands) {
   CLI::App* status_app = add_verb("status", "Show a job");
   status_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({status_app, [arguments](Session& s) {
-                        return print_object(s.get(path_of(arguments->id)), arguments->json);
+                        return print_object(s.get(job_path(arguments->id)), arguments->json);
                       }});
 
   CLI::App* watch_app =

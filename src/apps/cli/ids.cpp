@@ -15,12 +15,11 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::string_view kHash = "sha256:";
-constexpr std::size_t kMaxModuleBytes = std::size_t{1} << 30;
 
 /// Of longer lists only the begin is searched.
 constexpr std::size_t kSearched = 10'000;
 
-constexpr std::size_t kNamed = 5;
+constexpr std::size_t kNamedMatches = 5;
 
 std::string_view without_prefix(std::string_view id) {
   if (id.starts_with(kHash)) id.remove_prefix(kHash.size());
@@ -106,8 +105,9 @@ Result<std::string> find_id(Session& session, const IdKind& kind, const std::str
   }
   if (found->size() == 1) return std::move(found->front());
   std::string message = std::to_string(found->size()) + " ids begin with '" + typed + "':";
-  for (std::size_t i = 0; i < std::min(found->size(), kNamed); ++i) message += "\n  " + (*found)[i];
-  if (found->size() > kNamed) message += "\n  ...";
+  for (std::size_t i = 0; i < std::min(found->size(), kNamedMatches); ++i)
+    message += "\n  " + (*found)[i];
+  if (found->size() > kNamedMatches) message += "\n  ...";
   return fail(Code::invalid, std::move(message));
 }
 

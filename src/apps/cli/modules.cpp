@@ -17,9 +17,6 @@ namespace vcp::cli {
 
 namespace {
 
-/// As much as a server can be told to take; what it does take it says itself.
-constexpr std::size_t kMaxModuleBytes = std::size_t{1} << 30;
-
 struct ModuleArguments {
   std::string id;
   std::string file;
@@ -48,7 +45,7 @@ Result<std::string> add(Session& session, const ModuleArguments& arguments) {
   return upload(session, arguments.file, query);
 }
 
-Columns columns() {
+Columns module_columns() {
   Time now = SystemClock().now();
   return {.header = {"MODULE", "ABI", "SIZE", "AGE", "NAME"},
           .row = [now](const json::Value& module) -> std::vector<std::string> {
@@ -108,7 +105,9 @@ void add_modules(CLI::App& app, Commands& commands) {
   add_list(
       *modules, "List modules", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) { return print_list(s, "/modules", arguments->list, columns()); });
+      [arguments](Session& s) {
+        return print_list(s, "/modules", arguments->list, module_columns());
+      });
 }
 
 }  // namespace vcp::cli

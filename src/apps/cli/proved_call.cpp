@@ -25,7 +25,6 @@ namespace {
 
 using zk::Fr;
 
-constexpr std::size_t kMaxKeyBytes = std::size_t{4} << 30;
 constexpr std::size_t kMaxManifestBytes = std::size_t{64} << 20;
 
 /// Registers the circuit and gives it the files that the server lacks.
@@ -39,7 +38,7 @@ Result<std::string> register_circuit(Session& session, const std::string& key,
   if (!circuit) return std::unexpected(circuit.error());
   std::string id = text_at(*circuit, "circuit_id");
   const std::string path = "/circuits/" + client::percent_encode(id);
-  const auto generator = read_file(name + ".witness.wasm", kMaxKeyBytes);
+  const auto generator = read_file(name + ".witness.wasm", kMaxProvingKeyBytes);
   if (!generator) return generator;
   struct File {
     std::string member;
@@ -128,7 +127,7 @@ Result<Exit> submit_proved(Session& session, Submission submission, const std::s
   const std::string bytes = input.bytes.value_or(submission.inputs);
   const auto call = circuit::Call::read(*function, submission.args, bytes);
   if (!call) return std::unexpected(call.error());
-  const auto zkey = read_file(name + ".zkey", kMaxKeyBytes);
+  const auto zkey = read_file(name + ".zkey", kMaxProvingKeyBytes);
   if (!zkey) return std::unexpected(zkey.error());
   const auto key = zk::export_key(*zkey);
   if (!key) return std::unexpected(key.error());

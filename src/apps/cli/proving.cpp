@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kMaxInputBytes = std::size_t{64} << 20;
+constexpr std::size_t kMaxSignalsBytes = std::size_t{64} << 20;
 constexpr std::size_t kMaxWitnessBytes = std::size_t{4} << 30;
 
 struct ProveArguments {
@@ -80,7 +80,7 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load_calculator(
 }
 
 Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerProgram& program) {
-  const auto inputs = read_file(arguments.inputs, kMaxInputBytes);
+  const auto inputs = read_file(arguments.inputs, kMaxSignalsBytes);
   if (!inputs) return std::unexpected(inputs.error());
   const auto calculator = load_calculator(arguments.calculator, program);
   if (!calculator) return std::unexpected(calculator.error());

@@ -27,8 +27,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kMaxKeyBytes = 64 * 1024;
-constexpr std::size_t kMaxModuleBytes = std::size_t{1} << 30;
+constexpr std::size_t kMaxLogKeyBytes = 64 * 1024;
 
 struct ReceiptArguments {
   std::string task;
@@ -47,7 +46,7 @@ struct ReceiptArguments {
 Result<std::vector<log::VerifierKey>> keys_of(const std::string& argument) {
   auto keys = log::parse_verifier_keys(argument);
   if (keys) return keys;
-  const auto text = read_file(argument, kMaxKeyBytes);
+  const auto text = read_file(argument, kMaxLogKeyBytes);
   return text ? log::parse_verifier_keys(*text) : keys;
 }
 
@@ -62,10 +61,10 @@ Result<std::vector<log::VerifierKey>> keys_for(Session& session, const std::stri
 
 // --- get, verify
 
-std::string path_of(const std::string& task) { return "/tasks/" + client::percent_encode(task); }
+std::string task_path(const std::string& task) { return "/tasks/" + client::percent_encode(task); }
 
 Result<Exit> get(Session& session, const ReceiptArguments& arguments) {
-  const auto receipt = session.get(path_of(arguments.task) + "/receipt");
+  const auto receipt = session.get(task_path(arguments.task) + "/receipt");
   if (!receipt) return std::unexpected(receipt.error());
   return print(*receipt + "\n");
 }
@@ -166,11 +165,6 @@ std::vector<std::string> texts_in(json::Value object, std::string_view member) {
   return texts;
 }
 
-std::uint64_t number_at(json::Value object, std::string_view member) {
-  const auto value = object.find(member);
-  return value ? value->as_uint64().value_or(0) : 0;
-}
-
 Result<Replay> read_replay(json::Value receipt) {
   const std::string type = text_at(receipt, "task_type");
   if (type == "zk_proof") {
@@ -196,11 +190,11 @@ Result<Replay> read_replay(json::Value receipt) {
       .function = function ? function->as_string().value_or("") : "",
       .args = text_at(receipt, "args"),
       .argv = texts_in(receipt, "argv"),
-      .limits = {.gas = number_at(*limits, "gas"),
-                 .memory_mb = static_cast<std::uint32_t>(number_at(*limits, "memory_mb")),
-                 .output_bytes = number_at(*limits, "output_bytes")},
+      .limits = {.gas = integer_at(*limits, "gas"),
+                 .memory_mb = static_cast<std::uint32_t>(integer_at(*limits, "memory_mb")),
+                 .output_bytes = integer_at(*limits, "output_bytes")},
       .max_execution_time = std::chrono::hours(1),
-      .size = static_cast<std::uint32_t>(number_at(receipt, "size"))};
+      .size = static_cast<std::uint32_t>(integer_at(receipt, "size"))};
   if (const auto seed = receipt.find("seed")) replay.lease.seed = seed->as_uint64();
   if (const auto clock = receipt.find("clock_ns")) replay.lease.clock_ns = clock->as_uint64();
   for (const auto& [name, value] : *env) {
@@ -209,12 +203,12 @@ Result<Replay> read_replay(json::Value receipt) {
   std::ranges::sort(replay.lease.env);  // as the coordinator does, by bytes
   replay.output_sha256 = text_at(receipt, "output.sha256");
   replay.exit_code = receipt.find("exit_code")->as_int64().value_or(0);
-  replay.gas_used = number_at(receipt, "gas_used");
+  replay.gas_used = integer_at(receipt, "gas_used");
   replay.engine = text_at(receipt, "engine");
   replay.files_sha256 = text_at(receipt, "files.sha256");
   replay.written_sha256 = text_at(receipt, "output_files.sha256");
   if (!replay.written_sha256.empty()) {
-    replay.lease.limits.files_bytes = number_at(*limits, "files_bytes");
+    replay.lease.limits.files_bytes = integer_at(*limits, "files_bytes");
   }
   return replay;
 }
@@ -309,7 +303,7 @@ Result<std::string> download(Session& session, const std::string& target) {
 
 Result<Exit> replay(Session& session, const ReceiptArguments& arguments,
                     const wasm::CompilerProgram& program) {
-  const auto answer = session.get(path_of(arguments.task) + "/receipt");
+  const auto answer = session.get(task_path(arguments.task) + "/receipt");
   if (!answer) return std::unexpected(answer.error());
   json::Document document;
   const auto object = read(document, *answer);
@@ -321,7 +315,7 @@ Result<Exit> replay(Session& session, const ReceiptArguments& arguments,
   const auto module =
       download(session, "/modules/" + claimed->lease.module_id.to_string() + "/content");
   if (!module) return std::unexpected(module.error());
-  const auto input = download(session, path_of(arguments.task) + "/input");
+  const auto input = download(session, task_path(arguments.task) + "/input");
   if (!input) return std::unexpected(input.error());
   if (sha256(*input).to_string() != text_at(*receipt, "input.sha256")) {
     std::cout << "the server's input is not the one in the receipt\n";

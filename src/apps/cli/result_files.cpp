@@ -20,7 +20,7 @@ namespace vcp::cli {
 namespace {
 
 /// The server reads a part before it sends it.
-constexpr std::chrono::minutes kPatience{5};
+constexpr std::chrono::minutes kDownloadPatience{5};
 
 Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
   std::vector<ListedFile> files;
@@ -130,8 +130,8 @@ Result<> fetch_files(Session& session, const json::Value& task, const std::strin
   const std::string target =
       "/tasks/" + client::percent_encode(text_at(task, "task_id")) + "/files.tar";
   const Result<> received = session.download(
-      target, [&unpacking](std::string_view part) { return unpacking.take(part); }, kPatience,
-      std::numeric_limits<std::uint64_t>::max());
+      target, [&unpacking](std::string_view part) { return unpacking.take(part); },
+      kDownloadPatience, std::numeric_limits<std::uint64_t>::max());
   if (!received) return received;
   return unpacking.done() ? Result<>() : fail(Code::io, "the files did not all come");
 }

@@ -22,7 +22,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kMaxInputBytes = std::size_t{1} << 30;
 constexpr std::size_t kPartBytes = std::size_t{1} << 20;
 
 struct RunArguments {
@@ -82,7 +81,7 @@ Result<> copy_file(const wasm::OutputFiles& files, std::size_t index, const fs::
 }
 
 /// The output to standard output, the files to their folder, the rest to standard error.
-Result<Exit> deliver(const wasm::Outcome& outcome, const std::string& folder) {
+Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder) {
   std::cerr << outcome.log << std::flush;
   if (auto printed = print(outcome.output); !printed) return printed;
   for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
@@ -132,7 +131,7 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.output_directory = {.storage = fs::temp_directory_path(),
                                    .bytes = arguments.out_mb << 20};
   }
-  return deliver(engine->execute(**module, invocation), arguments.out);
+  return deliver_outcome(engine->execute(**module, invocation), arguments.out);
 }
 
 }  // namespace

@@ -32,8 +32,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxTableBytes = std::size_t{1} << 30;
-constexpr std::size_t kMaxInputBytes = std::size_t{1} << 30;
-constexpr std::size_t kMaxInlineInputBytes = std::size_t{64} << 10;
 
 /// Tasks that are submitted together: so many, or so many bytes of them.
 constexpr std::size_t kMaxBatch = 1'000;

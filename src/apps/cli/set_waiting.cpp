@@ -12,6 +12,7 @@
 #include "cli/progress.hpp"
 #include "cli/set_results.hpp"
 #include "cli/terminal.hpp"
+#include "cli/waiting.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -20,15 +21,11 @@ namespace {
 
 using std::chrono::seconds;
 
-/// How long one request waits for the end of a set; shorter while somebody watches.
-constexpr seconds kWait{30};
-constexpr seconds kWatchedWait{1};
-
-/// For the answer to come, beyond the wait.
-constexpr seconds kMargin{30};
+/// How long one request waits for the end of a set.
+constexpr seconds kSetWait{30};
 
 /// Of tasks that did not complete, so many are named.
-constexpr std::size_t kNamed = 10;
+constexpr std::size_t kNamedFailures = 10;
 
 double number_at(const json::Value& set, std::string_view name) {
   const auto value = set.find(name);
@@ -70,7 +67,7 @@ std::string last_words(Session& session, const std::string& task) {
 Result<> tell_failures(Session& session, const std::string& id, const json::Value& set) {
   std::size_t named = 0;
   const auto name = [&](const json::Value& task) -> Result<> {
-    if (++named > kNamed) return fail(Code::conflict, "");  // enough
+    if (++named > kNamedFailures) return fail(Code::conflict, "");  // enough
     const std::string parameters = parameters_of(task);
     std::cerr << "vcp: task " << text_at(task, "set_index");
     if (!parameters.empty()) std::cerr << " (" << harmless(parameters) << ')';
@@ -81,7 +78,8 @@ Result<> tell_failures(Session& session, const std::string& id, const json::Valu
     std::cerr << '\n';
     return {};
   };
-  if (const Result<> told = for_each_task(session, id, "failed", name); !told && named <= kNamed) {
+  if (const Result<> told = for_each_task(session, id, "failed", name);
+      !told && named <= kNamedFailures) {
     return told;
   }
   std::cerr << "vcp: set " << id << ' ' << text_at(set, "status") << ": "
@@ -102,12 +100,12 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
       (void)!::write(STDERR_FILENO, text.data(), text.size());
     });
     Progress progress;
-    const seconds wait = progress.visible() ? kWatchedWait : kWait;
+    const seconds wait = progress.visible() ? kWatchedWait : kSetWait;
     outlast_silence(session, "set " + id + " continues, and vcp keeps waiting for it");
     for (bool ended = false; !ended;) {
       auto got = session.get(
           "/sets/" + client::percent_encode(id) + "?wait=" + std::to_string(wait.count()),
-          wait + kMargin);
+          wait + kWaitMargin);
       if (!got) return fail(got.error().code, got.error().message + "\n" + farewell);
       answer = *std::move(got);
       json::Document document;

@@ -31,7 +31,7 @@ std::string path_of(const SetArguments& arguments) {
   return "/sets/" + client::percent_encode(arguments.id);
 }
 
-Columns columns() {
+Columns set_columns() {
   Time now = SystemClock().now();
   return {.header = {"SET", "STATUS", "TASKS", "COMPLETED", "FAILED", "AGE", "NAME"},
           .row = [now](const json::Value& set) -> std::vector<std::string> {
@@ -42,7 +42,7 @@ Columns columns() {
           }};
 }
 
-Columns task_columns() {
+Columns set_task_columns() {
   return {.header = {"INDEX", "TASK", "STATUS", "PARAMETERS", "FAILURE"},
           .row = [](const json::Value& task) -> std::vector<std::string> {
             return {text_at(task, "set_index"), text_at(task, "task_id"), text_at(task, "status"),
@@ -53,7 +53,7 @@ Columns task_columns() {
 Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
   std::string target = path_of(arguments) + "/tasks";
   if (!arguments.status.empty()) target += "?status=" + client::percent_encode(arguments.status);
-  return print_list(session, target, arguments.list, task_columns());
+  return print_list(session, target, arguments.list, set_task_columns());
 }
 
 }  // namespace
@@ -104,7 +104,7 @@ void add_sets(CLI::App& app, Commands& commands) {
   add_list(
       *sets, "List sets, newest first", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) { return print_list(s, "/sets", arguments->list, columns()); });
+      [arguments](Session& s) { return print_list(s, "/sets", arguments->list, set_columns()); });
 }
 
 }  // namespace vcp::cli

@@ -25,7 +25,7 @@ struct SetupArguments {
 };
 
 /// Writes the key, and prints the hash that people compare.
-Result<Exit> deliver(const Result<zk::NewKey>& made, const std::string& path) {
+Result<Exit> save_key(const Result<zk::NewKey>& made, const std::string& path) {
   if (!made) return std::unexpected(made.error());
   if (auto written = write_file(path, made->zkey, 0666); !written) {
     return std::unexpected(std::move(written.error()));
@@ -39,16 +39,16 @@ Result<Exit> set_up(const SetupArguments& arguments) {
   const auto tau = zk::MappedFile::open(arguments.ptau);
   if (!tau) return std::unexpected(tau.error());
   SystemRandom random;
-  return deliver(zk::set_up(circuit->bytes(), tau->bytes(), arguments.threads, random),
-                 arguments.out);
+  return save_key(zk::set_up(circuit->bytes(), tau->bytes(), arguments.threads, random),
+                  arguments.out);
 }
 
 Result<Exit> contribute(const SetupArguments& arguments) {
   const auto key = zk::MappedFile::open(arguments.in);
   if (!key) return std::unexpected(key.error());
   SystemRandom random;
-  return deliver(zk::contribute(key->bytes(), arguments.name, arguments.threads, random),
-                 arguments.out);
+  return save_key(zk::contribute(key->bytes(), arguments.name, arguments.threads, random),
+                  arguments.out);
 }
 
 Result<Exit> export_key(const SetupArguments& arguments) {

@@ -19,13 +19,6 @@ namespace vcp::cli {
 
 namespace {
 
-/// As the server takes blobs by default.
-constexpr std::size_t kMaxInputBytes = std::size_t{1} << 30;
-
-/// Above this an input is uploaded by itself: it may be larger than a request, and goes to nodes
-/// that way in any case.
-constexpr std::size_t kMaxInlineInputBytes = std::size_t{64} << 10;
-
 /// Unless `--out-mb` says else.
 constexpr std::uint64_t kDefaultOutMb = 1024;
 

@@ -30,7 +30,7 @@ std::string path_of(const TaskArguments& arguments) {
   return "/tasks/" + client::percent_encode(arguments.id);
 }
 
-Columns columns() {
+Columns task_columns() {
   Time now = SystemClock().now();
   return {.header = {"TASK", "STATUS", "MODULE", "OWNER", "AGE", "TRIES", "FAILURE", "NAME"},
           .row = [now](const json::Value& task) -> std::vector<std::string> {
@@ -55,7 +55,7 @@ Result<Exit> list(Session& session, const TaskArguments& arguments) {
   filter("status", arguments.status);
   filter("name", arguments.name);
   for (const std::string& tag : arguments.tags) filter("tag", tag);
-  return print_list(session, target, arguments.list, columns());
+  return print_list(session, target, arguments.list, task_columns());
 }
 
 Result<Exit> explain(Session& session, const TaskArguments& arguments) {
@@ -153,7 +153,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
       tasks->add_subcommand("dead", "List tasks that failed and will not be retried");
   declare_list(*dead_app, arguments->list);
   commands.push_back({dead_app, [arguments](Session& s) {
-                        return print_list(s, "/tasks/dead", arguments->list, columns());
+                        return print_list(s, "/tasks/dead", arguments->list, task_columns());
                       }});
 
   auto declare_filter = [arguments](CLI::App& verb) {

@@ -15,7 +15,7 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::size_t kMaxNodes = 1000;
-constexpr std::chrono::seconds kInterval{2};
+constexpr std::chrono::seconds kTopRefresh{2};
 
 Result<std::string> picture(Session& session) {
   auto answer = session.get("/cluster/stats");
@@ -44,7 +44,7 @@ Result<Exit> watch(Session& session) {
     }
     const std::string seen = text ? *text : text.error().message + "\n";
     if (auto shown = print(screen(seen, "q: quit")); !shown) return shown;
-    if (keys.next(kInterval) == 'q') return Exit::success;
+    if (keys.next(kTopRefresh) == 'q') return Exit::success;
   }
 }
 

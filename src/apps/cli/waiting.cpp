@@ -19,12 +19,8 @@ namespace {
 
 using std::chrono::seconds;
 
-/// How long one request waits for the end of a task; shorter while somebody watches.
-constexpr seconds kWait{10};
-constexpr seconds kWatchedWait{1};
-
-/// For the answer to come, beyond the wait.
-constexpr seconds kMargin{30};
+/// How long one request waits for the end of a task.
+constexpr seconds kTaskWait{10};
 
 /// The nodes whose part is done, of those that a task runs on.
 std::optional<double> share_done(const json::Value& task) {
@@ -124,7 +120,7 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
   TaskLog log(session, state->id);
   bool follows = printed != nullptr && progress.visible();
   while (true) {
-    seconds wait = progress.visible() ? kWatchedWait : kWait;
+    seconds wait = progress.visible() ? kWatchedWait : kTaskWait;
     if (follows) {
       const auto followed =
           log.follow(kWatchedWait, [printed](const std::string& text) -> Result<> {
@@ -136,7 +132,7 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
       if (!followed) follows = client::may_pass(followed.error().code);
     }
     auto answer = session.get("/tasks/" + state->id + "?wait=" + std::to_string(wait.count()),
-                              wait + kMargin);
+                              wait + kWaitMargin);
     if (!answer) return fail(answer.error().code, answer.error().message + "\n" + farewell);
     task = *std::move(answer);
     state = state_of(task);

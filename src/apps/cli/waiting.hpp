@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 
@@ -9,6 +10,12 @@
 #include "vcp/base/json.hpp"
 
 namespace vcp::cli {
+
+/// How long one request waits for a task or set to end while somebody watches its progress.
+inline constexpr std::chrono::seconds kWatchedWait{1};
+
+/// How much longer than the wait a response may take.
+inline constexpr std::chrono::seconds kWaitMargin{30};
 
 /// What a command needs of a task's JSON.
 struct TaskState {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "lifecycle.hpp"
 
-#include <spdlog/spdlog.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,6 +16,7 @@
 #include "node_changes.hpp"
 #include "vcp/api/api.hpp"
 #include "vcp/base/file.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/version.hpp"
 
 namespace vcp::daemon {

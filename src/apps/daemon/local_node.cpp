@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "local_node.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "vcp/agent/wasm_execute.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/coordinator/handover.hpp"
 
 namespace vcp::daemon {

@@ -2,7 +2,6 @@
 #include "moving.hpp"
 
 #include <fcntl.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <memory>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "vcp/base/file.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/store/committer.hpp"
 #include "vcp/store/content.hpp"
 #include "vcp/store/rocksdb.hpp"

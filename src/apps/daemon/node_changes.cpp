@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node_changes.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <chrono>
 #include <cstddef>
 #include <map>
 #include <string_view>
 
+#include "vcp/base/logging.hpp"
 #include "vcp/mesh/node.hpp"
 
 namespace vcp::daemon {

@@ -3,7 +3,6 @@
 
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -17,6 +16,7 @@
 #include "json_log.hpp"
 #include "log/plain_formatter.hpp"
 #include "vcp/base/cgroup.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/version.hpp"
 
 namespace vcp::daemon {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "standby.hpp"
 
-#include <spdlog/spdlog.h>
 #include <systemd/sd-daemon.h>
 
 #include <boost/asio/basic_signal_set.hpp>
@@ -15,6 +14,7 @@
 
 #include "lifecycle.hpp"
 #include "vcp/base/async.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::daemon {

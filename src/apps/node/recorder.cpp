@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "recorder.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <chrono>
 #include <fstream>
 #include <iterator>
 #include <utility>
 
 #include "vcp/base/file.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::node {
 namespace {

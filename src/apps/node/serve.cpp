@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "serve.hpp"
 
-#include <spdlog/spdlog.h>
 #include <systemd/sd-daemon.h>
 
 #include <algorithm>
@@ -11,6 +10,8 @@
 #include <chrono>
 #include <csignal>
 #include <string>
+
+#include "vcp/base/logging.hpp"
 
 namespace vcp::node {
 

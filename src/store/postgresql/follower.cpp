@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "postgresql/follower.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "postgresql/leadership.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "postgresql/replica.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <string>
 #include <utility>
 
 #include "inspection.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/file.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/store/rocksdb.hpp"
 
 namespace vcp::store {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "postgresql/shared_log.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
+
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 

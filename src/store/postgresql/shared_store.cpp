@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <spdlog/spdlog.h>
-
 #include <condition_variable>
 #include <utility>
 
@@ -10,6 +8,7 @@
 #include "postgresql/replica.hpp"
 #include "postgresql/schema.hpp"
 #include "postgresql/term.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace vcp::store {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "postgresql/term.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "postgresql/schema.hpp"
 #include "postgresql/snapshot.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 namespace {
