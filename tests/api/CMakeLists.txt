@@ -101,3 +101,6 @@ add_test(NAME api.postgresql
          COMMAND Python3::Interpreter -B -m pytest -q ${subjects} --postgresql
                  --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 set_tests_properties(api.postgresql PROPERTIES TIMEOUT 1200 LABELS "api;slow;node")
+
+add_test(NAME scripts.progress
+         COMMAND Python3::Interpreter -B -m doctest "${PROJECT_SOURCE_DIR}/scripts/progress.py")
