@@ -89,7 +89,13 @@ Digest sha256(std::string_view bytes) {
 }
 
 bool equal_constant_time(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+  if (a.size() != b.size()) return false;
+  constexpr std::size_t kBlockBytes = 16;  // OpenSSL compares any other length byte by byte
+  int differ = 0;
+  for (std::size_t at = 0; at < a.size(); at += kBlockBytes) {
+    differ |= CRYPTO_memcmp(&a[at], &b[at], std::min(kBlockBytes, a.size() - at));
+  }
+  return differ == 0;
 }
 
 }  // namespace vcp

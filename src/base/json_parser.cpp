@@ -3,9 +3,9 @@
 #include <cassert>
 #include <limits>
 
-#include "json_document.hpp"
 #include "json_escape.hpp"
 #include "utf8.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/text.hpp"
 
 namespace vcp::json {
@@ -23,31 +23,28 @@ constexpr std::size_t kUsualNodes = 64;
 constexpr std::size_t kUsualBytesANode = 8;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
+bool is_space(char c) { return c <= ' ' && (c == ' ' || c == '\t' || c == '\n' || c == '\r'); }
 
 }  // namespace
 
-/// Recursive descent over RFC 8259. Each function reads one production that begins at `at_` and
-/// returns whether it was good; the first that was not says why through fail().
+/// Recursive descent over RFC 8259. Each function reads one production that begins at `at` and
+/// returns where it ends, or null through fail(). The position is no member, so that it stays in a
+/// register, and all but the rare cases are inlined into array() and object().
 class Document::Parser {
  public:
-  Parser(Document& document, std::string_view text, int max_depth)
-      : document_(document),
-        begin_(text.data()),
-        at_(text.data()),
-        end_(text.data() + text.size()),
-        depth_left_(max_depth) {}
+  Parser(Document& document, std::string_view text)
+      : document_(document), begin_(text.data()), end_(text.data() + text.size()) {}
 
-  bool text() {
-    skip_space();
-    if (!value()) return false;
-    skip_space();
-    return at_ == end_ || fail("unexpected data after the value");
+  bool text(int max_depth) {
+    const char* at = value(skip_space(begin_), max_depth);
+    if (!at) return false;
+    at = skip_space(at);
+    if (at != end_) fail(at, "unexpected data after the value");
+    return at == end_;
   }
 
   [[nodiscard]] Error error() const {
-    std::string message =
-        "malformed JSON at byte " + std::to_string(at_ - begin_) + ": " + problem_;
+    std::string message = "malformed JSON at byte " + std::to_string(failed_at_) + ": " + problem_;
     if (const std::string_view found = foreign_encoding({begin_, end_}); !found.empty()) {
       message = "malformed JSON: the text " + std::string(found) + "; save it as plain UTF-8";
     }
@@ -55,139 +52,116 @@ class Document::Parser {
   }
 
  private:
-  /// The next character; at the end NUL, which is good nowhere.
-  [[nodiscard]] char peek() const { return at_ != end_ ? *at_ : '\0'; }
+  /// The character there; at the end NUL, which is good nowhere.
+  [[nodiscard]] char peek(const char* at) const { return at != end_ ? *at : '\0'; }
 
-  [[nodiscard]] std::uint32_t offset() const { return static_cast<std::uint32_t>(at_ - begin_); }
+  [[nodiscard]] std::uint32_t offset(const char* at) const {
+    return static_cast<std::uint32_t>(at - begin_);
+  }
 
-  bool fail(const char* problem) {
+  const char* fail(const char* at, const char* problem) {
+    failed_at_ = offset(at);
     problem_ = problem;
-    return false;
+    return nullptr;
   }
 
-  void skip_space() {
-    while (is_space(peek())) ++at_;
+  const char* skip_space(const char* at) const {
+    while (at != end_ && is_space(*at)) ++at;
+    return at;
   }
 
-  bool accept(char c) {
-    if (peek() != c) return false;
-    ++at_;
-    return true;
+  const char* add(Kind kind, const char* begin, const char* end, bool escaped = false) {
+    const Node node{.begin = offset(begin),
+                    .end = offset(end),
+                    .next = ++count_,
+                    .kind = kind,
+                    .escaped = escaped};
+    document_.nodes_.push_back(node);
+    return end;
   }
 
-  /// Adds a value without parts that began at `begin` and ends here.
-  bool add(Kind kind, std::uint32_t begin, bool escaped = false) {
-    const auto next = static_cast<std::uint32_t>(document_.nodes_.size() + 1);
-    document_.nodes_.push_back(
-        {.begin = begin, .end = offset(), .next = next, .kind = kind, .escaped = escaped});
-    return true;
-  }
-
-  /// Adds the node of an array or object that begins here.
-  std::uint32_t open(Kind kind) {
-    document_.nodes_.push_back({.begin = offset(), .kind = kind});
-    return static_cast<std::uint32_t>(document_.nodes_.size() - 1);
-  }
-
-  /// The value, and all that it contains, ends here.
-  bool close(std::uint32_t index) {
+  /// An array or object of that size, and all that it contains, ends at `end`.
+  const char* close(std::uint32_t index, std::uint32_t size, const char* end) {
     Node& node = document_.nodes_[index];
-    node.end = offset();
-    node.next = static_cast<std::uint32_t>(document_.nodes_.size());
-    return true;
+    node.end = offset(end);
+    node.size = size;
+    node.next = count_;
+    return end;
   }
 
-  bool value() {
-    switch (peek()) {
-      case '{':
-        return nested(&Parser::object);
-      case '[':
-        return nested(&Parser::array);
+  const char* value(const char* at, int depth_left) {
+    switch (peek(at)) {
       case '"':
-        return string();
+        return string(at);
+      case '{':
+      case '[':
+        if (depth_left == 0) return fail(at, "nested too deeply");
+        return *at == '{' ? object(at, depth_left - 1) : array(at, depth_left - 1);
       case 't':
-        return literal("true", Kind::boolean);
+        return literal(at, "true", Kind::boolean);
       case 'f':
-        return literal("false", Kind::boolean);
+        return literal(at, "false", Kind::boolean);
       case 'n':
-        return literal("null", Kind::null);
+        return literal(at, "null", Kind::null);
       default:
-        return number();
+        return number(at);
     }
   }
 
-  bool nested(bool (Parser::*container)()) {
-    if (depth_left_ == 0) return fail("nested too deeply");
-    --depth_left_;
-    const bool good = (this->*container)();
-    ++depth_left_;
-    return good;
-  }
-
-  bool array() {
-    const std::uint32_t index = open(Kind::array);
-    ++at_;
-    skip_space();
-    if (accept(']')) return close(index);
-    std::uint32_t size = 0;
-    do {
-      skip_space();
-      if (!value()) return false;
-      ++size;
-      skip_space();
-    } while (accept(','));
-    if (!accept(']')) return fail("expected , or ]");
-    document_.nodes_[index].size = size;
-    return close(index);
-  }
-
-  bool object() {
-    const std::uint32_t index = open(Kind::object);
-    ++at_;
-    skip_space();
-    if (accept('}')) return close(index);
-    std::uint64_t names = 0;
-    do {
-      skip_space();
-      if (!member(index, names)) return false;
-      skip_space();
-    } while (accept(','));
-    if (!accept('}')) return fail("expected , or }");
-    close(index);
-    if (document_.nodes_[index].size > kSmallObject && has_repeated_name(index)) {
-      return fail("the preceding object has a duplicate member");
+  [[gnu::flatten, gnu::noinline]] const char* array(const char* at, int depth_left) {
+    const std::uint32_t index = count_;
+    at = skip_space(add(Kind::array, at, at + 1));
+    if (peek(at) == ']') return close(index, 0, at + 1);
+    for (std::uint32_t size = 1;; ++size) {
+      at = value(at, depth_left);
+      if (!at) return nullptr;
+      at = skip_space(at);
+      if (peek(at) == ']') return close(index, size, at + 1);
+      if (peek(at) != ',') return fail(at, "expected , or ]");
+      at = skip_space(at + 1);
     }
-    return true;
   }
 
-  /// `names` has the bits of the object's names so far.
-  bool member(std::uint32_t object, std::uint64_t& names) {
-    if (peek() != '"') return fail("expected a member name");
-    const auto name = static_cast<std::uint32_t>(document_.nodes_.size());
-    if (!string()) return false;
-    resolve_name(name);
+  [[gnu::flatten, gnu::noinline]] const char* object(const char* at, int depth_left) {
+    const std::uint32_t index = count_;
+    at = skip_space(add(Kind::object, at, at + 1));
+    if (peek(at) == '}') return close(index, 0, at + 1);
+    std::uint64_t names = 0;  // their bits
+    std::uint32_t size = 1;
+    for (;; ++size) {
+      if (peek(at) != '"') return fail(at, "expected a member name");
+      at = string(at);
+      if (!at) return nullptr;
+      Node& name = document_.nodes_.back();
+      if (name.escaped) resolve(name);
+      const std::uint64_t bit = name_bit(name.name(document_));
+      if ((names & bit) != 0 && size <= kSmallObject && is_repeated(index, count_ - 1)) {
+        return fail(at, "duplicate member");
+      }
+      names |= bit;
 
-    const std::uint64_t bit = name_bit(document_.nodes_[name].name(document_));
-    const std::uint32_t size = ++document_.nodes_[object].size;
-    if ((names & bit) != 0 && size <= kSmallObject && is_repeated(object, name)) {
-      return fail("duplicate member");
+      at = skip_space(at);
+      if (peek(at) != ':') return fail(at, "expected :");
+      at = value(skip_space(at + 1), depth_left);
+      if (!at) return nullptr;
+      at = skip_space(at);
+      if (peek(at) != ',') break;
+      at = skip_space(at + 1);
     }
-    names |= bit;
-
-    skip_space();
-    if (!accept(':')) return fail("expected :");
-    skip_space();
-    return value();
+    if (peek(at) != '}') return fail(at, "expected , or }");
+    at = close(index, size, at + 1);
+    if (size > kSmallObject && has_repeated_name(index)) {
+      return fail(at, "the preceding object has a duplicate member");
+    }
+    return at;
   }
 
   /// A name with escapes is kept resolved, to be compared and to be given out as a view.
-  void resolve_name(std::uint32_t index) {
-    Node& node = document_.nodes_[index];
-    if (!node.escaped) return;
+  [[gnu::noinline]] void resolve(Node& name) {
     std::string& names = document_.resolved_names_;
-    node.next = static_cast<std::uint32_t>(names.size());
-    append_resolved(names, node.content(document_.text_));
-    node.size = static_cast<std::uint32_t>(names.size()) - node.next;
+    name.next = static_cast<std::uint32_t>(names.size());
+    append_resolved(names, name.content(document_.text_));
+    name.size = static_cast<std::uint32_t>(names.size()) - name.next;
   }
 
   /// Whether a member before the one whose name is the node `last` has the same name.
@@ -200,7 +174,7 @@ class Document::Parser {
     return false;
   }
 
-  bool has_repeated_name(std::uint32_t object) {
+  [[gnu::noinline]] bool has_repeated_name(std::uint32_t object) {
     const std::vector<Node>& nodes = document_.nodes_;
     names_.clear();
     for (std::uint32_t i = object + 1; i != nodes[object].next; i = nodes[i + 1].next) {
@@ -210,60 +184,50 @@ class Document::Parser {
     return std::ranges::adjacent_find(names_) != names_.end();
   }
 
-  bool literal(std::string_view word, Kind kind) {
-    const std::uint32_t begin = offset();
-    if (!std::string_view(at_, end_).starts_with(word)) return fail("expected a value");
-    at_ += word.size();
-    return add(kind, begin);
+  const char* literal(const char* at, std::string_view word, Kind kind) {
+    if (!std::string_view(at, end_).starts_with(word)) return fail(at, "expected a value");
+    return add(kind, at, at + word.size());
   }
 
-  bool number() {
-    const std::uint32_t begin = offset();
-    const bool negative = accept('-');
-    if (!is_digit(peek())) return fail(negative ? "expected a digit" : "expected a value");
-    if (!accept('0')) skip_digits();
-    if (accept('.') && !skip_digits()) return fail("expected a digit");
-    if (accept('e') || accept('E')) {
-      if (!accept('+')) accept('-');
-      if (!skip_digits()) return fail("expected a digit");
+  const char* number(const char* const begin) {
+    const bool negative = peek(begin) == '-';
+    if (!negative && !is_digit(peek(begin))) return fail(begin, "expected a value");
+    const char* at = negative ? begin + 1 : begin;
+    at = peek(at) == '0' ? at + 1 : digits(at);
+    if (at && peek(at) == '.') at = digits(at + 1);
+    if (at && (peek(at) == 'e' || peek(at) == 'E')) {
+      const bool has_sign = peek(at + 1) == '+' || peek(at + 1) == '-';
+      at = digits(at + (has_sign ? 2 : 1));
     }
-    return add(Kind::number, begin);
+    return at ? add(Kind::number, begin, at) : nullptr;
   }
 
-  /// Whether there was one at least.
-  bool skip_digits() {
-    const char* const first = at_;
-    while (is_digit(peek())) ++at_;
-    return at_ != first;
+  const char* digits(const char* at) {
+    if (!is_digit(peek(at))) return fail(at, "expected a digit");
+    while (is_digit(peek(at))) ++at;
+    return at;
   }
 
-  bool string() {
-    const std::uint32_t begin = offset();
+  const char* string(const char* const begin) {
+    const char* const at = skip_plain(begin + 1, end_);
+    return peek(at) == '"' ? add(Kind::string, begin, at + 1) : rest_of_string(begin, at);
+  }
+
+  /// From its first escape, or character beyond ASCII.
+  [[gnu::noinline]] const char* rest_of_string(const char* const begin, const char* at) {
     bool escaped = false;
-    ++at_;
-    while (true) {
-      skip_plain();
-      if (accept('"')) break;
-      if (at_ == end_) return fail("unterminated string");
-      const auto c = static_cast<std::uint8_t>(*at_);
-      const std::string_view rest(at_, end_);
+    while (peek(at) != '"') {
+      if (at == end_) return fail(at, "unterminated string");
+      const auto c = static_cast<std::uint8_t>(*at);
+      const std::string_view rest(at, end_);
       const std::size_t length = c == '\\' ? escape_length(rest)
                                  : c < ' ' ? 0
                                            : utf8_sequence(rest);
-      if (length == 0) return fail(string_problem(c));
+      if (length == 0) return fail(at, string_problem(c));
       escaped |= c == '\\';
-      at_ += length;
+      at = skip_plain(at + length, end_);
     }
-    return add(Kind::string, begin, escaped);
-  }
-
-  /// Skips most of what stands in a string as it is.
-  void skip_plain() {
-    while (end_ - at_ >= 8) {
-      const std::size_t plain = plain_prefix8(at_);
-      at_ += plain;
-      if (plain < 8) return;
-    }
+    return add(Kind::string, begin, at + 1, escaped);
   }
 
   static const char* string_problem(std::uint8_t c) {
@@ -273,9 +237,9 @@ class Document::Parser {
 
   Document& document_;
   const char* const begin_;
-  const char* at_;
   const char* const end_;
-  int depth_left_;
+  std::uint32_t count_ = 0;  // of nodes
+  std::uint32_t failed_at_ = 0;
   const char* problem_ = "";
   std::vector<std::string_view> names_;  // of a large object, while it is checked
 };
@@ -294,8 +258,8 @@ Result<Value> Document::parse(std::string_view text, int max_depth) {
   if (text.size() > std::numeric_limits<std::uint32_t>::max()) {
     return fail(Code::malformed, "the JSON text is 4 GiB or larger");
   }
-  Parser parser(*this, text, max_depth);
-  if (!parser.text()) return std::unexpected(parser.error());
+  Parser parser(*this, text);
+  if (!parser.text(max_depth)) return std::unexpected(parser.error());
   return Value(this, 0);
 }
 

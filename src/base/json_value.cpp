@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <limits>
 
-#include "json_document.hpp"
 #include "json_escape.hpp"
 #include "json_number.hpp"
+#include "vcp/base/json.hpp"
 
 namespace vcp::json {
-
-Kind Value::kind() const { return document_->nodes_[node_].kind; }
-
-std::string_view Value::source() const { return document_->nodes_[node_].source(document_->text_); }
 
 std::optional<bool> Value::as_bool() const {
   if (!is(Kind::boolean)) return std::nullopt;
@@ -54,39 +50,12 @@ std::optional<std::string_view> Value::as_plain_string() const {
   return node.content(document_->text_);
 }
 
-std::size_t Value::size() const { return document_->nodes_[node_].size; }
-
 std::optional<Value> Value::find(std::string_view name) const {
   if (!is(Kind::object)) return std::nullopt;
   for (const Item item : *this) {
     if (item.name == name) return item.value;
   }
   return std::nullopt;
-}
-
-Value::Iterator Value::begin() const {
-  Iterator iterator;
-  iterator.document_ = document_;
-  iterator.node_ = node_ + 1;
-  iterator.members_ = is(Kind::object);
-  return iterator;
-}
-
-Value::Iterator Value::end() const {
-  Iterator iterator;
-  iterator.document_ = document_;
-  iterator.node_ = document_->nodes_[node_].next;
-  return iterator;
-}
-
-Item Value::Iterator::operator*() const {
-  if (!members_) return {.name = {}, .value = Value(document_, node_)};
-  return {.name = document_->nodes_[node_].name(*document_), .value = Value(document_, node_ + 1)};
-}
-
-Value::Iterator& Value::Iterator::operator++() {
-  node_ = document_->nodes_[members_ ? node_ + 1 : node_].next;
-  return *this;
 }
 
 }  // namespace vcp::json

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 vcp_test(
   base
+  append_test.cpp
   cgroup_test.cpp
   config_test.cpp
   encoding_test.cpp
@@ -15,6 +16,7 @@ vcp_test(
   plain_text_test.cpp
   random_test.cpp
   result_test.cpp
+  scan_test.cpp
   signature_test.cpp
   tar_test.cpp
   text_test.cpp

@@ -88,5 +88,13 @@ TEST(EqualConstantTime, IsEquality) {
   EXPECT_FALSE(equal_constant_time("secret", ""));
 }
 
+TEST(EqualConstantTime, SeesADifferenceAtAnyPosition) {
+  const std::string secret(50, 'a');
+  EXPECT_TRUE(equal_constant_time(secret, secret));
+  for (std::size_t at = 0; at < secret.size(); ++at) {
+    EXPECT_FALSE(equal_constant_time(secret, std::string(secret).replace(at, 1, "b"))) << at;
+  }
+}
+
 }  // namespace
 }  // namespace vcp

@@ -119,7 +119,7 @@ class Value::Iterator {
 
 /// One of 64 bits, chosen by the name. If the bits of two names differ, so
 /// do the names, which lets a set of names rule out most others at once.
-[[nodiscard]] constexpr std::uint64_t name_bit(std::string_view name) {
+[[nodiscard, gnu::always_inline]] constexpr std::uint64_t name_bit(std::string_view name) {
   const std::size_t sum = name.empty() ? 0
                                        : name.size() + 5 * static_cast<std::uint8_t>(name.front()) +
                                              11 * static_cast<std::uint8_t>(name.back());
@@ -189,7 +189,8 @@ class Writer {
   }
 
  private:
-  void separate();
+  template <class... Parts>
+  Writer& put(const Parts&... parts);
   Writer& escaped_key(std::string_view name);
   Writer& verbatim(std::string_view text);
 
@@ -203,6 +204,63 @@ class Writer {
 /// Appends a reference token to a JSON pointer: `pointer("/a", "b/c")` is "/a/b~1c".
 [[nodiscard]] std::string pointer(std::string_view base, std::string_view token);
 [[nodiscard]] std::string pointer(std::string_view base, std::size_t index);
+
+/// One value or one member's name. The nodes of a text stand in its order: after an array its
+/// elements, after an object a name and its value in turn, each followed by what it contains.
+struct Document::Node {
+  std::uint32_t begin = 0;  ///< of the source
+  std::uint32_t end = 0;
+  std::uint32_t size = 0;  ///< elements or members; of a name with escapes, its resolved length
+  std::uint32_t next = 0;  ///< the node after all that this one contains; of a name with escapes,
+                           ///< where it stands in resolved_names_
+  Kind kind = Kind::null;
+  bool escaped = false;  ///< a string that holds an escape
+
+  [[nodiscard]] std::string_view source(std::string_view text) const {
+    return {text.data() + begin, end - begin};
+  }
+  /// What is between the quotes of a string.
+  [[nodiscard]] std::string_view content(std::string_view text) const {
+    return {text.data() + begin + 1, end - begin - 2};
+  }
+  [[nodiscard]] std::string_view name(const Document& document) const {
+    if (!escaped) return content(document.text_);
+    return {document.resolved_names_.data() + next, size};
+  }
+};
+
+inline Kind Value::kind() const { return document_->nodes_[node_].kind; }
+
+inline std::string_view Value::source() const {
+  return document_->nodes_[node_].source(document_->text_);
+}
+
+inline std::size_t Value::size() const { return document_->nodes_[node_].size; }
+
+inline Value::Iterator Value::begin() const {
+  Iterator iterator;
+  iterator.document_ = document_;
+  iterator.node_ = node_ + 1;
+  iterator.members_ = is(Kind::object);
+  return iterator;
+}
+
+inline Value::Iterator Value::end() const {
+  Iterator iterator;
+  iterator.document_ = document_;
+  iterator.node_ = document_->nodes_[node_].next;
+  return iterator;
+}
+
+inline Item Value::Iterator::operator*() const {
+  if (!members_) return {.name = {}, .value = Value(document_, node_)};
+  return {.name = document_->nodes_[node_].name(*document_), .value = Value(document_, node_ + 1)};
+}
+
+inline Value::Iterator& Value::Iterator::operator++() {
+  node_ = document_->nodes_[members_ ? node_ + 1 : node_].next;
+  return *this;
+}
 
 template <class T>
 Writer& Writer::value(const T& value) {
