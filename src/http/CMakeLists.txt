@@ -16,6 +16,7 @@ vcp_module(
           listener.cpp
           open_requests.cpp
           output.cpp
+          plain_head.cpp
           plain_transport.cpp
           principal.cpp
           problem.cpp

@@ -112,9 +112,9 @@ std::optional<Response> check_principal(const Context& context, Peer& peer, cons
   // With several of them nobody can tell which one counts, so none does.
   std::optional<Digest> token;
   if (given == 1) token = peer.token_hash.of(authorization);
-  std::optional<Principal> known;
-  if (given == 0 || token) known = context.authenticate(token);
-  request.principal = std::move(known).value_or(Principal{});
+  std::optional<Principal> known = given == 0 || token ? context.authenticate(token) : std::nullopt;
+  if (!known) known.emplace();
+  request.principal = std::move(*known);
   if (route.roles.contains(request.principal.role) || route.roles.contains(Role::none)) return {};
   if (request.principal.role != Role::none) return forbidden(request.principal.role);
   if (authorization.empty()) return unauthenticated("a bearer token is required", kChallenge);

@@ -3,10 +3,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <string_view>
 
 // ASCII alone, whatever the locale: what HTTP's grammar is made of.
@@ -71,13 +69,6 @@ constexpr void for_each_in_list(std::string_view list, Visit visit) {
     if (!element.empty() && !visit(element)) return;
     list.remove_prefix(std::min(comma + 1, list.size()));
   }
-}
-
-/// Appends a number in decimal digits.
-inline void append_number(std::string& out, std::uint64_t number) {
-  std::array<char, 20> digits;
-  const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), number);
-  out.append(digits.data(), end);
 }
 
 }  // namespace vcp::http

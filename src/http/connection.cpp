@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connection.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <array>
+#include <boost/asio/defer.hpp>
+#include <boost/asio/this_coro.hpp>
 
 #include "access_log.hpp"
 #include "ascii.hpp"
 #include "conditions.hpp"
 #include "field_rules.hpp"
 #include "problem.hpp"
+#include "vcp/base/append.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::http {
 namespace {
@@ -45,6 +47,7 @@ Async<void> Connection::run() {
   const IoResult shaken = co_await transport_->handshake();
   watch_.idle = false;
   if (std::get<0>(shaken)) co_return;
+  const Executor executor = co_await asio::this_coro::executor;
   bool open = true;
   while (open) {
     switch (answer_buffered()) {
@@ -53,6 +56,9 @@ Async<void> Connection::run() {
         if (!open) open = co_await output_.flush();
         if (open) open = begin_read();
         if (open) {
+          // Asio tries a read at once, which right after a response is a system call in vain. Once
+          // the other connections have had their turn, the next request is often there.
+          co_await asio::defer(executor, use_async);
           const IoResult got = co_await transport_->read_some(input_.buffer.space());
           open = end_read(got);
         }
@@ -161,8 +167,8 @@ void Connection::describe_request() {
   if (is_valid_request_id(given_id)) {
     request_id_ = given_id;
   } else {
-    request_id_ = connection_id_;
-    append_number(request_id_, requests_);
+    request_id_.clear();
+    append(request_id_, connection_id_, Numeral(requests_));
   }
   request_.request_id = request_id_;
   const std::string_view traceparent = request_.header("traceparent");
@@ -254,7 +260,7 @@ void Connection::observe(unsigned status) {
 
 void Connection::end_request() {
   input_.end_request();
-  if (body_.capacity() > kKeptBodyBytes) body_ = {};
+  if (body_.capacity() > kKeptBodyBytes) std::string().swap(body_);
 }
 
 Response Connection::call_reply(const Reply& reply) {

@@ -57,7 +57,6 @@ class Connection {
   [[nodiscard]] Async<void> answer();
   [[nodiscard]] Async<std::optional<Response>> look_at_conditions();
   [[nodiscard]] Async<Result<>> collect_body();
-  [[nodiscard]] Async<Response> call_waiting(const Call& call);
   [[nodiscard]] Async<void> stream(const Stream& stream);
   [[nodiscard]] Async<void> close();
 

@@ -52,8 +52,15 @@ Async<void> Connection::answer() {
       bool sent = output_.try_flush();
       if (!sent) sent = co_await output_.flush();
       keep_alive_ = keep_alive_ && sent;
-      Response response = co_await call_waiting(std::get<Call>(route.handler));
-      respond(std::move(response));
+      Result<Response> handled;
+      try {
+        handled = co_await std::get<Call>(route.handler)(request_);
+      } catch (const std::exception& error) {
+        handled = handler_threw(error.what());
+      }
+      // Who asked for a wait may have lost its token in it.
+      if (may_last()) refusal = check_principal(*context_, peer_, route, request_);
+      respond(refusal ? std::move(*refusal) : answer_for(std::move(handled)));
     }
   }
   end_request();
@@ -92,22 +99,6 @@ Async<Result<>> Connection::collect_body() {
   }
   request_.body = body_;
   co_return Result<>{};
-}
-
-Async<Response> Connection::call_waiting(const Call& call) {
-  std::string what;
-  try {
-    Result<Response> handled = co_await call(request_);
-    // Who asked for a wait may have lost its token in it.
-    if (may_last()) {
-      auto refusal = check_principal(*context_, peer_, *admission_.route, request_);
-      if (refusal) co_return std::move(*refusal);
-    }
-    co_return answer_for(std::move(handled));
-  } catch (const std::exception& error) {
-    what = error.what();
-  }
-  co_return handler_threw(what);
 }
 
 Async<void> Connection::stream(const Stream& handler) {

@@ -2,7 +2,6 @@
 #include "grammar.hpp"
 
 #include <algorithm>
-#include <boost/assert.hpp>
 #include <boost/beast/http/error.hpp>
 
 #include "ascii.hpp"
@@ -16,25 +15,6 @@ namespace beast_http = boost::beast::http;
 
 std::string_view std_view(boost::beast::string_view view) { return {view.data(), view.size()}; }
 
-Method method_of(beast_http::verb verb) {
-  switch (verb) {
-    case beast_http::verb::get:
-      return Method::get;
-    case beast_http::verb::head:
-      return Method::head;
-    case beast_http::verb::post:
-      return Method::post;
-    case beast_http::verb::put:
-      return Method::put;
-    case beast_http::verb::delete_:
-      return Method::del;
-    case beast_http::verb::options:
-      return Method::options;
-    default:
-      return Method::other;
-  }
-}
-
 bool is_control(char c) { return (c >= '\0' && c < ' ' && c != '\t') || c == '\x7f'; }
 
 }  // namespace
@@ -45,9 +25,9 @@ Grammar::Grammar(Head& head, std::size_t max_header_bytes, std::size_t max_targe
   body_limit(boost::none);
 }
 
-void Grammar::on_request_impl(Verb verb, View method, View raw_target, int version,
+void Grammar::on_request_impl(Verb /*verb*/, View method, View raw_target, int version,
                               ErrorCode& error) {
-  head_.method = method_of(verb);
+  head_.method = method_named(std_view(method));
   head_.method_text = place(std_view(method));
   head_.http11 = version == 11;
   if (raw_target.size() > max_target_bytes_) {
@@ -95,14 +75,6 @@ void Grammar::on_chunk_header_impl(std::uint64_t /*size*/, View extensions, Erro
   if (std::any_of(extensions.begin(), extensions.end(), is_control)) {
     return refuse({400, "a chunk extension is malformed"}, error);
   }
-}
-
-Place Grammar::place(std::string_view part) const {
-  if (part.empty()) return {};
-  BOOST_ASSERT(part.data() >= bytes_.data() &&
-               part.data() + part.size() <= bytes_.data() + bytes_.size());
-  return {.offset = static_cast<std::uint32_t>(part.data() - bytes_.data()),
-          .size = static_cast<std::uint32_t>(part.size())};
 }
 
 /// Beast unfolds into a buffer of its own, or skips the empty first line of a folded value.

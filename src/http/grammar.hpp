@@ -43,7 +43,7 @@ class Grammar final : public boost::beast::http::basic_parser<true> {
   void on_body_init_impl(const boost::optional<std::uint64_t>&, ErrorCode&) override {}
   void on_finish_impl(ErrorCode&) override {}
 
-  [[nodiscard]] Place place(std::string_view part) const;
+  [[nodiscard]] Place place(std::string_view part) const { return Place::of(part, bytes_); }
   [[nodiscard]] bool is_folded(std::string_view name, std::string_view value) const;
   std::optional<Refusal> check(FieldName name, std::string_view value);
   std::optional<Refusal> check_coding(std::string_view value);

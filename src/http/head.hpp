@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
+#include <array>
+#include <cassert>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -9,10 +12,26 @@
 
 namespace vcp::http {
 
+/// In the order of Method, without `other`.
+inline constexpr std::array<std::string_view, 6> kMethodNames = {"GET", "HEAD",   "POST",
+                                                                 "PUT", "DELETE", "OPTIONS"};
+static_assert(static_cast<Method>(kMethodNames.size()) == Method::other);
+
+[[nodiscard]] inline Method method_named(std::string_view name) {
+  return static_cast<Method>(std::ranges::find(kMethodNames, name) - kMethodNames.begin());
+}
+
 /// Where something stands in a head. An offset, as the bytes may move while a head comes.
 struct Place {
   std::uint32_t offset = 0;
   std::uint32_t size = 0;
+
+  [[nodiscard]] static Place of(std::string_view part, std::string_view head) {
+    if (part.empty()) return {};
+    assert(part.data() >= head.data() && part.data() + part.size() <= head.data() + head.size());
+    return {.offset = static_cast<std::uint32_t>(part.data() - head.data()),
+            .size = static_cast<std::uint32_t>(part.size())};
+  }
 
   [[nodiscard]] std::string_view in(std::string_view head) const {
     return head.substr(offset, size);

@@ -68,8 +68,8 @@ Async<bool> Output::write_all(std::string_view bytes) {
 
 void Output::clear() {
   buffer_.clear();
-  if (buffer_.capacity() > 2 * kFlushBytes) buffer_ = {};
-  large_ = {};
+  if (buffer_.capacity() > 2 * kFlushBytes) std::string().swap(buffer_);
+  if (!large_.empty()) std::string().swap(large_);  // an assignment would keep the memory
   sent_ = 0;
 }
 

@@ -6,6 +6,7 @@
 
 #include "ascii.hpp"
 #include "grammar.hpp"
+#include "plain_head.hpp"
 
 namespace vcp::http {
 namespace {
@@ -58,8 +59,10 @@ struct RequestParser::Parts {
   std::size_t max_header_bytes;
   std::size_t max_target_bytes;
   Head head;
-  std::optional<Grammar> grammar;
-  std::size_t head_size = 0;  ///< so far; all of it once done
+  std::optional<Grammar> grammar;  ///< none if the head is plain, or has not begun
+  std::uint64_t content_length = 0;
+  std::uint64_t body_left = 0;  ///< after a plain head
+  std::size_t head_size = 0;    ///< so far; all of it once done
   Refusal refusal;
 
   State refuse(const Refusal& why) {
@@ -80,13 +83,23 @@ RequestParser::RequestParser(RequestParser&&) noexcept = default;
 
 void RequestParser::reset() {
   parts_->head.clear();
-  parts_->grammar.emplace(parts_->head, parts_->max_header_bytes, parts_->max_target_bytes);
+  parts_->grammar.reset();
   parts_->head_size = 0;
 }
 
 RequestParser::State RequestParser::parse_head(std::string_view bytes) {
   if (bytes.empty()) return State::more;
   Parts& parts = *parts_;
+  if (!parts.grammar) {
+    const std::string_view allowed = bytes.substr(0, parts.max_header_bytes);
+    if (const auto plain = read_plain_head(allowed, parts.max_target_bytes, parts.head)) {
+      parts.head_size = plain->size;
+      parts.content_length = parts.body_left = plain->content_length;
+      return State::done;
+    }
+    parts.head.clear();
+    parts.grammar.emplace(parts.head, parts.max_header_bytes, parts.max_target_bytes);
+  }
   // One empty line before a request is forgiven (RFC 9112, section 2.2).
   if (bytes == "\r") return State::more;
   if (parts.head_size == 0 && bytes.starts_with("\r\n")) parts.head_size = 2;
@@ -104,6 +117,7 @@ RequestParser::State RequestParser::parse_head(std::string_view bytes) {
     return parts.refuse(too_long(bytes, parts.max_target_bytes));
   }
   if (error) return parts.refuse(refusal_for(error, bytes));
+  parts.content_length = grammar.content_length().value_or(0);
   return State::done;
 }
 
@@ -113,11 +127,9 @@ const Head& RequestParser::head() const { return parts_->head; }
 
 std::size_t RequestParser::head_size() const { return parts_->head_size; }
 
-bool RequestParser::keep_alive() const { return parts_->grammar->keep_alive(); }
+bool RequestParser::keep_alive() const { return !parts_->grammar || parts_->grammar->keep_alive(); }
 
-std::uint64_t RequestParser::content_length() const {
-  return parts_->grammar->content_length().value_or(0);
-}
+std::uint64_t RequestParser::content_length() const { return parts_->content_length; }
 
 void RequestParser::describe(std::string_view bytes, Request& request) const {
   const Head& head = parts_->head;
@@ -130,9 +142,18 @@ void RequestParser::describe(std::string_view bytes, Request& request) const {
   }
 }
 
-void RequestParser::limit_body(std::uint64_t bytes) { parts_->grammar->body_limit(bytes); }
+void RequestParser::limit_body(std::uint64_t bytes) {
+  if (parts_->grammar) parts_->grammar->body_limit(bytes);
+}
 
 RequestParser::Step RequestParser::parse_body(std::string_view bytes) {
+  if (!parts_->grammar) {
+    const std::string_view piece = bytes.substr(0, parts_->body_left);
+    parts_->body_left -= piece.size();
+    return {.state = parts_->body_left == 0 ? State::done : State::more,
+            .consumed = piece.size(),
+            .piece = piece};
+  }
   Grammar& grammar = *parts_->grammar;
   Step step;
   while (!grammar.is_done()) {

@@ -11,8 +11,8 @@
 namespace vcp::http {
 
 /// Reads requests as RFC 9112 has them and refuses what it forbids: Boost.Beast's parser, with the
-/// checks that it lacks. It keeps no bytes: of a head only where its parts stand, of a body
-/// nothing.
+/// checks that it lacks, behind a shortcut for plain heads. It keeps no bytes: of a head only where
+/// its parts stand, of a body nothing.
 class RequestParser {
  public:
   /// Chunk extensions of one body together, and its trailers with their chunk's line.

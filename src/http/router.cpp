@@ -3,13 +3,11 @@
 
 #include <algorithm>
 
+#include "head.hpp"
 #include "target.hpp"
 
 namespace vcp::http {
 namespace {
-
-constexpr std::array<std::string_view, 6> kMethodNames = {"GET", "HEAD",   "POST",
-                                                          "PUT", "DELETE", "OPTIONS"};
 
 /// Takes "/segment" off the front of a path.
 std::string_view take_segment(std::string_view& path) {

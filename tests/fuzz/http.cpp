@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The request parser: requests that come in pieces of any size are read as if they came at once,
-// within the limits, and what is read satisfies RFC 9112's rules of framing.
+// within the limits, and what is read satisfies RFC 9112's rules of framing. A head in pieces
+// always goes to Beast, so this also compares read_plain_head with it.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -85,6 +86,8 @@ State read_head(RequestParser& parser, Feed& feed, Reading& reading) {
     parser.describe(bytes, request);
     check_request(parser, request);
     reading.push_back(std::string(request.path) + "?" + std::string(request.query));
+    reading.push_back({static_cast<char>(request.method), parser.keep_alive() ? 'k' : '-',
+                       parser.head().expects_continue ? 'e' : '-'});
     for (const auto& [name, value] : request.headers) {
       reading.push_back(std::string(name) + ":" + std::string(value));
     }

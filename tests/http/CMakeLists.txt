@@ -9,6 +9,7 @@ vcp_test(
   fixture.cpp
   limiter_test.cpp
   open_requests_test.cpp
+  plain_head_test.cpp
   problem_test.cpp
   range_test.cpp
   request_parser_test.cpp
