@@ -151,7 +151,7 @@ bool Ledger::finish(const HeldPtr& held, Report report, Load::Seconds thread_tim
   std::scoped_lock lock(mutex_);
   std::erase(running_, held);
   running_memory_mb_ -= held->lease.needed_mb();
-  startable_.notify_one();
+  if (can_start()) startable_.notify_one();
   // What is done once for many tasks says nothing of how long the next will take.
   thread_time = std::max(Load::Seconds(thread_time - held->prepared), Load::Seconds(0));
   double previous = per_task_.value_or(thread_time).count();

@@ -86,6 +86,7 @@ void Multi::add(CURL* easy, Done done) {
   curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, kKeepIdleSeconds);
   done_.emplace(easy, std::move(done));
   curl_multi_add_handle(multi_, easy);
+  act(CURL_SOCKET_TIMEOUT, 0);  // at once, not after a round through the timer that libcurl sets
 }
 
 void Multi::remove(CURL* easy) {

@@ -24,7 +24,7 @@ class Multi {
   Multi(const Multi&) = delete;
   Multi& operator=(const Multi&) = delete;
 
-  /// Starts a transfer; `done` is called once it has ended, never from within add().
+  /// Starts a transfer; `done` is called once it has ended, possibly from within add().
   void add(CURL* easy, Done done);
 
   /// Every transfer that was added, ended or not.

@@ -41,6 +41,7 @@ class Ticker {
   std::mutex mutex_;
   std::condition_variable_any changed_;
   int running_ = 0;
+  bool ticking_ = false;  ///< until a period ends with no call, so that short calls wake no thread
   std::jthread thread_;
 };
 
