@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "vcp/base/append.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp::api {
@@ -29,11 +30,11 @@ Response json_response(std::string body, unsigned status) {
 
 Response no_content() { return {.status = 204, .content_type = {}, .body = {}}; }
 
-Response created_response(const Created& created, std::string_view location_prefix) {
-  Response response = json_response(created.answer.body, created.answer.status);
+Response created_response(Created created, std::string_view location_prefix) {
+  Response response = json_response(std::move(created.answer.body), created.answer.status);
   if (!location_prefix.empty()) {
-    response.headers.emplace_back("Location",
-                                  std::string(location_prefix) + created.answer.subject);
+    append(response.headers.emplace_back("Location", "").second, location_prefix,
+           created.answer.subject);
   }
   return response;
 }

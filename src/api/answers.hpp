@@ -23,7 +23,7 @@ namespace vcp::api {
 [[nodiscard]] http::Response no_content();
 
 /// The answer to a creation, with Location if it made something under `location_prefix`.
-[[nodiscard]] http::Response created_response(const coordinator::Created& created,
+[[nodiscard]] http::Response created_response(coordinator::Created created,
                                               std::string_view location_prefix);
 
 /// What an owner may not see is not there.

@@ -11,6 +11,7 @@
 #include "ndjson.hpp"
 #include "results.hpp"
 #include "submission.hpp"
+#include "vcp/base/append.hpp"
 #include "vcp/base/signal.hpp"
 #include "vcp/coordinator/handover.hpp"
 
@@ -125,23 +126,55 @@ void pass_on_first(Coordinator::Creation& first, Order& order, std::uint64_t nex
   };
 }
 
-Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
-  const PassOnExit pass{.order = context.order, .next = group.next_index()};
-  std::vector<Result<Prepared>> prepared;
-  prepared.reserve(group.size());
+/// The submissions of a group, prepared as far as that needs no waiting.
+struct ReadGroup {
+  std::vector<Result<Prepared>> prepared;                      ///< one for each line
+  std::vector<std::pair<std::size_t, Submission>> unprepared;  ///< with their places among those
+};
+
+ReadGroup read_group(BatchContext& context, const LineGroup& group) {
+  ReadGroup read;
+  read.prepared.reserve(group.size());
   json::Document document;
   for (std::size_t i = 0; i < group.size(); ++i) {
     auto submission = read_submission(document, group[i]);
     if (!submission) {
-      prepared.emplace_back(std::unexpected(std::move(submission.error())));
+      read.prepared.emplace_back(std::unexpected(std::move(submission.error())));
     } else if (auto ready = prepare_now(context.api, context.who, *submission)) {
-      prepared.push_back(std::move(*ready));
+      read.prepared.push_back(std::move(*ready));
     } else {
-      auto waited = co_await prepare(context.api, context.who, std::move(*submission));
-      prepared.push_back(std::move(waited));
+      read.prepared.emplace_back();
+      read.unprepared.emplace_back(i, std::move(*submission));
     }
   }
+  return read;
+}
+
+/// Reading is half of the work, and needs no order. An idle thread of the pool does it, so that a
+/// batch uses several cores and yet never waits behind a compilation.
+Async<ReadGroup> read_on_any_thread(BatchContext& context, const LineGroup& group) {
+  constexpr std::size_t kLinesWorthAThread = 32;
+  coordinator::Pool& pool = context.api.coordinator().pools().quick;
+  if (group.size() >= kLinesWorthAThread && pool.load() < pool.threads()) {
+    std::move_only_function<Result<ReadGroup>()> work = [&context, &group] {
+      return read_group(context, group);
+    };
+    auto read = co_await pool.run(std::move(work));
+    if (read) co_return std::move(*read);
+  }
+  co_return read_group(context, group);
+}
+
+Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
+  const PassOnExit pass{.order = context.order, .next = group.next_index()};
+  ReadGroup read = co_await read_on_any_thread(context, group);
+  std::vector<Result<Prepared>>& prepared = read.prepared;
+  for (auto& line : read.unprepared) {
+    auto waited = co_await prepare(context.api, context.who, std::move(line.second));
+    prepared[line.first] = std::move(waited);
+  }
   std::vector<Coordinator::Creation> creations;
+  creations.reserve(group.size());
   for (std::size_t i = 0; i < group.size(); ++i) {
     creations.push_back(creation_of(context.who, prepared[i], once_for_line(context, group[i])));
   }
@@ -157,8 +190,8 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
     } else if (const Result<Created>& outcome = (*outcomes)[i]; !outcome) {
       append_problem(text, index, outcome.error());
     } else {
-      text += "{\"index\":" + std::to_string(index) + ",\"task_id\":\"" + outcome->answer.subject +
-              "\"}\n";
+      append(text, R"({"index":)", Numeral(index), R"(,"task_id":")", outcome->answer.subject,
+             "\"}\n");
     }
   }
   co_return text;
@@ -210,10 +243,8 @@ Async<std::string> settle_group(State& api, const http::Principal& who, const Re
     } else if (const Result<TaskPtr>& task = (*settled)[next++]; !task) {
       append_problem(text, index, task.error());
     } else {
-      text += "{\"index\":" + std::to_string(index) + ",";
-      text += std::string_view(render_report_answer(who, prepared[i]->report.outcome, **task))
-                  .substr(1);
-      text += '\n';
+      const std::string answer = render_report_answer(who, prepared[i]->report.outcome, **task);
+      append(text, R"({"index":)", Numeral(index), ',', std::string_view(answer).substr(1), '\n');
     }
   }
   co_return text;

@@ -46,6 +46,7 @@ Async<Handled> post_leases(State& api, http::Request& request) {
   auto inputs = co_await coordinator::read_inputs(api.coordinator(), *offers);
   const Time now = api.now();
   protocol::Leases given;
+  given.leases.reserve(offers->size());
   for (std::size_t i = 0; i < offers->size(); ++i) {
     const mesh::Offer& offer = (*offers)[i];
     given.leases.push_back(coordinator::to_lease(*offer.task, offer.lease, offer.deadline - now,

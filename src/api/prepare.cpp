@@ -160,7 +160,7 @@ std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& w
   const Result<> callable = info ? check_call(*info, submission.spec) : Result<>();
   if (!callable) return std::unexpected(callable.error());
   submission.spec.owner = who.owner;
-  return Prepared{.spec = std::move(submission.spec), .module = {}, .pins = {}};
+  return std::make_optional<Result<Prepared>>(std::in_place, std::move(submission.spec));
 }
 
 Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submission submission) {

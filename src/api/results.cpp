@@ -78,7 +78,7 @@ std::string render_report_answer(const http::Principal& who, mesh::Outcome repor
   std::string body;
   json::Writer writer(body);
   writer.begin_object()
-      .member("task_id", task.id.to_string())
+      .member("task_id", task.id.text())
       .member("status", to_string(told))
       .end_object();
   return body;

@@ -192,8 +192,7 @@ void set_order(Fields& fields, const Sources& sources, TaskSpec& spec) {
   spec.after = std::move(after);
 }
 
-Submission read_task(Fields& fields) {
-  Submission submission;
+void read_task(Fields& fields, Submission& submission) {
   Sources sources;
   protocol::read_members(fields, submission.spec, sources);
   check_input(fields);
@@ -222,11 +221,17 @@ Submission read_task(Fields& fields) {
   submission.input_blob = sources.input_blob;
   submission.files = std::move(sources.files);
   submission.keeps_private = sources.keeps_private;
-  return submission;
 }
 
 }  // namespace
 
-Result<Submission> parse_submission(Value body) { return protocol::read_object(body, read_task); }
+Result<Submission> parse_submission(Value body) {
+  Result<Submission> submission;  // filled in place, because it is large
+  const auto read = [&submission](Fields& fields) { read_task(fields, *submission); };
+  if (Result<> valid = protocol::visit_object(body, read); !valid) {
+    submission = std::unexpected(std::move(valid.error()));
+  }
+  return submission;
+}
 
 }  // namespace vcp::api

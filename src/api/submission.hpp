@@ -114,8 +114,8 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
 /// A submission that is ready to be given to the core, with what it holds on to until then.
 struct Prepared {
   mesh::TaskSpec spec;
-  std::optional<coordinator::Module> module;  ///< to be recorded with it
-  std::vector<coordinator::Contents::Pin> pins;
+  std::optional<coordinator::Module> module = {};  ///< to be recorded with it
+  std::vector<coordinator::Contents::Pin> pins = {};
   std::optional<mesh::TaskStatus> again = {};  ///< of a set: how the task ended that it replaces
 };
 

@@ -302,7 +302,7 @@ Async<Handled> post_task(State& api, Request& request) {
   if (*wait > Duration::zero()) {
     co_await await_end(api, *wait, created->answer);
   }
-  co_return created_response(*created, kTasks);
+  co_return created_response(std::move(*created), kTasks);
 }
 
 Async<Handled> retry_task(State& api, Request& request) {
@@ -325,7 +325,7 @@ Async<Handled> retry_task(State& api, Request& request) {
   auto prepared = co_await prepare(api, owner, std::move(*submission));
   auto created = co_await create_task(api, request.principal, *once, prepared);
   if (!created) co_return std::unexpected(created.error());
-  co_return created_response(*created, kTasks);
+  co_return created_response(std::move(*created), kTasks);
 }
 
 Async<Handled> list_tasks(State& api, Request& request) {

@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "vcp/base/append.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
@@ -56,9 +57,10 @@ concept Described = std::is_aggregate_v<T>;
 template <std::uint8_t version = kRecordVersion>
 class Encoder {
   static constexpr std::size_t kMostRecords = 512;  ///< bytes that hold most of them
+  static constexpr std::size_t kMaxVarintBytes = 10;
 
  public:
-  Encoder() : out_(kMostRecords, '\0') { put(static_cast<char>(version)); }
+  Encoder() { put(static_cast<char>(version)); }
 
   template <class... Members>
   void operator()(const Members&... members) {
@@ -75,26 +77,29 @@ class Encoder {
   }
 
   [[nodiscard]] std::string take() {
-    out_.resize(size_);
+    spill();
     return std::move(out_);
   }
 
  private:
-  [[gnu::always_inline]] void field(std::uint64_t value) {
-    for (; value >= 0x80; value >>= 7) put(static_cast<char>(value | 0x80));
-    put(static_cast<char>(value));
+  void field(std::uint64_t value) {
+    if (buffer_.size() - size_ < kMaxVarintBytes) spill();
+    std::size_t size = size_;  // as a member it would be read again after each byte
+    for (; value >= 0x80; value >>= 7) buffer_[size++] = static_cast<char>(value | 0x80);
+    buffer_[size] = static_cast<char>(value);
+    size_ = size + 1;
   }
   void field(std::uint32_t value) { field(std::uint64_t{value}); }
   void field(std::uint8_t value) { field(std::uint64_t{value}); }
   void field(std::int32_t value) { field(std::bit_cast<std::uint32_t>(value)); }
-  void field(bool value) { put(value ? '\1' : '\0'); }
+  [[gnu::always_inline]] void field(bool value) { put(value ? '\1' : '\0'); }
   void field(double value) { array(std::bit_cast<std::array<std::uint8_t, sizeof value>>(value)); }
   void field(Time time) { field(static_cast<std::uint64_t>(time.time_since_epoch().count())); }
   void field(const Digest& digest) { array(digest.bytes); }
   void field(const NodeId& id) { field(id.value); }
   void field(const std::string& text) {
     field(std::uint64_t{text.size()});
-    put(text.data(), text.size());
+    if (!text.empty()) put(text.data(), text.size());
   }
   template <class Tag>
   void field(const Uuid<Tag>& id) {
@@ -157,18 +162,22 @@ class Encoder {
     put(reinterpret_cast<const char*>(bytes.data()), n);
   }
 
-  void put(char byte) {
-    if (size_ == out_.size()) make_room(1);
-    out_.data()[size_++] = byte;
+  [[gnu::always_inline]] void put(char byte) {
+    if (size_ == buffer_.size()) spill();
+    buffer_[size_++] = byte;
   }
-  void put(const char* bytes, std::size_t count) {
-    if (out_.size() - size_ < count) make_room(count);
-    std::memcpy(out_.data() + size_, bytes, count);
+  [[gnu::always_inline]] void put(const char* bytes, std::size_t count) {
+    if (buffer_.size() - size_ < count) return spill({bytes, count});
+    std::memcpy(buffer_.data() + size_, bytes, count);
     size_ += count;
   }
-  void make_room(std::size_t count) { out_.resize(std::max(2 * out_.size(), size_ + count)); }
+  [[gnu::noinline]] void spill(std::string_view more = {}) {
+    append(out_, std::string_view(buffer_.data(), std::exchange(size_, 0)), more);
+  }
 
-  std::string out_;  // the record and spare room: most fields are a byte, too few for push_back
+  std::string out_;
+  std::array<char, kMostRecords>
+      buffer_;  // what follows: most fields are too short for a string's append
   std::size_t size_ = 0;
 };
 

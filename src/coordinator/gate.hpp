@@ -68,7 +68,7 @@ class DurableGate {
     std::unique_lock lock(mutex_);
     begun_ = durable_;
     rolled_back_ = true;
-    for (auto& [commit, resumes] : waiting_) std::ranges::move(resumes, std::back_inserter(failed));
+    for (auto& [commit, resumes] : waiting_) add(failed, std::move(resumes));
     waiting_.clear();
     const Result<> outcome = std::unexpected(*failure_);
     lock.unlock();
@@ -102,19 +102,24 @@ class DurableGate {
       durable_ = commit;
       const auto end = waiting_.upper_bound(commit);
       for (auto at = waiting_.begin(); at != end; at = waiting_.erase(at)) {
-        std::ranges::move(at->second, std::back_inserter(freed));
+        add(freed, std::move(at->second));
       }
     }
     if (!freed.empty()) release(std::move(freed), outcome);
   }
 
  private:
+  static void add(std::vector<Resume>& all, std::vector<Resume> more) {
+    if (all.empty()) return all.swap(more);
+    std::ranges::move(more, std::back_inserter(all));
+  }
+
   void settle(std::unique_lock<std::mutex>& lock, std::uint64_t commit,
               std::vector<Resume> resumes) {
     Result<> outcome;
     if (commit > durable_) {
       if (!rolled_back_) {
-        std::ranges::move(resumes, std::back_inserter(waiting_[commit]));
+        add(waiting_[commit], std::move(resumes));
         return;
       }
       outcome = std::unexpected(*failure_);

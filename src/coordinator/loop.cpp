@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "loop.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <ranges>
 #include <unordered_set>
 
 #include "reuse.hpp"
 #include "stored.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::coordinator {
 
@@ -22,6 +21,9 @@ constexpr Duration kSweepInterval{60 * 60 * 1000};
 
 /// The wall clock was set if it went so much more or less than the steady one.
 constexpr Duration kClockWasSet{1'000};
+
+/// Of the record of a small task, and its event.
+constexpr std::size_t kUsualBytesPerTask = 384;
 
 Event event_of(mesh::Transition& transition) {
   Event event{.at = transition.at, .subject = {}};
@@ -176,6 +178,8 @@ void Loop::turn(std::vector<Step> steps) {
   const std::uint64_t commit = last_commit_ + 1;
   store::Batch batch;
   Turn turn{.writer = {core_, now, commit, batch, ids_, parts_}};
+  turn.after_placement.reserve(steps.size());
+  turn.when_durable.reserve(steps.size() + 1);
   gate_.begin(commit);
 
   follow_clock(turn);
@@ -311,6 +315,7 @@ std::string Loop::engine_of(const NodeId& node) const {
 /// Puts into the batch what the store must hear of.
 void Loop::record(Turn& turn, mesh::Changes& changes) {
   store::Batch& batch = turn.writer.batch;
+  batch.reserve(changes.tasks.size() * kUsualBytesPerTask);
   for (const NodeId& id : changes.removed_nodes) batch.erase(Table::nodes, id.value);
   for (const auto& [node, durable] : changes.nodes) {
     if (durable) batch.put(Table::nodes, node->id().value, encode(*node));
@@ -319,6 +324,7 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
   for (const auto& [set, durable] : changes.sets) {
     if (durable) batch.put(Table::sets, set->id.view(), encode(*set));
   }
+  bool any_ended = false;
   for (const auto& [task, durable] : changes.tasks) {
     if (!durable) continue;
     if (is_final(task->status)) {
@@ -330,10 +336,12 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
         task->receipt = parts_.receipts.issue(batch, *task, engine);
       }
       record_ended(turn, *task);
+      any_ended = true;
     } else {
-      batch.put(Table::active, std::string(task->id.view()), encode(*task));
+      batch.put(Table::active, task->id.view(), encode(*task));
     }
   }
+  if (any_ended) record_counts(turn);
   parts_.receipts.append(batch);
   if (changes.last_epoch) {
     put_epoch(batch, *changes.last_epoch);
@@ -342,7 +350,7 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
 
 void Loop::record_ended(Turn& turn, const Task& task) {
   store::Batch& batch = turn.writer.batch;
-  const std::string id(task.id.view());
+  const std::string_view id = task.id.view();
   const std::string owned = owned_key(task.spec->owner, id);
   batch.erase(Table::active, id);
   batch.put(Table::finished, id, encode(task));
@@ -368,7 +376,6 @@ void Loop::record_ended(Turn& turn, const Task& task) {
     default:
       ++ended_.cancelled;
   }
-  record_counts(turn);
 }
 
 void Loop::record_counts(Turn& turn) const { put_ended(turn.writer.batch, ended_); }
@@ -399,6 +406,7 @@ void Loop::count(Time at, const mesh::Transition::OfTask& change) {
 
 void Loop::record_events(Turn& turn, std::vector<mesh::Transition> transitions) {
   Events events;
+  events.reserve(transitions.size());
   for (mesh::Transition& transition : transitions) {
     if (const auto* task = std::get_if<mesh::Transition::OfTask>(&transition.subject)) {
       count(transition.at, *task);
@@ -561,10 +569,14 @@ void Loop::arm_timer() {
   }
   if (options_.stepped) return;
   if (!wakes_at_) {
-    timer_.cancel();
+    timer_.expires_at({});
     return;
   }
-  timer_.expires_after(std::max(*wakes_at_ - steady(), Duration{1}));
+  // Setting the timer takes two system calls, and a turn that comes too early does no harm.
+  const auto now = std::chrono::steady_clock::now();
+  const auto due = now + std::max(*wakes_at_ - steady(), Duration{1});
+  if (timer_.expiry() > now && timer_.expiry() <= due + Duration{1}) return;
+  timer_.expires_at(due);
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (!cancelled) wake();
   });

@@ -29,7 +29,7 @@ std::uint64_t version_of(const Task& task) {
 }
 
 void write_content(json::Writer& writer, const Digest& digest, std::uint64_t size) {
-  writer.begin_object().member("sha256", digest.to_string()).member("size", size).end_object();
+  writer.begin_object().member("sha256", digest.text()).member("size", size).end_object();
 }
 
 Digest digest_of(const mesh::Payload& payload) {
@@ -46,12 +46,12 @@ void write_answers(json::Writer& writer, const Task& task) {
         .member("epoch", std::to_underlying(answer.lease.epoch))
         .member("exit_code", answer.result->exit_code);
     if (const auto& written = answer.result->written) {
-      writer.member("files_sha256", written->sha256.to_string());
+      writer.member("files_sha256", written->sha256.text());
     }
     if (!task.spec->is_private()) writer.member("gas_used", answer.result->gas_used);
     writer.member("judgement", to_string(answer.judgement))
         .member("node_id", answer.lease.node.value)
-        .member("output_sha256", answer.result->output_sha256.to_string())
+        .member("output_sha256", answer.result->output_sha256.text())
         .member("rank", answer.lease.rank)
         .member("status", to_string(answer.outcome))
         .end_object();
@@ -91,18 +91,18 @@ void write_verification(json::Writer& writer, const Task& task) {
   if (held.proof) {
     writer.key("bind").begin_array();
     for (const std::string& entry : held.proof->bind) writer.string(entry);
-    writer.end_array().member("circuit_id", held.proof->circuit.to_string());
+    writer.end_array().member("circuit_id", held.proof->circuit.text());
   }
   if (held.proof && held.proof->call) {
-    writer.member("constraints_sha256", held.proof->call->r1cs.to_string());
+    writer.member("constraints_sha256", held.proof->call->r1cs.text());
   }
   writer.member("mode", to_string(held.mode));
   if (held.mode == VerificationMode::recheck) {
     writer.member("probability", to_text(held.probability)).member("rechecked", task.rechecked);
   }
-  if (held.proof) writer.member("proof_id", task.evidence()->id.to_string());
+  if (held.proof) writer.member("proof_id", task.evidence()->id.text());
   if (held.proof && held.proof->call && held.proof->files) {
-    writer.member("proving_key_sha256", held.proof->files->proving_key.to_string());
+    writer.member("proving_key_sha256", held.proof->files->proving_key.text());
   }
   writer.end_object();
 }
@@ -147,8 +147,8 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   writer.end_array();
   if (spec.segment) writer.member("clock_ns", spec.segment->clock_ns);
   if (spec.is_private()) writer.member("commitment", spec.verification.proof->call->commitment);
-  writer.member("completed_at", to_rfc3339(task.updated_at))
-      .member("created_at", to_rfc3339(task.created_at))
+  writer.member("completed_at", rfc3339_text(task.updated_at))
+      .member("created_at", rfc3339_text(task.created_at))
       .member("engine", engine);
   writer.key("env").raw(environment(spec));
   writer.member("exit_code", result.exit_code);
@@ -172,7 +172,7 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
       .member("memory_mb", spec.limits.memory_mb)
       .member("output_bytes", spec.limits.output_bytes)
       .end_object()
-      .member("module_id", spec.module.to_string())
+      .member("module_id", spec.module.text())
       .key("output");
   write_content(writer, result.output_sha256, result.output.size);
   if (result.written) {
@@ -183,15 +183,15 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   if (task.reused) {
     writer.key("reused")
         .begin_object()
-        .member("receipt_id", task.reused->receipt.to_string())
-        .member("task_id", task.reused->task.to_string())
+        .member("receipt_id", task.reused->receipt.text())
+        .member("task_id", task.reused->task.text())
         .end_object();
   }
   writer.member("salt", to_hex(salt));
   const auto seed = task.reused ? task.reused->seed : spec.randomness();
   if (seed) writer.member("seed", *seed);
   writer.member("size", spec.requirements.min_nodes)
-      .member("task_id", task.id.to_string())
+      .member("task_id", task.id.text())
       .member("task_type", to_string(spec.type))
       .key("verification");
   write_asked(writer, task);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "record_members.hpp"
+#include "vcp/base/append.hpp"
 #include "vcp/base/big_endian.hpp"
 
 namespace vcp::coordinator {
@@ -46,7 +47,7 @@ bool is_whole(const mesh::Set& set) {
 }  // namespace
 
 std::string encode(const mesh::Node& node) { return encode_record(node); }
-std::string encode(const mesh::Task& task) { return encode_record(task); }
+[[gnu::flatten]] std::string encode(const mesh::Task& task) { return encode_record(task); }
 std::string encode(const mesh::Set& set) { return encode_record(set); }
 std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }
@@ -55,7 +56,7 @@ std::string encode(const Circuit& circuit) { return encode_record(circuit); }
 std::string encode(const AnswerRecord& record) { return encode_record(record); }
 std::string encode(const ContentRecord& record) { return encode_record(record); }
 std::string encode(const EndedCounts& counts) { return encode_record(counts); }
-std::string encode(const Events& events) { return encode_record(events); }
+[[gnu::flatten]] std::string encode(const Events& events) { return encode_record(events); }
 
 Result<mesh::Node> decode_node(std::string_view bytes) {
   return decode_record<mesh::Node>(bytes, "node");
@@ -92,9 +93,8 @@ Result<Events> decode_events(std::string_view bytes) {
 }
 
 std::string owned_key(std::string_view owner, std::string_view rest) {
-  std::string key(owner);
-  key.push_back('\0');
-  key.append(rest);
+  std::string key;
+  append(key, owner, '\0', rest);
   return key;
 }
 

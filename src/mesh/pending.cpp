@@ -4,64 +4,56 @@
 #include <algorithm>
 #include <bit>
 
+#include "vcp/base/append.hpp"
+
 namespace vcp::mesh {
 namespace {
 
 /// Classes without pending tasks that stay indexed, because more of the kind may come.
 constexpr std::size_t kIdleClasses = 32;
 
-void append(std::string& key, std::string_view text) {
-  const auto size = static_cast<std::uint32_t>(text.size());
-  key.append(reinterpret_cast<const char*>(&size), sizeof size);
-  key.append(text);
+void add_text(std::string& key, std::string_view text) {
+  append(key, object_bytes(text.size()), text);
 }
 
-void append(std::string& key, std::uint64_t number) {
-  key.append(reinterpret_cast<const char*>(&number), sizeof number);
-}
-
-void append(std::string& key, const std::optional<double>& number) {
-  key.push_back(number ? 1 : 0);
-  if (number) append(key, std::bit_cast<std::uint64_t>(*number));
+void add_bound(std::string& key, const std::optional<double>& bound) {
+  key.push_back(bound ? 1 : 0);
+  if (bound) key += object_bytes(std::bit_cast<std::uint64_t>(*bound));
 }
 
 /// Equal for tasks of one class, different for others.
 std::string class_key(const TaskSpec& spec, Strategy strategy) {
-  const Constraints& wanted = *spec.requirements.constraints;
   std::string key;
-  key.reserve(64);
-  append(key, spec.memory_mb());
-  key.push_back(static_cast<char>(strategy));
+  append(key, object_bytes(spec.memory_mb()), object_bytes(strategy));
+  if (spec.requirements.constraints.is_usual()) return key;
+  const Constraints& wanted = *spec.requirements.constraints;
   key.push_back(wanted.require_gpu ? 1 : 0);
   key.push_back(wanted.node_type ? static_cast<char>(*wanted.node_type) : '\xff');
-  append(key, wanted.min_health_score);
-  append(key, wanted.min_bandwidth_mbps);
-  append(key, wanted.max_latency_ms);
-  append(key, wanted.min_memory_gb);
-  append(key, wanted.regions.size());
-  for (const std::string& region : wanted.regions) append(key, region);
-  append(key, wanted.labels.size());
+  add_bound(key, wanted.min_health_score);
+  add_bound(key, wanted.min_bandwidth_mbps);
+  add_bound(key, wanted.max_latency_ms);
+  add_bound(key, wanted.min_memory_gb);
+  append(key, object_bytes(wanted.regions.size()), object_bytes(wanted.labels.size()));
+  for (const std::string& region : wanted.regions) add_text(key, region);
   for (const auto& [name, value] : wanted.labels) {
-    append(key, name);
+    add_text(key, name);
     key.push_back(value ? 1 : 0);
-    if (value) append(key, *value);
+    if (value) add_text(key, *value);
   }
-  for (const std::string& feature : wanted.features) append(key, feature);
+  for (const std::string& feature : wanted.features) add_text(key, feature);
   return key;
 }
 
 /// Equal for tasks that wait in one line, different for others.
 std::string line_key(const Task& task, const TaskClass* task_class, const Pending::Wish& wish) {
+  const std::string& owner = task.spec->owner;
   std::string key;
-  key.reserve(64);
-  append(key, std::bit_cast<std::uint64_t>(task_class));
-  key.push_back(static_cast<char>(below_top(*task.spec)));
-  key.push_back(wish.continuing ? 1 : 0);
-  append(key, std::uint64_t{wish.width});
-  append(key, task.spec->owner);
-  append(key, wish.excluded.size());
-  for (const NodeId& node : wish.excluded) append(key, node.value);
-  for (const std::string& each : wish.excluded_owners) append(key, each);
+  append(key, object_bytes(std::bit_cast<std::uintptr_t>(task_class)),
+         object_bytes(below_top(*task.spec)), object_bytes(wish.continuing),
+         object_bytes(wish.width), object_bytes(wish.excluded.size()), object_bytes(owner.size()),
+         owner);
+  for (const NodeId& node : wish.excluded) add_text(key, node.value);
+  for (const std::string& each : wish.excluded_owners) add_text(key, each);
   return key;
 }
 

@@ -12,7 +12,7 @@ namespace vcp::protocol {
 using json::Kind;
 using json::Value;
 
-void FieldErrors::add(std::string pointer, std::string detail) {
+[[gnu::cold, gnu::noinline]] void FieldErrors::add(std::string pointer, std::string detail) {
   ++count_;
   if (errors_.size() < kMaxKept) errors_.push_back({std::move(pointer), std::move(detail)});
 }
@@ -26,7 +26,8 @@ Result<> FieldErrors::result() const {
       Error{.code = Code::invalid, .message = std::move(message), .fields = errors_});
 }
 
-Fields::Fields(Value value, std::string pointer, FieldErrors& errors, Reading reading)
+[[gnu::flatten]] Fields::Fields(Value value, std::string pointer, FieldErrors& errors,
+                                Reading reading)
     : pointer_(std::move(pointer)), errors_(errors), reading_(reading) {
   if (!value.is(Kind::object)) {
     errors_.add(pointer_, "must be an object");
@@ -35,7 +36,7 @@ Fields::Fields(Value value, std::string pointer, FieldErrors& errors, Reading re
   members_.reserve(value.size());
   for (const json::Item& item : value) {
     if (reading != Reading::strict && item.value.is(Kind::null)) continue;
-    members_.push_back({item.name, item.value, false});
+    members_.emplace_back(item.name, item.value, false);
     names_ |= json::name_bit(item.name);
   }
 }
@@ -45,8 +46,7 @@ std::size_t Fields::position(std::string_view name) const {
                                   members_.begin());
 }
 
-Fields::Member* Fields::find(std::string_view name) {
-  if (!may_have(name)) return nullptr;
+[[gnu::flatten]] Fields::Member* Fields::find(std::string_view name) {
   const std::size_t at = position(name);
   if (at == members_.size()) return nullptr;
   members_[at].read = true;
@@ -163,9 +163,11 @@ std::optional<Time> Fields::time(std::string_view name) {
 std::optional<Fields> Fields::object(std::string_view name) {
   const Member* member = find(name);
   if (!member) return std::nullopt;
-  Fields fields(member->value, pointer(name), errors_, reading_);
-  if (!member->value.is(Kind::object)) return std::nullopt;
-  return fields;
+  if (!member->value.is(Kind::object)) {
+    fail(name, "must be an object");
+    return std::nullopt;
+  }
+  return std::optional<Fields>(std::in_place, member->value, pointer(name), errors_, reading_);
 }
 
 std::vector<std::string_view> Fields::unread() const {

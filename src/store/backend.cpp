@@ -8,6 +8,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "vcp/base/append.hpp"
+
 namespace vcp::store {
 namespace {
 
@@ -47,9 +49,7 @@ void Batch::add(const Write& write) {
                       .value_bytes = length(write.value),
                       .table = write.table,
                       .erase = write.erase ? std::uint8_t{1} : std::uint8_t{0}};
-  arena_.append(reinterpret_cast<const char*>(&header), sizeof header);
-  arena_ += write.key;
-  arena_ += write.value;
+  vcp::append(arena_, object_bytes(header), write.key, write.value);
   ++size_;
 }
 

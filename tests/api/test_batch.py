@@ -31,6 +31,16 @@ def test_every_line_is_answered_in_order(client, module):
     assert {item["task_id"] for item in client.items("tasks")} == set(ids)
 
 
+def test_lines_that_wait_or_fail_keep_their_places_in_a_long_batch(client, module):
+    kinds = ({}, {"priority": 99}, {"inputs": "x" * 70_000})  # the last is stored as a blob first
+    chosen = [kinds[(i % 50 == 7) + 2 * (i % 50 == 49)] for i in range(200)]
+    answers = tasks.batch(client, tasks.lines(*(one(module, **{"priority": i % 10, **kind})
+                                                for i, kind in enumerate(chosen))))
+    assert [a["index"] for a in answers if "problem" in a] == [7, 57, 107, 157]
+    assert ({item["task_id"]: item["priority"] for item in client.items("tasks")}
+            == {a["task_id"]: a["index"] % 10 for a in answers if "task_id" in a})
+
+
 def test_a_task_of_a_batch_is_a_task(client, module):
     answer, = tasks.batch(client, tasks.lines(one(module, inputs={"x": 1})))
     task = ok(client.get(f"tasks/{answer['task_id']}"))

@@ -53,12 +53,12 @@ class Fields {
   Fields(json::Value value, std::string pointer, FieldErrors& errors,
          Reading reading = Reading::strict);
 
-  [[nodiscard]] bool has(std::string_view name) const {
+  [[nodiscard, gnu::always_inline]] bool has(std::string_view name) const {
     return may_have(name) && position(name) < members_.size();
   }
 
   /// False only if it is not there; costs next to nothing for a name known to the compiler.
-  [[nodiscard]] bool may_have(std::string_view name) const {
+  [[nodiscard, gnu::always_inline]] bool may_have(std::string_view name) const {
     return (names_ & json::name_bit(name)) != 0;
   }
 

@@ -151,18 +151,27 @@ void read_members(Fields& fields, Records&... records) {
   (describe(members, records), ...);
 }
 
-/// What `read` makes of the members of an object: `invalid` with each that is wrong, and with those
+/// Lets `read` ask for the members of an object: `invalid` with each that is wrong, and with those
 /// that it did not ask for.
 template <class Read>
-[[nodiscard]] auto read_object(json::Value value, Read read, Reading reading = Reading::strict)
-    -> Result<decltype(read(std::declval<Fields&>()))> {
+[[nodiscard]] Result<> visit_object(json::Value value, Read read,
+                                    Reading reading = Reading::strict) {
   FieldErrors errors;
   Fields fields(value, "", errors, reading);
-  if (!value.is(json::Kind::object)) return std::unexpected(errors.result().error());
-  auto message = read(fields);
+  if (value.is(json::Kind::object)) read(fields);
   fields.finish();
-  if (const Result<> wrong = errors.result(); !wrong) return std::unexpected(wrong.error());
-  return message;
+  return errors.result();
+}
+
+/// The same, with what `read` makes of them.
+template <class Read, class Message = std::invoke_result_t<Read, Fields&>>
+[[nodiscard]] Result<Message> read_object(json::Value value, Read read,
+                                          Reading reading = Reading::strict) {
+  std::optional<Message> message;
+  Result<> valid =
+      visit_object(value, [&](Fields& fields) { message.emplace(read(fields)); }, reading);
+  if (!valid) return std::unexpected(std::move(valid.error()));
+  return std::move(*message);
 }
 
 /// A message of which its description says all.

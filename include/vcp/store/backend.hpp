@@ -63,6 +63,9 @@ class Batch {
   /// Adds the writes of `other` after those that are here.
   void append(const Batch& other);
 
+  /// Makes room for writes of so many more bytes.
+  void reserve(std::size_t more) { arena_.reserve(arena_.size() + more); }
+
   /// Forgets the writes and keeps the memory.
   void clear();
 
