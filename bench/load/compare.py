@@ -4,6 +4,7 @@
 
     bench/load/compare.py                          # everything, some minutes
     bench/load/compare.py health submit64 --rounds 7 --nice -10
+    bench/load/compare.py --bin-dir OLD/bin --bin-dir build/release/bin    # two builds in turns
 
 vcpd runs on loopback with one I/O thread and a fresh directory for each measurement; nginx has one
 worker. Both are measured by vcp-load; --wrk takes wrk instead where it can. What nginx does with
@@ -11,7 +12,9 @@ a request without touching a disk is the yardstick of the machine, and of its mo
 """
 
 import argparse
+import collections
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -86,10 +89,11 @@ def nginx():
 class Bench:
     """What every measurement needs: the programs, the options, and nginx's URL."""
 
-    def __init__(self, options, nginx_url):
+    def __init__(self, options, nginx_url, bin_dir):
         self.options = options
         self.nginx_url = nginx_url
-        self.programs = Programs(options.bin_dir)
+        self.bin_dir = bin_dir
+        self.programs = Programs(bin_dir)
 
     def load(self, url, scenario, *args, token_file=None):
         """The `requests` of vcp-load's report."""
@@ -183,56 +187,82 @@ def end_to_end(nodes, slots):
     return measure
 
 
-def latency(bench):
+def synced_writes(daemon):
+    """How many there were so far, and the seconds that they took."""
+    metrics = daemon.admin.get("/metrics").body.decode()
+    return [float(re.search(rf"^vcp_commit_seconds_{name} (\S+)", metrics, re.MULTILINE)[1])
+            for name in ("count", "sum")]
+
+
+def single_tasks(bench):
+    """The median milliseconds from submission to answer, and the mean of a synced write."""
     with bench.vcpd() as daemon, bench.nodes(daemon, 1, 256):
         bench.against(daemon, "latency", "--count", 20)
-        return bench.against(daemon, "latency", "--count", 500)[0]["latency_us"]["p50"] / 1000
+        before = synced_writes(daemon)
+        median = bench.against(daemon, "latency", "--count", 500)[0]["latency_us"]["p50"]
+        writes, seconds = (now - then for now, then in zip(synced_writes(daemon), before))
+        return median / 1000, 1000 * seconds / writes
+
+
+def latency(bench):
+    return single_tasks(bench)[0]
+
+
+def beyond_writes(bench):
+    task, write = single_tasks(bench)
+    return task - 2 * write
 
 
 # Not of the normal build, so only where they are named.
 EXTRA = {"transport", "submit1"}
 
-# Name: what is measured, how, its unit, and whether nginx is a yardstick for it.
+# Name: what is measured, how, and its unit. Rates are compared with nginx's.
 SUBJECTS = {
-    "transport": ("GET /health without a coordinator", transport, "/s", True),
-    "health": ("GET /health, 64 connections", health, "/s", True),
-    "submit1": ("POST /tasks, durable, 1 connection", submit(1), "/s", True),
-    "submit32": ("POST /tasks, durable, 32 connections", submit(32), "/s", True),
-    "submit64": ("POST /tasks, durable, 64 connections", submit(64), "/s", True),
-    "batch": ("POST /tasks/batch, 200,000 lines", batch, "/s", False),
-    "e2e1": ("10,000 tasks end to end, 1 node of 256 slots", end_to_end(1, 256), "/s", False),
-    "e2e10": ("10,000 tasks end to end, 10 nodes of 32 slots", end_to_end(10, 32), "/s", False),
-    "latency": ("a single task, submission to answer, p50", latency, "ms", False),
+    "transport": ("GET /health without a coordinator", transport, "/s"),
+    "health": ("GET /health, 64 connections", health, "/s"),
+    "submit1": ("POST /tasks, durable, 1 connection", submit(1), "/s"),
+    "submit32": ("POST /tasks, durable, 32 connections", submit(32), "/s"),
+    "submit64": ("POST /tasks, durable, 64 connections", submit(64), "/s"),
+    "batch": ("POST /tasks/batch, 200,000 lines", batch, "/s"),
+    "e2e1": ("10,000 tasks end to end, 1 node of 256 slots", end_to_end(1, 256), "/s"),
+    "e2e10": ("10,000 tasks end to end, 10 nodes of 32 slots", end_to_end(10, 32), "/s"),
+    "latency": ("a single task, submission to answer, p50", latency, "ms"),
+    "beyond": ("the same beyond its two synced writes", beyond_writes, "ms"),
 }
 
 
-def measure_all(bench, names):
+def with_unit(figure, unit):
+    return f"{figure:,.{2 if unit == 'ms' else 0}f} {unit}"
+
+
+def measure_all(benches, names, rounds):
     """The rounds in turns, so that what disturbs one disturbs its neighbours too."""
-    figures = {name: [] for name in names}
-    ratios = {name: [] for name in names}
-    for number in range(bench.options.rounds):
-        for name in names:
-            _, measure, unit, has_peer = SUBJECTS[name]
-            peer = bench.health(bench.nginx_url) if has_peer else None
+    figures, ratios = collections.defaultdict(list), collections.defaultdict(list)
+    for number, name in itertools.product(range(rounds), names):
+        _, measure, unit = SUBJECTS[name]
+        peer = benches[0].health(benches[0].nginx_url) if unit == "/s" else None
+        for bench in benches:
             figure = measure(bench)
-            figures[name].append(figure)
+            figures[bench.bin_dir, name].append(figure)
             beside = ""
             if peer:
-                ratios[name].append(figure / peer)
+                ratios[bench.bin_dir, name].append(figure / peer)
                 beside = f"   nginx {peer:10,.0f} /s   ratio {figure / peer:.2f}"
-            print(f"round {number + 1}  {name:9} {figure:12,.1f} {unit}{beside}", flush=True)
+            print(f"round {number + 1}  {name:9} {with_unit(figure, unit):>12}{beside}", flush=True)
     return figures, ratios
 
 
 def print_medians(figures, ratios):
-    print("\nmedians (least to greatest):")
-    for name, values in figures.items():
-        what, _, unit, _ = SUBJECTS[name]
-        line = (f"{what:48} {statistics.median(values):12,.1f} {unit}"
-                f"  ({min(values):,.1f} to {max(values):,.1f})")
-        if ratios[name]:
-            line += f"   {statistics.median(ratios[name]):.2f} × nginx"
-        print(line)
+    for bin_dir in dict.fromkeys(build for build, _ in figures):
+        print(f"\nmedians (least to greatest) of {bin_dir}:")
+        for name in (subject for build, subject in figures if build == bin_dir):
+            what, _, unit = SUBJECTS[name]
+            values = figures[bin_dir, name]
+            line = (f"{what:48} {with_unit(statistics.median(values), unit):>12}"
+                    f"  ({with_unit(min(values), unit)} to {with_unit(max(values), unit)})")
+            if ratios[bin_dir, name]:
+                line += f"   {statistics.median(ratios[bin_dir, name]):.2f} × nginx"
+            print(line)
 
 
 def parse_options():
@@ -241,7 +271,9 @@ def parse_options():
     parser.add_argument("subject", nargs="*", help=f"what to measure: {', '.join(SUBJECTS)}; "
                                                    "if none is named, all but "
                                                    f"{' and '.join(sorted(EXTRA))}")
-    parser.add_argument("--bin-dir", default="build/release/bin", help="where the programs are")
+    parser.add_argument("--bin-dir", action="append", default=argparse.SUPPRESS,
+                        help="where the programs are, build/release/bin by default; "
+                             "repeat it to compare builds")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=3, help="of each measurement of a rate")
     parser.add_argument("--directory", help="where data directories are made, on a real disk")
@@ -259,9 +291,10 @@ def main():
     if options.nice is not None:
         os.setpriority(os.PRIO_PROCESS, 0, options.nice)
     with nginx() as url:
-        bench = Bench(options, url)
+        benches = [Bench(options, url, bin_dir)
+                   for bin_dir in getattr(options, "bin_dir", ["build/release/bin"])]
         names = options.subject or [name for name in SUBJECTS if name not in EXTRA]
-        print_medians(*measure_all(bench, names))
+        print_medians(*measure_all(benches, names, options.rounds))
 
 
 if __name__ == "__main__":

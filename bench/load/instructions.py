@@ -15,6 +15,7 @@ import http.client
 import json
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -178,6 +179,8 @@ def main():
     parser.add_argument("subject", nargs="*",
                         help=f"of {', '.join(SUBJECTS)}; all if none is named")
     parser.add_argument("--bin-dir", default="build/release/bin", help="where the programs are")
+    parser.add_argument("--profiles", type=pathlib.Path, metavar="DIRECTORY",
+                        help="keep callgrind's profiles there, for callgrind_annotate")
     options = parser.parse_args()
     for name in options.subject:
         if name not in SUBJECTS:
@@ -187,6 +190,9 @@ def main():
     for subject in options.subject or SUBJECTS:
         with tempfile.TemporaryDirectory(prefix="vcp-count-") as directory:
             figures = count(programs, subject, pathlib.Path(directory))
+            if options.profiles:
+                options.profiles.mkdir(parents=True, exist_ok=True)
+                shutil.copy(f"{directory}/instructions/profile.1", options.profiles / subject)
         row = [figures[column] for column in COLUMNS]
         print(f"{SUBJECTS[subject][0]:30}",
               *(f"{figure:14,.{0 if figure > 100 else 4}f}" for figure in row), flush=True)

@@ -49,9 +49,9 @@ def main():
         for name, make in (("PostgreSQL", Database), ("with a standby", Replicated)):
             databases[name] = make()
             running.callback(databases[name].end)
-        bench = Bench(options, None)
+        bench = Bench(options, None, options.bin_dir)
         for subject in options.subject:
-            what, measure, unit, _ = compare.SUBJECTS[subject]
+            what, measure, unit = compare.SUBJECTS[subject]
             figures = {name: [] for name in databases}
             for _ in range(options.rounds):
                 for name, bench.database in databases.items():
