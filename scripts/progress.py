@@ -19,9 +19,10 @@ import time
 REPORT_SECONDS = 30
 
 SAMPLE = b'#include <regex>\nstd::regex sample("");\n'
-# The processor time of each part as a multiple of the sample's, and how many cores it can use.
-WASMTIME_COST, WASMTIME_CORES = 120, 1.8
-OWN_COST, OWN_CORES = 148, 7
+# The processor time of each part as a multiple of the sample's, which is compiled beside the build,
+# and how many cores the part can use.
+WASMTIME_COST, WASMTIME_CORES = 100, 1.8
+OWN_COST, OWN_CORES = 105, 7
 OWN_STEPS = 57
 
 
@@ -38,11 +39,11 @@ class Build:
     >>> build.take("   Compiling syn v2.0.1", now=1), build.take("error: no", now=2)
     (True, False)
     >>> build.report(now=60, sample=5)
-    'Wasmtime, crate 1 (syn): about 11 min left'
+    'Wasmtime, crate 1 (syn): about 9 min left'
     >>> build.take("[1/55] Building", now=300) and build.take("[44/55] Linking", now=500)
     True
     >>> build.report(now=500, sample=5)
-    'Ambient VCP, step 44 of 55: about 3 min left'
+    'Ambient VCP, step 44 of 55: about 1 min left'
 
     A build that is slower than the sample promised is judged by its pace.
 
