@@ -176,8 +176,8 @@ class Encoder {
   }
 
   std::string out_;
-  std::array<char, kMostRecords>
-      buffer_;  // what follows: most fields are too short for a string's append
+  // The bytes that follow `out_`. Most fields are too short to be worth a string's append.
+  std::array<char, kMostRecords> buffer_;
   std::size_t size_ = 0;
 };
 

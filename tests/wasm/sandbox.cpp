@@ -11,7 +11,7 @@ namespace vcp::wasm {
 namespace {
 
 template <class T>
-T must(Result<T> result) {
+T value_or_throw(Result<T> result) {
   if (!result) throw std::runtime_error(result.error().message);
   return std::move(*result);
 }
@@ -23,19 +23,20 @@ Compiler compiler(CompileLimits limits) {
 }
 
 const Engine& engine() {
-  static const Engine kEngine = must(Engine::create());
+  static const Engine kEngine = value_or_throw(Engine::create());
   return kEngine;
 }
 
-std::string assemble(std::string_view wat) { return must(compiler().wat_to_wasm(wat)); }
+std::string assemble(std::string_view wat) { return value_or_throw(compiler().wat_to_wasm(wat)); }
 
 std::shared_ptr<const CompiledModule> load_binary(const std::string& binary,
                                                   std::span<const Import> host) {
   static std::map<std::string, std::shared_ptr<const CompiledModule>> loaded;
   auto found = loaded.find(binary);
   if (found == loaded.end()) {
-    auto info = must(inspect(binary, {}, host));
-    auto module = must(engine().load(std::move(info), must(compiler().compile(binary))));
+    auto info = value_or_throw(inspect(binary, {}, host));
+    auto module =
+        value_or_throw(engine().load(std::move(info), value_or_throw(compiler().compile(binary))));
     found = loaded.emplace(binary, std::move(module)).first;
   }
   return found->second;
