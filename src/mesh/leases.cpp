@@ -74,7 +74,7 @@ void Core::State::place_again(Epoch epoch) {
 }
 
 void Core::take_back(Time now, const Lease& lease) {
-  state_->now = now;
+  state_->go_to(now);
   state_->place_again(lease.epoch);
 }
 

@@ -54,6 +54,16 @@ TEST_P(ClockIsSet, ABackOffEndsInTime) {
   EXPECT_EQ(mesh_.lease("a").size(), 1U);
 }
 
+TEST_P(ClockIsSet, ALeaseThatIsTakenBackIsPlacedAgainAtOnce) {
+  mesh_.add_node("a");
+  mesh_.set_clock(GetParam());
+  const TaskPtr task = mesh_.submit();
+  mesh_.core().take_back(mesh_.now(), mesh_.lease("a").at(0).lease);
+  mesh_.pass(Duration::zero());
+  EXPECT_EQ(mesh_.task(task)->updated_at, mesh_.now());
+  EXPECT_EQ(mesh_.lease("a").size(), 1U);
+}
+
 TEST_P(ClockIsSet, WhatIsToldIsTheTimeOfDay) {
   mesh_.add_node("a");
   mesh_.set_clock(GetParam());
