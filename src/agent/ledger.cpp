@@ -67,7 +67,8 @@ HeldPtr Ledger::accept(Lease lease) {
 
 std::optional<Ledger::Refusal> Ledger::refusal_of(const Lease& lease) const {
   if (closed_) return Refusal{"the node is shutting down"};
-  if (held_.size() > bounds_.slots && slots_in_use() > bounds_.slots) {
+  // Results that were sent take no slot: the coordinator may have given a lease for them already.
+  if (held_.size() - sent_ > bounds_.slots) {
     return Refusal{"the node has no free slot"};
   }
   if (lease.proof && !lease.proof->proving_key) {
@@ -83,13 +84,6 @@ std::optional<Ledger::Refusal> Ledger::refusal_of(const Lease& lease) const {
     return Refusal{"its time limit is longer than this node allows", true};
   }
   return std::nullopt;
-}
-
-/// Results that were sent take none: the coordinator may have given the next lease for them
-/// already.
-std::size_t Ledger::slots_in_use() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(held_, [](const auto& entry) { return !is_sent(*entry.second); }));
 }
 
 void Ledger::bound_output(Held& held) const {
@@ -137,6 +131,7 @@ HeldPtr Ledger::take() {
   enter(*held, Held::State::running);
   running_.push_back(held);
   running_memory_mb_ += held->lease.needed_mb();
+  if (can_start()) startable_.notify_one();  // a large task may have made room for several
   return held;
 }
 
@@ -194,6 +189,7 @@ std::vector<Report> Ledger::take_finished(std::size_t max_count, std::size_t max
     if (!reports.empty() && bytes > max_bytes) break;
     reports.push_back(std::move(next));
     finished_.front()->report.reset();
+    if (is_sent(*finished_.front())) ++sent_;
     finished_.pop_front();
   }
   return reports;
@@ -208,6 +204,7 @@ void Ledger::give_back(std::vector<Report> reports) {
       drop_finished(report.epoch);
       continue;
     }
+    if (is_sent(*found->second)) --sent_;
     found->second->report = std::move(report);
     finished_.push_back(found->second);
   }
@@ -221,6 +218,7 @@ void Ledger::settle(Epoch epoch) {
 void Ledger::drop_finished(Epoch epoch) {
   const auto found = held_.find(epoch);
   if (found == held_.end()) return;
+  if (is_sent(*found->second)) --sent_;
   const std::uint64_t sent = found->second->file_bytes;
   held_.erase(found);
   if (sent == 0) return;
@@ -244,6 +242,7 @@ void Ledger::cancel_all() {
   std::scoped_lock lock(mutex_);
   auto all = std::exchange(held_, {});
   finished_.clear();
+  sent_ = 0;
   unsent_file_bytes_ = 0;
   for (auto& [epoch, held] : all) {
     if (held->state != Held::State::finished) discard(held);

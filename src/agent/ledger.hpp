@@ -133,7 +133,6 @@ class Ledger {
     bool unfit = false;  ///< this node can never run it
   };
   [[nodiscard]] std::optional<Refusal> refusal_of(const Lease& lease) const;
-  [[nodiscard]] std::size_t slots_in_use() const;
   void bound_output(Held& held) const;
   void hand_back(const std::vector<HeldPtr>& leases);
   void end(const HeldPtr& held, Status status, std::string detail, bool unfit = false);
@@ -152,6 +151,7 @@ class Ledger {
   std::deque<HeldPtr> waiting_;
   std::deque<HeldPtr> finished_;
   std::vector<HeldPtr> running_;
+  std::size_t sent_ = 0;  // of `held_`
   std::uint64_t running_memory_mb_ = 0;
   std::uint64_t unsent_file_bytes_ = 0;
   std::optional<Load::Seconds> per_task_;

@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
+#include <future>
 #include <thread>
 
 namespace vcp::agent {
@@ -123,6 +126,14 @@ TEST_F(LedgerTest, ALeaseInExchangeForAResultThatWasSentIsTaken) {
   EXPECT_FALSE(ledger_.accept(sized_lease(17)));
 }
 
+TEST_F(LedgerTest, AResultThatCouldNotBeSentTakesItsSlotAgain) {
+  for (std::uint64_t epoch = 1; epoch <= 8; ++epoch) accept_ready(epoch);
+  const HeldPtr held = ledger_.take();
+  ledger_.finish(held, ok(held), kQuick);
+  ledger_.give_back(finished());
+  EXPECT_EQ(ledger_.accept(sized_lease(9)), nullptr);
+}
+
 TEST_F(LedgerTest, OutputIsBoundedByTheMemoryOfTheNode) {
   Lease greedy = sized_lease(1);
   greedy.limits.output_bytes = std::uint64_t{1} << 40;
@@ -180,6 +191,27 @@ TEST_F(LedgerTest, WhatDoesNotFitNowWaitsForMemory) {
   ledger_.finish(first, ok(first), kQuick);
   taker.join();
   EXPECT_EQ(second->lease.epoch, Epoch{2});
+}
+
+TEST_F(LedgerTest, AllThatFitStartWhenALargeTaskEnds) {
+  // Several times, because it shows only if the takers are asleep by then.
+  for (std::uint64_t epoch = 0; epoch < 150; epoch += 3) {
+    accept_ready(epoch + 1, 100);
+    const HeldPtr large = ledger_.take();
+    accept_ready(epoch + 2);
+    accept_ready(epoch + 3);
+    const auto take = [this] { return ledger_.take(); };
+    std::array takers{std::async(std::launch::async, take), std::async(std::launch::async, take)};
+    std::this_thread::yield();
+    ledger_.finish(large, ok(large), kQuick);
+    const bool all_started = std::ranges::all_of(takers, [](const auto& taker) {
+      return taker.wait_for(std::chrono::seconds(20)) == std::future_status::ready;
+    });
+    if (!all_started) ledger_.shut_down();
+    ASSERT_TRUE(all_started);
+    ledger_.cancel_all();
+    for (auto& taker : takers) ledger_.finish(taker.get(), {}, kQuick);
+  }
 }
 
 TEST_F(LedgerTest, ACancelledLeaseThatWaitsIsDroppedWithoutAWord) {
