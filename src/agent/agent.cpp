@@ -44,6 +44,10 @@ constexpr seconds kFilesPause{2};
 constexpr std::size_t kMaxReports = 1024;
 constexpr std::size_t kMaxReportBytes = 4 << 20;
 
+/// Requests with results that may be on their way at once: the coordinator reads one while it
+/// writes the other to disk.
+constexpr int kReporters = 2;
+
 /// How long results may still be handed in after the grace.
 constexpr seconds kReportGrace{5};
 
@@ -122,7 +126,8 @@ class Agent::Impl {
   std::atomic<bool> stop_requested_{false};
   std::atomic<bool> registered_{false};
   std::atomic<int> loops_{0};
-  std::atomic<int> sending_files_{0};  // results
+  std::atomic<int> sending_files_{0};      // results
+  std::atomic<int> pausing_reporters_{0};  // after a failure; the others wait with them
   std::atomic<std::uint64_t> reported_{0};
 
   Contact contact_;
@@ -187,7 +192,7 @@ Async<Result<>> Agent::Impl::run() {
   start(watch());
   start(keep_in_touch());
   start(poll());
-  start(hand_in());
+  for (int i = 0; i < kReporters; ++i) start(hand_in());
   std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
   start(log_sharing_.run(std::move(is_ending)));
   while (!stop_requested_) co_await stop_wakeup_.wait(std::chrono::minutes(1));
@@ -352,7 +357,8 @@ Async<void> Agent::Impl::hand_in() {
   int failures = 0;  // in a row: the log has one line of them
   while (true) {
     if (auto time = time_to_gather(load()); time.count() > 0) co_await pause(time);
-    std::vector<Report> reports = ledger_.take_finished(max_reports, kMaxReportBytes);
+    std::vector<Report> reports;
+    if (pausing_reporters_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
     send_files_apart(reports);
     if (reports.empty()) {
       if (stage_ == Stage::stopped) break;
@@ -382,7 +388,9 @@ Async<void> Agent::Impl::hand_in() {
     }
     ledger_.give_back(std::move(reports));
     if (stage_ == Stage::stopped) break;
+    ++pausing_reporters_;
     co_await pause_after_failure(backoff);
+    --pausing_reporters_;
   }
 }
 
@@ -582,9 +590,10 @@ Async<void> Agent::Impl::drain() {
   }
 
   stage_ = Stage::stopped;
-  for (Wakeup* wakeup : {&report_wakeup_, &touch_wakeup_}) wakeup->notify();
+  touch_wakeup_.notify();
   while (loops_ > 0 || fetcher_.active() > 0) {
-    link_.interrupt();  // again: a request may have begun just after the last time
+    report_wakeup_.notify();  // one reporter each time
+    link_.interrupt();        // again: a request may have begun just after the last time
     link_.give_up_files();
     co_await settled_wakeup_.wait(milliseconds(100));
   }

@@ -17,7 +17,7 @@ class Wakeup {
 
   void notify();
 
-  /// Until notified, or until the time is up. One waiter at a time.
+  /// Until notified, or until the time is up. Of several waiters, the one that came first is woken.
   [[nodiscard]] Async<void> wait(std::chrono::milliseconds at_most);
 
  private:

@@ -153,6 +153,36 @@ TEST_F(AgentTest, HandsInAgainUntilTheCoordinatorTakesIt) {
   EXPECT_EQ(link_.reports.size(), 1U);
 }
 
+TEST_F(AgentTest, HandsInAResultWhileAnotherIsOnItsWay) {
+  link_.pending.push_back(lease(1));
+  link_.answers_after_reports = 2;
+  bool second_is_given = false;
+  ASSERT_TRUE(run_until([&] {
+    if (link_.reports.size() == 1 && !std::exchange(second_is_given, true)) {
+      link_.pending.push_back(lease(2));
+    }
+    return link_.reports.size() == 2;
+  }));
+}
+
+TEST_F(AgentTest, SendsNoLaterResultToACoordinatorThatAsksForAPause) {
+  link_.pending.push_back(lease(1));
+  link_.report_errors = {error(Code::unavailable)};
+  link_.pause = std::chrono::minutes(1);
+  std::optional<int> beats;  // when the second lease was given
+  bool insisted = false;
+  ASSERT_TRUE(run_until([&] {
+    if (link_.report_errors.empty() && !beats) {
+      beats = link_.heartbeats;
+      link_.pending.push_back(lease(2));
+    }
+    insisted = !link_.reports.empty();
+    return insisted || (beats && link_.heartbeats >= *beats + 3);
+  }));
+  EXPECT_FALSE(insisted);
+  EXPECT_EQ(link_.reports.size(), 2U) << "handed in before it ends";
+}
+
 TEST_F(AgentTest, LeavesACoordinatorAloneThatAsksForIt) {
   link_.pending.push_back(lease(1));
   link_.report_errors = {error(Code::unavailable)};

@@ -27,7 +27,8 @@ class FakeLink final : public agent::Link {
   std::optional<Error> error_of_registering_again;
   std::deque<Error> heartbeat_errors;
   std::deque<Error> report_errors;
-  std::chrono::milliseconds pause{0};  ///< that it asks for
+  std::size_t answers_after_reports = 0;  ///< no results are answered before so many have come
+  std::chrono::milliseconds pause{0};     ///< that it asks for
   std::vector<protocol::LeaseName> cancelled;
   std::vector<agent::FollowedLog> followed;
 
@@ -82,6 +83,10 @@ class FakeLink final : public agent::Link {
       std::span<const agent::Report> sent) override {
     if (auto error = next(report_errors)) co_return std::unexpected(std::move(*error));
     reports.insert(reports.end(), sent.begin(), sent.end());
+    while (reports.size() < answers_after_reports) {
+      Timer timer(executor_, std::chrono::milliseconds(1));
+      co_await timer.async_wait(use_async);
+    }
     co_return std::vector<agent::Settlement>(sent.size(), agent::Settlement::accepted);
   }
 
