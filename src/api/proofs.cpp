@@ -58,7 +58,7 @@ Result<std::string> verify_one(State& api, const http::Request& request) {
   const auto body = document.parse(request.body);
   if (!body) return std::unexpected(body.error());
   FieldErrors errors;
-  Fields fields(*body, "", errors);
+  Fields fields(*body, errors);
   const auto task = fields.text("task_id", {0, kMaxTaskId});
   const auto circuit = take_circuit(api, request.principal, fields);
   if (!circuit) return std::unexpected(circuit.error());
@@ -95,7 +95,7 @@ Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) 
   const auto body = batch.document.parse(request.body);
   if (!body) return std::unexpected(body.error());
   FieldErrors errors;
-  Fields fields(*body, "", errors);
+  Fields fields(*body, errors);
   const auto proofs = fields.value("proofs");
   if (!proofs) {
     fields.fail("proofs", "missing");
@@ -116,7 +116,7 @@ Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) 
 /// A proof that cannot be read harms no other.
 zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) {
   FieldErrors errors;
-  Fields fields(item, "", errors);
+  Fields fields(item, errors);
   auto presentation = take_presentation(circuit, item, fields);
   if (presentation) return std::move(*presentation);
   return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};

@@ -48,6 +48,7 @@ void check_input(Fields& fields) {
 
 /// Paths must be good, and able to stand side by side on every file system.
 void check_files(Fields& fields, const std::vector<GivenFile>& files) {
+  if (files.empty()) return;
   PathSet paths;
   for (std::size_t i = 0; i < files.size(); ++i) {
     const GivenFile& file = files[i];

@@ -125,7 +125,7 @@ Async<Handled> list_files(State& api, http::Request& request) {
   const std::span<const TaskFile> page(begin, begin + count);
   std::string items;
   json::Writer writer(items);
-  protocol::write_value(writer, page, {}, Empty::written);
+  protocol::write_value(writer, page, Text::any, Empty::written);
   std::optional<std::string> next;
   if (begin + count != all.end()) next = page.back().path;
   co_return list_response(request, std::move(items), next);

@@ -68,7 +68,7 @@ Async<Handled> list_usage(State& api, http::Request& request) {
     last = owner;
     UsageAnswer answer{.owner = owner, .stored = bytes};
     if (most != UINT64_MAX) answer.most = most;
-    protocol::write_value(writer, answer, {}, Empty::written);
+    protocol::write_value(writer, answer, Text::any, Empty::written);
   }
   writer.end_array();
   co_return list_response(request, std::move(items), next);

@@ -2,10 +2,12 @@
 #include "vcp/base/encoding.hpp"
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <cstring>
 
 #include "utf8.hpp"
+#include "vcp/base/scan.hpp"
 
 namespace vcp {
 namespace {
@@ -28,20 +30,6 @@ constexpr DigitValues digit_values(std::string_view digits, int shift = 0) {
   return values;
 }
 
-constexpr DigitValues hex_values() {
-  DigitValues values = digit_values(kHexDigits);
-  for (const char c : std::string_view("ABCDEF")) values[byte(c)] = byte(c) - byte('A') + 10U;
-  return values;
-}
-
-/// Two digits for each byte.
-constexpr auto hex_pairs() {
-  std::array<std::array<char, 2>, 256> pairs{};
-  for (std::size_t i = 0; i < pairs.size(); ++i)
-    pairs[i] = {kHexDigits[i >> 4], kHexDigits[i & 15]};
-  return pairs;
-}
-
 /// Two base64 digits for each 12 bits.
 constexpr auto base64_pairs() {
   std::array<std::array<char, 2>, 4096> pairs{};
@@ -51,9 +39,6 @@ constexpr auto base64_pairs() {
   return pairs;
 }
 
-constexpr DigitValues kHexValues = hex_values();
-constexpr DigitValues kLowerHexValues = digit_values(kHexDigits);
-constexpr auto kHexPairs = hex_pairs();
 constexpr auto kBase64Pairs = base64_pairs();
 
 /// The values of a group's four digits, each in its place of the 24 bits.
@@ -74,16 +59,50 @@ std::string string_of(std::size_t size, Write write) {
   return bytes;
 }
 
-bool read_digits(const DigitValues& values, std::string_view text, std::span<std::uint8_t> bytes) {
+// Digests and ids are in every request, so hexadecimal is read and written by the block.
+using Octets [[gnu::vector_size(16)]] = std::uint8_t;
+constexpr std::size_t kBytesPerBlock = sizeof(Octets) / 2;
+
+/// Writes the 16 digits of 8 bytes.
+void write_hex_block(char* out, const void* bytes) {
+  using Words [[gnu::vector_size(16)]] = std::uint64_t;
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  const auto given = std::bit_cast<Octets>(Words{word, 0});
+  const Octets values = __builtin_shufflevector(given >> 4, given & 15, 0, 16, 1, 17, 2, 18, 3, 19,
+                                                4, 20, 5, 21, 6, 22, 7, 23);
+  const Octets digits = values + '0' + (std::bit_cast<Octets>(values > 9) & ('a' - '9' - 1));
+  std::memcpy(out, &digits, sizeof digits);
+}
+
+/// Reads 8 bytes from 16 digits; false if one is none. `fold` is or-ed to letters.
+bool read_hex_block(const char* text, std::uint8_t fold, std::uint8_t* out) {
+  using Pairs [[gnu::vector_size(16)]] = std::uint16_t;
+  using Packed [[gnu::vector_size(8)]] = std::uint8_t;
+  const auto digits = std::bit_cast<Octets>(load_block(text));
+  const ByteBlock is_letter = (digits | fold) - 'a' < 6;
+  const ByteBlock is_number = digits - '0' < 10;
+  const auto pairs = std::bit_cast<Pairs>((digits & 15) + (std::bit_cast<Octets>(is_letter) & 9));
+  static_assert(std::endian::native == std::endian::little);
+  const auto bytes = __builtin_convertvector(pairs << 4 | pairs >> 8, Packed);
+  std::memcpy(out, &bytes, sizeof bytes);
+  return first_match(~(is_letter | is_number)) == sizeof digits;
+}
+
+bool read_digits(std::string_view text, std::uint8_t fold, std::span<std::uint8_t> bytes) {
   if (text.size() != 2 * bytes.size()) return false;
-  std::uint32_t seen = 0;
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    const std::uint32_t high = values[byte(text[2 * i])];
-    const std::uint32_t low = values[byte(text[2 * i + 1])];
-    seen |= high | low;
-    bytes[i] = static_cast<std::uint8_t>(high << 4 | low);
+  std::size_t done = 0;
+  for (; bytes.size() - done >= kBytesPerBlock; done += kBytesPerBlock) {
+    if (!read_hex_block(&text[2 * done], fold, &bytes[done])) return false;
   }
-  return (seen & kNoDigit) == 0;
+  if (done == bytes.size()) return true;
+  std::array<char, sizeof(Octets)> rest;
+  rest.fill('0');
+  text.copy(rest.data(), rest.size(), 2 * done);
+  std::array<std::uint8_t, kBytesPerBlock> last;
+  const bool good = read_hex_block(rest.data(), fold, last.data());
+  std::memcpy(&bytes[done], last.data(), bytes.size() - done);
+  return good;
 }
 
 std::size_t base64_size(std::string_view bytes) { return (bytes.size() + 2) / 3 * 4; }
@@ -151,9 +170,13 @@ bool is_continuation(char c) { return (byte(c) & 0xC0) == 0x80; }
 }  // namespace
 
 char* write_hex(char* out, std::string_view bytes) {
+  for (; bytes.size() >= kBytesPerBlock; bytes.remove_prefix(kBytesPerBlock)) {
+    write_hex_block(out, bytes.data());
+    out += 2 * kBytesPerBlock;
+  }
   for (const char c : bytes) {
-    std::memcpy(out, kHexPairs[byte(c)].data(), 2);
-    out += 2;
+    *out++ = kHexDigits[byte(c) >> 4];
+    *out++ = kHexDigits[byte(c) & 15];
   }
   return out;
 }
@@ -178,11 +201,11 @@ std::optional<std::string> from_hex(std::string_view text) {
 }
 
 bool read_hex(std::string_view text, std::span<std::uint8_t> bytes) {
-  return read_digits(kHexValues, text, bytes);
+  return read_digits(text, 'a' - 'A', bytes);
 }
 
 bool read_lower_hex(std::string_view text, std::span<std::uint8_t> bytes) {
-  return read_digits(kLowerHexValues, text, bytes);
+  return read_digits(text, 0, bytes);
 }
 
 std::string to_base64(std::string_view bytes) {

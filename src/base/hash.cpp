@@ -48,7 +48,7 @@ Digest end(EVP_MD_CTX* context) {
 
 std::string Digest::hex() const { return to_hex(view()); }
 
-std::array<char, 71> Digest::text() const {
+[[gnu::flatten]] std::array<char, 71> Digest::text() const {
   std::array<char, 71> text;
   write_hex(std::ranges::copy(kPrefix, text.data()).out, view());
   return text;
@@ -59,7 +59,7 @@ std::string Digest::to_string() const {
   return {characters.begin(), characters.end()};
 }
 
-std::optional<Digest> Digest::parse(std::string_view text) {
+[[gnu::flatten]] std::optional<Digest> Digest::parse(std::string_view text) {
   Digest digest;
   if (!text.starts_with(kPrefix)) return std::nullopt;
   text.remove_prefix(kPrefix.size());

@@ -2,7 +2,7 @@
 #include "vcp/base/ids.hpp"
 
 #include <algorithm>
-#include <span>
+#include <cstring>
 
 #include "vcp/base/encoding.hpp"
 
@@ -10,38 +10,44 @@ namespace vcp {
 namespace {
 
 constexpr std::size_t kTextLength = 36;
-constexpr std::array<std::size_t, 5> kGroups{4, 2, 2, 2, 6};  // bytes between hyphens
 constexpr int kCounterBits = 12;
+
+/// Calls `visit` for the digits between hyphens: the first of them, its place in the text, and how
+/// many they are.
+template <class Visit>
+void for_each_group(Visit visit) {
+  visit(0, 0, 8);
+  visit(8, 9, 4);
+  visit(12, 14, 4);
+  visit(16, 19, 4);
+  visit(20, 24, 12);
+}
 
 }  // namespace
 
 namespace detail {
 
-std::array<char, kTextLength> uuid_text(const std::array<std::uint8_t, 16>& bytes) {
+[[gnu::flatten]] std::array<char, kTextLength> uuid_text(
+    const std::array<std::uint8_t, 16>& bytes) {
+  std::array<char, 32> digits;
+  write_hex(digits.data(), {reinterpret_cast<const char*>(bytes.data()), bytes.size()});
   std::array<char, kTextLength> text;
-  const char* from = reinterpret_cast<const char*>(bytes.data());
-  char* to = text.data();
-  for (const std::size_t size : kGroups) {
-    if (to != text.data()) *to++ = '-';
-    to = write_hex(to, {from, size});
-    from += size;
-  }
+  text.fill('-');
+  for_each_group([&](std::size_t digit, std::size_t place, std::size_t size) {
+    std::memcpy(&text[place], &digits[digit], size);
+  });
   return text;
 }
 
-bool parse_uuid(std::string_view text, std::array<std::uint8_t, 16>& bytes) {
+[[gnu::flatten]] bool parse_uuid(std::string_view text, std::array<std::uint8_t, 16>& bytes) {
   if (text.size() != kTextLength) return false;
-  std::span<std::uint8_t> rest = bytes;
-  for (const std::size_t size : kGroups) {
-    if (rest.size() < bytes.size()) {
-      if (!text.starts_with('-')) return false;
-      text.remove_prefix(1);
-    }
-    if (!read_hex(text.substr(0, 2 * size), rest.first(size))) return false;
-    text.remove_prefix(2 * size);
-    rest = rest.subspan(size);
-  }
-  return true;
+  std::array<char, 32> digits;
+  bool has_hyphens = true;
+  for_each_group([&](std::size_t digit, std::size_t place, std::size_t size) {
+    has_hyphens = has_hyphens && (place == 0 || text[place - 1] == '-');
+    std::memcpy(&digits[digit], &text[place], size);
+  });
+  return has_hyphens && read_hex({digits.data(), digits.size()}, bytes);
 }
 
 }  // namespace detail
@@ -56,10 +62,9 @@ void UuidSource::make(Time now, std::array<std::uint8_t, 16>& bytes) {
   const std::uint64_t counter = last_ & ((1U << kCounterBits) - 1);
   const std::uint64_t high = (last_ >> kCounterBits << 16) | (kVersion << 12) | counter;
   const std::uint64_t low = (kVariant << 62) | (random_.next() >> 2);
-  for (std::size_t i = 0; i < 8; ++i) {
-    bytes[i] = static_cast<std::uint8_t>(high >> (56 - 8 * i));
-    bytes[8 + i] = static_cast<std::uint8_t>(low >> (56 - 8 * i));
-  }
+  static_assert(std::endian::native == std::endian::little);
+  bytes = std::bit_cast<std::array<std::uint8_t, 16>>(
+      std::array{std::byteswap(high), std::byteswap(low)});
 }
 
 }  // namespace vcp

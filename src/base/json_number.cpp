@@ -64,14 +64,7 @@ bool is_fraction(const Decimal& decimal) {
   return first == decimal.size() || first >= decimal.point;
 }
 
-}  // namespace
-
-std::optional<Integer> to_integer(std::string_view number) {
-  Integer plain;  // as nearly all are: digits and nothing else
-  const char* const end = number.data() + number.size();
-  const auto [rest, error] = std::from_chars(number.data(), end, plain.magnitude);
-  if (rest == end && error == std::errc()) return plain;
-
+[[gnu::noinline]] std::optional<Integer> decimal_to_integer(std::string_view number) {
   const Decimal decimal = take_apart(number);
   Integer integer{.negative = decimal.negative};
   for (std::int64_t i = 0; i < decimal.size(); ++i) {
@@ -88,6 +81,17 @@ std::optional<Integer> to_integer(std::string_view number) {
     if (!append_digit(integer.magnitude, 0)) return std::nullopt;
   }
   return integer;
+}
+
+}  // namespace
+
+std::optional<Integer> to_integer(std::string_view number) {
+  Integer plain;  // as nearly all are: digits and nothing else
+  for (const char c : number) {
+    const auto digit = static_cast<unsigned>(c - '0');
+    if (digit > 9 || !append_digit(plain.magnitude, digit)) return decimal_to_integer(number);
+  }
+  return plain;
 }
 
 std::optional<double> to_double(std::string_view number) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cassert>
 #include <limits>
+#include <utility>
 
 #include "json_escape.hpp"
 #include "utf8.hpp"
@@ -23,7 +24,7 @@ constexpr std::size_t kUsualNodes = 64;
 constexpr std::size_t kUsualBytesANode = 8;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_space(char c) { return c <= ' ' && (c == ' ' || c == '\t' || c == '\n' || c == '\r'); }
+bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
 }  // namespace
 
@@ -36,9 +37,9 @@ class Document::Parser {
       : document_(document), begin_(text.data()), end_(text.data() + text.size()) {}
 
   bool text(int max_depth) {
-    const char* at = value(skip_space(begin_), max_depth);
+    const char* at = value(begin_, max_depth);
     if (!at) return false;
-    at = skip_space(at);
+    next(at);
     if (at != end_) fail(at, "unexpected data after the value");
     return at == end_;
   }
@@ -65,20 +66,30 @@ class Document::Parser {
     return nullptr;
   }
 
-  const char* skip_space(const char* at) const {
-    while (at != end_ && is_space(*at)) ++at;
-    return at;
+  /// Moves `at` past white space, and peeks.
+  char next(const char*& at) const {
+    for (; at != end_; ++at) {
+      if (*at > ' ') return *at;
+      if (!is_space(*at)) return *at;
+    }
+    return '\0';
   }
 
   const char* add(Kind kind, const char* begin, const char* end, bool escaped = false) {
-    const Node node{.begin = offset(begin),
-                    .end = offset(end),
-                    .next = ++count_,
-                    .kind = kind,
-                    .escaped = escaped};
-    document_.nodes_.push_back(node);
+    std::vector<Node>& nodes = document_.nodes_;
+    if (nodes.size() == nodes.capacity()) grow();
+    if (nodes.size() == nodes.capacity()) std::unreachable();
+    // In place: a copy would stall until the parts of the original have been stored.
+    Node& node = nodes.emplace_back();
+    node.begin = offset(begin);
+    node.end = offset(end);
+    node.next = ++count_;
+    node.kind = kind;
+    node.escaped = escaped;
     return end;
   }
+
+  [[gnu::noinline]] void grow() { document_.nodes_.reserve(2 * std::size_t{count_} + 1); }
 
   /// An array or object of that size, and all that it contains, ends at `end`.
   const char* close(std::uint32_t index, std::uint32_t size, const char* end) {
@@ -90,9 +101,9 @@ class Document::Parser {
   }
 
   const char* value(const char* at, int depth_left) {
-    switch (peek(at)) {
-      case '"':
-        return string(at);
+    const char first = next(at);
+    if (first == '"') return string(at);
+    switch (first) {
       case '{':
       case '[':
         if (depth_left == 0) return fail(at, "nested too deeply");
@@ -110,26 +121,26 @@ class Document::Parser {
 
   [[gnu::flatten, gnu::noinline]] const char* array(const char* at, int depth_left) {
     const std::uint32_t index = count_;
-    at = skip_space(add(Kind::array, at, at + 1));
-    if (peek(at) == ']') return close(index, 0, at + 1);
+    at = add(Kind::array, at, at + 1);
+    if (next(at) == ']') return close(index, 0, at + 1);
     for (std::uint32_t size = 1;; ++size) {
       at = value(at, depth_left);
       if (!at) return nullptr;
-      at = skip_space(at);
-      if (peek(at) == ']') return close(index, size, at + 1);
-      if (peek(at) != ',') return fail(at, "expected , or ]");
-      at = skip_space(at + 1);
+      const char after = next(at);
+      if (after == ']') return close(index, size, at + 1);
+      if (after != ',') return fail(at, "expected , or ]");
+      ++at;
     }
   }
 
   [[gnu::flatten, gnu::noinline]] const char* object(const char* at, int depth_left) {
     const std::uint32_t index = count_;
-    at = skip_space(add(Kind::object, at, at + 1));
-    if (peek(at) == '}') return close(index, 0, at + 1);
+    at = add(Kind::object, at, at + 1);
+    if (next(at) == '}') return close(index, 0, at + 1);
     std::uint64_t names = 0;  // their bits
     std::uint32_t size = 1;
     for (;; ++size) {
-      if (peek(at) != '"') return fail(at, "expected a member name");
+      if (next(at) != '"') return fail(at, "expected a member name");
       at = string(at);
       if (!at) return nullptr;
       Node& name = document_.nodes_.back();
@@ -140,13 +151,11 @@ class Document::Parser {
       }
       names |= bit;
 
-      at = skip_space(at);
-      if (peek(at) != ':') return fail(at, "expected :");
-      at = value(skip_space(at + 1), depth_left);
+      if (next(at) != ':') return fail(at, "expected :");
+      at = value(at + 1, depth_left);
       if (!at) return nullptr;
-      at = skip_space(at);
-      if (peek(at) != ',') break;
-      at = skip_space(at + 1);
+      if (next(at) != ',') break;
+      ++at;
     }
     if (peek(at) != '}') return fail(at, "expected , or }");
     at = close(index, size, at + 1);

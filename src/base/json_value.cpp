@@ -7,11 +7,6 @@
 
 namespace vcp::json {
 
-std::optional<bool> Value::as_bool() const {
-  if (!is(Kind::boolean)) return std::nullopt;
-  return source() == "true";
-}
-
 std::optional<std::int64_t> Value::as_int64() const {
   if (!is(Kind::number)) return std::nullopt;
   const std::optional<Integer> integer = to_integer(source());
@@ -22,7 +17,7 @@ std::optional<std::int64_t> Value::as_int64() const {
   return static_cast<std::int64_t>(integer->negative ? 0 - integer->magnitude : integer->magnitude);
 }
 
-std::optional<std::uint64_t> Value::as_uint64() const {
+[[gnu::flatten]] std::optional<std::uint64_t> Value::as_uint64() const {
   if (!is(Kind::number)) return std::nullopt;
   const std::optional<Integer> integer = to_integer(source());
   if (!integer || integer->negative) return std::nullopt;
@@ -42,12 +37,6 @@ std::optional<std::string> Value::as_string() const {
   std::string text;
   append_resolved(text, content);
   return text;
-}
-
-std::optional<std::string_view> Value::as_plain_string() const {
-  const Document::Node& node = document_->nodes_[node_];
-  if (node.kind != Kind::string || node.escaped) return std::nullopt;
-  return node.content(document_->text_);
 }
 
 std::optional<Value> Value::find(std::string_view name) const {

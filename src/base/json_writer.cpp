@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cmath>
+#include <cstring>
 #include <utility>
 
 #include "json_escape.hpp"
@@ -41,9 +42,8 @@ void append_escape(std::string& out, char c) {
   }
 }
 
-void append_quoted(std::string& out, std::string_view text) {
-  std::size_t length = verbatim_prefix(text);
-  if (length == text.size()) return append(out, '"', text, '"');
+/// Appends a string in quotes, of which the first `length` bytes are known to need no escapes.
+[[gnu::noinline]] void append_escaped(std::string& out, std::string_view text, std::size_t length) {
   out += '"';
   for (;; length = verbatim_prefix(text)) {
     out.append(text.substr(0, length));
@@ -59,24 +59,60 @@ void append_quoted(std::string& out, std::string_view text) {
   out += '"';
 }
 
+/// Copies from `piece` to twice as many bytes.
+template <std::size_t piece>
+[[gnu::always_inline]] inline void copy_both_ends(char* to, const char* from, std::size_t size) {
+  std::memcpy(to, from, piece);
+  std::memcpy(to + size - piece, from + size - piece, piece);
+}
+
+/// Copies in pieces that may overlap: for names and ids, a call of memcpy costs more than its work.
+[[gnu::always_inline]] inline char* copy_short(char* to, std::string_view text) {
+  const char* from = text.data();
+  std::size_t size = text.size();
+  char* const end = to + size;
+  if (size >= 16) {
+    for (; size > 32; size -= 16, from += 16, to += 16) std::memcpy(to, from, 16);
+    copy_both_ends<16>(to, from, size);
+  } else if (size >= 8) {
+    copy_both_ends<8>(to, from, size);
+  } else if (size >= 4) {
+    copy_both_ends<4>(to, from, size);
+  } else if (size >= 2) {
+    copy_both_ends<2>(to, from, size);
+  } else if (size == 1) {
+    *to = *from;
+  }
+  return end;
+}
+
 }  // namespace
 
-/// Writes a value, after a comma if one is due.
+/// Writes short parts, after a comma if one is due. Unless the string must grow, it calls nothing.
 template <class... Parts>
-[[gnu::flatten]] Writer& Writer::put(const Parts&... parts) {
-  if (std::exchange(comma_, true)) {
-    append(out_, ',', parts...);
-  } else {
-    append(out_, parts...);
-  }
+[[gnu::always_inline]] inline Writer& Writer::put(bool comma_follows, Parts... parts) {
+  const std::size_t begin = out_.size();
+  const std::size_t size = ((begin + comma_) + ... + detail::part_view(parts).size());
+  if (size > out_.capacity()) return grow_and_put(comma_follows, parts...);
+  out_.resize_and_overwrite(size, [&, comma = comma_](char* at, std::size_t) {
+    at += begin;
+    *at = ',';
+    at += comma;
+    ((at = copy_short(at, detail::part_view(parts))), ...);
+    return size;
+  });
+  comma_ = comma_follows;
   return *this;
 }
 
-Writer& Writer::begin_object() {
-  put('{');
-  comma_ = false;
+template <class... Parts>
+[[gnu::noinline]] Writer& Writer::grow_and_put(bool comma_follows, Parts... parts) {
+  if (std::exchange(comma_, comma_follows)) out_ += ',';
+  append(out_, parts...);
   return *this;
 }
+
+[[gnu::flatten]] Writer& Writer::begin_object() { return put(false, '{'); }
 
 Writer& Writer::end_object() {
   out_ += '}';
@@ -84,11 +120,7 @@ Writer& Writer::end_object() {
   return *this;
 }
 
-Writer& Writer::begin_array() {
-  put('[');
-  comma_ = false;
-  return *this;
-}
+[[gnu::flatten]] Writer& Writer::begin_array() { return put(false, '['); }
 
 Writer& Writer::end_array() {
   out_ += ']';
@@ -103,42 +135,44 @@ Writer& Writer::escaped_key(std::string_view name) {
   return *this;
 }
 
-[[gnu::flatten]] Writer& Writer::key(Name name) {
-  put('"', name.text(), "\":");
-  comma_ = false;
-  return *this;
-}
+[[gnu::flatten]] Writer& Writer::key(Name name) { return put(false, '"', name.text(), '"', ':'); }
 
 Writer& Writer::string(std::string_view text) {
+  const std::size_t plain = verbatim_prefix(text);
+  if (plain == text.size()) return verbatim(text);
   if (std::exchange(comma_, true)) out_ += ',';
-  append_quoted(out_, text);
+  append_escaped(out_, text, plain);
   return *this;
 }
 
-Writer& Writer::verbatim(std::string_view text) { return put('"', text, '"'); }
+[[gnu::flatten]] Writer& Writer::verbatim(std::string_view text) {
+  return put(true, '"', text, '"');
+}
 
-Writer& Writer::number(std::int64_t value) { return put(Numeral(value)); }
+Writer& Writer::number(std::int64_t value) { return raw(detail::part_view(Numeral(value))); }
 
-Writer& Writer::number(std::uint64_t value) { return put(Numeral(value)); }
+Writer& Writer::number(std::uint64_t value) { return raw(detail::part_view(Numeral(value))); }
 
-Writer& Writer::number(double value) { return std::isfinite(value) ? put(Numeral(value)) : null(); }
+Writer& Writer::number(double value) {
+  return std::isfinite(value) ? raw(detail::part_view(Numeral(value))) : null();
+}
 
-Writer& Writer::boolean(bool value) { return value ? put("true") : put("false"); }
+Writer& Writer::boolean(bool value) { return raw(value ? "true" : "false"); }
 
-Writer& Writer::null() { return put("null"); }
+[[gnu::flatten]] Writer& Writer::null() { return put(true, std::string_view("null")); }
 
 Writer& Writer::base64(std::string_view bytes) {
-  put('"');
+  raw("\"");
   append_base64(out_, bytes);
   out_ += '"';
   return *this;
 }
 
-Writer& Writer::raw(std::string_view json) { return put(json); }
+[[gnu::flatten]] Writer& Writer::raw(std::string_view json) { return put(true, json); }
 
 std::string quote(std::string_view text) {
   std::string out;
-  append_quoted(out, text);
+  append_escaped(out, text, verbatim_prefix(text));
   return out;
 }
 

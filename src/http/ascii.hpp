@@ -48,7 +48,9 @@ class CharSet {
 /// Equal but for the case of letters.
 [[nodiscard]] constexpr bool iequals(std::string_view a, std::string_view b) {
   const auto same = [](char x, char y) { return to_lower(x) == to_lower(y); };
-  return a.size() == b.size() && (a == b || std::equal(a.begin(), a.end(), b.begin(), same));
+  if (a.size() != b.size() || (!a.empty() && (a.front() | 0x20) != (b.front() | 0x20)))
+    return false;
+  return a == b || std::equal(a.begin(), a.end(), b.begin(), same);
 }
 
 [[nodiscard]] constexpr bool is_blank(char c) { return c == ' ' || c == '\t'; }

@@ -67,7 +67,7 @@ void Input::begin_body() {
   buffer.reserve(head + (chunked ? kPieceBytes : std::min<std::uint64_t>(length, kPieceBytes)));
 }
 
-std::optional<std::string_view> Input::whole_body() const {
+[[gnu::flatten]] std::optional<std::string_view> Input::whole_body() const {
   if (parser.head().chunked || body_seen_ > 0) return std::nullopt;
   const std::string_view rest = buffer.view().substr(parser.head_size());
   if (rest.size() < parser.content_length()) return std::nullopt;

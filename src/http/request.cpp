@@ -23,14 +23,14 @@ Result<Request::QueryParam> parse_param(std::string_view piece) {
 
 }  // namespace
 
-std::string_view Request::header(std::string_view name) const {
+[[gnu::flatten]] std::string_view Request::header(std::string_view name) const {
   for (const auto& [field, value] : headers) {
     if (iequals(field, name)) return value;
   }
   return {};
 }
 
-bool Request::has_header(std::string_view name) const {
+[[gnu::flatten]] bool Request::has_header(std::string_view name) const {
   return std::any_of(headers.begin(), headers.end(),
                      [name](const auto& field) { return iequals(field.first, name); });
 }

@@ -131,7 +131,7 @@ bool RequestParser::keep_alive() const { return !parts_->grammar || parts_->gram
 
 std::uint64_t RequestParser::content_length() const { return parts_->content_length; }
 
-void RequestParser::describe(std::string_view bytes, Request& request) const {
+[[gnu::flatten]] void RequestParser::describe(std::string_view bytes, Request& request) const {
   const Head& head = parts_->head;
   request.method = head.method;
   request.path = head.path.in(bytes);

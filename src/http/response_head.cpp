@@ -3,21 +3,29 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 
 #include "ascii.hpp"
 #include "problem.hpp"
 #include "vcp/base/append.hpp"
 #include "vcp/base/http_date.hpp"
+#include "vcp/base/scan.hpp"
 
 namespace vcp::http {
 namespace {
 
 /// What a handler puts into a field must not end the field.
+[[gnu::noinline]] void blank_controls(std::span<char> value) {
+  const char* const begin = value.data();
+  const auto plain = skip_ascii_except<'\x7f'>(begin, begin + value.size()) - begin;
+  std::replace_if(
+      value.begin() + plain, value.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; },
+      ' ');
+}
+
 void append_field(std::string& out, std::string_view name, std::string_view value) {
   append(out, name, ": ", value, "\r\n");
-  const auto end = out.end() - 2;
-  std::replace_if(
-      end - std::ssize(value), end, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  blank_controls({&out[out.size() - 2 - value.size()], value.size()});
 }
 
 void append_framing(std::string& out, const Framing& framing) {

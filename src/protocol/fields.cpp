@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "vcp/base/encoding.hpp"
 
@@ -26,16 +27,23 @@ Result<> FieldErrors::result() const {
       Error{.code = Code::invalid, .message = std::move(message), .fields = errors_});
 }
 
-[[gnu::flatten]] Fields::Fields(Value value, std::string pointer, FieldErrors& errors,
-                                Reading reading)
-    : pointer_(std::move(pointer)), errors_(errors), reading_(reading) {
-  if (!value.is(Kind::object)) {
-    errors_.add(pointer_, "must be an object");
-    return;
-  }
+Fields::Fields(Value value, FieldErrors& errors, Reading reading)
+    : errors_(errors), reading_(reading) {
+  list_members(value);
+}
+
+Fields::Fields(Value value, const Fields& outer, std::string_view name,
+               std::optional<std::size_t> index)
+    : outer_(&outer), name_(name), index_(index), errors_(outer.errors_), reading_(outer.reading_) {
+  list_members(value);
+}
+
+[[gnu::flatten]] void Fields::list_members(Value value) {
+  if (!value.is(Kind::object)) return errors_.add(own_pointer(), "must be an object");
   members_.reserve(value.size());
   for (const json::Item& item : value) {
-    if (reading != Reading::strict && item.value.is(Kind::null)) continue;
+    if (reading_ != Reading::strict && item.value.is(Kind::null)) continue;
+    if (members_.size() == members_.capacity()) std::unreachable();
     members_.emplace_back(item.name, item.value, false);
     names_ |= json::name_bit(item.name);
   }
@@ -167,7 +175,7 @@ std::optional<Fields> Fields::object(std::string_view name) {
     fail(name, "must be an object");
     return std::nullopt;
   }
-  return std::optional<Fields>(std::in_place, member->value, pointer(name), errors_, reading_);
+  return std::optional<Fields>(std::in_place, member->value, *this, name);
 }
 
 std::vector<std::string_view> Fields::unread() const {
@@ -182,11 +190,21 @@ void Fields::fail(std::string_view name, std::string detail) {
   errors_.add(pointer(name), std::move(detail));
 }
 
-std::string Fields::pointer(std::string_view name) const { return json::pointer(pointer_, name); }
+[[gnu::noinline]] std::string Fields::own_pointer() const {
+  if (outer_ == nullptr) return {};
+  const std::string member = outer_->pointer(name_);
+  return index_ ? json::pointer(member, *index_) : member;
+}
+
+std::string Fields::pointer(std::string_view name) const {
+  return json::pointer(own_pointer(), name);
+}
 
 void Fields::finish() {
   if (reading_ == Reading::lenient) return;
-  for (const std::string_view name : unread()) fail(name, "unknown member");
+  for (const Member& member : members_) {
+    if (!member.read) fail(member.name, "unknown member");
+  }
 }
 
 bool consists_of_name_characters(std::string_view text, std::string_view others) {

@@ -222,11 +222,6 @@ std::optional<json::Value> MemberReader::elements(const About& about) {
   return std::nullopt;
 }
 
-Fields MemberReader::fields_of(json::Value value, std::size_t index, const About& about) {
-  return {value, json::pointer(fields_.pointer(about.name.text()), index), fields_.errors(),
-          fields_.reading()};
-}
-
 std::optional<std::uint64_t> MemberReader::integer(std::uint64_t greatest, const About& about) {
   if (about.greatest != About::kAny) greatest = static_cast<std::uint64_t>(about.greatest);
   return fields_.integer(about.name.text(), {static_cast<std::uint64_t>(about.least), greatest});

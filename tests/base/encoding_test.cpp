@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <utility>
 
 #include "vcp/base/random.hpp"
@@ -89,6 +90,34 @@ TEST(Hex, WritesLowerCase) { EXPECT_EQ(to_hex("\x00\x0F\xA5\xFF"sv), "000fa5ff")
 TEST(Hex, ReadsEitherCase) {
   EXPECT_EQ(from_hex("000fA5Ff"), "\x00\x0F\xA5\xFF"sv);
   EXPECT_EQ(from_hex(""), "");
+}
+
+TEST(Hex, WritesAndReadsEveryByteInEveryPlace) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  for (std::size_t place = 0; place < 19; ++place) {
+    for (std::size_t byte = 0; byte < 256; ++byte) {
+      std::string bytes(19, '\0');
+      bytes[place] = static_cast<char>(byte);
+      std::string text(38, '0');
+      text[2 * place] = kDigits[byte / 16];
+      text[2 * place + 1] = kDigits[byte % 16];
+      ASSERT_EQ(to_hex(bytes), text);
+      ASSERT_EQ(from_hex(text), bytes);
+    }
+  }
+}
+
+TEST(Hex, RefusesEveryOtherCharacterInEveryPlace) {
+  std::array<std::uint8_t, 19> bytes{};
+  for (std::size_t place = 0; place < 2 * bytes.size(); ++place) {
+    for (int character = 0; character < 256; ++character) {
+      std::string text(2 * bytes.size(), '7');
+      text[place] = static_cast<char>(character);
+      const bool is_lower = "0123456789abcdef"sv.contains(text[place]);
+      ASSERT_EQ(read_lower_hex(text, bytes), is_lower) << text;
+      ASSERT_EQ(read_hex(text, bytes), is_lower || "ABCDEF"sv.contains(text[place])) << text;
+    }
+  }
 }
 
 TEST(Hex, RefusesAnOddLength) { EXPECT_FALSE(from_hex("abc")); }

@@ -24,6 +24,20 @@ std::string written(const T& value) {
   return out;
 }
 
+TEST(JsonWriter, WritesTextsOfEveryLengthWhateverRoomIsLeft) {
+  std::string text;
+  for (char next = '#'; text.size() < 56; text += next++) {
+    for (std::size_t room = 0; room < 140; ++room) {
+      std::string out;
+      out.reserve(room);
+      Writer(out).begin_array().string(text).raw(text).end_array();
+      std::string expected = "[\"";
+      expected.append(text).append("\",").append(text).append("]");
+      ASSERT_EQ(out, expected);
+    }
+  }
+}
+
 TEST(JsonWriter, SeparatesMembersAndElements) {
   std::string out;
   Writer writer(out);

@@ -23,7 +23,7 @@ std::optional<Message> read(std::string_view text, Reading reading) {
   const auto body = document.parse(text);
   if (!body) return std::nullopt;
   FieldErrors errors;
-  Fields fields(*body, "", errors, reading);
+  Fields fields(*body, errors, reading);
   Message message;
   MemberReader members(fields);
   describe(members, message);

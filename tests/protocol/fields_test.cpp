@@ -18,9 +18,8 @@ using testing::StartsWith;
 /// A JSON text and its members.
 class Given {
  public:
-  explicit Given(std::string text, std::string pointer = "")
-      : text_(std::move(text)),
-        fields_(document_.parse(text_).value(), std::move(pointer), errors_) {}
+  explicit Given(std::string text)
+      : text_(std::move(text)), fields_(document_.parse(text_).value(), errors_) {}
 
   Fields& operator*() { return fields_; }
   Fields* operator->() { return &fields_; }
@@ -72,10 +71,16 @@ TEST(FieldErrors, KeepNoMoreThanAnAnswerHasRoomFor) {
 
 TEST(Fields, MustBeAnObject) {
   for (const std::string text : {"[]", "1", "\"{}\"", "null"}) {
-    Given fields(text, "/at");
+    Given fields(text);
     fields->finish();
-    EXPECT_THAT(fields.wrong(), ElementsAre("/at")) << text;
+    EXPECT_THAT(fields.wrong(), ElementsAre("")) << text;
   }
+}
+
+TEST(Fields, PointAtAnElementThatIsNoObject) {
+  Given fields(R"({"at": 1})");
+  const Fields element(*fields->value("at"), *fields, "at", 3);
+  EXPECT_THAT(fields.wrong(), ElementsAre("/at/3"));
 }
 
 TEST(Fields, GiveNothingForMembersThatAreAbsent) {
@@ -203,8 +208,10 @@ TEST(Fields, NoteEveryMemberThatNobodyAskedFor) {
 }
 
 TEST(Fields, PointIntoObjectsWithinObjects) {
-  Given fields(R"({"outer": {"in/n~er": 1, "other": 2}})", "/top");
-  auto outer = fields->object("outer");
+  Given fields(R"({"top": {"outer": {"in/n~er": 1, "other": 2}}})");
+  auto top = fields->object("top");
+  ASSERT_TRUE(top);
+  auto outer = top->object("outer");
   ASSERT_TRUE(outer);
   EXPECT_FALSE(outer->text("in/n~er", {0, 9}));
   outer->finish();

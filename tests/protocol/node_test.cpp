@@ -17,7 +17,7 @@ std::string passed_on(const Message& sent) {
   const std::string text = to_json(sent);
   json::Document document;
   FieldErrors errors;
-  Fields fields(document.parse(text).value(), "", errors, protocol::Reading::lenient);
+  Fields fields(document.parse(text).value(), errors, protocol::Reading::lenient);
   Message received;
   MemberReader members(fields);
   describe(members, received);

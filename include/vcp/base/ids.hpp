@@ -24,7 +24,9 @@ template <class Tag>
 struct Uuid {
   std::array<std::uint8_t, 16> bytes{};
 
-  friend bool operator==(const Uuid&, const Uuid&) = default;
+  friend bool operator==(const Uuid& a, const Uuid& b) {
+    return a.half(0) == b.half(0) && a.half(1) == b.half(1);
+  }
   friend std::strong_ordering operator<=>(const Uuid& a, const Uuid& b) {
     const std::uint64_t high = a.half(0);
     const std::uint64_t other = b.half(0);

@@ -166,6 +166,7 @@ class Writer {
   Writer& string(const std::array<char, size>& text) {
     return verbatim({text.data(), size});
   }
+  Writer& verbatim(std::string_view text);  ///< as a string; it has nothing to escape
   Writer& number(std::int64_t value);
   Writer& number(std::uint64_t value);
   Writer& number(double value);  ///< shortest text that reads back equal; null if not finite
@@ -190,9 +191,10 @@ class Writer {
 
  private:
   template <class... Parts>
-  Writer& put(const Parts&... parts);
+  Writer& put(bool comma_follows, Parts... parts);
+  template <class... Parts>
+  Writer& grow_and_put(bool comma_follows, Parts... parts);
   Writer& escaped_key(std::string_view name);
-  Writer& verbatim(std::string_view text);
 
   std::string& out_;
   bool comma_ = false;
@@ -236,6 +238,17 @@ inline std::string_view Value::source() const {
 }
 
 inline std::size_t Value::size() const { return document_->nodes_[node_].size; }
+
+inline std::optional<bool> Value::as_bool() const {
+  if (!is(Kind::boolean)) return std::nullopt;
+  return source().front() == 't';
+}
+
+inline std::optional<std::string_view> Value::as_plain_string() const {
+  const Document::Node& node = document_->nodes_[node_];
+  if (node.kind != Kind::string || node.escaped) return std::nullopt;
+  return node.content(document_->text_);
+}
 
 inline Value::Iterator Value::begin() const {
   Iterator iterator;

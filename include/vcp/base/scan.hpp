@@ -8,20 +8,40 @@
 
 namespace vcp {
 
+/// Sixteen bytes that are worked on at once. Those beyond ASCII are negative.
+using ByteBlock [[gnu::vector_size(16)]] = signed char;
+
+[[nodiscard, gnu::always_inline]] inline ByteBlock load_block(const void* at) {
+  ByteBlock block;
+  std::memcpy(&block, at, sizeof block);
+  return block;
+}
+
+/// The first position at which a comparison of blocks holds; 16 if there is none.
+[[nodiscard, gnu::always_inline]] inline unsigned first_match(ByteBlock matches) {
+#ifdef __SSE2__
+  using Chars [[gnu::vector_size(16)]] = char;
+  const int bits = __builtin_ia32_pmovmskb128(std::bit_cast<Chars>(matches));
+  if (bits == 0) return 16;
+  const auto first = static_cast<unsigned>(__builtin_ctz(static_cast<unsigned>(bits)));
+  if (first >= 16) __builtin_unreachable();
+  return first;
+#else
+  static_assert(std::endian::native == std::endian::little);
+  const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2> >(matches);
+  return static_cast<unsigned>(low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
+#endif
+}
+
 /// The first byte from `at` on that is below the space, beyond ASCII or one of `stops`; `end` if
 /// there is none. Looks at 16 bytes at a time.
 template <char... stops>
 [[nodiscard, gnu::always_inline]] inline const char* skip_ascii_except(const char* at,
                                                                        const char* end) {
-  static_assert(std::endian::native == std::endian::little);
-  using Bytes [[gnu::vector_size(16)]] = signed char;  // beyond ASCII they are negative
   for (; end - at >= 16; at += 16) {
-    Bytes bytes;
-    std::memcpy(&bytes, at, sizeof bytes);
-    const auto found = ((bytes < ' ') | ... | (bytes == stops));
-    const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2>>(found);
-    if (low != 0) return at + std::countr_zero(low) / 8;
-    if (high != 0) return at + 8 + std::countr_zero(high) / 8;
+    const ByteBlock bytes = load_block(at);
+    const unsigned first = first_match(((bytes < ' ') | ... | (bytes == stops)));
+    if (first < 16) return at + first;
   }
   while (at != end && static_cast<signed char>(*at) >= ' ' && ((*at != stops) && ...)) ++at;
   return at;

@@ -49,9 +49,12 @@ enum class Reading : std::uint8_t {
 /// out of range is noted and stands at its default; `finish` notes those that nobody asked for.
 class Fields {
  public:
-  /// `value` stands at `pointer` in the request; anything but an object is an error there.
-  Fields(json::Value value, std::string pointer, FieldErrors& errors,
-         Reading reading = Reading::strict);
+  /// `value` is the whole request; anything but an object is an error.
+  Fields(json::Value value, FieldErrors& errors, Reading reading = Reading::strict);
+
+  /// `value` is the member `name` of `outer`, which must outlive this, or an element of it.
+  Fields(json::Value value, const Fields& outer, std::string_view name,
+         std::optional<std::size_t> index = {});
 
   [[nodiscard, gnu::always_inline]] bool has(std::string_view name) const {
     return may_have(name) && position(name) < members_.size();
@@ -115,6 +118,9 @@ class Fields {
     bool read;
   };
 
+  void list_members(json::Value value);
+  [[nodiscard]] std::string own_pointer() const;
+
   /// Where the member is; the number of members if there is none.
   [[nodiscard]] std::size_t position(std::string_view name) const;
   Member* find(std::string_view name);
@@ -123,7 +129,11 @@ class Fields {
   std::optional<std::string_view> view(std::string_view name, Range<std::size_t> length,
                                        std::string& resolved);
 
-  std::string pointer_;
+  // Where the object is. Its pointer is spelled out only for an error.
+  const Fields* outer_ = nullptr;
+  std::string_view name_;
+  std::optional<std::size_t> index_;
+
   FieldErrors& errors_;
   Reading reading_;
   std::vector<Member> members_;

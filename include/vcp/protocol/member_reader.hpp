@@ -35,8 +35,9 @@ class MemberReader {
   [[gnu::always_inline]] void operator()(Member& member, const About& about) {
     if (!about.when) return;
     if (about.name.text().empty()) return;
-    if (fields_.may_have(about.name.text()) && read(member, about)) return;
-    if (about.required) missing<Member>(about);
+    // With a copy, the description is put into memory only for members that are there.
+    if (fields_.may_have(about.name.text()) && read(member, About(about))) return;
+    if (about.required) missing<Member>(about.name.text());
   }
 
   /// Of an optional record.
@@ -63,8 +64,8 @@ class MemberReader {
 
  private:
   template <class Member>
-  void missing(const About& about) {
-    if (!fields_.has(about.name.text())) fields_.fail(about.name.text(), "missing");
+  void missing(std::string_view name) {
+    if (!fields_.has(name)) fields_.fail(name, "missing");
     if (Named<Member>) clear_ = false;
   }
 
@@ -116,7 +117,7 @@ class MemberReader {
     const auto array = elements(about);
     if (!array) return false;
     for (const json::Item& item : *array) {
-      Fields fields = fields_of(item.value, records.size(), about);
+      Fields fields(item.value, fields_, about.name.text(), records.size());
       MemberReader members(fields);
       if (item.value.is(json::Kind::object)) describe(members, records.emplace_back());
       fields.finish();
@@ -136,7 +137,6 @@ class MemberReader {
             const About& about);
 
   [[nodiscard]] std::optional<json::Value> elements(const About& about);
-  [[nodiscard]] Fields fields_of(json::Value value, std::size_t index, const About& about);
   std::optional<std::uint64_t> integer(std::uint64_t greatest, const About& about);
   std::optional<std::size_t> choice(std::span<const std::string_view> names, const About& about);
 
@@ -157,7 +157,7 @@ template <class Read>
 [[nodiscard]] Result<> visit_object(json::Value value, Read read,
                                     Reading reading = Reading::strict) {
   FieldErrors errors;
-  Fields fields(value, "", errors, reading);
+  Fields fields(value, errors, reading);
   if (value.is(json::Kind::object)) read(fields);
   fields.finish();
   return errors.result();

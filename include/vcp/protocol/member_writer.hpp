@@ -44,10 +44,10 @@ template <class T>
 
 void write_text(json::Writer& writer, std::string_view text, Text kind);
 
-/// A member's value, as its description says. `usually` is for its own members: see MemberWriter.
+/// A member's value; `text` as in its description. `usually` is for its own members: see
+/// MemberWriter.
 template <class T>
-void write_value(json::Writer& writer, const T& value, const About& about,
-                 Empty usually = Empty::left_out);
+void write_value(json::Writer& writer, const T& value, Text text, Empty usually = Empty::left_out);
 
 /// Writes the members that answers about a record have by its description, into an open object.
 /// Empty ones are left out, so that answers about what does not use them stay as they were.
@@ -62,7 +62,7 @@ class ShownMembers {
   [[gnu::always_inline]] void operator()(const Member& member, const About& about) {
     if (!about.shown || !has_content(member)) return;
     writer_.key(about.name);
-    write_value(writer_, member, about);
+    write_value(writer_, member, about.text);
   }
 
   template <class Part>
@@ -96,7 +96,7 @@ class MemberWriter {
     if (is_empty && empty == Empty::null) {
       writer_.null();
     } else {
-      write_value(writer_, member, about, usually_);
+      write_value(writer_, member, about.text, usually_);
     }
   }
 
@@ -121,21 +121,21 @@ class MemberWriter {
 };
 
 template <class T>
-void write_value(json::Writer& writer, const T& value, const About& about, Empty usually) {
+void write_value(json::Writer& writer, const T& value, Text text, Empty usually) {
   if constexpr (std::is_arithmetic_v<T>) {
     writer.value(value);
   } else if constexpr (Named<T>) {
-    writer.string(names_of(value)[static_cast<std::size_t>(value)]);
+    writer.verbatim(names_of(value)[static_cast<std::size_t>(value)]);
   } else if constexpr (std::is_enum_v<T>) {
     writer.value(std::to_underlying(value));
   } else if constexpr (Optional<T> || Defaulted<T>) {
     if (has_content(value)) {
-      write_value(writer, *value, about, usually);
+      write_value(writer, *value, text, usually);
     } else {
       writer.null();
     }
   } else if constexpr (std::convertible_to<const T&, std::string_view>) {
-    write_text(writer, value, about.text);
+    write_text(writer, value, text);
   } else if constexpr (std::same_as<T, NodeId>) {
     writer.string(value.value);
   } else if constexpr (std::same_as<T, Time>) {
@@ -156,7 +156,7 @@ void write_value(json::Writer& writer, const T& value, const About& about, Empty
     writer.end_object();
   } else if constexpr (requires { value.begin(); }) {
     writer.begin_array();
-    for (const auto& each : value) write_value(writer, each, about, usually);
+    for (const auto& each : value) write_value(writer, each, text, usually);
     writer.end_array();
   } else {
     writer.begin_object();
@@ -174,7 +174,7 @@ template <class Message>
   std::string text;
   text.reserve(kMostMessages);
   json::Writer writer(text);
-  write_value(writer, message, {}, usually);
+  write_value(writer, message, Text::any, usually);
   return text;
 }
 
