@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <cstdio>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 namespace vcp {
 namespace {
@@ -67,6 +69,25 @@ Result<> File::write_at(std::uint64_t offset, std::string_view bytes) {
     if (count < 0) return system_failure(errno, "write", path_);
     bytes.remove_prefix(static_cast<std::size_t>(count));
     offset += static_cast<std::uint64_t>(count);
+  }
+  return {};
+}
+
+Result<> File::write_at(std::uint64_t offset, std::span<const std::string_view> parts) {
+  std::vector<iovec> vectors;
+  vectors.reserve(parts.size());
+  for (const std::string_view part : parts) {
+    vectors.push_back({.iov_base = const_cast<char*>(part.data()), .iov_len = part.size()});
+  }
+  const ssize_t count = ::pwritev(descriptor_, vectors.data(), static_cast<int>(vectors.size()),
+                                  static_cast<off_t>(offset));
+  if (count < 0 && errno != EINTR) return system_failure(errno, "write", path_);
+  auto written = static_cast<std::size_t>(std::max<ssize_t>(count, 0));
+  for (const std::string_view part : parts) {  // what is left of them
+    const std::size_t done = std::min(written, part.size());
+    if (const Result<> rest = write_at(offset + done, part.substr(done)); !rest) return rest;
+    written -= done;
+    offset += part.size();
   }
   return {};
 }

@@ -53,7 +53,15 @@ void Batch::add(const Write& write) {
   ++size_;
 }
 
-Batch::Write Batch::take(std::string_view& rest) {
+/// The value of the write at `begin` is all that follows its key.
+void Batch::end_value(std::size_t begin) {
+  const std::string_view write = std::string_view(arena_).substr(begin);
+  Header header = read_header(write);
+  header.value_bytes = length(write.substr(sizeof header + header.key_bytes));
+  std::memcpy(&arena_[begin], &header, sizeof header);
+}
+
+[[gnu::flatten]] Batch::Write Batch::take(std::string_view& rest) {
   const Header header = read_header(take_bytes(rest, sizeof(Header)));
   const std::string_view key = take_bytes(rest, header.key_bytes);
   const std::string_view value = take_bytes(rest, header.value_bytes);

@@ -28,6 +28,9 @@ constexpr std::uint64_t kFullFileBytes = 16 << 20;
 /// Zeros are written so far ahead.
 constexpr std::uint64_t kZeroBytes = 256 << 10;
 
+/// For records of this size, writing zeros first takes longer than it saves.
+constexpr std::uint64_t kLargeRecordBytes = 64 << 10;
+
 std::array<char, kSumBytes> checksum(const LogSecret& secret, std::string_view bytes) {
   std::array<char, kSumBytes> sum;
   crypto_shorthash(reinterpret_cast<unsigned char*>(sum.data()),
@@ -42,6 +45,16 @@ bool matches(const LogSecret& secret, std::string_view sum, std::string_view byt
 
 constexpr std::uint64_t whole_sectors(std::uint64_t bytes) {
   return (bytes + kSectorBytes - 1) / kSectorBytes * kSectorBytes;
+}
+
+std::string encode_head(const LogSecret& secret, std::uint64_t number, std::string_view contents) {
+  std::string head;
+  append_u64(head, number);
+  append_u64(head, contents.size());
+  const auto contents_sum = checksum(secret, contents);
+  head.append(contents_sum.data(), contents_sum.size());
+  const auto head_sum = checksum(secret, head);
+  return head.insert(0, head_sum.data(), head_sum.size());
 }
 
 fs::path file_name(std::uint64_t first) {
@@ -76,16 +89,7 @@ Result<std::string> read_whole(const fs::path& path) {
 
 std::string encode_log_record(const LogSecret& secret, std::uint64_t number,
                               std::string_view contents) {
-  std::string head;
-  append_u64(head, number);
-  append_u64(head, contents.size());
-  const auto contents_sum = checksum(secret, contents);
-  head.append(contents_sum.data(), contents_sum.size());
-  const auto head_sum = checksum(secret, head);
-
-  std::string record;
-  record.reserve(whole_sectors(kHeadBytes + contents.size()));
-  record.append(head_sum.data(), head_sum.size()).append(head).append(contents);
+  std::string record = encode_head(secret, number, contents).append(contents);
   record.resize(whole_sectors(record.size()));
   return record;
 }
@@ -154,13 +158,15 @@ Result<> CommitLog::append(std::string_view contents) {
   if (!file_ || end_ >= kFullFileBytes) {
     if (const Result<> begun = begin_file(); !begun) return begun;
   }
-  std::string record = encode_log_record(secret_, last_ + 1, contents);
-  const std::uint64_t end = end_ + record.size();
-  if (end > zeros_) {
-    zeros_ = end + kZeroBytes;
-    record.resize(zeros_ - end_);
-  }
-  if (const Result<> written = file_->write_at(end_, record); !written) return written;
+  static const std::string zeros(kSectorBytes + kZeroBytes, '\0');
+  const std::uint64_t size = kHeadBytes + contents.size();
+  const std::uint64_t end = end_ + whole_sectors(size);
+  const std::uint64_t ahead = end > zeros_ && size < kLargeRecordBytes ? kZeroBytes : 0;
+  const std::string head = encode_head(secret_, last_ + 1, contents);
+  const std::array<std::string_view, 3> parts{
+      head, contents, std::string_view(zeros).substr(0, whole_sectors(size) - size + ahead)};
+  if (const Result<> written = file_->write_at(end_, parts); !written) return written;
+  zeros_ = std::max(zeros_, end + ahead);
   end_ = end;
   ++last_;
   return {};

@@ -27,6 +27,14 @@ TEST(Batch, KeepsTheWritesInOrder) {
   EXPECT_EQ(batch.size(), 3U);
 }
 
+TEST(Batch, TakesAValueThatIsWrittenInPlace) {
+  Batch batch;
+  batch.put(Table::nodes, "a", "1");
+  batch.put(Table::nodes, "b", [](std::string& out) { out += "in place"; });
+  batch.erase(Table::nodes, "c");
+  EXPECT_EQ(listed(batch), (std::vector<std::string>{"1 + a=1", "1 + b=in place", "1 - c="}));
+}
+
 TEST(Batch, AppendedWritesComeAfterItsOwn) {
   Batch first;
   first.put(Table::nodes, "a", "1");

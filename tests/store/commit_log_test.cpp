@@ -132,6 +132,20 @@ TEST_F(CommitLogTest, GivesBackWhatWasAdded) {
   EXPECT_FALSE(end_.hole);
 }
 
+TEST_F(CommitLogTest, WritesZerosAheadOfSmallRecordsOnly) {
+  const auto log = CommitLog::begin(this->log(), kSecret, 0).value();
+  const auto size = [this] { return fs::directory_iterator(this->log())->file_size(); };
+  const std::string large(100'000, 'x');
+  ASSERT_TRUE(log->append(large));
+  EXPECT_EQ(size(), encode_log_record(kSecret, 1, large).size());
+  ASSERT_TRUE(log->append("small"));
+  const auto with_zeros = size();
+  ASSERT_TRUE(log->append("small"));
+  ASSERT_TRUE(log->append(large));
+  EXPECT_EQ(size(), with_zeros);
+  EXPECT_THAT(read(0), ElementsAre(large, "small", "small", large));
+}
+
 TEST_F(CommitLogTest, TellsOfRecordsThatAreMissing) {
   const auto log = CommitLog::begin(this->log(), kSecret, 41).value();
   ASSERT_TRUE(log->append("one"));

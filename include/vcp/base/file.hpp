@@ -32,6 +32,9 @@ class File {
   /// Writes all bytes at `offset`.
   [[nodiscard]] Result<> write_at(std::uint64_t offset, std::string_view bytes);
 
+  /// The same for bytes that are in several parts, with one system call if possible.
+  [[nodiscard]] Result<> write_at(std::uint64_t offset, std::span<const std::string_view> parts);
+
   /// Reads up to `length` bytes from `offset`, fewer at the end of the file.
   [[nodiscard]] Result<std::string> read_at(std::uint64_t offset, std::size_t length) const;
 

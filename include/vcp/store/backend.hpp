@@ -58,6 +58,14 @@ class Batch {
   void put(Table table, std::string_view key, std::string_view value) {
     add({table, false, key, value});
   }
+  /// The same with a value that `append(std::string&)` appends, which spares a copy.
+  template <std::invocable<std::string&> Append>
+  void put(Table table, std::string_view key, Append append) {
+    const std::size_t begin = arena_.size();
+    put(table, key, std::string_view());
+    append(arena_);
+    end_value(begin);
+  }
   void erase(Table table, std::string_view key) { add({table, true, key, {}}); }
 
   /// Adds the writes of `other` after those that are here.
@@ -91,6 +99,7 @@ class Batch {
 
  private:
   void add(const Write& write);
+  void end_value(std::size_t begin);
   static Write take(std::string_view& rest);
   [[nodiscard]] static bool holds_write(std::string_view bytes);
 
