@@ -16,8 +16,7 @@
 
 namespace vcp::coordinator {
 
-/// Holds back what waits for a commit to be on disk, and lets it go on the io_context, all that
-/// one commit frees with one post. Any thread.
+/// Holds back what waits for a commit to be on disk, and lets it go on the io_context. Any thread.
 class DurableGate {
  public:
   using Resume = std::move_only_function<void(const Result<>&)>;
@@ -93,6 +92,7 @@ class DurableGate {
   /// The committer's word on a commit. After a failure `roll_back` must follow.
   void reached(std::uint64_t commit, const Result<>& outcome) {
     std::vector<Resume> freed;
+    bool disk_is_idle = false;
     {
       const std::lock_guard lock(mutex_);
       if (!outcome) {
@@ -100,15 +100,28 @@ class DurableGate {
         return;
       }
       durable_ = commit;
+      disk_is_idle = begun_ == commit;
       const auto end = waiting_.upper_bound(commit);
       for (auto at = waiting_.begin(); at != end; at = waiting_.erase(at)) {
         add(freed, std::move(at->second));
       }
     }
+    if (disk_is_idle && freed.size() >= kConvoy) return release_in_halves(std::move(freed));
     if (!freed.empty()) release(std::move(freed), outcome);
   }
 
  private:
+  // Counted in rounds through the io_context's queue.
+  /// Behind the turn that earlier requests have called for, so that the disk has the next commit
+  /// while these are answered.
+  static constexpr int kAfterTurn = 2;
+  /// Behind the next requests of those who were answered, too: waiting for them, reading them, and
+  /// their turn.
+  static constexpr int kAfterNextRequests = kAfterTurn + 4;
+
+  /// Fewer than this are not worth two commits.
+  static constexpr std::size_t kConvoy = 16;
+
   static void add(std::vector<Resume>& all, std::vector<Resume> more) {
     if (all.empty()) return all.swap(more);
     std::ranges::move(more, std::back_inserter(all));
@@ -128,15 +141,23 @@ class DurableGate {
     release(std::move(resumes), std::move(outcome));
   }
 
-  /// Posted twice: behind the turn that the requests before it have called for. So the disk has the
-  /// next commit while these are answered.
-  void release(std::vector<Resume> resumes, Result<> outcome) {
-    auto answer = [resumes = std::move(resumes), outcome = std::move(outcome)]() mutable {
-      for (Resume& resume : resumes) resume(outcome);
-    };
-    boost::asio::post(io_, [this, answer = std::move(answer)]() mutable {
-      boost::asio::post(io_, std::move(answer));
-    });
+  /// Clients that are answered together come back together, and then the server and the disk take
+  /// turns at doing nothing. In two groups, one is served while the other waits for the disk.
+  void release_in_halves(std::vector<Resume> resumes) {
+    const auto middle = resumes.begin() + std::ssize(resumes) / 2;
+    std::vector<Resume> later(std::make_move_iterator(middle),
+                              std::make_move_iterator(resumes.end()));
+    resumes.erase(middle, resumes.end());
+    release(std::move(resumes), {});
+    release(std::move(later), {}, kAfterNextRequests);
+  }
+
+  void release(std::vector<Resume> resumes, Result<> outcome, int rounds = kAfterTurn) {
+    boost::asio::post(
+        io_, [this, rounds, resumes = std::move(resumes), outcome = std::move(outcome)]() mutable {
+          if (rounds > 1) return release(std::move(resumes), std::move(outcome), rounds - 1);
+          for (Resume& resume : resumes) resume(outcome);
+        });
   }
 
   boost::asio::io_context& io_;

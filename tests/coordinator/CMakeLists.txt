@@ -7,6 +7,7 @@ vcp_test(
   coordinator_test.cpp
   event_log_test.cpp
   failure_test.cpp
+  gate_test.cpp
   handover_test.cpp
   history_test.cpp
   idempotency_test.cpp
