@@ -49,7 +49,7 @@ template <class T>
   return [token = token_of(who), command = std::move(command)](
              coordinator::Coordinator::Writer& writer) mutable -> Result<T> {
     if (token) {
-      const Result<> serves = writer.views.tokens.check(*token, writer.now);
+      const Result<> serves = writer.check_token(*token);
       if (!serves) return std::unexpected(serves.error());
     }
     return command(writer);

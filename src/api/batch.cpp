@@ -136,12 +136,15 @@ ReadGroup read_group(BatchContext& context, const LineGroup& group) {
   ReadGroup read;
   read.prepared.reserve(group.size());
   json::Document document;
+  QuickPreparer prepare_quickly(context.api, context.who);
   for (std::size_t i = 0; i < group.size(); ++i) {
     auto submission = read_submission(document, group[i]);
     if (!submission) {
       read.prepared.emplace_back(std::unexpected(std::move(submission.error())));
-    } else if (auto ready = prepare_now(context.api, context.who, *submission)) {
-      read.prepared.push_back(std::move(*ready));
+    } else if (const Result<bool> is_ready = prepare_quickly(*submission); !is_ready) {
+      read.prepared.emplace_back(std::unexpected(is_ready.error()));
+    } else if (*is_ready) {
+      read.prepared.emplace_back(std::in_place, std::move(submission->spec));
     } else {
       read.prepared.emplace_back();
       read.unprepared.emplace_back(i, std::move(*submission));
@@ -182,7 +185,9 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
   co_await context.order.turn_of(group[0].index);
   const auto outcomes = co_await context.api.coordinator().create_all(std::move(creations));
 
+  constexpr std::size_t kUsualAnswerBytes = 72;
   std::string text;
+  text.reserve(group.size() * kUsualAnswerBytes);
   for (std::size_t i = 0; i < group.size(); ++i) {
     const std::uint64_t index = group[i].index;
     if (!outcomes) {

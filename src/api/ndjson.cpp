@@ -37,6 +37,7 @@ class LineCutter {
         bytes = {};
         return;
       }
+      if (group.size() == 0) group.reserve(partial_.size() + bytes.size());
       if (partial_.empty() && !too_long_) {
         add(bytes.substr(0, end), group);
       } else {

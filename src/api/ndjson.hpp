@@ -24,6 +24,7 @@ class LineGroup {
 
   explicit LineGroup(std::uint64_t first) : next_index_(first) {}
 
+  void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
   void add(std::string_view text) { add(text, false); }
   void add_too_long() { add({}, true); }
 

@@ -130,36 +130,50 @@ ModuleInfos::Ptr ModuleInfos::put(const Digest& digest, wasm::ModuleInfo info) {
   return kept;
 }
 
+Result<> QuickPreparer::find_module(const Digest& module) {
+  if (module == module_) return {};
+  if (!api_.views().modules.find(who_.owner, module)) return no_such_module();
+  module_ = module;
+  info_ = api_.modules.find(module);
+  return {};
+}
+
+Result<bool> QuickPreparer::operator()(Submission& submission) {
+  mesh::TaskSpec& spec = submission.spec;
+  if (submission.wasm_module || is_large(spec.input)) return false;
+  if (!submission.files.empty() || spec.files || spec.borrowed || spec.keeps_files()) return false;
+  if (!has_room_) {
+    if (const Result<> room = api_.coordinator().has_room(); !room) {
+      return std::unexpected(room.error());
+    }
+    has_room_ = true;
+  }
+  if (const Result<> found = take_name(api_, who_, submission); !found) {
+    return std::unexpected(found.error());
+  }
+  if (runs_module(spec)) {
+    if (const Result<> found = find_module(spec.module); !found) {
+      return std::unexpected(found.error());
+    }
+    if (!info_) return false;
+  }
+  const Result<> provable = prepare_proof(api_.views(), who_.owner, spec);
+  if (!provable) return std::unexpected(provable.error());
+  if (is_proved_call(api_, who_.owner, submission)) return false;
+  if (const Result<> found = take_blob(api_, who_, submission); !found) {
+    return std::unexpected(found.error());
+  }
+  const Result<> callable = runs_module(spec) ? check_call(*info_, spec) : Result<>();
+  if (!callable) return std::unexpected(callable.error());
+  spec.owner = who_.owner;
+  return true;
+}
+
 std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& who,
                                             Submission& submission) {
-  if (submission.wasm_module || is_large(submission.spec.input)) return std::nullopt;
-  if (!submission.files.empty() || submission.spec.files || submission.spec.borrowed ||
-      submission.spec.keeps_files()) {
-    return std::nullopt;
-  }
-  if (const Result<> room = api.coordinator().has_room(); !room) {
-    return std::unexpected(room.error());
-  }
-  if (const Result<> found = take_name(api, who, submission); !found) {
-    return std::unexpected(found.error());
-  }
-  ModuleInfos::Ptr info;
-  if (runs_module(submission.spec)) {
-    if (!api.views().modules.find(who.owner, submission.spec.module)) {
-      return no_such_module();
-    }
-    info = api.modules.find(submission.spec.module);
-    if (!info) return std::nullopt;
-  }
-  const Result<> provable = prepare_proof(api.views(), who.owner, submission.spec);
-  if (!provable) return std::unexpected(provable.error());
-  if (is_proved_call(api, who.owner, submission)) return std::nullopt;
-  if (const Result<> found = take_blob(api, who, submission); !found) {
-    return std::unexpected(found.error());
-  }
-  const Result<> callable = info ? check_call(*info, submission.spec) : Result<>();
-  if (!callable) return std::unexpected(callable.error());
-  submission.spec.owner = who.owner;
+  const Result<bool> done = QuickPreparer(api, who)(submission);
+  if (!done) return std::unexpected(done.error());
+  if (!*done) return std::nullopt;
   return std::make_optional<Result<Prepared>>(std::in_place, std::move(submission.spec));
 }
 
@@ -246,15 +260,13 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
 Result<mesh::TaskPtr> submit(Coordinator::Writer& writer, Prepared&& prepared) {
   mesh::TaskSpec& spec = prepared.spec;
   std::uint64_t bytes = prepared.module ? prepared.module->size : 0;
-  for (const mesh::Payload* payload : spec.payloads()) {
-    if (payload->content) bytes += payload->size;
-  }
+  for (const mesh::Payload* payload : spec.payloads()) bytes += payload->size;
   const bool begins_run = spec.segments && !spec.set;
   const std::uint64_t objects =
       std::uint64_t{prepared.module.has_value()} + std::uint64_t{begins_run};
   const Result<> may = writer.views.may_store(spec.owner, bytes, objects);
   if (!may) return std::unexpected(may.error());
-  const auto known = [&] { return writer.views.modules.find(spec.owner, spec.module) != nullptr; };
+  const auto known = [&] { return writer.has_module(spec.owner, spec.module); };
   if (prepared.module && !known()) writer.put_module(std::move(*prepared.module));
   if (runs_module(spec) && !known()) return no_such_module();
   // Its files may have been exchanged since.

@@ -122,12 +122,30 @@ struct Prepared {
 /// What the task was made of, to be submitted once more.
 [[nodiscard]] Async<Result<Submission>> submission_of(State& api, const mesh::Task& task);
 
-/// Does what `prepare` does if that needs nothing from the disk; otherwise leaves the submission as
-/// it is, and there is no value.
+/// Prepares submissions of one owner that need nothing from the disk. What it has found out for one
+/// holds for the next, so it must not live through a wait.
+class QuickPreparer {
+ public:
+  QuickPreparer(State& api, const http::Principal& who) : api_(api), who_(who) {}
+
+  /// Whether the submission's `spec` is prepared now. If not, it is still good for `prepare`.
+  [[nodiscard]] Result<bool> operator()(Submission& submission);
+
+ private:
+  [[nodiscard]] Result<> find_module(const Digest& module);
+
+  State& api_;
+  const http::Principal& who_;
+  bool has_room_ = false;
+  std::optional<Digest> module_;
+  ModuleInfos::Ptr info_;  ///< of `module_`; null if it has to be read first
+};
+
+/// For a single one; there is no value if it needs `prepare`.
 [[nodiscard]] std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& who,
                                                           Submission& submission);
 
-/// Stores what is large, inspects the module and checks the call against it.
+/// Does all of it: stores what is large, inspects the module and checks the call against it.
 [[nodiscard]] Async<Result<Prepared>> prepare(State& api, const http::Principal& who,
                                               Submission submission);
 

@@ -18,7 +18,6 @@
 #include <variant>
 #include <vector>
 
-#include "vcp/base/append.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
@@ -53,14 +52,16 @@ concept Enumeration = std::is_enum_v<T>;
 template <class T>
 concept Described = std::is_aggregate_v<T>;
 
-/// Writes fields one after the other: those that records of this version have.
+/// Appends fields to a string, one after the other: those that records of this version have.
 template <std::uint8_t version = kRecordVersion>
 class Encoder {
-  static constexpr std::size_t kMostRecords = 512;  ///< bytes that hold most of them
+  static constexpr std::size_t kRoomBytes = 256;  ///< hold most records
   static constexpr std::size_t kMaxVarintBytes = 10;
 
  public:
-  Encoder() { put(static_cast<char>(version)); }
+  explicit Encoder(std::string& out) : out_(out), at_(out.data() + out.size()), end_(at_) {
+    put(static_cast<char>(version));
+  }
 
   template <class... Members>
   void operator()(const Members&... members) {
@@ -76,18 +77,14 @@ class Encoder {
     field(part);
   }
 
-  [[nodiscard]] std::string take() {
-    spill();
-    return std::move(out_);
-  }
+  /// Takes the room that is left off the string.
+  void finish() { out_.erase(static_cast<std::size_t>(at_ - out_.data())); }
 
  private:
   void field(std::uint64_t value) {
-    if (buffer_.size() - size_ < kMaxVarintBytes) spill();
-    std::size_t size = size_;  // as a member it would be read again after each byte
-    for (; value >= 0x80; value >>= 7) buffer_[size++] = static_cast<char>(value | 0x80);
-    buffer_[size] = static_cast<char>(value);
-    size_ = size + 1;
+    need(kMaxVarintBytes);
+    for (; value >= 0x80; value >>= 7) *at_++ = static_cast<char>(value | 0x80);
+    *at_++ = static_cast<char>(value);
   }
   void field(std::uint32_t value) { field(std::uint64_t{value}); }
   void field(std::uint8_t value) { field(std::uint64_t{value}); }
@@ -163,22 +160,31 @@ class Encoder {
   }
 
   [[gnu::always_inline]] void put(char byte) {
-    if (size_ == buffer_.size()) spill();
-    buffer_[size_++] = byte;
+    need(1);
+    *at_++ = byte;
   }
   [[gnu::always_inline]] void put(const char* bytes, std::size_t count) {
-    if (buffer_.size() - size_ < count) return spill({bytes, count});
-    std::memcpy(buffer_.data() + size_, bytes, count);
-    size_ += count;
+    need(count);
+    std::memcpy(at_, bytes, count);
+    at_ += count;
   }
-  [[gnu::noinline]] void spill(std::string_view more = {}) {
-    append(out_, std::string_view(buffer_.data(), std::exchange(size_, 0)), more);
+  [[gnu::always_inline]] void need(std::size_t bytes) {
+    if (static_cast<std::size_t>(end_ - at_) >= bytes) [[likely]]
+      return;
+    at_ = make_room(out_, at_, bytes + kRoomBytes);
+    end_ = at_ + bytes + kRoomBytes;
   }
 
-  std::string out_;
-  // The bytes that follow `out_`. Most fields are too short to be worth a string's append.
-  std::array<char, kMostRecords> buffer_;
-  std::size_t size_ = 0;
+  /// Static, so that the encoder itself can stay in registers.
+  [[gnu::noinline]] static char* make_room(std::string& out, const char* at, std::size_t bytes) {
+    const auto used = static_cast<std::size_t>(at - out.data());
+    out.resize_and_overwrite(used + bytes, [=](char*, std::size_t) { return used + bytes; });
+    return out.data() + used;
+  }
+
+  std::string& out_;
+  char* at_;   // in `out_`, which has room for more ...
+  char* end_;  // ... up to here
 };
 
 /// Reads fields one after the other. After the first that cannot be read every other stays empty
@@ -359,10 +365,17 @@ class Decoder {
 };
 
 template <std::uint8_t version = kRecordVersion, class T>
-std::string encode_record(const T& record) {
-  Encoder<version> encoder;
+void append_record(std::string& out, const T& record) {
+  Encoder<version> encoder(out);
   encoder(record);
-  return encoder.take();
+  encoder.finish();
+}
+
+template <std::uint8_t version = kRecordVersion, class T>
+std::string encode_record(const T& record) {
+  std::string bytes;
+  append_record<version>(bytes, record);
+  return bytes;
 }
 
 template <class T>

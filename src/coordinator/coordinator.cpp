@@ -67,47 +67,49 @@ void Coordinator::close() {
 
 void Coordinator::enqueue(Step step) { loop_->enqueue(std::move(step)); }
 
-template <class Outcome, class T, class Decide>
-Async<T> Coordinator::decided(Decide decide) {
-  return suspend<T>([this, decide = std::move(decide)](auto resume) mutable {
-    enqueue([decide = std::move(decide), resume = std::move(resume)](Result<Turn*> turn) mutable {
+template <class T, class Outcome, class Asked>
+Async<T> Coordinator::decided(Asked&& asked) {
+  // In one place, so that all that is passed on is small enough to need no allocation.
+  struct Job {
+    Coordinator& coordinator;
+    Asked asked;
+    Outcome outcome = {};
+  };
+  auto job = std::make_unique<Job>(*this, std::forward<Asked>(asked));
+  return suspend<T>([job = std::move(job)](auto resume) mutable {
+    Coordinator& self = job->coordinator;
+    self.enqueue([job = std::move(job), resume = std::move(resume)](Result<Turn*> turn) mutable {
       if (!turn) return resume(std::unexpected(turn.error()));
-      auto outcome = std::make_unique<Outcome>();
-      decide(**turn, *outcome);
-      (*turn)->when_durable.push_back([outcome = std::move(outcome), resume = std::move(resume)](
-                                          const Result<>& durable) mutable {
-        if (durable) return resume(std::move(*outcome));
-        resume(std::unexpected(durable.error()));
-      });
+      job->coordinator.decide(**turn, job->asked, job->outcome);
+      (*turn)->when_durable.emplace_back(
+          [job = std::move(job), resume = std::move(resume)](const Result<>& durable) mutable {
+            if (durable) return resume(std::move(job->outcome));
+            resume(std::unexpected(durable.error()));
+          });
     });
   });
 }
 
-Async<Result<Created>> Coordinator::create(Creation creation) {
-  auto decide_it = [this, creation = std::move(creation)](Turn& turn,
-                                                          Result<Created>& outcome) mutable {
-    decide(turn, std::move(creation), outcome);
-  };
-  return decided<Result<Created>, Result<Created>>(std::move(decide_it));
+Async<Result<Created>> Coordinator::create(Creation&& creation) {
+  return decided<Result<Created>, Result<Created>>(std::move(creation));
 }
 
 Async<Result<std::vector<Result<Created>>>> Coordinator::create_all(
     std::vector<Creation> creations) {
   using Outcomes = std::vector<Result<Created>>;
-  auto decide_all = [this, creations = std::move(creations)](Turn& turn,
-                                                             Outcomes& outcomes) mutable {
-    outcomes.resize(creations.size());
-    for (std::size_t i = 0; i < creations.size(); ++i) {
-      decide(turn, std::move(creations[i]), outcomes[i]);
-    }
-  };
-  return decided<Outcomes, Result<Outcomes>>(std::move(decide_all));
+  return decided<Result<Outcomes>, Outcomes>(std::move(creations));
 }
 
-void Coordinator::decide(Turn& turn, Creation creation, Result<Created>& outcome) {
+void Coordinator::decide(Turn& turn, std::vector<Creation>& creations,
+                         std::vector<Result<Created>>& outcomes) {
+  outcomes.resize(creations.size());
+  for (std::size_t i = 0; i < creations.size(); ++i) decide(turn, creations[i], outcomes[i]);
+}
+
+void Coordinator::decide(Turn& turn, Creation& creation, Result<Created>& outcome) {
+  Command<Render> command = std::move(creation.command);  // what it holds on to ends here
   if (creation.token) {
-    if (const Result<> serves = parts_.views.tokens.check(*creation.token, turn.writer.now);
-        !serves) {
+    if (const Result<> serves = turn.writer.check_token(*creation.token); !serves) {
       outcome = std::unexpected(serves.error());
       return;
     }
@@ -123,20 +125,13 @@ void Coordinator::decide(Turn& turn, Creation creation, Result<Created>& outcome
       return;
     }
   }
-  auto render = creation.command(turn.writer);
+  auto render = command(turn.writer);
   if (!render) {
     outcome = std::unexpected(render.error());
     return;
   }
   if (creation.once) loop_->answers().claim(*creation.once, turn.writer.commit);
-  // Placement may still change what was made, and a repetition must get the same answer.
-  turn.after_placement.push_back([this, &turn, &outcome, once = std::move(creation.once),
-                                  render = std::move(*render)]() mutable {
-    outcome->answer = render();
-    if (once) {
-      loop_->answers().put(turn.writer.batch, *once, outcome->answer, turn.writer.now);
-    }
-  });
+  turn.after_placement.push_back({std::move(*render), creation.once, outcome->answer});
 }
 
 // --- Waiting

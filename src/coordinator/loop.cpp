@@ -22,8 +22,13 @@ constexpr Duration kSweepInterval{60 * 60 * 1000};
 /// The wall clock was set if it went so much more or less than the steady one.
 constexpr Duration kClockWasSet{1'000};
 
-/// Of the record of a small task, and its event.
+/// Of the record of a small task and its event; and of one that has ended, with its receipt.
 constexpr std::size_t kUsualBytesPerTask = 384;
+constexpr std::size_t kUsualBytesPerEndedTask = 1'536;
+
+void put_task(store::Batch& batch, Table table, const Task& task) {
+  batch.put(table, task.id.view(), [&task](std::string& out) { append_task(out, task); });
+}
 
 Event event_of(mesh::Transition& transition) {
   Event event{.at = transition.at, .subject = {}};
@@ -146,6 +151,7 @@ void Loop::run() {
   {
     const std::lock_guard lock(queue_mutex_);
     steps.swap(queue_);
+    queue_.reserve(steps.size());
     woken_ = false;
   }
   turn(std::move(steps));
@@ -188,7 +194,11 @@ void Loop::turn(std::vector<Step> steps) {
   for (const TaskPtr& segment : core_.continue_runs(now)) turn.writer.record_new(*segment);
   if (closing_ && !closed_) close(turn);
   core_.place(now);
-  for (auto& action : turn.after_placement) action();
+  for (auto& [render, once, answer] : turn.after_placement) {
+    answer = render();
+    if (once) answers_.put(batch, *once, answer, now);
+  }
+  const auto answers_to_commands = std::ssize(turn.when_durable);
 
   mesh::Changes changes = core_.take_changes(commit);
   for (const auto& [owner, content] : changes.dropped_contents) {
@@ -203,6 +213,8 @@ void Loop::turn(std::vector<Step> steps) {
   parts_.live_logs.tell(changes.tasks);
   resume_polls(turn, std::move(changes.polls));
   resume_watches(turn, changes);
+  // Leases and ends of tasks go out first: somebody is idle until they arrive.
+  std::ranges::rotate(turn.when_durable, turn.when_durable.begin() + answers_to_commands);
   for (const TaskPtr& task : changes.to_verify) verify(task);
   for (const TaskPtr& task : changes.to_begin) {
     turn.when_durable.emplace_back([this, task](const Result<>& durable) {
@@ -315,7 +327,11 @@ std::string Loop::engine_of(const NodeId& node) const {
 /// Puts into the batch what the store must hear of.
 void Loop::record(Turn& turn, mesh::Changes& changes) {
   store::Batch& batch = turn.writer.batch;
-  batch.reserve(changes.tasks.size() * kUsualBytesPerTask);
+  std::size_t bytes = 0;
+  for (const auto& change : changes.tasks) {
+    bytes += is_final(change.record->status) ? kUsualBytesPerEndedTask : kUsualBytesPerTask;
+  }
+  batch.reserve(bytes);
   for (const NodeId& id : changes.removed_nodes) batch.erase(Table::nodes, id.value);
   for (const auto& [node, durable] : changes.nodes) {
     if (durable) batch.put(Table::nodes, node->id().value, encode(*node));
@@ -338,7 +354,7 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
       record_ended(turn, *task);
       any_ended = true;
     } else {
-      batch.put(Table::active, task->id.view(), encode(*task));
+      put_task(batch, Table::active, *task);
     }
   }
   if (any_ended) record_counts(turn);
@@ -353,7 +369,7 @@ void Loop::record_ended(Turn& turn, const Task& task) {
   const std::string_view id = task.id.view();
   const std::string owned = owned_key(task.spec->owner, id);
   batch.erase(Table::active, id);
-  batch.put(Table::finished, id, encode(task));
+  put_task(batch, Table::finished, task);
   batch.put(Table::by_owner, owned, "");
   for (const std::string& key : tag_keys(task)) batch.put(Table::by_tag, key, "");
   switch (task.status) {

@@ -36,6 +36,7 @@ Result<> Views::may_store(const std::string& owner, std::uint64_t bytes,
     }
   }
   const std::uint64_t most = policy(owner).max_stored_bytes;
+  if (most == UINT64_MAX) return {};
   const std::uint64_t stored = usage.of(owner);
   if (stored <= most && most - stored >= bytes) return {};
   return fail(Code::no_space, "owner " + owner + " has stored " + std::to_string(stored) +

@@ -234,11 +234,10 @@ Digest ReceiptLog::issue(store::Batch& batch, const mesh::Task& task, const std:
   const std::string receipt =
       render_receipt(task, engine.empty() ? options_.engine : engine,
                      {reinterpret_cast<const char*>(salt.data()), salt.size()});
-  std::string record;
-  record.reserve(sizeof(std::uint64_t) + receipt.size());
-  append_u64(record, tree_.size() + issued_.size());
-  record += receipt;
-  batch.put(Table::receipts, task.id.view(), record);
+  batch.put(Table::receipts, task.id.view(), [&](std::string& record) {
+    append_u64(record, tree_.size() + issued_.size());
+    record += receipt;
+  });
   return issued_.emplace_back(sha256(receipt));
 }
 

@@ -46,8 +46,17 @@ bool is_whole(const mesh::Set& set) {
 
 }  // namespace
 
+[[gnu::flatten, gnu::noinline]] void append_task(std::string& out, const mesh::Task& task) {
+  append_record(out, task);
+}
+
+std::string encode(const mesh::Task& task) {
+  std::string bytes;
+  append_task(bytes, task);
+  return bytes;
+}
+
 std::string encode(const mesh::Node& node) { return encode_record(node); }
-[[gnu::flatten]] std::string encode(const mesh::Task& task) { return encode_record(task); }
 std::string encode(const mesh::Set& set) { return encode_record(set); }
 std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }

@@ -28,7 +28,7 @@ Time made_at(std::string_view id) {
 std::vector<Digest> contents_of(const Task& task) {
   std::vector<Digest> contents;
   const auto add = [&contents](const mesh::Payload* payload) {
-    if (payload->content) contents.push_back(*payload->content);
+    contents.push_back(*payload->content);
   };
   std::ranges::for_each(task.spec->payloads(), add);
   std::ranges::for_each(payloads_of(task), add);

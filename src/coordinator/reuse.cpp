@@ -84,7 +84,7 @@ std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task) {
   for (const mesh::Answer& answer : task.answers) {
     for (const mesh::Payload* payload : answer.result->payloads()) all.push_back(payload);
   }
-  if (task.assembled) all.push_back(&task.assembled->output);
+  if (task.assembled && task.assembled->output.content) all.push_back(&task.assembled->output);
   return all;
 }
 

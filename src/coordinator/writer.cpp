@@ -11,12 +11,28 @@ namespace vcp::coordinator {
 using mesh::TaskPtr;
 using store::Table;
 
+Result<> Writer::check_token(const TokenId& id) {
+  if (id == last_token_) return {};
+  Result<> serves = views.tokens.check(id, now);
+  if (serves) last_token_ = id;
+  return serves;
+}
+
+bool Writer::has_module(const std::string& owner, const Digest& digest) {
+  if (!last_module_ || last_module_->digest != digest || last_module_->owner != owner) {
+    last_module_ = views.modules.find(owner, digest);
+  }
+  return last_module_ != nullptr;
+}
+
 void Writer::put_token(Token token) {
+  last_token_.reset();
   batch.put(Table::tokens, std::string(token.id.view()), encode(token));
   parts_.views.tokens.put(std::move(token));
 }
 
 void Writer::erase_token(const TokenId& id) {
+  last_token_.reset();
   const auto token = views.tokens.find(id);
   batch.erase(Table::tokens, std::string(id.view()));
   parts_.views.tokens.erase(id);
@@ -43,6 +59,7 @@ void Writer::erase_module(const Module& module) {
   batch.erase(Table::modules, owned_key(module.owner, module.digest.view()));
   parts_.views.modules.erase(module.owner, module.digest);
   release(module.owner, module.digest);
+  last_module_.reset();
 }
 
 void Writer::put_blob(Blob blob) {
@@ -121,7 +138,7 @@ void Writer::record_new(const mesh::Task& task) {
   const mesh::TaskSpec& spec = *task.spec;
   if (spec.set) batch.put(Table::set_tasks, place_key(*spec.set), task.id.view());
   for (const mesh::Payload* payload : spec.payloads()) {
-    if (payload->content) refer(spec.owner, *payload->content, payload->size);
+    refer(spec.owner, *payload->content, payload->size);
   }
 }
 
@@ -137,7 +154,6 @@ Result<std::optional<Writer::KnownAnswer>> Writer::find_answer(const mesh::TaskS
   if (!*equal) return std::nullopt;
   KnownAnswer known{.equal = std::move(**equal)};
   for (const mesh::Payload* payload : payloads_of(*known.equal.task)) {
-    if (!payload->content) continue;
     auto pin = parts_.contents.pin(*payload->content);
     if (!pin) return std::nullopt;
     known.pins.push_back(std::move(*pin));
@@ -166,7 +182,7 @@ void Writer::answer(const mesh::Task& task) {
 
 void Writer::refer_to_answers(const mesh::Task& task) {
   for (const mesh::Payload* payload : payloads_of(task)) {
-    if (payload->content) refer(task.spec->owner, *payload->content, payload->size);
+    refer(task.spec->owner, *payload->content, payload->size);
   }
 }
 
@@ -185,7 +201,7 @@ Result<TaskPtr> Writer::report(const mesh::Report& report) {
     auto task = core.report(now, report);
     if (!task || (*task)->answers.size() == answers) return task;
     for (const mesh::Payload* payload : report.result.payloads()) {
-      if (payload->content) refer((*task)->spec->owner, *payload->content, payload->size);
+      refer((*task)->spec->owner, *payload->content, payload->size);
     }
     return task;
   }

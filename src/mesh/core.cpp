@@ -258,6 +258,7 @@ Changes Core::take_changes(std::uint64_t commit) {
   changes.dropped_contents = std::exchange(state.dropped_contents, {});
   changes.polls = std::exchange(state.answers, {});
   changes.transitions = std::exchange(state.transitions, {});
+  state.transitions.reserve(changes.transitions.size());
   if (std::exchange(state.gave_epoch, false)) changes.last_epoch = state.last_epoch;
   return changes;
 }
@@ -303,7 +304,7 @@ bool Core::needs_content(const NodeId& node, const Digest& content) const {
 }
 
 bool Core::uses_content(const std::string& owner, const Digest& content) const {
-  return state_->content_uses.contains({owner, content});
+  return state_->pending.owner(owner).content_uses.contains(content);
 }
 
 }  // namespace vcp::mesh

@@ -117,9 +117,12 @@ const OwnerPolicy& Settings::policy(const std::string& owner) const {
 }
 
 Owner& Pending::owner(const std::string& name) {
-  const auto [entry, fresh] = owners_.try_emplace(name);
-  if (fresh) entry->second.policy = settings_.policy(name);
-  return entry->second;
+  if (last_owner_ == nullptr || last_owner_->first != name) {
+    const auto [entry, fresh] = owners_.try_emplace(name);
+    if (fresh) entry->second.policy = settings_.policy(name);
+    last_owner_ = &*entry;
+  }
+  return last_owner_->second;
 }
 
 void Pending::charge(Owner& owner, std::uint8_t below_top, std::uint32_t tasks) {
@@ -145,7 +148,14 @@ void Pending::count_running(Owner& owner, bool more) {
 
 // --- Lines
 
-Line* Pending::add(const Task& task, TaskClass* task_class, Wish wish) {
+Line& Pending::line_for(const Task& task, TaskClass* task_class, Wish&& wish) {
+  if (Line* const last = last_line_;
+      last != nullptr && last->of == task_class && last->owner == &owner(task.spec->owner) &&
+      last->below_top == below_top(*task.spec) && last->width == wish.width &&
+      last->continuing == wish.continuing && last->excluded == wish.excluded &&
+      last->excluded_owners == wish.excluded_owners) {
+    return *last;
+  }
   std::string key = line_key(task, task_class, wish);
   std::unique_ptr<Line>& line = lines_[key];
   if (!line) {
@@ -165,16 +175,22 @@ Line* Pending::add(const Task& task, TaskClass* task_class, Wish wish) {
     if (idle) share = std::max(share, level_[line->below_top]);
     line->owner->lines.insert(line.get());
   }
+  last_line_ = line.get();
+  return *line;
+}
+
+Line* Pending::add(const Task& task, TaskClass* task_class, Wish&& wish) {
+  Line* const line = &line_for(task, task_class, std::move(wish));
   line->tasks.insert(task.id);
   ++task_class->pending;
   if (!task_class->indexed) {
     task_class->indexed = true;
     unindexed_.push_back(task_class);
   }
-  if (line->listed && line->standpoint.first < task.id) return line.get();
+  if (line->listed && line->standpoint.first < task.id) return line;
   if (line->listed) unlist(*line);
   if (may_list(*line)) list(*line);
-  return line.get();
+  return line;
 }
 
 void Pending::remove(const TaskId& task, Line* line) {
@@ -184,6 +200,7 @@ void Pending::remove(const TaskId& task, Line* line) {
   --line->of->pending;
   if (line->tasks.empty()) {
     line->owner->lines.erase(line);
+    last_line_ = nullptr;
     lines_.erase(std::string(line->key));
   } else if (was_first && may_list(*line)) {
     list(*line);

@@ -58,6 +58,7 @@ struct Owner {
   std::uint64_t running = 0;
   std::array<double, 10> share{};  ///< by `below_top`: tasks placed, over the owner's weight
   std::set<Line*> lines;
+  std::map<Digest, std::uint64_t> content_uses;  ///< by its active tasks
 };
 
 /// Pending tasks of one owner, class and priority that wait in the order of submission: if a node
@@ -99,7 +100,7 @@ class Pending {
     std::vector<NodeId> excluded = {};              ///< sorted
     std::vector<std::string> excluded_owners = {};  ///< sorted
   };
-  [[nodiscard]] Line* add(const Task& task, TaskClass* task_class, Wish wish);
+  [[nodiscard]] Line* add(const Task& task, TaskClass* task_class, Wish&& wish);
   void remove(const TaskId& task, Line* line);
 
   /// So many of the owner's tasks of that priority were placed.
@@ -120,6 +121,7 @@ class Pending {
  private:
   void list(Line& line);
   void unlist(Line& line);
+  [[nodiscard]] Line& line_for(const Task& task, TaskClass* task_class, Wish&& wish);
   [[nodiscard]] bool may_list(const Line& line) const;
   void drop_idle_classes();
 
@@ -130,6 +132,10 @@ class Pending {
   std::array<double, 10> level_{};  ///< by `below_top`: the share at which the last was placed
   std::vector<TaskClass*> indexed_;
   std::vector<TaskClass*> unindexed_;
+
+  // Tasks come in runs of the same kind, which find these without a key.
+  std::pair<const std::string, Owner>* last_owner_ = nullptr;
+  Line* last_line_ = nullptr;
 };
 
 }  // namespace vcp::mesh

@@ -51,6 +51,7 @@ class Reminders {
   }
 
   void drop(const Key& key) {
+    if (times_.empty()) return;
     if (const auto time = times_.extract(key)) agenda_.drop(time.mapped(), key);
   }
 
@@ -188,7 +189,6 @@ struct Core::State {
   std::unordered_map<WorkId, IdSequence<TaskId>> successors;
   std::deque<Released> released;
   std::map<LateRunKey, LateRun> late_runs;
-  std::map<std::pair<std::string, Digest>, std::uint64_t> content_uses;  ///< by owner
   std::unordered_map<WorkId, std::uint64_t> lenders;  ///< whose files others wait for
 
   Pending pending;                        ///< may be placed now

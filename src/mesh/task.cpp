@@ -6,6 +6,13 @@
 #include "vcp/base/file_list.hpp"
 
 namespace vcp::mesh {
+namespace {
+
+void add_if_file(std::vector<const Payload*>& files, const Payload& payload) {
+  if (payload.content) files.push_back(&payload);
+}
+
+}  // namespace
 
 std::uint64_t TaskSpec::memory_mb() const {
   std::uint64_t needed = limits.memory_mb;
@@ -35,9 +42,10 @@ const TaskFile* TaskFiles::find(std::string_view path) const {
 }
 
 std::vector<const Payload*> TaskSpec::payloads() const {
-  std::vector<const Payload*> all{&input};
+  std::vector<const Payload*> all;
+  add_if_file(all, input);
   if (files) {
-    for (const Payload& content : files->contents) all.push_back(&content);
+    for (const Payload& content : files->contents) add_if_file(all, content);
   }
   return all;
 }
@@ -81,10 +89,11 @@ bool TaskResult::gave_same(const TaskResult& other) const {
 }
 
 std::vector<const Payload*> TaskResult::payloads() const {
-  std::vector<const Payload*> all{&output};
-  if (proof) all.push_back(&proof->document);
+  std::vector<const Payload*> all;
+  add_if_file(all, output);
+  if (proof) add_if_file(all, proof->document);
   if (written) {
-    for (const Payload& content : written->files.contents) all.push_back(&content);
+    for (const Payload& content : written->files.contents) add_if_file(all, content);
   }
   return all;
 }

@@ -14,6 +14,7 @@ bool is_gang(const Task& task) { return task.spec->requirements.min_nodes > 1; }
 
 template <class T>
 void sort_once(std::vector<T>& values) {
+  if (values.size() < 2) return;
   std::ranges::sort(values);
   const auto doubles = std::ranges::unique(values);
   values.erase(doubles.begin(), doubles.end());
@@ -118,23 +119,25 @@ HeldTask& Core::State::make_task(TaskSpec&& spec) {
   task->id = ids.next<TaskId>(at);
   task->spec = std::make_shared<const TaskSpec>(std::move(spec));
   task->created_at = task->updated_at = task->not_before = at;
-  HeldTask& held = adopt(task);
-  held.touched = held.durable = true;
-  held.not_before = now;
   touched_tasks.push_back(task->id);
   transitions.push_back({at, Transition::OfTask{task->id, task->spec, task->status}});
+  HeldTask& held = adopt(std::move(task));
+  held.touched = held.durable = true;
+  held.not_before = now;
   return held;
 }
 
 void Core::State::use_content(const TaskSpec& spec) {
-  for (const Digest& content : spec.contents()) ++content_uses[{spec.owner, content}];
+  auto& content_uses = pending.owner(spec.owner).content_uses;
+  for (const Digest& content : spec.contents()) ++content_uses[content];
   if (!spec.borrowed) return;
   for (const BorrowedFiles& files : *spec.borrowed) ++lenders[files.from];
 }
 
 void Core::State::unuse_content(const TaskSpec& spec) {
+  auto& content_uses = pending.owner(spec.owner).content_uses;
   for (const Digest& content : spec.contents()) {
-    const auto uses = content_uses.find({spec.owner, content});
+    const auto uses = content_uses.find(content);
     if (--uses->second == 0) content_uses.erase(uses);
   }
   if (!spec.borrowed) return;
@@ -227,7 +230,7 @@ void Core::State::place_again(HeldTask& held, Time not_before) {
     std::erase_if(task.answers, [&](const Answer& answer) {
       if (answer.judgement == Judgement::disputed) return false;
       for (const Payload* payload : answer.result->payloads()) {
-        if (payload->content) dropped_contents.emplace_back(task.spec->owner, *payload->content);
+        dropped_contents.emplace_back(task.spec->owner, *payload->content);
       }
       return true;
     });

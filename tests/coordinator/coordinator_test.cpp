@@ -121,6 +121,48 @@ TEST_F(CoordinatorTest, GivesEachOfSeveralCreationsItsOutcomeInOrder) {
   EXPECT_EQ((*outcomes)[2]->answer.body, "third");
 }
 
+TEST_F(CoordinatorTest, RefusesATokenThatWasRevokedEarlierInTheTurn) {
+  Coordinator::Command<int> command = [](Writer& writer) {
+    const TokenId id = writer.next_token_id();
+    writer.put_token({.id = id, .role = "submitter", .owner = "ann"});
+    EXPECT_TRUE(writer.check_token(id));
+    EXPECT_FALSE(writer.check_token(writer.next_token_id()));
+    writer.erase_token(id);
+    EXPECT_FALSE(writer.check_token(id));
+    return 0;
+  };
+  EXPECT_TRUE(await(coordinator_->apply(std::move(command))).has_value());
+}
+
+TEST_F(CoordinatorTest, FindsNoModuleThatWasDeletedEarlierInTheTurnOrIsAnothers) {
+  const Digest digest = coordinator_->contents().put("module")->digest();
+  Coordinator::Command<int> command = [&](Writer& writer) {
+    const Module module{
+        .digest = digest, .owner = "ann", .size = 6, .description = "{}", .created_at = writer.now};
+    writer.put_module(module);
+    EXPECT_TRUE(writer.has_module("ann", digest));
+    EXPECT_FALSE(writer.has_module("bob", digest));
+    EXPECT_TRUE(writer.has_module("ann", digest));
+    writer.erase_module(module);
+    EXPECT_FALSE(writer.has_module("ann", digest));
+    return 0;
+  };
+  EXPECT_TRUE(await(coordinator_->apply(std::move(command))).has_value());
+}
+
+Async<bool> is_there_after(Async<Result<TaskPtr>> submission,
+                           Pending<Result<std::vector<mesh::Offer>>> leased) {
+  const Result<TaskPtr> task = co_await std::move(submission);
+  co_return task.has_value() && leased->has_value();
+}
+
+TEST_F(CoordinatorTest, AnswersAWaitingNodeBeforeTheSubmitter) {
+  ASSERT_TRUE(await(add_node("node")).has_value());
+  const auto leased = start(lease("node", Duration(60'000)));
+  settle();
+  EXPECT_TRUE(await(is_there_after(submit(), leased)));
+}
+
 TEST_F(CoordinatorTest, CountsActiveAndEndedTasks) {
   ASSERT_TRUE(await(add_node("node")).has_value());
   completed_task();

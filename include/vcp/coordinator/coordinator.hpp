@@ -39,8 +39,7 @@ class Coordinator {
   template <class T>
   using Command = std::move_only_function<Result<T>(Writer&)>;
 
-  /// Renders the answer to a creation; called once placement is done, still before the commit.
-  using Render = std::move_only_function<Answer()>;
+  using Render = coordinator::Render;
 
   /// Loads everything from the store. `clock`, `random`, `backend` and `files` must outlive it.
   [[nodiscard]] static Result<std::unique_ptr<Coordinator>> open(
@@ -66,7 +65,7 @@ class Coordinator {
     Command<Render> command;
     Stands stands = {};  ///< empty: the answer stays whatever becomes of the thing
   };
-  [[nodiscard]] Async<Result<Created>> create(Creation creation);
+  [[nodiscard]] Async<Result<Created>> create(Creation&& creation);
 
   /// Several of them, in order, in one go; an outcome each.
   [[nodiscard]] Async<Result<std::vector<Result<Created>>>> create_all(
@@ -150,12 +149,14 @@ class Coordinator {
 
   void enqueue(Step step);
 
-  /// Decides one creation; `outcome` is complete once the turn's placement is done.
-  void decide(Turn& turn, Creation creation, Result<Created>& outcome);
+  /// Decides one creation. Both must stay until the turn's placement is done; then `outcome` is
+  /// complete.
+  void decide(Turn& turn, Creation& creation, Result<Created>& outcome);
+  void decide(Turn& turn, std::vector<Creation>& creations, std::vector<Result<Created>>& outcomes);
 
-  /// Has a turn `decide` an Outcome, which the caller gets once that is durable.
-  template <class Outcome, class T, class Decide>
-  [[nodiscard]] Async<T> decided(Decide decide);
+  /// Has a turn `decide` the Outcome of `asked`, which the caller gets once that is durable.
+  template <class T, class Outcome, class Asked>
+  [[nodiscard]] Async<T> decided(Asked&& asked);
 
   template <class T, class Start>
   [[nodiscard]] static Async<T> suspend(Start start);

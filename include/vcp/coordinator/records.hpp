@@ -248,6 +248,9 @@ using Events = std::vector<Event>;
 [[nodiscard]] std::string encode(const EndedCounts& counts);
 [[nodiscard]] std::string encode(const Events& events);
 
+/// Appends what `encode` gives.
+void append_task(std::string& out, const mesh::Task& task);
+
 // `corrupt` for anything that `encode` does not write.
 [[nodiscard]] Result<mesh::Node> decode_node(std::string_view bytes);
 [[nodiscard]] Result<mesh::Task> decode_task(std::string_view bytes);

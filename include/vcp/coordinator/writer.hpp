@@ -12,6 +12,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/coordinator/event_log.hpp"
+#include "vcp/coordinator/once.hpp"
 #include "vcp/coordinator/parts.hpp"
 #include "vcp/coordinator/records.hpp"
 #include "vcp/mesh/core.hpp"
@@ -40,6 +41,11 @@ class Writer {
   store::Batch& batch;
   const Views& views;
   Random& random;
+
+  /// As the views say, but without their locks for what was asked last: a turn takes many tasks of
+  /// one kind.
+  [[nodiscard]] Result<> check_token(const TokenId& id);
+  [[nodiscard]] bool has_module(const std::string& owner, const Digest& digest);
 
   void put_token(Token token);
   void erase_token(const TokenId& id);
@@ -90,12 +96,24 @@ class Writer {
 
   UuidSource& ids_;
   Parts& parts_;
+  std::optional<TokenId> last_token_;
+  Catalog<Module>::Ptr last_module_;
 };
+
+/// Renders the answer to a creation; called once placement is done, still before the commit.
+using Render = std::move_only_function<Answer()>;
 
 /// What one turn of the loop gathers: it runs the steps that wait, places tasks, and commits.
 struct Turn {
+  /// Placement may still change what was made, and a repetition must get the same answer.
+  struct Unanswered {
+    Render render;
+    const std::optional<Once>& once;
+    Answer& answer;
+  };
+
   Writer writer;
-  std::vector<std::move_only_function<void()>> after_placement = {};
+  std::vector<Unanswered> after_placement = {};
   std::vector<std::move_only_function<void(const Result<>&)>> when_durable = {};
 };
 

@@ -117,7 +117,7 @@ struct TaskResult {
   /// Whether the other run gave the same bytes and exit code.
   [[nodiscard]] bool gave_same(const TaskResult& other) const;
 
-  /// Everything in it that may be a file.
+  /// Everything in it that is a file of the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
 
   friend bool operator==(const TaskResult&, const TaskResult&) = default;

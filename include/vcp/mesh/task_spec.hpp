@@ -428,7 +428,7 @@ struct TaskSpec {
   /// All content that its nodes fetch.
   [[nodiscard]] std::vector<Digest> contents() const;
 
-  /// Everything of its own that may be a file.
+  /// Everything of its own that is a file of the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
 
   /// What the program's random numbers follow from; none: the task's id.
