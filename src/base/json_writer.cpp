@@ -178,10 +178,6 @@ std::string quote(std::string_view text) {
 
 std::string pointer(std::string_view base, std::string_view token) {
   std::string out;
-  if (!token.contains('~') && !token.contains('/')) {
-    append(out, base, '/', token);
-    return out;
-  }
   append(out, base, '/');
   for (const char c : token) {
     if (c == '~') {
