@@ -356,9 +356,11 @@ Async<void> Agent::Impl::hand_in() {
   std::size_t max_reports = kMaxReports;
   int failures = 0;  // in a row: the log has one line of them
   while (true) {
-    if (auto time = time_to_gather(load()); time.count() > 0) co_await pause(time);
     std::vector<Report> reports;
-    if (pausing_reporters_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
+    if (const Load now = load(); may_hand_in(now)) {
+      if (auto time = time_to_gather(now); time.count() > 0) co_await pause(time);
+      if (pausing_reporters_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
+    }
     send_files_apart(reports);
     if (reports.empty()) {
       if (stage_ == Stage::stopped) break;

@@ -26,6 +26,9 @@ constexpr std::chrono::milliseconds kShortGathering{1};
 /// The part of the slots that is many.
 constexpr std::uint32_t kManyDivisor = 4;
 
+/// With fewer, a second request for results costs more than it gains.
+constexpr std::uint32_t kManyLeases = 64;
+
 /// The parts of a round trip that may pass before results set out on it: always, and if all that
 /// the node holds will have ended by then.
 constexpr double kShortPause = 1.0 / 16;
@@ -62,6 +65,8 @@ std::uint32_t leases_to_ask_for(const Load& load) {
   auto worth_it = static_cast<std::uint32_t>(kFairPart * std::min(look_ahead, load.slots));
   return missing >= worth_it ? missing : 0;
 }
+
+bool may_hand_in(const Load& load) { return load.sent == 0 || load.held >= kManyLeases; }
 
 std::chrono::milliseconds time_to_gather(const Load& load) {
   if (!load.per_task) return {};

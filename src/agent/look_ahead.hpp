@@ -31,6 +31,10 @@ struct Load {
 /// task does.
 [[nodiscard]] std::uint32_t leases_to_ask_for(const Load& load);
 
+/// Whether results are worth a request now. While others are on their way, only many are: the rest
+/// can go together once those have been answered.
+[[nodiscard]] bool may_hand_in(const Load& load);
+
 /// How long to wait before results are handed in, because more are about to be there and would else
 /// wait for the answer; 0 if they should go now.
 [[nodiscard]] std::chrono::milliseconds time_to_gather(const Load& load);

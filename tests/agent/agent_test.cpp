@@ -153,15 +153,14 @@ TEST_F(AgentTest, HandsInAgainUntilTheCoordinatorTakesIt) {
   EXPECT_EQ(link_.reports.size(), 1U);
 }
 
-TEST_F(AgentTest, HandsInAResultWhileAnotherIsOnItsWay) {
+TEST_F(AgentTest, HandsInManyResultsWhileOthersAreOnTheirWay) {
+  options_.registration.slots = 256;
   link_.pending.push_back(lease(1));
-  link_.answers_after_reports = 2;
-  bool second_is_given = false;
+  link_.answers_after_requests = 2;
+  std::uint64_t given = 1;
   ASSERT_TRUE(run_until([&] {
-    if (link_.reports.size() == 1 && !std::exchange(second_is_given, true)) {
-      link_.pending.push_back(lease(2));
-    }
-    return link_.reports.size() == 2;
+    while (link_.report_requests > 0 && given < 200) link_.pending.push_back(lease(++given));
+    return link_.reports.size() == 200;
   }));
 }
 

@@ -27,8 +27,8 @@ class FakeLink final : public agent::Link {
   std::optional<Error> error_of_registering_again;
   std::deque<Error> heartbeat_errors;
   std::deque<Error> report_errors;
-  std::size_t answers_after_reports = 0;  ///< no results are answered before so many have come
-  std::chrono::milliseconds pause{0};     ///< that it asks for
+  int answers_after_requests = 0;  ///< no results are answered before so many requests have come
+  std::chrono::milliseconds pause{0};  ///< that it asks for
   std::vector<protocol::LeaseName> cancelled;
   std::vector<agent::FollowedLog> followed;
 
@@ -36,6 +36,7 @@ class FakeLink final : public agent::Link {
   int registrations = 0;
   int heartbeats = 0;
   int downloads = 0;
+  int report_requests = 0;
   std::vector<std::uint32_t> asked;
   std::vector<agent::Report> reports;
   std::string log;  ///< that was shared while programs ran
@@ -83,7 +84,8 @@ class FakeLink final : public agent::Link {
       std::span<const agent::Report> sent) override {
     if (auto error = next(report_errors)) co_return std::unexpected(std::move(*error));
     reports.insert(reports.end(), sent.begin(), sent.end());
-    while (reports.size() < answers_after_reports) {
+    ++report_requests;
+    while (report_requests < answers_after_requests) {
       Timer timer(executor_, std::chrono::milliseconds(1));
       co_await timer.async_wait(use_async);
     }

@@ -110,5 +110,11 @@ TEST(HeadStart, ResultsThatFreeTheSlotsGoFirst) {
   EXPECT_EQ(head_start_of_results(load, 64).count(), 0);
 }
 
+TEST(MayHandIn, OnlyManyResultsWhileOthersAreOnTheirWay) {
+  EXPECT_TRUE(may_hand_in({.slots = 256, .sent = 0, .held = 1}));
+  EXPECT_FALSE(may_hand_in({.slots = 256, .sent = 1, .held = 20}));
+  EXPECT_TRUE(may_hand_in({.slots = 256, .sent = 1, .held = 100}));
+}
+
 }  // namespace
 }  // namespace vcp::agent
