@@ -241,7 +241,8 @@ def measure_all(benches, names, rounds):
     for number, name in itertools.product(range(rounds), names):
         _, measure, unit = SUBJECTS[name]
         peer = benches[0].health(benches[0].nginx_url) if unit == "/s" else None
-        for bench in benches:
+        # Each build comes first in turn: the one after it may still feel its files being deleted.
+        for bench in reversed(benches) if number % 2 else benches:
             figure = measure(bench)
             figures[bench.bin_dir, name].append(figure)
             beside = ""
