@@ -126,7 +126,8 @@ class Agent::Impl {
   std::atomic<bool> stop_requested_{false};
   std::atomic<bool> registered_{false};
   std::atomic<int> loops_{0};
-  std::atomic<int> sending_files_{0};      // results
+  std::atomic<int> sending_files_{0};  // results
+  std::atomic<int> sending_reporters_{0};
   std::atomic<int> pausing_reporters_{0};  // after a failure; the others wait with them
   std::atomic<std::uint64_t> reported_{0};
 
@@ -357,7 +358,7 @@ Async<void> Agent::Impl::hand_in() {
   int failures = 0;  // in a row: the log has one line of them
   while (true) {
     std::vector<Report> reports;
-    if (const Load now = load(); may_hand_in(now)) {
+    if (const Load now = load(); sending_reporters_ == 0 || is_worth_second_request(now)) {
       if (auto time = time_to_gather(now); time.count() > 0) co_await pause(time);
       if (pausing_reporters_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
     }
@@ -368,7 +369,9 @@ Async<void> Agent::Impl::hand_in() {
       continue;
     }
     room_wakeup_.notify();  // their threads are free
+    ++sending_reporters_;
     auto settlements = co_await link_.report(reports);
+    --sending_reporters_;
     if (settlements) {
       settle(reports, *settlements);
       max_reports = kMaxReports;

@@ -66,7 +66,7 @@ std::uint32_t leases_to_ask_for(const Load& load) {
   return missing >= worth_it ? missing : 0;
 }
 
-bool may_hand_in(const Load& load) { return load.sent == 0 || load.held >= kManyLeases; }
+bool is_worth_second_request(const Load& load) { return load.held >= kManyLeases; }
 
 std::chrono::milliseconds time_to_gather(const Load& load) {
   if (!load.per_task) return {};

@@ -31,9 +31,9 @@ struct Load {
 /// task does.
 [[nodiscard]] std::uint32_t leases_to_ask_for(const Load& load);
 
-/// Whether results are worth a request now. While others are on their way, only many are: the rest
-/// can go together once those have been answered.
-[[nodiscard]] bool may_hand_in(const Load& load);
+/// Whether results are worth a request while others are on their way. Only many are: a few can go
+/// together once those have been answered.
+[[nodiscard]] bool is_worth_second_request(const Load& load);
 
 /// How long to wait before results are handed in, because more are about to be there and would else
 /// wait for the answer; 0 if they should go now.

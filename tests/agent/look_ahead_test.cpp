@@ -110,10 +110,9 @@ TEST(HeadStart, ResultsThatFreeTheSlotsGoFirst) {
   EXPECT_EQ(head_start_of_results(load, 64).count(), 0);
 }
 
-TEST(MayHandIn, OnlyManyResultsWhileOthersAreOnTheirWay) {
-  EXPECT_TRUE(may_hand_in({.slots = 256, .sent = 0, .held = 1}));
-  EXPECT_FALSE(may_hand_in({.slots = 256, .sent = 1, .held = 20}));
-  EXPECT_TRUE(may_hand_in({.slots = 256, .sent = 1, .held = 100}));
+TEST(SecondRequest, IsOnlyForManyResults) {
+  EXPECT_FALSE(is_worth_second_request({.slots = 256, .sent = 100, .held = 20}));
+  EXPECT_TRUE(is_worth_second_request({.slots = 256, .sent = 100, .held = 100}));
 }
 
 }  // namespace
