@@ -48,8 +48,8 @@ class CharSet {
 /// Equal but for the case of letters.
 [[nodiscard]] constexpr bool iequals(std::string_view a, std::string_view b) {
   const auto same = [](char x, char y) { return to_lower(x) == to_lower(y); };
-  if (a.size() != b.size() || (!a.empty() && (a.front() | 0x20) != (b.front() | 0x20)))
-    return false;
+  if (a.size() != b.size()) return false;
+  if (!a.empty() && (a.front() | 0x20) != (b.front() | 0x20)) return false;  // as most names differ
   return a == b || std::equal(a.begin(), a.end(), b.begin(), same);
 }
 
