@@ -47,6 +47,11 @@ constexpr std::uint64_t whole_sectors(std::uint64_t bytes) {
   return (bytes + kSectorBytes - 1) / kSectorBytes * kSectorBytes;
 }
 
+std::string_view zeros(std::size_t count) {
+  static const std::string all(kZeroBytes, '\0');
+  return std::string_view(all).substr(0, count);
+}
+
 std::string encode_head(const LogSecret& secret, std::uint64_t number, std::string_view contents) {
   std::string head;
   append_u64(head, number);
@@ -87,12 +92,10 @@ Result<std::string> read_whole(const fs::path& path) {
 
 }  // namespace
 
-std::string encode_log_record(const LogSecret& secret, std::uint64_t number,
-                              std::string_view contents) {
-  std::string record = encode_head(secret, number, contents).append(contents);
-  record.resize(whole_sectors(record.size()));
-  return record;
-}
+LogRecord::LogRecord(const LogSecret& secret, std::uint64_t number, std::string_view bytes)
+    : head(encode_head(secret, number, bytes)),
+      contents(bytes),
+      padding(zeros(whole_sectors(kHeadBytes + bytes.size()) - kHeadBytes - bytes.size())) {}
 
 std::optional<LogReader::Record> LogReader::next() {
   while (rest_.size() >= kHeadBytes) {
@@ -158,13 +161,11 @@ Result<> CommitLog::append(std::string_view contents) {
   if (!file_ || end_ >= kFullFileBytes) {
     if (const Result<> begun = begin_file(); !begun) return begun;
   }
-  static const std::string zeros(kSectorBytes + kZeroBytes, '\0');
-  const std::uint64_t size = kHeadBytes + contents.size();
-  const std::uint64_t end = end_ + whole_sectors(size);
+  const LogRecord record(secret_, last_ + 1, contents);
+  const std::uint64_t size = record.head.size() + contents.size() + record.padding.size();
+  const std::uint64_t end = end_ + size;
   const std::uint64_t ahead = end > zeros_ && size < kLargeRecordBytes ? kZeroBytes : 0;
-  const std::string head = encode_head(secret_, last_ + 1, contents);
-  const std::array<std::string_view, 3> parts{
-      head, contents, std::string_view(zeros).substr(0, whole_sectors(size) - size + ahead)};
+  const std::array<std::string_view, 4> parts{record.head, contents, record.padding, zeros(ahead)};
   if (const Result<> written = file_->write_at(end_, parts); !written) return written;
   zeros_ = std::max(zeros_, end + ahead);
   end_ = end;

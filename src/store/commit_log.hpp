@@ -28,9 +28,16 @@ using LogSecret = std::array<unsigned char, 16>;
 
 inline constexpr std::size_t kSectorBytes = 512;
 
-/// The whole sectors that a record takes.
-[[nodiscard]] std::string encode_log_record(const LogSecret& secret, std::uint64_t number,
-                                            std::string_view contents);
+/// A record in the parts that it is written in. Together they take whole sectors.
+struct LogRecord {
+  LogRecord(const LogSecret& secret, std::uint64_t number, std::string_view bytes);
+
+  [[nodiscard]] std::string joined() const { return std::string(head).append(contents) += padding; }
+
+  std::string head;
+  std::string_view contents;
+  std::string_view padding;
+};
 
 /// Finds records in the bytes of a file, whatever stands between them.
 class LogReader {

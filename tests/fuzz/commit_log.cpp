@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // The input as what stands before a record, as contents of one, and as changes to it.
   std::string log(input);
   log.resize((log.size() + kSectorBytes - 1) / kSectorBytes * kSectorBytes);
-  const std::string record = encode_log_record(kSecret, 7, input);
+  const std::string record = LogRecord(kSecret, 7, input).joined();
   log += record;
   LogReader reader(kSecret, log);
   const auto found = reader.next();

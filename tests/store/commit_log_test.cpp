@@ -32,9 +32,9 @@ std::vector<std::uint64_t> numbers_in(std::string_view bytes) {
 
 TEST(LogReader, FindsRecordsAmongZerosAndTheirContents) {
   const std::string large(5'000, 'x');
-  const std::string log = encode_log_record(kSecret, 7, "") + encode_log_record(kSecret, 8, large) +
-                          std::string(3 * kSectorBytes, '\0') +
-                          encode_log_record(kSecret, 9, "end");
+  const std::string log =
+      LogRecord(kSecret, 7, "").joined() + LogRecord(kSecret, 8, large).joined() +
+      std::string(3 * kSectorBytes, '\0') + LogRecord(kSecret, 9, "end").joined();
   LogReader reader(kSecret, log);
   EXPECT_EQ(reader.next()->contents, "");
   EXPECT_EQ(reader.next()->contents, large);
@@ -43,12 +43,12 @@ TEST(LogReader, FindsRecordsAmongZerosAndTheirContents) {
 }
 
 TEST(LogReader, TakesNoRecordOfAnotherLog) {
-  EXPECT_THAT(numbers_in(encode_log_record({4, 5, 6}, 1, "contents")), ElementsAre());
+  EXPECT_THAT(numbers_in(LogRecord({4, 5, 6}, 1, "contents").joined()), ElementsAre());
 }
 
 TEST(LogReader, TakesNothingInsideARecordForOne) {
-  std::string forged = encode_log_record({}, 9, "what a user submits");
-  std::string log = encode_log_record(kSecret, 1, std::string(480, 'x') + forged);
+  std::string forged = LogRecord({}, 9, "what a user submits").joined();
+  std::string log = LogRecord(kSecret, 1, std::string(480, 'x') + forged).joined();
   log[0] ^= 1;
   EXPECT_THAT(numbers_in(log), ElementsAre());
 }
@@ -87,7 +87,7 @@ TEST(LogReader, HasAllRecordsButTheOneThatWasBeingWritten) {
     for (std::uint64_t number = 1; number <= 4; ++number) {
       std::string contents(random.below(4'000), '\0');
       random.fill(std::as_writable_bytes(std::span(contents)));
-      last = encode_log_record(kSecret, number, contents);
+      last = LogRecord(kSecret, number, contents).joined();
       log += last;
       written.push_back(number);
     }
@@ -137,7 +137,7 @@ TEST_F(CommitLogTest, WritesZerosAheadOfSmallRecordsOnly) {
   const auto size = [this] { return fs::directory_iterator(this->log())->file_size(); };
   const std::string large(100'000, 'x');
   ASSERT_TRUE(log->append(large));
-  EXPECT_EQ(size(), encode_log_record(kSecret, 1, large).size());
+  EXPECT_EQ(size(), LogRecord(kSecret, 1, large).joined().size());
   ASSERT_TRUE(log->append("small"));
   const auto with_zeros = size();
   ASSERT_TRUE(log->append("small"));
