@@ -2,11 +2,13 @@
 vcp_module(
   store
   SOURCES backend.cpp
+          buffered_database.cpp
           commit_chain.cpp
           commit_log.cpp
           commit_record.cpp
           committer.cpp
           content.cpp
+          ingestion.cpp
           inspection.cpp
           log_tail.cpp
           manifest.cpp
@@ -28,5 +30,6 @@ vcp_module(
           rocks_database.cpp
           rocks_events.cpp
           rocksdb.cpp
+          write_buffer.cpp
   LINKS base
   PRIVATE PkgConfig::LIBPQ PkgConfig::ROCKSDB PkgConfig::SODIUM spdlog::spdlog Threads::Threads)

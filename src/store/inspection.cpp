@@ -101,7 +101,7 @@ Result<> write_format(const Database& database, const LogSecret& secret) {
   Batch batch;
   batch.put(Table::meta, kFormatKey, std::string_view(&format, 1));
   batch.put(Table::meta, kSecretKey, {reinterpret_cast<const char*>(secret.data()), secret.size()});
-  const Result<> written = apply(database, batch, 0);
+  const Result<> written = apply(database, batch);
   return written ? flush(database) : written;
 }
 

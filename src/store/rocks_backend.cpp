@@ -3,27 +3,23 @@
 
 #include <rocksdb/utilities/checkpoint.h>
 
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "commit_record.hpp"
 #include "inspection.hpp"
 #include "vcp/base/file.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
-namespace {
 
-Error cannot_read(const rocksdb::Status& status) {
-  return to_error(status, "cannot read from the store");
-}
-
-}  // namespace
-
-RocksBackend::RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<CommitLog> log,
-                           Database database, std::uint64_t applied)
+RocksBackend::RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<TableWatch> watch,
+                           std::shared_ptr<CommitLog> log, Database database, std::uint64_t applied)
     : mark_(std::move(mark)),
+      watch_(std::move(watch)),
       log_(std::move(log)),
-      database_(std::move(database)),
+      database_(std::move(database), std::bind_front(&RocksBackend::flushed, this)),
       applied_(applied) {}
 
 Result<> RocksBackend::commit(const Batch& batch) {
@@ -34,54 +30,44 @@ Result<> RocksBackend::commit(const Batch& batch) {
 }
 
 Result<> RocksBackend::write(const Batch& batch) {
-  if (!log_) return apply(database_, batch, 0);
+  if (!log_) return database_.add(batch, 0);
   if (Result<> logged = log_->append(batch.encoded()); !logged) return logged;
-  if (Result<> applied = apply(database_, batch, ++applied_); !applied) return applied;
+  if (Result<> added = database_.add(batch, ++applied_); !added) return added;
   const std::optional<CommitRecord> record = find_commit_record(batch);
   return record ? mark_->write_commit(record->number) : Result<>();
 }
 
+void RocksBackend::flushed(const rocksdb::DB& db, std::uint64_t record) {
+  watch_->update(db);
+  if (!log_) return;
+  if (const Result<> cut = log_->cut(record); !cut) {
+    spdlog::warn("the log of commits stays longer than needed: {}", cut.error().message);
+  }
+}
+
 Result<std::optional<std::string>> RocksBackend::get(Table table, std::string_view key) const {
-  std::string value;
-  const rocksdb::Status status =
-      database_.db->Get(rocksdb::ReadOptions(), database_[table], to_slice(key), &value);
-  if (status.IsNotFound()) return std::nullopt;
-  if (!status.ok()) return std::unexpected(cannot_read(status));
-  return value;
+  return database_.get(table, key);
 }
 
 Result<> RocksBackend::scan(
     Table table, std::string_view first, std::string_view last, Order order,
     const std::function<bool(std::string_view, std::string_view)>& visit) const {
-  if (!last.empty() && last <= first) return {};
-  const rocksdb::Slice lower = to_slice(first);
-  const rocksdb::Slice upper = to_slice(last);
-  rocksdb::ReadOptions options;
-  options.iterate_lower_bound = &lower;
-  if (!last.empty()) options.iterate_upper_bound = &upper;
-  const std::unique_ptr<rocksdb::Iterator> at(database_.db->NewIterator(options, database_[table]));
-  const bool up = order == Order::ascending;
-  for (up ? at->SeekToFirst() : at->SeekToLast(); at->Valid(); up ? at->Next() : at->Prev()) {
-    if (!visit(at->key().ToStringView(), at->value().ToStringView())) break;
-  }
-  if (!at->status().ok()) return std::unexpected(cannot_read(at->status()));
-  return {};
+  return database_.scan(table, first, last, order, visit);
 }
 
 /// Has what is in memory written to table files, as it would be sooner or later, and links all of
 /// those, which never change.
 Result<> RocksBackend::copy_to(const std::filesystem::path& directory,
                                const std::function<Result<>(std::uint64_t)>& may_write) const {
-  const Result<std::uint64_t> last = stored_commit(*database_.db);
-  if (!last) return std::unexpected(last.error());
-  std::uint64_t bytes = 0;
-  database_.db->GetAggregatedIntProperty(rocksdb::DB::Properties::kSizeAllMemTables, &bytes);
   // Must be certain: a store that cannot write a table file writes nothing more.
-  if (const Result<> room = may_write(2 * bytes); !room) return room;
+  if (const Result<> room = may_write(2 * database_.buffered_bytes()); !room) return room;
+  if (const Result<> flushed = database_.flush(); !flushed) return flushed;
+  const Result<std::uint64_t> last = stored_commit(database_.files());
+  if (!last) return std::unexpected(last.error());
 
   if (const Result<> made = make_directory(directory); !made) return made;
   rocksdb::Checkpoint* made = nullptr;
-  rocksdb::Status status = rocksdb::Checkpoint::Create(database_.db.get(), &made);
+  rocksdb::Status status = rocksdb::Checkpoint::Create(&database_.files(), &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
   if (status.ok()) status = checkpoint->CreateCheckpoint(absolute(directory) / "rocksdb");
   if (!status.ok()) return std::unexpected(to_error(status, "the store cannot be copied"));

@@ -5,21 +5,22 @@
 #include <memory>
 #include <optional>
 
+#include "buffered_database.hpp"
 #include "commit_log.hpp"
 #include "mark.hpp"
-#include "rocks_database.hpp"
+#include "rocks_events.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::store {
 
 /// RocksDB as a Backend, with a log of our own before it. Every commit number that a batch carries
 /// is in the mark before `commit` returns. A copy has no log and no mark: there nothing is on disk
-/// before RocksDB next writes table files.
+/// before table files are next written.
 class RocksBackend final : public Backend {
  public:
   /// `log` is null for a copy, and else goes on after record number `applied`.
-  RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<CommitLog> log, Database database,
-               std::uint64_t applied);
+  RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<TableWatch> watch,
+               std::shared_ptr<CommitLog> log, Database database, std::uint64_t applied);
 
   [[nodiscard]] Result<> commit(const Batch& batch) override;
   [[nodiscard]] Result<std::optional<std::string>> get(Table table,
@@ -33,10 +34,12 @@ class RocksBackend final : public Backend {
 
  private:
   [[nodiscard]] Result<> write(const Batch& batch);
+  void flushed(const rocksdb::DB& db, std::uint64_t record);
 
   std::shared_ptr<Mark> mark_;  // holds the directory's lock: goes last
+  std::shared_ptr<TableWatch> watch_;
   std::shared_ptr<CommitLog> log_;
-  Database database_;
+  mutable BufferedDatabase database_;  // a flush changes nothing that can be read
   std::uint64_t applied_;
   std::optional<Error> failure_;
 };

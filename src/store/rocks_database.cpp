@@ -2,8 +2,8 @@
 #include "rocks_database.hpp"
 
 #include <rocksdb/convenience.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/filter_policy.h>
-#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "ingestion.hpp"
 #include "rocks_events.hpp"
 #include "vcp/base/big_endian.hpp"
 
@@ -21,8 +22,6 @@ namespace {
 
 constexpr std::size_t kMiB = 1 << 20;
 constexpr std::size_t kBlockCacheBytes = 64 * kMiB;
-constexpr std::size_t kMemtableBytes = 32 * kMiB;
-constexpr std::size_t kAllMemtablesBytes = 128 * kMiB;
 constexpr std::size_t kMaxManifestBytes = kMiB;
 constexpr int kOpenFiles = 512;
 constexpr int kFilterBitsPerKey = 10;
@@ -49,10 +48,6 @@ rocksdb::ColumnFamilyOptions column_family_options() {
 
   rocksdb::ColumnFamilyOptions options;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  options.write_buffer_size = kMemtableBytes;
-  options.max_write_buffer_number = 4;
-  // Most keys go beside the one before them, from where their place is found sooner.
-  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewCappedPrefixTransform(1));
   options.level_compaction_dynamic_level_bytes = true;
   options.compression = compression();
   return options;
@@ -86,7 +81,10 @@ rocksdb::ColumnFamilyHandle* Database::operator[](Table table) const {
 }
 
 rocksdb::DBOptions database_options() {
+  // Never destroyed: a database may outlive every static object.
+  static rocksdb::Env* const env = keeping_ingested_files(rocksdb::FileSystem::Default()).release();
   rocksdb::DBOptions options;
+  options.env = env;
   options.create_missing_column_families = true;  // of later versions; lost ones are noticed before
   // Of stores from before format 9. A record torn at the end was never acknowledged; damage before
   // the end is refused.
@@ -98,12 +96,10 @@ rocksdb::DBOptions database_options() {
   options.listeners.push_back(std::make_shared<StayFailed>());
   options.info_log = std::make_shared<InfoLog>();
 
-  options.allow_concurrent_memtable_write = false;  // there is one writer
   options.allow_fallocate = false;  // a disk is full when it is, not some megabytes of log later
   options.max_background_jobs = 2;
   options.bytes_per_sync = kMiB;  // table files reach the disk bit by bit, so no sync waits long
 
-  options.db_write_buffer_size = kAllMemtablesBytes;
   options.max_manifest_file_size = kMaxManifestBytes;
   options.max_open_files = kOpenFiles;
   options.stats_dump_period_sec = 0;
@@ -122,23 +118,21 @@ Result<Database> open_database(const std::filesystem::path& path,
   return database;
 }
 
-Result<> apply(const Database& database, const Batch& batch, std::uint64_t record) {
-  constexpr std::size_t kOverheadBytes = 64;
-  rocksdb::WriteBatch writes(batch.bytes() + kOverheadBytes);
-  const auto put = [&](Table table, std::string_view key, std::string_view value) {
-    const rocksdb::Status status = writes.Put(database[table], to_slice(key), to_slice(value));
-    assert(status.ok());
-  };
+Batch applied_up_to(std::uint64_t record) {
+  Batch batch;
+  batch.put(Table::meta, kAppliedKey, [record](std::string& out) { append_u64(out, record); });
+  return batch;
+}
+
+Result<> apply(const Database& database, const Batch& batch) {
+  rocksdb::WriteBatch writes;
   batch.for_each([&](const Batch::Write& write) {
-    if (!write.erase) return put(write.table, write.key, write.value);
-    const rocksdb::Status status = writes.Delete(database[write.table], to_slice(write.key));
+    rocksdb::ColumnFamilyHandle* const table = database[write.table];
+    const rocksdb::Slice key = to_slice(write.key);
+    const rocksdb::Status status =
+        write.erase ? writes.Delete(table, key) : writes.Put(table, key, to_slice(write.value));
     assert(status.ok());
   });
-  if (record > 0) {
-    std::string number;
-    append_u64(number, record);
-    put(Table::meta, kAppliedKey, number);
-  }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
   const rocksdb::Status status = database.db->Write(options, &writes);

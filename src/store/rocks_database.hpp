@@ -36,9 +36,12 @@ struct Database {
 [[nodiscard]] Result<Database> open_database(const std::filesystem::path& path,
                                              const rocksdb::DBOptions& options);
 
-/// Makes the batch readable; what is in memory only is lost with the process. `record` is its
-/// number in our log, which says later how far the table files go; 0 if there is no log.
-[[nodiscard]] Result<> apply(const Database& database, const Batch& batch, std::uint64_t record);
+/// The write that says how far table files have our log.
+[[nodiscard]] Batch applied_up_to(std::uint64_t record);
+
+/// Puts the batch into RocksDB's in-memory tables. Only for opening a store, where it matters that
+/// no table file is read, as `ingest` does: one of them may be damaged.
+[[nodiscard]] Result<> apply(const Database& database, const Batch& batch);
 
 /// Writes all that is in memory to table files, all tables together.
 [[nodiscard]] Result<> flush(const Database& database);

@@ -3,11 +3,8 @@
 
 #include <array>
 #include <cstdio>
-#include <string>
 #include <string_view>
 
-#include "rocks_database.hpp"
-#include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::store {
@@ -27,18 +24,6 @@ void StayFailed::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason /*reason*/,
   *recover = false;
 }
 
-void TableWatch::follow(std::shared_ptr<CommitLog> log) {
-  const std::lock_guard lock(mutex_);
-  log_ = std::move(log);
-}
-
-void TableWatch::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& /*info*/) {
-  update(*db);
-  if (const Result<> cut = cut_log(*db); !cut) {
-    spdlog::warn("the log of commits stays longer than needed: {}", cut.error().message);
-  }
-}
-
 void TableWatch::OnCompactionCompleted(rocksdb::DB* db,
                                        const rocksdb::CompactionJobInfo& /*info*/) {
   update(*db);
@@ -52,18 +37,6 @@ void TableWatch::update(const rocksdb::DB& db) {
   if (!written)
     spdlog::error("cannot update the number of the last acknowledged commit: {}",
                   written.error().message);
-}
-
-Result<> TableWatch::cut_log(rocksdb::DB& db) {
-  const std::lock_guard lock(mutex_);
-  if (!log_) return {};
-  rocksdb::ReadOptions options;
-  options.read_tier = rocksdb::kPersistedTier;  // what is in table files
-  std::string applied;
-  const rocksdb::Status status = db.Get(options, to_slice(kAppliedKey), &applied);
-  if (status.IsNotFound()) return {};
-  if (!status.ok()) return std::unexpected(to_error(status, "the store cannot be read"));
-  return log_->cut(read_u64(applied));
 }
 
 }  // namespace vcp::store

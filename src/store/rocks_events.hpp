@@ -10,7 +10,6 @@
 #include <mutex>
 #include <utility>
 
-#include "commit_log.hpp"
 #include "mark.hpp"
 
 namespace vcp::store {
@@ -34,25 +33,19 @@ class StayFailed final : public rocksdb::EventListener {
                             bool* recover) override;
 };
 
-/// Carries every new list of table files into the mark, and cuts our log where these have taken
-/// over. RocksDB calls it before it deletes the tables that the new list makes superfluous.
+/// Carries every new list of table files into the mark. RocksDB calls it before it deletes the
+/// tables that the new list makes superfluous.
 class TableWatch final : public rocksdb::EventListener {
  public:
   explicit TableWatch(std::shared_ptr<Mark> mark) : mark_(std::move(mark)) {}
 
-  /// From now on this log is cut.
-  void follow(std::shared_ptr<CommitLog> log);
+  void update(const rocksdb::DB& db);
 
-  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
 
  private:
-  void update(const rocksdb::DB& db);
-  [[nodiscard]] Result<> cut_log(rocksdb::DB& db);
-
   std::mutex mutex_;
   std::shared_ptr<Mark> mark_;
-  std::shared_ptr<CommitLog> log_;
 };
 
 }  // namespace vcp::store

@@ -131,11 +131,13 @@ class Opening {
     if (const Result<> set = renew_mark(*database->db, *found); !set) {
       return std::unexpected(set.error());
     }
-    if (is_copy_) return std::make_unique<RocksBackend>(mark_, nullptr, std::move(*database), 0);
+    if (is_copy_) {
+      return std::make_unique<RocksBackend>(mark_, watch, nullptr, std::move(*database), 0);
+    }
     Result<std::shared_ptr<CommitLog>> log = CommitLog::begin(log_, *secret, *applied);
     if (!log) return std::unexpected(log.error());
-    watch->follow(*log);
-    return std::make_unique<RocksBackend>(mark_, std::move(*log), std::move(*database), *applied);
+    return std::make_unique<RocksBackend>(mark_, watch, std::move(*log), std::move(*database),
+                                          *applied);
   }
 
   [[nodiscard]] bool exists() const {
@@ -209,8 +211,10 @@ class Opening {
                                std::uint64_t applied) {
     std::uint64_t record = applied;
     const auto visit = [&](std::string_view contents) -> Result<> {
-      const Result<Batch> batch = Batch::decode(std::string(contents));
-      return batch ? apply(database, *batch, ++record) : std::unexpected(batch.error());
+      Result<Batch> batch = Batch::decode(std::string(contents));
+      if (!batch) return std::unexpected(batch.error());
+      batch->append(applied_up_to(++record));
+      return apply(database, *batch);
     };
     const Result<LogEnd> end = read_log(log_, secret, applied, visit);
     if (!end) return std::unexpected(end.error());

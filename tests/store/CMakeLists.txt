@@ -3,6 +3,7 @@ vcp_test(
   store
   backend_test.cpp
   batch_test.cpp
+  buffered_database_test.cpp
   commit_chain_test.cpp
   commit_log_test.cpp
   committer_test.cpp

@@ -7,12 +7,14 @@
 #include <fstream>
 #include <future>
 #include <memory>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
 
 #include "store/directory.hpp"
 #include "store/ledger.hpp"
+#include "vcp/base/random.hpp"
 #include "vcp/store/content.hpp"
 
 namespace vcp::store {
@@ -88,6 +90,25 @@ TEST_F(FullDiskTest, CommitsFailForGoodReadsGoOnAndARestartHasEverything) {
   const auto reopened = open_good(store);
   EXPECT_EQ(read_ledger(*reopened, acknowledged), Ledger::whole);
   EXPECT_GE(last_commit(*reopened).value(), acknowledged);
+}
+
+TEST_F(FullDiskTest, WhatDoesNotFitIntoTableFilesStaysInTheLog) {
+  const fs::path store = disk() / "store";
+  std::string value(5 << 20, '\0');  // fits on the disk once
+  SeededRandom(1).fill(std::as_writable_bytes(std::span(value)));
+  {
+    const auto backend = open_good(store);
+    Batch batch;
+    batch.put(Table::blobs, "large", value);
+    ASSERT_TRUE(backend->commit(batch));
+    const Result<> copied = backend->copy_to(disk() / "copy", [](auto) { return Result<>(); });
+    ASSERT_FALSE(copied);
+    EXPECT_EQ(copied.error().code, Code::no_space) << copied.error().message;
+    EXPECT_EQ(backend->commit(Batch()).error().code, Code::no_space);
+    EXPECT_TRUE(backend->get(Table::blobs, "large").value() == value);
+  }
+  ASSERT_EQ(::mount("tmpfs", disk().c_str(), "tmpfs", MS_REMOUNT, "size=64m"), 0);
+  EXPECT_TRUE(open_good(store)->get(Table::blobs, "large").value() == value);
 }
 
 TEST_F(FullDiskTest, NoStoreIsCreatedAndNextTimeItIs) {

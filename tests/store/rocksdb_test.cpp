@@ -88,7 +88,7 @@ TEST_F(RocksDbTest, GoesOnAfterManyKills) {
   EXPECT_EQ(read_ledger(*open_good(killed()), 5 * kEach), Ledger::whole);
 }
 
-/// Commits until RocksDB has moved several logs into table files, and dies.
+/// Commits until several logs have been moved into table files, and dies.
 [[noreturn]] void fill_and_die(const fs::path& store) {
   const auto backend = open_good(store);
   SeededRandom random(1);
