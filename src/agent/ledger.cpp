@@ -23,6 +23,10 @@ constexpr std::uint64_t kLeastOutputMb = 1;
 /// Of the logs in one request; in JSON a byte can take six.
 constexpr std::size_t kMaxLogBytes = 128 << 10;
 
+bool has_begun(const Held& held) {
+  return held.state == Held::State::running || held.state == Held::State::finished;
+}
+
 /// Whether its result is all but settled; one with files may take long to send.
 bool is_sent(const Held& held) {
   return held.state == Held::State::finished && !held.report && held.file_bytes == 0;
@@ -30,8 +34,7 @@ bool is_sent(const Held& held) {
 
 /// Whether the node is busy with it in a way that is not the task's time.
 bool is_preparing(const Held& held) {
-  return held.file_bytes > 0 || held.state == Held::State::fetching ||
-         held.state == Held::State::waiting ||
+  return held.file_bytes > 0 || !has_begun(held) ||
          (held.state == Held::State::running && held.prepares_since);
 }
 
@@ -47,16 +50,19 @@ std::optional<double> progress_of(const Held& held, Held::Clock::time_point now)
 }  // namespace
 
 void Ledger::enter(Held& held, Held::State state) {
+  if (!has_begun(held)) --not_begun_;
   held.state = state;
+  if (!has_begun(held)) ++not_begun_;
   held.since = Held::Clock::now();
 }
 
 HeldPtr Ledger::accept(Lease lease) {
   auto held = std::make_shared<Held>();
   held->lease = std::move(lease);
+  held->since = Held::Clock::now();
   std::scoped_lock lock(mutex_);
-  enter(*held, Held::State::fetching);
   if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // given twice
+  ++not_begun_;
   if (std::optional<Refusal> refusal = refusal_of(held->lease)) {
     end(held, Status::handed_back, std::move(refusal->reason), refusal->unfit);
     return nullptr;
@@ -252,6 +258,7 @@ void Ledger::cancel_all() {
 void Ledger::discard(const HeldPtr& held) {
   held->discarded = true;
   held->stop.request_stop();
+  if (!has_begun(*held)) --not_begun_;
   if (held->state == Held::State::waiting) drop_waiting(held);
   held_.erase(held->lease.epoch);
 }
@@ -265,8 +272,7 @@ void Ledger::hand_back_not_begun() {
   std::scoped_lock lock(mutex_);
   std::vector<HeldPtr> leases;
   for (const auto& [epoch, held] : held_) {
-    bool begun = held->state == Held::State::running || held->state == Held::State::finished;
-    if (!begun) leases.push_back(held);
+    if (!has_begun(*held)) leases.push_back(held);
   }
   hand_back(leases);
 }
@@ -314,10 +320,9 @@ Load Ledger::load() const {
             .per_task = per_task_};
   auto now = Held::Clock::now();
   for (const auto& held : running_) load.running.emplace_back(now - held->since);
-  for (const auto& [epoch, held] : held_) {
-    ++(is_sent(*held) ? load.sent : load.held);
-    if (held->state == Held::State::fetching || held->state == Held::State::waiting) ++load.waiting;
-  }
+  load.sent = static_cast<std::uint32_t>(sent_);
+  load.held = static_cast<std::uint32_t>(held_.size() - sent_);
+  load.waiting = static_cast<std::uint32_t>(not_begun_);
   return load;
 }
 

@@ -151,7 +151,8 @@ class Ledger {
   std::deque<HeldPtr> waiting_;
   std::deque<HeldPtr> finished_;
   std::vector<HeldPtr> running_;
-  std::size_t sent_ = 0;  // of `held_`
+  std::size_t not_begun_ = 0;  // of `held_`
+  std::size_t sent_ = 0;       // likewise
   std::uint64_t running_memory_mb_ = 0;
   std::uint64_t unsent_file_bytes_ = 0;
   std::optional<Load::Seconds> per_task_;

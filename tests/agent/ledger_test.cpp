@@ -49,6 +49,30 @@ TEST_F(LedgerTest, LeasesAreRunInTheOrderOfTheirComing) {
   EXPECT_EQ(ledger_.take()->lease.epoch, Epoch{2});
 }
 
+TEST_F(LedgerTest, ALeaseCountsAsWaitingUntilItBeginsOrEndsInAnyWay) {
+  const HeldPtr abandoned = ledger_.accept(sized_lease(1));
+  const HeldPtr cancelled = ledger_.accept(sized_lease(2));
+  for (const std::uint64_t epoch : {3, 4, 5, 6}) accept_ready(epoch);
+  EXPECT_EQ(ledger_.accept(sized_lease(3)), nullptr);         // given twice
+  EXPECT_EQ(ledger_.accept(sized_lease(7, 1'000)), nullptr);  // too large
+  EXPECT_EQ(ledger_.load().waiting, 6U);
+
+  ledger_.abandon(abandoned, Status::node_error, "no content");
+  ledger_.cancel(Epoch{2});
+  ledger_.ready(cancelled);
+  ledger_.cancel(Epoch{4});
+  EXPECT_EQ(ledger_.load().waiting, 3U);
+  const HeldPtr running = ledger_.take();
+  ledger_.cancel(Epoch{3});
+  ledger_.finish(running, ok(running), kQuick);
+  EXPECT_EQ(ledger_.load().waiting, 2U);
+  ledger_.hand_back_not_begun();
+  EXPECT_EQ(ledger_.load().waiting, 0U);
+  accept_ready(8);
+  ledger_.cancel_all();
+  EXPECT_EQ(ledger_.load().waiting, 0U);
+}
+
 TEST_F(LedgerTest, ALeaseIsHeldUntilItsResultIsSettled) {
   accept_ready(1);
   HeldPtr held = ledger_.take();
