@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // vcp-node: makes a machine a node of the mesh. Everything is put together here.
+#include <malloc.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
@@ -38,6 +39,13 @@ using vcp::Code;
 using vcp::fail;
 using vcp::Result;
 
+/// glibc would give the memory of each group of leases back to the system and fault it in again for
+/// the next. These are the bounds that it moves to by itself once large blocks have been freed.
+void keep_freed_memory() {
+  mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_TRIM_THRESHOLD, 64 << 20);
+}
+
 void warn_of_missing_sensors(const node::Settings& settings) {
   if (settings.sensors.empty() || !vcp::agent::Sensors("/", settings.sensors).read().empty())
     return;
@@ -49,6 +57,7 @@ void warn_of_missing_sensors(const node::Settings& settings) {
 
 Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
              vcp::agent::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program) {
+  keep_freed_memory();
   warn_of_missing_sensors(settings);
   auto coordinators = vcp::client::parse_urls(settings.coordinator);
   if (!coordinators) return std::unexpected(coordinators.error());
