@@ -24,7 +24,7 @@ constexpr Duration kClockWasSet{1'000};
 
 /// Of the record of a small task and its event; and of one that has ended, with its receipt.
 constexpr std::size_t kUsualBytesPerTask = 384;
-constexpr std::size_t kUsualBytesPerEndedTask = 1'536;
+constexpr std::size_t kUsualBytesPerEndedTask = 2'048;
 
 void put_task(store::Batch& batch, Table table, const Task& task) {
   batch.put(table, task.id.view(), [&task](std::string& out) { append_task(out, task); });

@@ -18,6 +18,8 @@ using mesh::VerificationMode;
 
 namespace {
 
+constexpr std::size_t kUsualReceiptBytes = 1'280;
+
 /// More than 1 only with members that 1 does not have, so that programs for 1 can read all others;
 /// 3 if some of its own are missing.
 std::uint64_t version_of(const Task& task) {
@@ -136,7 +138,7 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   const TaskSpec& spec = *task.spec;
   const mesh::TaskResult& result = *task.result();
   std::string out;
-  out.reserve(1024);
+  out.reserve(kUsualReceiptBytes);
   json::Writer writer(out);
   writer.begin_object().key("answers");
   write_answers(writer, task);

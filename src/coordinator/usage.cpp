@@ -19,14 +19,11 @@ constexpr std::string_view kPrefix = "stored_bytes/";
 
 std::uint64_t bytes_of(const mesh::Task& task) {
   std::uint64_t bytes = 0;
-  const auto add = [&bytes](const mesh::Payload& payload) {
-    if (payload.content) bytes += payload.size;
-  };
-  for (const mesh::Payload* payload : task.spec->payloads()) add(*payload);
+  for (const mesh::Payload* payload : task.spec->payloads()) bytes += payload->size;
   for (const mesh::Answer& answer : task.answers) {
-    for (const mesh::Payload* payload : answer.result->payloads()) add(*payload);
+    for (const mesh::Payload* payload : answer.result->payloads()) bytes += payload->size;
   }
-  if (task.assembled) add(task.assembled->output);
+  if (task.assembled && task.assembled->output.content) bytes += task.assembled->output.size;
   return bytes;
 }
 
