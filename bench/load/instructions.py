@@ -93,10 +93,11 @@ def send(daemon, subject, count):
     headers = {"Authorization": f"Bearer {daemon.admin_token}", "Content-Type": "application/json"}
     modules = daemon.admin.items("modules")
     module = modules[0]["module_id"] if modules else None
-    task = json.dumps({"task_type": "wasm_execution", "module_id": module, "requirements": {
-                           "min_nodes": 1, "max_execution_time_sec": 30, "require_gpu": False,
-                           "require_proof": False},
-                       "inputs": {"number": "0" * 16, "words": ["alpha", "beta", "gamma"]}})
+    task = json.dumps({"task_type": "wasm_execution", "module_id": module,
+                       "inputs": {"number": "0" * 16, "words": ["alpha", "beta", "gamma"]},
+                       "requirements": {"min_nodes": 1, "max_execution_time_sec": 30,
+                                        "require_gpu": False, "require_proof": False},
+                       "priority": 5}, separators=(",", ":"))
     connections, method, path, body = {
         "submit": (64, "POST", "tasks", task),
         "batch": (1, "POST", "tasks/batch", f"{task}\n" * count),
