@@ -88,6 +88,25 @@ TEST_F(RocksDbTest, GoesOnAfterManyKills) {
   EXPECT_EQ(read_ledger(*open_good(killed()), 5 * kEach), Ledger::whole);
 }
 
+// The log is replayed in another way than a buffer is flushed. With more rounds, a compaction could
+// change the files while they are copied.
+TEST_F(RocksDbTest, TheLastWriteCountsAcrossKillsAndStopsInTurn) {
+  for (int round = 0; round < 4; ++round) {
+    const bool is_killed = round == 1;
+    {
+      const auto backend = open_good(store());
+      if (round > 0) {
+        ASSERT_EQ(backend->get(Table::nodes, "key").value(), std::to_string(round - 1));
+      }
+      Batch batch;
+      batch.put(Table::nodes, "key", std::to_string(round));
+      ASSERT_TRUE(backend->commit(batch));
+      if (is_killed) copy_as_killed(store(), killed());
+    }
+    if (is_killed) copy_as_killed(killed(), store());
+  }
+}
+
 /// Commits until several logs have been moved into table files, and dies.
 [[noreturn]] void fill_and_die(const fs::path& store) {
   const auto backend = open_good(store);
