@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "agent/fake_link.hpp"
 #include "agent/temporary_directory.hpp"
@@ -162,6 +163,25 @@ TEST_F(AgentTest, HandsInManyResultsWhileOthersAreOnTheirWay) {
     while (link_.report_requests > 0 && given < 200) link_.pending.push_back(lease(++given));
     return link_.reports.size() == 200;
   }));
+}
+
+TEST_F(AgentTest, HandsInAResultWhileOneWithEmptyFilesIsOnItsWay) {
+  link_.answers_after_requests = 2;
+  link_.pending.push_back(lease(1));
+  bool leased_again = false;
+  const auto done = [&] {
+    if (!link_.reports.empty() && !std::exchange(leased_again, true)) {
+      link_.pending.push_back(lease(2));
+    }
+    return link_.reports.size() == 2;
+  };
+  const auto execute = [](const Job& job) {
+    Report report = echo(job);
+    if (job.lease.epoch == Epoch{1}) report.files.push_back({.path = "empty", .size = 0});
+    return report;
+  };
+  ASSERT_TRUE(run_until(done, execute));
+  EXPECT_EQ(link_.reports.at(1).epoch, Epoch{2});
 }
 
 TEST_F(AgentTest, SendsNoLaterResultToACoordinatorThatAsksForAPause) {
