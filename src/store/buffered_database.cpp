@@ -43,7 +43,7 @@ Result<> BufferedDatabase::add(const Batch& batch, std::uint64_t record) {
 
 Result<> BufferedDatabase::flush() {
   std::unique_lock lock(mutex_);
-  std::uint64_t needed = flushes_begun_;
+  std::uint64_t needed = flushes_done_ + (full_ ? 1 : 0);
   if (filling_->bytes() > 0) {
     ++needed;
     flush_now_ = true;
@@ -65,7 +65,6 @@ void BufferedDatabase::run() {
     std::shared_ptr<const WriteBuffer> full = full_ = filling_;
     filling_ = std::make_shared<WriteBuffer>();
     flush_now_ = false;
-    ++flushes_begun_;
     changed_.notify_all();
 
     lock.unlock();
@@ -152,7 +151,7 @@ class BufferedDatabase::Scan {
     return next;
   }
 
-  /// Goes on behind the key that `peek` gave.
+  /// Moves past the key that `peek` returned.
   void pass(std::string_view key) {
     for (Buffer& buffer : buffers_) {
       if (!buffer.head || buffer.head->key != key) continue;

@@ -24,7 +24,7 @@ namespace vcp::store {
 /// files for records that have come and gone meanwhile, as most active tasks do.
 class BufferedDatabase {
  public:
-  /// Hears, on that thread, that table files now have all up to this record of the log.
+  /// Called on that thread once the table files cover the log up to this record.
   using Flushed = std::function<void(const rocksdb::DB&, std::uint64_t record)>;
 
   static constexpr std::size_t kUsualBufferBytes = 32 << 20;
@@ -43,10 +43,10 @@ class BufferedDatabase {
   /// fails once they cannot be written.
   [[nodiscard]] Result<> add(const Batch& batch, std::uint64_t record);
 
-  /// Returns when table files have all that was added before.
+  /// Returns once everything added so far is in table files.
   [[nodiscard]] Result<> flush();
 
-  // As Backend has them.
+  // See Backend.
   [[nodiscard]] Result<std::optional<std::string>> get(Table table, std::string_view key) const;
   [[nodiscard]] Result<> scan(
       Table table, std::string_view first, std::string_view last, Order order,
@@ -72,7 +72,6 @@ class BufferedDatabase {
   std::shared_ptr<WriteBuffer> filling_ = std::make_shared<WriteBuffer>();
   std::shared_ptr<const WriteBuffer> full_;  ///< on its way into table files; mostly null
   std::uint64_t record_ = 0;                 ///< the last one that was added
-  std::uint64_t flushes_begun_ = 0;
   std::uint64_t flushes_done_ = 0;
   bool flush_now_ = false;
   bool stopping_ = false;

@@ -46,36 +46,37 @@ std::optional<std::string> greatest_key(const Database& database, Table table) {
 rocksdb::Status write_table(const Database& database, const WriteBuffer& buffer, Table table,
                             const std::string& path,
                             std::vector<rocksdb::IngestExternalFileArg>& files) {
-  WriteBuffer::Cursor cursor(buffer, table, "", "", Order::ascending);
-  std::optional<WriteBuffer::Entry> entry = cursor.next();
-  if (!entry) return {};
-  // An erasure of what no file can have is left out. It would never be compacted away, since a file
-  // that overlaps no other goes straight to the last level.
   const std::optional<std::string> greatest = greatest_key(database, table);
-  std::optional<rocksdb::SstFileWriter> writer;
-  rocksdb::Status status;
-  for (; entry && status.ok(); entry = cursor.next()) {
-    if (!entry->value && greatest < entry->key) continue;
-    if (!writer) {
-      const rocksdb::Options options = database.db->GetOptions(database[table]);
-      writer.emplace(rocksdb::EnvOptions(options), options, database[table],
-                     /*invalidate_page_cache=*/false);
-      status = writer->Open(path);
-      if (!status.ok()) break;
-    }
+  WriteBuffer::Cursor cursor(buffer, table, "", "", Order::ascending);
+  // Skips erasures of keys that no file can have. They would never be compacted away, since a file
+  // that overlaps no other goes straight to the last level.
+  const auto next = [&] {
+    std::optional<WriteBuffer::Entry> found = cursor.next();
+    while (found && !found->value && greatest < found->key) found = cursor.next();
+    return found;
+  };
+  std::optional<WriteBuffer::Entry> entry = next();
+  if (!entry) return {};
+
+  const rocksdb::Options options = database.db->GetOptions(database[table]);
+  rocksdb::SstFileWriter writer(rocksdb::EnvOptions(options), options, database[table],
+                                /*invalidate_page_cache=*/false);
+  rocksdb::Status status = writer.Open(path);
+  for (; entry && status.ok(); entry = next()) {
     const rocksdb::Slice key = to_slice(entry->key);
-    status = entry->value ? writer->Put(key, to_slice(*entry->value)) : writer->Delete(key);
+    status = entry->value ? writer.Put(key, to_slice(*entry->value)) : writer.Delete(key);
   }
-  if (!writer || !status.ok()) return status;
+  if (!status.ok()) return status;
   rocksdb::IngestExternalFileArg& file = files.emplace_back();
   file.column_family = database[table];
   file.external_files = {path};
   file.options.move_files = true;
   file.options.write_global_seqno = false;
-  return writer->Finish();
+  return writer.Finish();
 }
 
-/// Waits while compactions are far behind, and tells if one has failed, as only a write does.
+/// RocksDB holds back writes while compactions are far behind, and fails them once one has failed.
+/// It does neither for an ingestion, hence this empty write.
 rocksdb::Status wait_for_compactions(const Database& database) {
   rocksdb::WriteOptions options;
   options.disableWAL = true;
@@ -102,7 +103,7 @@ rocksdb::Status ingest_from(const std::filesystem::path& directory, const Databa
 
 Result<> ingest(const Database& database, const WriteBuffer& buffer) {
   const std::filesystem::path directory = database.db->GetName() + ".incoming";
-  // What a crash has left there may be a second name of a file in use, and must not be overwritten.
+  // A file left there by a crash may be a hard link to one in use, and must not be overwritten.
   if (const Result<> removed = remove_path(directory); !removed) return removed;
   if (const Result<> made = make_directory(directory); !made) return made;
   const rocksdb::Status status = ingest_from(directory, database, buffer);

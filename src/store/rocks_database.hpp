@@ -36,11 +36,11 @@ struct Database {
 [[nodiscard]] Result<Database> open_database(const std::filesystem::path& path,
                                              const rocksdb::DBOptions& options);
 
-/// The write that says how far table files have our log.
+/// The write that records how much of our log the table files cover.
 [[nodiscard]] Batch applied_up_to(std::uint64_t record);
 
-/// Puts the batch into RocksDB's in-memory tables. Only for opening a store, where it matters that
-/// no table file is read, as `ingest` does: one of them may be damaged.
+/// Puts the batch into RocksDB's in-memory tables. Only for opening a store: unlike `ingest` it
+/// reads no table files, so a damaged one does not prevent that.
 [[nodiscard]] Result<> apply(const Database& database, const Batch& batch);
 
 /// Writes all that is in memory to table files, all tables together.

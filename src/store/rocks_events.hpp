@@ -39,6 +39,7 @@ class TableWatch final : public rocksdb::EventListener {
  public:
   explicit TableWatch(std::shared_ptr<Mark> mark) : mark_(std::move(mark)) {}
 
+  /// To be called after an ingestion.
   void update(const rocksdb::DB& db);
 
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;

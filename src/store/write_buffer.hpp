@@ -62,7 +62,7 @@ class WriteBuffer {
     explicit Index(std::pmr::memory_resource* memory) : versions(memory) {}
 
     Versions versions;
-    /// Behind the key that was written last. Ids sort by time, so most writes go there.
+    /// Just after the key that was written last. Ids sort by time, so most writes go there.
     Versions::iterator hint = versions.end();
   };
 

@@ -88,8 +88,8 @@ TEST_F(RocksDbTest, GoesOnAfterManyKills) {
   EXPECT_EQ(read_ledger(*open_good(killed()), 5 * kEach), Ledger::whole);
 }
 
-// The log is replayed in another way than a buffer is flushed. With more rounds, a compaction could
-// change the files while they are copied.
+// Replaying the log and flushing a buffer write table files in different ways. With more rounds, a
+// compaction could change the files while they are copied.
 TEST_F(RocksDbTest, TheLastWriteCountsAcrossKillsAndStopsInTurn) {
   for (int round = 0; round < 4; ++round) {
     const bool is_killed = round == 1;
