@@ -242,7 +242,7 @@ void Connection::respond(Response response) {
 }
 
 HeadContext Connection::head_context() {
-  return {.date = date_.at(context_->sweeper->wall_seconds()),
+  return {.date = context_->sweeper->wall_seconds(),
           .request_id = request_id_,
           .extra = common_fields_,
           .keep_alive = keep_alive_,

@@ -76,7 +76,6 @@ class Connection {
   std::string request_id_;
   std::string common_fields_;
   std::string body_;
-  DateText date_;
   std::chrono::steady_clock::time_point started_;
   bool keep_alive_ = true;  ///< after this answer
   bool answered_ = false;   ///< but its body is still to be read

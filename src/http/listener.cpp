@@ -47,11 +47,10 @@ constexpr std::size_t kRefusedOverTls = 64;
 void turn_away(Socket socket) {
   Response response = problem(Error{.code = Code::unavailable, .message = "too many connections"});
   std::string out;
-  DateText date;
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(now).count();
   append_head(out, response, {.length = response.body.size()},
-              {.date = date.at(seconds), .keep_alive = false});
+              {.date = seconds, .keep_alive = false});
   out += response.body;
   boost::system::error_code ignored;
   socket.non_blocking(true, ignored);

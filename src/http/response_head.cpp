@@ -28,6 +28,17 @@ void append_field(std::string& out, std::string_view name, std::string_view valu
   blank_controls({&out[out.size() - 2 - value.size()], value.size()});
 }
 
+/// Formatted once a second, and valid until the thread calls this again.
+std::string_view date_text(std::int64_t seconds) {
+  thread_local std::int64_t known = -1;
+  thread_local std::string text;
+  if (seconds != known) {
+    text = to_http_date(std::chrono::sys_seconds(std::chrono::seconds(seconds)));
+    known = seconds;
+  }
+  return text;
+}
+
 void append_framing(std::string& out, const Framing& framing) {
   switch (framing.kind) {
     case Framing::Kind::length:
@@ -48,7 +59,7 @@ bool has_body(unsigned status) { return status >= 200 && status != 204 && status
 void append_head(std::string& out, const Response& response, const Framing& framing,
                  const HeadContext& context) {
   append(out, "HTTP/1.1 ", Numeral(response.status), ' ', reason_phrase(response.status),
-         "\r\nDate: ", context.date, "\r\n");
+         "\r\nDate: ", date_text(context.date), "\r\n");
   if (has_body(response.status)) {
     if (!response.content_type.empty()) append_field(out, "Content-Type", response.content_type);
     append_framing(out, framing);
@@ -62,14 +73,6 @@ void append_head(std::string& out, const Response& response, const Framing& fram
     out += "Connection: keep-alive\r\n";
   }
   out += "\r\n";
-}
-
-std::string_view DateText::at(std::int64_t seconds) {
-  if (seconds != seconds_) {
-    seconds_ = seconds;
-    text_ = to_http_date(std::chrono::sys_seconds(std::chrono::seconds(seconds)));
-  }
-  return text_;
 }
 
 }  // namespace vcp::http

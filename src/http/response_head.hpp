@@ -20,7 +20,7 @@ struct Framing {
 
 /// What the server says in the head of every answer to one request.
 struct HeadContext {
-  std::string_view date;
+  std::int64_t date = 0;             ///< seconds since 1970
   std::string_view request_id = {};  ///< empty if the request had no head to have one
   std::string_view extra = {};       ///< whole field lines
   bool keep_alive = true;            ///< whether the connection goes on
@@ -33,15 +33,5 @@ struct HeadContext {
 /// Appends status line and fields, up to the empty line.
 void append_head(std::string& out, const Response& response, const Framing& framing,
                  const HeadContext& context);
-
-/// The value of `Date`, formatted once a second.
-class DateText {
- public:
-  [[nodiscard]] std::string_view at(std::int64_t seconds);
-
- private:
-  std::int64_t seconds_ = -1;
-  std::string text_;
-};
 
 }  // namespace vcp::http

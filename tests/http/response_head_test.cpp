@@ -9,30 +9,32 @@ namespace vcp::http {
 namespace {
 
 // The example of RFC 9110, section 5.6.7.
-TEST(DateText, IsImfFixdate) {
-  DateText date;
-  EXPECT_EQ(date.at(784111777), "Sun, 06 Nov 1994 08:49:37 GMT");
-  EXPECT_EQ(date.at(0), "Thu, 01 Jan 1970 00:00:00 GMT");
+TEST(ResponseHead, HasItsOwnDateAsImfFixdate) {
+  std::string out;
+  append_head(out, Response{.status = 204}, {}, {.date = 784111777});
+  EXPECT_TRUE(out.ends_with("Date: Sun, 06 Nov 1994 08:49:37 GMT\r\n\r\n"));
+  append_head(out, Response{.status = 204}, {}, {.date = 0});
+  EXPECT_TRUE(out.ends_with("Date: Thu, 01 Jan 1970 00:00:00 GMT\r\n\r\n"));
 }
 
 TEST(ResponseHead, AFieldCannotEndItself) {
   std::string out;
   const Response response{.headers = {{"Location", "/a\r\nSet-Cookie: b"}}};
-  append_head(out, response, {.length = 0}, {.date = "now"});
+  append_head(out, response, {.length = 0}, {});
   EXPECT_NE(out.find("Location: /a  Set-Cookie: b\r\n"), std::string::npos);
 }
 
 TEST(ResponseHead, NoLengthWhereThereIsNoBody) {
   std::string out;
-  append_head(out, Response{.status = 204}, {.length = 0}, {.date = "now"});
-  EXPECT_EQ(out, "HTTP/1.1 204 No Content\r\nDate: now\r\n\r\n");
+  append_head(out, Response{.status = 204}, {.length = 0}, {});
+  EXPECT_EQ(out, "HTTP/1.1 204 No Content\r\nDate: Thu, 01 Jan 1970 00:00:00 GMT\r\n\r\n");
 }
 
 TEST(ResponseHead, SaysHowTheConnectionGoesOn) {
   std::string out;
-  append_head(out, Response{.status = 204}, {}, {.date = "now", .keep_alive = false});
+  append_head(out, Response{.status = 204}, {}, {.keep_alive = false});
   EXPECT_TRUE(out.ends_with("Connection: close\r\n\r\n"));
-  append_head(out, Response{.status = 204}, {}, {.date = "now", .says_keep_alive = true});
+  append_head(out, Response{.status = 204}, {}, {.says_keep_alive = true});
   EXPECT_TRUE(out.ends_with("Connection: keep-alive\r\n\r\n"));
 }
 
