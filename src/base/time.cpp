@@ -2,6 +2,8 @@
 #include "vcp/base/time.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 
 namespace vcp {
 namespace {
@@ -22,8 +24,14 @@ constexpr Time kLast = sys_days(9999y / 12 / 31) + days(1) - Duration(1);
 
 /// Writes `value`, below 100, as two digits at `out`.
 void put(char* out, unsigned value) {
-  out[0] = static_cast<char>('0' + value / 10);
-  out[1] = static_cast<char>('0' + value % 10);
+  static constexpr auto kPairs = [] {
+    std::array<std::array<char, 2>, 100> pairs{};
+    for (unsigned i = 0; i < pairs.size(); ++i) {
+      pairs[i] = {static_cast<char>('0' + i / 10), static_cast<char>('0' + i % 10)};
+    }
+    return pairs;
+  }();
+  std::memcpy(out, kPairs[value].data(), 2);
 }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }

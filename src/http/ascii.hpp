@@ -27,8 +27,14 @@ class CharSet {
     }
   }
 
+  /// The beginning of the text, up to the first character that is not in the set.
+  [[nodiscard]] constexpr std::string_view prefix_of(std::string_view text) const {
+    const auto has = [this](char c) { return has_[static_cast<std::uint8_t>(c)]; };
+    return {text.begin(), std::find_if_not(text.begin(), text.end(), has)};
+  }
+
   [[nodiscard]] constexpr bool has_all(std::string_view text) const {
-    return std::ranges::all_of(text, [this](char c) { return has_[static_cast<std::uint8_t>(c)]; });
+    return prefix_of(text).size() == text.size();
   }
 
  private:

@@ -43,7 +43,6 @@ bool read_request_line(std::string_view line, std::size_t max_target_bytes, Head
 
 /// False for a field that Grammar has to look at.
 bool note_field(std::string_view name, std::string_view value, Head& head, PlainHead& plain) {
-  if (name.empty() || !kPlainFieldName.has_all(name)) return false;
   if (value.empty() || value.front() == ' ' || value.back() == ' ') return false;
   if (iequals(name, "Host")) return ++head.hosts == 1 && is_valid_host(value);
   if (iequals(name, "Content-Length")) {
@@ -66,8 +65,8 @@ bool note_field(std::string_view name, std::string_view value, Head& head, Plain
   if (!line || !read_request_line(*line, max_target_bytes, head)) return std::nullopt;
   PlainHead plain;
   for (line = take_line(rest); line && !line->empty(); line = take_line(rest)) {
-    const std::string_view name = line->substr(0, line->find(':'));
-    if (!line->substr(name.size()).starts_with(": ")) return std::nullopt;
+    const std::string_view name = kPlainFieldName.prefix_of(*line);
+    if (name.empty() || !line->substr(name.size()).starts_with(": ")) return std::nullopt;
     const std::string_view value = line->substr(name.size() + 2);
     if (!note_field(name, value, head, plain)) return std::nullopt;
     head.fields.push_back({.name = Place::of(name, bytes), .value = Place::of(value, bytes)});
