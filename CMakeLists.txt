@@ -40,5 +40,6 @@ add_subdirectory(tests)
 add_subdirectory(bench)
 add_subdirectory(deploy)
 
+include(Pgo)     # scripts/build-pgo
 include(Library) # find_package(AmbientVCP)
 include(Package) # cpack -G DEB

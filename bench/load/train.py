@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The load from which scripts/build-pgo learns what vcpd and vcp-node do most.
+
+    bench/load/train.py build/pgo/bin
+"""
+
+import argparse
+import pathlib
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "api"))
+
+from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
+
+# Scenarios of vcp-load. Counts and not seconds, so that every machine weighs them alike.
+WITH_A_NODE = {"latency": 5_000, "e2e": 50_000}
+WITHOUT = {"health": 50_000, "submit": 100_000, "batch": 100_000, "register": 5_000}
+
+
+def load(daemon: Daemon, scenarios: dict[str, int]) -> None:
+    for scenario, count in scenarios.items():
+        done = daemon.programs.run("vcp-load", scenario, "--count", count, "--server", daemon.url,
+                                   "--token-file", daemon.token_file(), timeout=600)
+        if done.returncode != 0:
+            raise SystemExit(f"vcp-load {scenario}:\n{done.stdout.decode()}{done.stderr.decode()}")
+
+
+def stop(process: Daemon | NodeAgent) -> None:
+    """A program writes its profile only as it exits."""
+    if process.terminate(timeout=120) != 0:
+        raise SystemExit(f"{process.name} failed:\n{process.log()}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("bin_dir", help="where the programs are")
+    programs = Programs(parser.parse_args().bin_dir)
+    with tempfile.TemporaryDirectory(prefix="vcp-train-") as name:
+        directory = pathlib.Path(name)
+        try:
+            daemon = Daemon(programs, directory / "vcpd").start()
+            node = NodeAgent(programs, directory / "node", daemon, slots=256).start()
+            load(daemon, WITH_A_NODE)
+            stop(node)
+            load(daemon, WITHOUT)
+            stop(daemon)
+        finally:
+            for process in programs.started:
+                process.kill()
+
+
+if __name__ == "__main__":
+    main()

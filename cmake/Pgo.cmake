@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: Apache-2.0
+# Profile-guided optimisation, in the two passes that scripts/build-pgo makes. To be included after
+# the modules.
+
+set(VCP_PGO "" CACHE STRING "generate: programs that record a profile; use: optimised by it")
+if(NOT VCP_PGO)
+  return()
+elseif(VCP_PGO STREQUAL "generate")
+  set(_pgo -fprofile-generate -fprofile-update=atomic)
+elseif(VCP_PGO STREQUAL "use")
+  # What the training did not reach, or seldom, is optimised as usual, not for size.
+  set(_pgo -fprofile-use -fprofile-partial-training --param=hot-bb-count-ws-permille=999
+           -flto=auto -fno-plt)
+  # A request runs through hundreds of small functions, most of which shrink once they are inlined
+  # with their constants. GCC's usual limits allow only half of the gain.
+  list(APPEND _pgo --param=max-inline-insns-auto=250 --param=max-inline-insns-single=400
+       --param=inline-unit-growth=100 --param=large-function-insns=20000
+       --param=large-stack-frame=4096)
+else()
+  message(FATAL_ERROR "VCP_PGO must be generate, use or empty, not ${VCP_PGO}")
+endif()
+# False warnings depend on what was inlined, and so on the profile.
+list(APPEND _pgo -O3 -Wno-error -Wno-stringop-overflow -Wno-stringop-overread)
+
+# The path of a request. The sandbox and the arithmetic of proofs and models stay as in `release`.
+foreach(module base protocol log mesh store coordinator http api client agent)
+  target_compile_options(vcp_${module} PRIVATE ${_pgo})
+  target_link_options(vcp_${module} INTERFACE "$<BUILD_INTERFACE:${_pgo}>")
+  # An object has the path of its profile in it, so that no other checkout can use it.
+  set_property(TARGET vcp_${module} PROPERTY CXX_COMPILER_LAUNCHER)
+endforeach()
