@@ -33,14 +33,14 @@ function(package name summary description)
 endfunction()
 
 package(vcpd "coordinator of a mesh that runs WebAssembly tasks"
-"vcpd accepts WebAssembly programs and their input, runs them in a sandbox on the
-nodes of a mesh, and keeps the results.")
+"vcpd accepts WebAssembly programs and their input, runs them in a sandbox on
+the nodes of a mesh, and keeps the results.")
 package(vcp-node "node of a mesh that runs WebAssembly tasks"
 "vcp-node makes a machine a node: it runs tasks from a vcpd coordinator in a
 sandbox, within limits set by the machine's owner.")
 package(vcp "command line of a mesh that runs WebAssembly tasks"
-"vcp submits WebAssembly programs to a vcpd coordinator, shows their results, and
-verifies receipts and zero-knowledge proofs.")
+"vcp submits WebAssembly programs to a vcpd coordinator, shows their results,
+and verifies receipts and zero-knowledge proofs.")
 # Administrators need the command line.
 set(CPACK_DEBIAN_VCPD_PACKAGE_DEPENDS "init-system-helpers (>= 1.54~), vcp")
 set(CPACK_DEBIAN_VCP-NODE_PACKAGE_DEPENDS "init-system-helpers (>= 1.54~)")
