@@ -106,8 +106,7 @@ def main():
             print(f"beside backups {statistics.median(ratios):.2f} of the tasks a second; a backup "
                   f"then takes {statistics.median(times):.2f} s")
         finally:
-            for process in list(programs.started):
-                programs.end(process)
+            programs.end_all()
 
 
 if __name__ == "__main__":

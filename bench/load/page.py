@@ -112,8 +112,7 @@ def main():
             measure_heap(page, daemon, settings.seconds)
     finally:
         driver.quit()
-        for process in list(programs.started):
-            programs.end(process)
+        programs.end_all()
 
 
 if __name__ == "__main__":

@@ -94,8 +94,7 @@ def main():
                   flush=True)
             take_leases(daemon, "after")
         finally:
-            for process in list(programs.started):
-                programs.end(process)
+            programs.end_all()
 
 
 if __name__ == "__main__":

@@ -91,8 +91,7 @@ def main():
             seconds, used = on_the_mesh(programs, files, work_dir, files.proofs)
             used_alone = alone(programs, files, work_dir)
         finally:
-            for process in list(programs.started):
-                programs.end(process)
+            programs.end_all()
     print(f"{files.proofs} proofs in {seconds:.1f} s; {used:.2f} s of the processor each, "
           f"{used_alone:.2f} s alone: {used / used_alone:.2f}")
 

@@ -92,8 +92,7 @@ def main():
             check_totals(daemon)
             check_failures_are_told(programs, daemon, work_dir)
         finally:
-            for process in list(programs.started):
-                programs.end(process)
+            programs.end_all()
 
 
 if __name__ == "__main__":

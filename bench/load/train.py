@@ -47,8 +47,7 @@ def main() -> None:
             load(daemon, WITHOUT)
             stop(daemon)
         finally:
-            for process in programs.started:
-                process.kill()
+            programs.end_all()
 
 
 if __name__ == "__main__":

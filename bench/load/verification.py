@@ -78,8 +78,7 @@ def main():
                                 {"circuit_id": circuit, "proofs": [statement] * BATCH}, BATCH,
                                 arguments.seconds, work_dir)
         finally:
-            for process in list(programs.started):
-                programs.end(process)
+            programs.end_all()
     for name, http, benchmark, proofs in (("one a request", one, "verification", 1),
                                           (f"{BATCH} a request", many, f"batch_verification/{BATCH}",
                                            BATCH)):

@@ -37,8 +37,7 @@ def main():
         pair.end()
         violations += pair.violations
         print("\n".join(pair.report()))
-    for process in list(programs.started):
-        programs.end(process)
+    programs.end_all()
     if violations:
         print("\n".join(violations[:50]))
         print(f"everything is kept in {work_dir}")

@@ -59,6 +59,10 @@ class Programs:
         if process in self.started:
             self.started.remove(process)
 
+    def end_all(self):
+        for process in list(self.started):
+            self.end(process)
+
 
 class Process:
     """A program that runs in the background, its output kept in two files."""
