@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <exception>
 #include <mutex>
@@ -16,6 +15,7 @@
 #include "ledger.hpp"
 #include "log_sharing.hpp"
 #include "look_ahead.hpp"
+#include "reporter.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"
@@ -29,7 +29,6 @@ using client::Backoff;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using Steady = std::chrono::steady_clock;
-using Timer = asio::basic_waitable_timer<Steady, asio::wait_traits<Steady>, Executor>;
 
 constexpr seconds kWatchInterval{2};
 constexpr milliseconds kShortestHeartbeat{200};
@@ -37,28 +36,12 @@ constexpr milliseconds kShortestHeartbeat{200};
 /// A lease that was to start soon and has waited for this long was misjudged: others may have it.
 constexpr seconds kLongestWaiting{5};
 
-/// After a result with files could not be sent.
-constexpr seconds kFilesPause{2};
-
-/// What one request hands in.
-constexpr std::size_t kMaxReports = 1024;
-constexpr std::size_t kMaxReportBytes = 4 << 20;
-
-/// Requests with results that may be on their way at once: the coordinator reads one while it
-/// writes the other to disk.
-constexpr int kReporters = 2;
-
 /// How long results may still be handed in after the grace.
 constexpr seconds kReportGrace{5};
 
 /// Below this, averaged over about half a minute, a machine is idle.
 constexpr double kIdleCpuPercent = 25;
 constexpr double kIdleNewestWeight = 0.07;
-
-/// The coordinator does not know the node (any more).
-bool is_unknown(const Error& error) {
-  return error.code == Code::unauthenticated || error.code == Code::not_found;
-}
 
 /// A registration that the coordinator refuses so will not succeed later.
 bool is_final(const Error& error) {
@@ -85,30 +68,24 @@ class Agent::Impl {
   // The loops, one coroutine each, and what they are made of.
   void start(Async<void> loop);
   Async<void> poll();
-  Async<void> hand_in();
-  Async<void> hand_in_files(std::vector<Report> report);
   Async<void> keep_in_touch();
   Async<void> watch();
 
   Async<Result<>> register_node();
   Async<void> register_again();
   Async<void> drain();
-  Async<void> pause(milliseconds time);
-  Async<void> pause_after_failure(Backoff& backoff);
 
   Load load() const;
   std::uint32_t admitted() const;
   void accept(std::vector<Lease> leases);
-  void send_files_apart(std::vector<Report>& reports);
-  void settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements);
   Heartbeat make_heartbeat() const;
   void apply(const HeartbeatReply& reply);
   milliseconds heartbeat_wait() const;
   void look_at_machine();
-  void look_at_schedule(const Sample& sample);
   void set_paused(std::string reason);
   void run_finished(Status status, bool first);
   void given_up(std::size_t leases);
+  void progressed();
   void lost_registration();
 
   const Executor executor_;
@@ -120,21 +97,17 @@ class Agent::Impl {
   const std::unique_ptr<DiskCache> cache_;
   Ledger ledger_;
   Fetcher fetcher_;
+  Reporter reporter_;
   LogSharing log_sharing_;
 
   std::atomic<Stage> stage_{Stage::running};
   std::atomic<bool> stop_requested_{false};
   std::atomic<bool> registered_{false};
   std::atomic<int> loops_{0};
-  std::atomic<int> sending_files_{0};  // results
-  std::atomic<int> sending_reporters_{0};
-  std::atomic<int> pausing_reporters_{0};  // after a failure; the others wait with them
-  std::atomic<std::uint64_t> reported_{0};
 
   Contact contact_;
   Wakeup stop_wakeup_;     // stop() was called, or the node was refused
   Wakeup room_wakeup_;     // there may be room for leases
-  Wakeup report_wakeup_;   // there are finished results
   Wakeup touch_wakeup_;    // a heartbeat is due now
   Wakeup watch_wakeup_;    // the watch should look at its stage
   Wakeup settled_wakeup_;  // something ended, for the drain
@@ -168,10 +141,13 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
                .file_bytes = options_.cache_bytes}),
       fetcher_(executor_, link_, *cache_, ledger_, random_,
                [this](std::size_t leases) { given_up(leases); }),
+      reporter_(executor_, link_, ledger_, random_,
+                {.load = [this] { return load(); },
+                 .progressed = [this] { progressed(); },
+                 .forgotten = [this] { lost_registration(); }}),
       log_sharing_(executor_, link_, ledger_, random_),
       stop_wakeup_(executor_),
       room_wakeup_(executor_),
-      report_wakeup_(executor_),
       touch_wakeup_(executor_),
       watch_wakeup_(executor_),
       settled_wakeup_(executor_),
@@ -193,7 +169,7 @@ Async<Result<>> Agent::Impl::run() {
   start(watch());
   start(keep_in_touch());
   start(poll());
-  for (int i = 0; i < kReporters; ++i) start(hand_in());
+  reporter_.start();
   std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
   start(log_sharing_.run(std::move(is_ending)));
   while (!stop_requested_) co_await stop_wakeup_.wait(std::chrono::minutes(1));
@@ -216,18 +192,6 @@ void Agent::Impl::stop() {
   stop_requested_ = true;
   stop_wakeup_.notify();
   touch_wakeup_.notify();
-}
-
-Async<void> Agent::Impl::pause(milliseconds time) {
-  Timer timer(executor_, time);
-  co_await timer.async_wait(use_async);
-}
-
-/// Longer each time, and as long as the coordinator asks for; but not into the next stage.
-Async<void> Agent::Impl::pause_after_failure(Backoff& backoff) {
-  const auto wait = std::max(backoff.next(), link_.asked_pause());
-  std::function<bool()> over = [this, stage = stage_.load()] { return stage_ != stage; };
-  co_await pause_unless(executor_, wait, std::move(over));
 }
 
 // Registration
@@ -299,7 +263,7 @@ Async<void> Agent::Impl::poll() {
     }
     const auto head_start = head_start_of_results(load(), wanted);
     if (head_start.count() > 0) {
-      co_await pause(head_start);
+      co_await pause_for(executor_, head_start);
       wanted = std::max(wanted, admitted());
     }
     auto leases = co_await link_.lease(wanted, options_.poll_wait);
@@ -307,9 +271,11 @@ Async<void> Agent::Impl::poll() {
       backoff.reset();
       accept(std::move(*leases));
     } else if (stage_ == Stage::running) {
-      if (is_unknown(leases.error())) lost_registration();
+      if (is_unknown_node(leases.error())) lost_registration();
       spdlog::debug("cannot get leases: {}", leases.error().message);
-      co_await pause_after_failure(backoff);
+      const auto wait = std::max(backoff.next(), link_.asked_pause());
+      std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
+      co_await pause_unless(executor_, wait, std::move(is_ending));
     }
   }
 }
@@ -321,7 +287,7 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
     if (auto held = ledger_.accept(std::move(lease))) fetcher_.provide(held);
   }
   if (!summary().paused.empty()) ledger_.hand_back_not_begun();  // asked for before the pause
-  if (ledger_.has_finished()) report_wakeup_.notify();           // what was handed back at once
+  if (ledger_.has_finished()) reporter_.notify();                // what was handed back at once
   if (!shortest) return;
   auto before = heartbeat_wait();
   {
@@ -338,7 +304,7 @@ void Agent::Impl::run_finished(Status status, bool first) {
     std::scoped_lock lock(mutex_);
     status == Status::node_error ? breaker_.failed(clock_.steady()) : breaker_.succeeded();
   }
-  if (first) report_wakeup_.notify();
+  if (first) reporter_.notify();
   if (stage_ != Stage::running) settled_wakeup_.notify();
 }
 
@@ -348,111 +314,13 @@ void Agent::Impl::given_up(std::size_t leases) {
     std::scoped_lock lock(mutex_);
     for (; leases > 0; --leases) breaker_.failed(clock_.steady());
   }
-  report_wakeup_.notify();
+  reporter_.notify();
   settled_wakeup_.notify();
 }
 
-Async<void> Agent::Impl::hand_in() {
-  Backoff backoff(random_, milliseconds(100), seconds(2));
-  std::size_t max_reports = kMaxReports;
-  int failures = 0;  // in a row: the log has one line of them
-  while (true) {
-    std::vector<Report> reports;
-    if (const Load now = load(); sending_reporters_ == 0 || is_worth_second_request(now)) {
-      if (auto time = time_to_gather(now); time.count() > 0) co_await pause(time);
-      if (pausing_reporters_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
-    }
-    send_files_apart(reports);
-    if (reports.empty()) {
-      if (stage_ == Stage::stopped) break;
-      co_await report_wakeup_.wait(seconds(5));
-      continue;
-    }
-    room_wakeup_.notify();  // their threads are free
-    ++sending_reporters_;
-    auto settlements = co_await link_.report(reports);
-    --sending_reporters_;
-    if (settlements) {
-      settle(reports, *settlements);
-      max_reports = kMaxReports;
-      room_wakeup_.notify();
-      settled_wakeup_.notify();
-    } else if (is_unknown(settlements.error())) {
-      lost_registration();
-    } else {
-      spdlog::log(failures++ == 0 ? spdlog::level::warn : spdlog::level::debug,
-                  "{} results are waiting to be sent: {}", reports.size(),
-                  settlements.error().message);
-      // Something in between may refuse one of them, such as the largest.
-      max_reports = std::max<std::size_t>(reports.size() / 2, 1);
-    }
-    if (reports.empty()) {
-      backoff.reset();
-      failures = 0;
-      continue;
-    }
-    ledger_.give_back(std::move(reports));
-    if (stage_ == Stage::stopped) break;
-    ++pausing_reporters_;
-    co_await pause_after_failure(backoff);
-    --pausing_reporters_;
-  }
-}
-
-/// Files may take minutes to send: each result that has some goes by itself, beside the others.
-void Agent::Impl::send_files_apart(std::vector<Report>& reports) {
-  std::vector<Report> others;
-  for (Report& report : reports) {
-    if (report.files.empty()) {
-      others.push_back(std::move(report));
-      continue;
-    }
-    std::vector<Report> alone;
-    alone.push_back(std::move(report));
-    ++sending_files_;
-    start(hand_in_files(std::move(alone)));
-  }
-  reports = std::move(others);
-}
-
-Async<void> Agent::Impl::hand_in_files(std::vector<Report> report) {
-  room_wakeup_.notify();  // its thread is free
-  const auto settlement = co_await link_.report(report);
-  if (settlement) {
-    settle(report, *settlement);
-    room_wakeup_.notify();
-  } else if (is_unknown(settlement.error())) {
-    lost_registration();
-  } else {
-    spdlog::warn("a result with files could not be sent: {}", settlement.error().message);
-  }
-  if (!report.empty() && stage_ != Stage::stopped) {
-    Backoff backoff(random_, kFilesPause, kFilesPause);
-    co_await pause_after_failure(backoff);
-    ledger_.give_back(std::move(report));
-    report_wakeup_.notify();
-  }
-  --sending_files_;
+void Agent::Impl::progressed() {
+  room_wakeup_.notify();
   settled_wakeup_.notify();
-}
-
-/// Leaves in `reports` what has to be sent again.
-void Agent::Impl::settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements) {
-  std::vector<Report> again;
-  for (std::size_t i = 0; i < reports.size(); ++i) {
-    Report& report = reports[i];
-    Settlement settlement = i < settlements.size() ? settlements[i] : Settlement::deferred;
-    if (settlement == Settlement::deferred) {
-      again.push_back(std::move(report));
-      continue;
-    }
-    ledger_.settle(report.epoch);
-    if (settlement == Settlement::accepted) ++reported_;
-    if (settlement == Settlement::refused) {
-      spdlog::error("the result of {} was refused", report.task_id);
-    }
-  }
-  reports = std::move(again);
 }
 
 // Heartbeats
@@ -477,7 +345,7 @@ Async<void> Agent::Impl::keep_in_touch() {
       contact_.made();
       backoff.reset();
       co_await touch_wakeup_.wait(heartbeat_wait());
-    } else if (is_unknown(reply.error())) {
+    } else if (is_unknown_node(reply.error())) {
       lost_registration();
     } else {
       contact_.failed("cannot send a heartbeat", reply.error());
@@ -526,7 +394,7 @@ Async<void> Agent::Impl::watch() {
   while (stage_ == Stage::running) {
     look_at_machine();
     ledger_.hand_back_ready_before(Held::Clock::now() - kLongestWaiting);
-    if (ledger_.has_finished()) report_wakeup_.notify();
+    if (ledger_.has_finished()) reporter_.notify();
     co_await watch_wakeup_.wait(kWatchInterval);
   }
 }
@@ -566,7 +434,7 @@ void Agent::Impl::set_paused(std::string reason) {
     return;
   }
   ledger_.hand_back_not_begun();
-  report_wakeup_.notify();
+  reporter_.notify();
 }
 
 // The end
@@ -577,7 +445,9 @@ Async<void> Agent::Impl::drain() {
   ledger_.hand_back_not_begun();
   fetcher_.stop();
   link_.interrupt();
-  for (Wakeup* wakeup : {&room_wakeup_, &report_wakeup_, &watch_wakeup_}) wakeup->notify();
+  room_wakeup_.notify();
+  watch_wakeup_.notify();
+  reporter_.hurry();
   log_sharing_.notify();
 
   const auto until = Steady::now() + options_.grace;
@@ -588,7 +458,7 @@ Async<void> Agent::Impl::drain() {
   ledger_.hand_back_running();
   const auto report_until = Steady::now() + kReportGrace;
   const auto is_in_time = [&] {
-    return Steady::now() < report_until || (sending_files_ > 0 && Steady::now() < until);
+    return Steady::now() < report_until || (reporter_.is_sending_files() && Steady::now() < until);
   };
   while (ledger_.size() > 0 && registered_ && is_in_time()) {
     co_await settled_wakeup_.wait(milliseconds(100));
@@ -596,9 +466,9 @@ Async<void> Agent::Impl::drain() {
 
   stage_ = Stage::stopped;
   touch_wakeup_.notify();
-  while (loops_ > 0 || fetcher_.active() > 0) {
-    report_wakeup_.notify();  // one reporter each time
-    link_.interrupt();        // again: a request may have begun just after the last time
+  while (loops_ > 0 || reporter_.is_active() || fetcher_.active() > 0) {
+    reporter_.stop();
+    link_.interrupt();  // again: a request may have begun just after the last time
     link_.give_up_files();
     co_await settled_wakeup_.wait(milliseconds(100));
   }
@@ -614,7 +484,7 @@ AgentSummary Agent::Impl::summary() const {
   AgentSummary summary{.registered = registered_,
                        .running = ledger_.running(),
                        .held = ledger_.size(),
-                       .reported = reported_};
+                       .reported = reporter_.accepted()};
   std::scoped_lock lock(mutex_);
   summary.node_id = node_id_;
   summary.paused = paused_;

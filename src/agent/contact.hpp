@@ -10,6 +10,11 @@
 
 namespace vcp::agent {
 
+/// Whether the coordinator does not know the node, or no longer does.
+[[nodiscard]] inline bool is_unknown_node(const Error& error) {
+  return error.code == Code::unauthenticated || error.code == Code::not_found;
+}
+
 /// Tells the log of the coordinator's silence: once when it begins, and once when it is over,
 /// however often the node tries meanwhile. Any thread.
 class Contact {

@@ -38,6 +38,11 @@ Async<void> Wakeup::wait(std::chrono::milliseconds at_most) {
   co_await channel->async_receive(kToTuple);
 }
 
+Async<void> pause_for(Executor executor, std::chrono::milliseconds time) {
+  Timer timer(executor, time);
+  co_await timer.async_wait(use_async);
+}
+
 Async<void> pause_unless(Executor executor, std::chrono::milliseconds time,
                          std::function<bool()> over) {
   constexpr std::chrono::seconds kStep{1};

@@ -25,6 +25,8 @@ class Wakeup {
   std::shared_ptr<Channel> channel_;
 };
 
+[[nodiscard]] Async<void> pause_for(Executor executor, std::chrono::milliseconds time);
+
 /// Until the time is up, or at most a second after `over` has come to hold.
 [[nodiscard]] Async<void> pause_unless(Executor executor, std::chrono::milliseconds time,
                                        std::function<bool()> over);

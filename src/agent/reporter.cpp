@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "reporter.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <chrono>
+#include <exception>
+#include <utility>
+
+#include "contact.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::agent {
+
+namespace {
+
+using client::Backoff;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+/// After a result with files could not be sent.
+constexpr seconds kFilesPause{2};
+
+/// What one request takes.
+constexpr std::size_t kMaxReports = 1024;
+constexpr std::size_t kMaxReportBytes = 4 << 20;
+
+/// Groups that may be on their way at once: the coordinator reads one while it writes the other to
+/// disk.
+constexpr int kGroupsAtOnce = 2;
+
+}  // namespace
+
+Reporter::Reporter(Executor executor, Link& link, Ledger& ledger, Random& random, Hooks hooks)
+    : executor_(executor),
+      link_(link),
+      ledger_(ledger),
+      random_(random),
+      hooks_(std::move(hooks)),
+      finished_(executor) {}
+
+void Reporter::start() {
+  for (int i = 0; i < kGroupsAtOnce; ++i) spawn(send_groups());
+}
+
+void Reporter::hurry() {
+  ++hurried_;
+  notify();
+}
+
+void Reporter::stop() {
+  stopped_ = true;
+  hurry();  // wakes one coroutine each time
+}
+
+void Reporter::spawn(Async<void> work) {
+  ++coroutines_;
+  asio::co_spawn(executor_, std::move(work), [this](std::exception_ptr thrown) {
+    if (thrown) std::rethrow_exception(thrown);
+    --coroutines_;
+    hooks_.progressed();
+  });
+}
+
+Async<void> Reporter::send_groups() {
+  Backoff backoff(random_, milliseconds(100), seconds(2));
+  std::size_t max_reports = kMaxReports;
+  int failures = 0;  // in a row: the log has one line of them
+  while (true) {
+    std::vector<Report> reports;
+    if (const Load now = hooks_.load(); sending_groups_ == 0 || is_worth_second_request(now)) {
+      if (auto time = time_to_gather(now); time.count() > 0) co_await pause_for(executor_, time);
+      if (pausing_groups_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
+    }
+    send_files_apart(reports);
+    if (reports.empty()) {
+      if (stopped_) break;
+      co_await finished_.wait(seconds(5));
+      continue;
+    }
+    hooks_.progressed();  // their threads are free
+    ++sending_groups_;
+    auto settlements = co_await link_.report(reports);
+    --sending_groups_;
+    if (settlements) {
+      settle(reports, *settlements);
+      max_reports = kMaxReports;
+    } else if (is_unknown_node(settlements.error())) {
+      hooks_.forgotten();
+    } else {
+      spdlog::log(failures++ == 0 ? spdlog::level::warn : spdlog::level::debug,
+                  "{} results are waiting to be sent: {}", reports.size(),
+                  settlements.error().message);
+      // Something in between may refuse one of them, such as the largest.
+      max_reports = std::max<std::size_t>(reports.size() / 2, 1);
+    }
+    if (reports.empty()) {
+      backoff.reset();
+      failures = 0;
+      continue;
+    }
+    ledger_.give_back(std::move(reports));
+    if (stopped_) break;
+    ++pausing_groups_;
+    co_await pause_after_failure(backoff);
+    --pausing_groups_;
+  }
+}
+
+/// Files may take minutes to send: each result that has some goes by itself, beside the others.
+void Reporter::send_files_apart(std::vector<Report>& reports) {
+  std::vector<Report> others;
+  for (Report& report : reports) {
+    if (report.files.empty()) {
+      others.push_back(std::move(report));
+      continue;
+    }
+    std::vector<Report> alone;
+    alone.push_back(std::move(report));
+    ++sending_files_;
+    spawn(send_with_files(std::move(alone)));
+  }
+  reports = std::move(others);
+}
+
+Async<void> Reporter::send_with_files(std::vector<Report> report) {
+  hooks_.progressed();  // its thread is free
+  const auto settlement = co_await link_.report(report);
+  if (settlement) {
+    settle(report, *settlement);
+  } else if (is_unknown_node(settlement.error())) {
+    hooks_.forgotten();
+  } else {
+    spdlog::warn("a result with files could not be sent: {}", settlement.error().message);
+  }
+  if (!report.empty() && !stopped_) {
+    Backoff backoff(random_, kFilesPause, kFilesPause);
+    co_await pause_after_failure(backoff);
+    ledger_.give_back(std::move(report));
+    notify();
+  }
+  --sending_files_;
+}
+
+/// Leaves in `reports` what has to be sent again.
+void Reporter::settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements) {
+  std::vector<Report> again;
+  for (std::size_t i = 0; i < reports.size(); ++i) {
+    Report& report = reports[i];
+    const Settlement settlement = i < settlements.size() ? settlements[i] : Settlement::deferred;
+    if (settlement == Settlement::deferred) {
+      again.push_back(std::move(report));
+      continue;
+    }
+    ledger_.settle(report.epoch);
+    if (settlement == Settlement::accepted) ++accepted_;
+    if (settlement == Settlement::refused) {
+      spdlog::error("the result of {} was refused", report.task_id);
+    }
+  }
+  reports = std::move(again);
+  hooks_.progressed();
+}
+
+/// Longer each time, and as long as the coordinator asks for.
+Async<void> Reporter::pause_after_failure(Backoff& backoff) {
+  return pause_unless(executor_, std::max(backoff.next(), link_.asked_pause()),
+                      [this, hurried = hurried_.load()] { return hurried_ != hurried; });
+}
+
+}  // namespace vcp::agent

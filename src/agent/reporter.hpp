@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "ledger.hpp"
+#include "look_ahead.hpp"
+#include "vcp/agent/link.hpp"
+#include "vcp/base/async.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/client/backoff.hpp"
+#include "wakeup.hpp"
+
+namespace vcp::agent {
+
+/// Sends the ledger's finished results, in groups, until the coordinator has settled each. Any
+/// thread.
+class Reporter {
+ public:
+  struct Hooks {
+    std::function<Load()> load;
+    std::function<void()> progressed;  ///< a thread or a slot is free, or `is_active` may be false
+    std::function<void()> forgotten;   ///< the coordinator no longer knows the node
+  };
+
+  /// The references must outlive it.
+  Reporter(Executor executor, Link& link, Ledger& ledger, Random& random, Hooks hooks);
+
+  void start();
+
+  /// The ledger has finished results.
+  void notify() { finished_.notify(); }
+
+  /// Cuts short the pauses that follow failures so far.
+  void hurry();
+
+  /// Tries nothing again. Call it until `is_active` is false.
+  void stop();
+
+  [[nodiscard]] bool is_active() const { return coroutines_ > 0; }
+  [[nodiscard]] bool is_sending_files() const { return sending_files_ > 0; }
+
+  /// How many results the coordinator has accepted.
+  [[nodiscard]] std::uint64_t accepted() const { return accepted_; }
+
+ private:
+  void spawn(Async<void> work);
+  [[nodiscard]] Async<void> send_groups();
+  void send_files_apart(std::vector<Report>& reports);
+  [[nodiscard]] Async<void> send_with_files(std::vector<Report> report);
+  void settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements);
+  [[nodiscard]] Async<void> pause_after_failure(client::Backoff& backoff);
+
+  const Executor executor_;
+  Link& link_;
+  Ledger& ledger_;
+  Random& random_;
+  const Hooks hooks_;
+  Wakeup finished_;
+
+  std::atomic<bool> stopped_{false};
+  std::atomic<unsigned> hurried_{0};  ///< how often
+  std::atomic<int> coroutines_{0};
+  std::atomic<int> sending_groups_{0};
+  std::atomic<int> pausing_groups_{0};  ///< after a failure; the others wait with them
+  std::atomic<int> sending_files_{0};
+  std::atomic<std::uint64_t> accepted_{0};
+};
+
+}  // namespace vcp::agent
