@@ -88,8 +88,8 @@ TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files) {
     auto spec = std::make_shared<TaskSpec>(*held->record->spec);
     spec->files = std::move(files);
     spec->borrowed.reset();
-    state.use_content(*spec);
-    state.unuse_content(*held->record->spec);
+    state.use_content(*held->owner, *spec);
+    state.unuse_content(*held->owner, *held->record->spec);
     state.edit(*held).spec = std::move(spec);
   }
   state.wait_in_line(*held);

@@ -298,8 +298,9 @@ bool Core::needs_content(const NodeId& node, const Digest& content) const {
   if (found == state_->nodes.end()) return false;
   return std::ranges::any_of(found->second.leases, [&](Epoch epoch) {
     const TaskSpec& spec = *state_->tasks.at(state_->leases.at(epoch).task).record->spec;
-    const std::vector<Digest> needed = spec.contents();
-    return std::ranges::find(needed, content) != needed.end();
+    bool needed = false;
+    spec.for_each_content([&](const Digest& each) { needed = needed || each == content; });
+    return needed;
   });
 }
 

@@ -44,19 +44,6 @@ std::string class_key(const TaskSpec& spec, Strategy strategy) {
   return key;
 }
 
-/// Equal for tasks that wait in one line, different for others.
-std::string line_key(const Task& task, const TaskClass* task_class, const Pending::Wish& wish) {
-  const std::string& owner = task.spec->owner;
-  std::string key;
-  append(key, object_bytes(std::bit_cast<std::uintptr_t>(task_class)),
-         object_bytes(below_top(*task.spec)), object_bytes(wish.continuing),
-         object_bytes(wish.width), object_bytes(wish.excluded.size()), object_bytes(owner.size()),
-         owner);
-  for (const NodeId& node : wish.excluded) add_text(key, node.value);
-  for (const std::string& each : wish.excluded_owners) add_text(key, each);
-  return key;
-}
-
 }  // namespace
 
 // --- Classes
@@ -148,46 +135,28 @@ void Pending::count_running(Owner& owner, bool more) {
 
 // --- Lines
 
-Line& Pending::line_for(const Task& task, TaskClass* task_class, Wish&& wish) {
-  if (Line* const last = last_line_;
-      last != nullptr && last->of == task_class && last->owner == &owner(task.spec->owner) &&
-      last->below_top == below_top(*task.spec) && last->width == wish.width &&
-      last->continuing == wish.continuing && last->excluded == wish.excluded &&
-      last->excluded_owners == wish.excluded_owners) {
-    return *last;
-  }
-  std::string key = line_key(task, task_class, wish);
-  std::unique_ptr<Line>& line = lines_[key];
-  if (!line) {
-    line = std::make_unique<Line>();
-    line->key = std::move(key);
-    line->owner = &owner(task.spec->owner);
-    line->of = task_class;
-    line->below_top = below_top(*task.spec);
-    line->width = wish.width;
-    line->continuing = wish.continuing;
-    line->excluded = std::move(wish.excluded);
-    line->excluded_owners = std::move(wish.excluded_owners);
+Line& Pending::line_for(const LineKind& kind) {
+  const auto [entry, fresh] = lines_.try_emplace(kind, kind);
+  if (fresh) {
     // Who wanted nothing for a while starts level with the others: what it did not take is gone.
     const bool idle = std::ranges::none_of(
-        line->owner->lines, [&](const Line* other) { return other->below_top == line->below_top; });
-    double& share = line->owner->share[line->below_top];
-    if (idle) share = std::max(share, level_[line->below_top]);
-    line->owner->lines.insert(line.get());
+        kind.owner->lines, [&](const Line* other) { return other->below_top == kind.below_top; });
+    double& share = kind.owner->share[kind.below_top];
+    if (idle) share = std::max(share, level_[kind.below_top]);
+    kind.owner->lines.insert(&entry->second);
   }
-  last_line_ = line.get();
-  return *line;
+  return entry->second;
 }
 
-Line* Pending::add(const Task& task, TaskClass* task_class, Wish&& wish) {
-  Line* const line = &line_for(task, task_class, std::move(wish));
-  line->tasks.insert(task.id);
-  ++task_class->pending;
-  if (!task_class->indexed) {
-    task_class->indexed = true;
-    unindexed_.push_back(task_class);
+Line* Pending::add(const TaskId& task, const LineKind& kind) {
+  Line* const line = &line_for(kind);
+  line->tasks.insert(task);
+  ++kind.of->pending;
+  if (!kind.of->indexed) {
+    kind.of->indexed = true;
+    unindexed_.push_back(kind.of);
   }
-  if (line->listed && line->standpoint.first < task.id) return line;
+  if (line->listed && line->standpoint.first < task) return line;
   if (line->listed) unlist(*line);
   if (may_list(*line)) list(*line);
   return line;
@@ -200,8 +169,7 @@ void Pending::remove(const TaskId& task, Line* line) {
   --line->of->pending;
   if (line->tasks.empty()) {
     line->owner->lines.erase(line);
-    last_line_ = nullptr;
-    lines_.erase(std::string(line->key));
+    lines_.erase(lines_.find(*line));
   } else if (was_first && may_list(*line)) {
     list(*line);
   }
@@ -224,9 +192,9 @@ void Pending::unlist(Line& line) {
 
 std::uint64_t Pending::position(const Task& task) const {
   std::uint64_t before = 0;
-  for (const auto& [key, line] : lines_) {
-    if (line->below_top < below_top(*task.spec)) before += line->tasks.size();
-    if (line->below_top == below_top(*task.spec)) before += line->tasks.count_before(task.id);
+  for (const auto& [kind, line] : lines_) {
+    if (kind.below_top < below_top(*task.spec)) before += line.tasks.size();
+    if (kind.below_top == below_top(*task.spec)) before += line.tasks.count_before(task.id);
   }
   return before;
 }

@@ -61,17 +61,24 @@ struct Owner {
   std::map<Digest, std::uint64_t> content_uses;  ///< by its active tasks
 };
 
-/// Pending tasks of one owner, class and priority that wait in the order of submission: if a node
-/// cannot take the first, it can take none.
-struct Line {
-  std::string key;
+/// What the tasks of a line have in common.
+struct LineKind {
   Owner* owner = nullptr;
   TaskClass* of = nullptr;
   std::uint8_t below_top = 0;
-  std::uint32_t width = 1;                   ///< nodes that each takes at once
-  bool continuing = false;                   ///< they run already, and want one more node each
-  std::vector<NodeId> excluded;              ///< nodes that none of them goes to
-  std::vector<std::string> excluded_owners;  ///< likewise all nodes of these
+  std::uint32_t width = 1;                        ///< nodes that each takes at once
+  bool continuing = false;                        ///< they run already, and want one more node each
+  std::vector<NodeId> excluded = {};              ///< nodes that none of them goes to; sorted
+  std::vector<std::string> excluded_owners = {};  ///< likewise all nodes of these
+
+  friend auto operator<=>(const LineKind&, const LineKind&) = default;
+};
+
+/// Pending tasks of one kind that wait in the order of submission: if a node cannot take the first,
+/// it can take none.
+struct Line : LineKind {
+  explicit Line(const LineKind& kind) : LineKind(kind) {}
+
   IdSequence<TaskId> tasks;
   bool listed = false;    ///< stands in its class's heads, as ...
   Standpoint standpoint;  ///< ... this
@@ -94,13 +101,7 @@ class Pending {
 
   [[nodiscard]] Owner& owner(const std::string& name);
 
-  struct Wish {
-    std::uint32_t width = 1;
-    bool continuing = false;
-    std::vector<NodeId> excluded = {};              ///< sorted
-    std::vector<std::string> excluded_owners = {};  ///< sorted
-  };
-  [[nodiscard]] Line* add(const Task& task, TaskClass* task_class, Wish&& wish);
+  [[nodiscard]] Line* add(const TaskId& task, const LineKind& kind);
   void remove(const TaskId& task, Line* line);
 
   /// So many of the owner's tasks of that priority were placed.
@@ -121,21 +122,20 @@ class Pending {
  private:
   void list(Line& line);
   void unlist(Line& line);
-  [[nodiscard]] Line& line_for(const Task& task, TaskClass* task_class, Wish&& wish);
+  [[nodiscard]] Line& line_for(const LineKind& kind);
   [[nodiscard]] bool may_list(const Line& line) const;
   void drop_idle_classes();
 
   const Settings& settings_;
   std::unordered_map<std::string, std::unique_ptr<TaskClass>> classes_;
-  std::unordered_map<std::string, std::unique_ptr<Line>> lines_;
+  std::map<LineKind, Line> lines_;
   std::unordered_map<std::string, Owner> owners_;
   std::array<double, 10> level_{};  ///< by `below_top`: the share at which the last was placed
   std::vector<TaskClass*> indexed_;
   std::vector<TaskClass*> unindexed_;
 
-  // Tasks come in runs of the same kind, which find these without a key.
+  /// Tasks come in runs of one owner, which find it without hashing.
   std::pair<const std::string, Owner>* last_owner_ = nullptr;
-  Line* last_line_ = nullptr;
 };
 
 }  // namespace vcp::mesh

@@ -240,8 +240,8 @@ struct Core::State {
   // Tasks (tasks.cpp).
   HeldTask& adopt(std::shared_ptr<Task> task);
   HeldTask& make_task(TaskSpec&& spec);
-  void use_content(const TaskSpec& spec);
-  void unuse_content(const TaskSpec& spec);
+  void use_content(Owner& owner, const TaskSpec& spec);
+  void unuse_content(Owner& owner, const TaskSpec& spec);
   void count_status(HeldTask& held, TaskStatus status, bool more);
   void set_status(HeldTask& held, TaskStatus status);
   [[nodiscard]] std::vector<std::string> barred_owners(const Task& task);

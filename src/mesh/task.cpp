@@ -50,21 +50,6 @@ std::vector<const Payload*> TaskSpec::payloads() const {
   return all;
 }
 
-std::vector<Digest> TaskSpec::contents() const {
-  std::vector<Digest> all{module};
-  if (standard_input().content) all.push_back(*standard_input().content);
-  if (files) {
-    for (const Payload& content : files->contents) {
-      if (content.content) all.push_back(*content.content);
-    }
-  }
-  if (verification.proof && verification.proof->files) {
-    all.push_back(verification.proof->files->proving_key);
-    all.push_back(verification.proof->files->witness_generator);
-  }
-  return all;
-}
-
 const Answer* Task::accepted(std::uint32_t rank) const {
   const auto found = std::ranges::find_if(answers, [rank](const Answer& answer) {
     return answer.lease.rank == rank && answer.judgement == Judgement::accepted;

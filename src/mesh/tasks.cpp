@@ -107,7 +107,7 @@ HeldTask& Core::State::adopt(std::shared_ptr<Task> task) {
   const TaskSpec& spec = *held.record->spec;
   held.of = pending.join(spec);
   held.owner = &pending.owner(spec.owner);
-  use_content(spec);
+  use_content(*held.owner, spec);
   count_status(held, held.record->status, true);
   return held;
 }
@@ -127,19 +127,17 @@ HeldTask& Core::State::make_task(TaskSpec&& spec) {
   return held;
 }
 
-void Core::State::use_content(const TaskSpec& spec) {
-  auto& content_uses = pending.owner(spec.owner).content_uses;
-  for (const Digest& content : spec.contents()) ++content_uses[content];
+void Core::State::use_content(Owner& owner, const TaskSpec& spec) {
+  spec.for_each_content([&owner](const Digest& content) { ++owner.content_uses[content]; });
   if (!spec.borrowed) return;
   for (const BorrowedFiles& files : *spec.borrowed) ++lenders[files.from];
 }
 
-void Core::State::unuse_content(const TaskSpec& spec) {
-  auto& content_uses = pending.owner(spec.owner).content_uses;
-  for (const Digest& content : spec.contents()) {
-    const auto uses = content_uses.find(content);
-    if (--uses->second == 0) content_uses.erase(uses);
-  }
+void Core::State::unuse_content(Owner& owner, const TaskSpec& spec) {
+  spec.for_each_content([&owner](const Digest& content) {
+    const auto uses = owner.content_uses.find(content);
+    if (--uses->second == 0) owner.content_uses.erase(uses);
+  });
   if (!spec.borrowed) return;
   for (const BorrowedFiles& files : *spec.borrowed) {
     const auto uses = lenders.find(files.from);
@@ -194,21 +192,24 @@ std::vector<std::string> Core::State::barred_owners(const Task& task) {
 void Core::State::wait_in_line(HeldTask& held) {
   const Task& task = *held.record;
   if (held.line || task.status == TaskStatus::verifying || !wanting_rank(task)) return;
-  Pending::Wish wish{.width = starts_anew(task) ? width(*task.spec) : 1,
-                     .continuing = task.status == TaskStatus::running,
-                     .excluded = barred_nodes(task),
-                     .excluded_owners = barred_owners(task)};
+  LineKind kind{.owner = held.owner,
+                .of = held.of,
+                .below_top = below_top(*task.spec),
+                .width = starts_anew(task) ? width(*task.spec) : 1,
+                .continuing = task.status == TaskStatus::running,
+                .excluded = barred_nodes(task),
+                .excluded_owners = barred_owners(task)};
   const Time avoids_until = held.not_before + settings.prefer_other_node;
   if (avoids_until > now) {
     const std::vector<NodeId> tried = tried_nodes(task);
     if (!tried.empty()) {
-      wish.excluded.insert(wish.excluded.end(), tried.begin(), tried.end());
+      kind.excluded.insert(kind.excluded.end(), tried.begin(), tried.end());
       avoidances.set(avoids_until, task.id);
     }
   }
-  sort_once(wish.excluded);
-  if (wish.width > 1) gang_ages.set(now + settings.gang_patience, task.id);
-  held.line = pending.add(task, held.of, std::move(wish));
+  sort_once(kind.excluded);
+  if (kind.width > 1) gang_ages.set(now + settings.gang_patience, task.id);
+  held.line = pending.add(task.id, kind);
 }
 
 /// Takes the task out of wherever it waits.
@@ -291,7 +292,7 @@ void Core::State::end_task(HeldTask& held, TaskStatus status) {
   set_status(held, status);
   hopeless.drop(task.id);
   refused.erase(task.id);
-  unuse_content(*task.spec);
+  unuse_content(*held.owner, *task.spec);
   pending.leave(std::exchange(held.of, nullptr));
   release_successors({task.id.bytes},
                      status == TaskStatus::completed

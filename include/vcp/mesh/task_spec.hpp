@@ -425,8 +425,20 @@ struct TaskSpec {
   /// What a run takes of its node's memory.
   [[nodiscard]] std::uint64_t memory_mb() const;
 
-  /// All content that its nodes fetch.
-  [[nodiscard]] std::vector<Digest> contents() const;
+  /// Calls `visit` with the digest of all content that its nodes fetch.
+  void for_each_content(auto visit) const {
+    visit(module);
+    if (standard_input().content) visit(*standard_input().content);
+    if (files) {
+      for (const Payload& file : files->contents) {
+        if (file.content) visit(*file.content);
+      }
+    }
+    if (verification.proof && verification.proof->files) {
+      visit(verification.proof->files->proving_key);
+      visit(verification.proof->files->witness_generator);
+    }
+  }
 
   /// Everything of its own that is a file of the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
