@@ -9,7 +9,6 @@ Rounds of `vcp-load e2e` go in turns: one with nothing beside it, one with a bac
 """
 
 import argparse
-import json
 import os
 import pathlib
 import statistics
@@ -30,7 +29,6 @@ class Bench:
     def __init__(self, programs, directory, ended):
         self.programs = programs
         self.archive = directory / "vcp.tar"
-        self.report = directory / "report.json"
         self.daemon = Daemon(programs, directory / "vcpd", args=["--log-level", "warn"])
         if ended:
             self.daemon.start().terminate()
@@ -53,9 +51,7 @@ class Bench:
 
     def rate(self, tasks):
         """Tasks a second from submission to result."""
-        self.run("vcp-load", "e2e", "--server", self.daemon.url, "--token-file",
-                 self.daemon.token_file(), "--count", tasks, "--json", self.report)
-        requests = json.loads(self.report.read_text())["requests"]
+        requests = self.daemon.load("e2e", "--count", tasks)
         return next(each["rate"] for each in requests if each["name"] == "end to end")
 
     def rate_beside_backups(self, tasks):

@@ -15,7 +15,6 @@ import argparse
 import collections
 import contextlib
 import itertools
-import json
 import os
 import pathlib
 import re
@@ -95,18 +94,6 @@ class Bench:
         self.bin_dir = bin_dir
         self.programs = Programs(bin_dir)
 
-    def load(self, url, scenario, *args, token_file=None):
-        """The `requests` of vcp-load's report."""
-        with tempfile.NamedTemporaryFile(suffix=".json") as report:
-            command = [self.programs.path("vcp-load"), scenario, "--server", url, "--json",
-                       report.name, *map(str, args)]
-            if token_file:
-                command += ["--token-file", str(token_file)]
-            done = subprocess.run(command, capture_output=True, text=True, check=False)
-            if done.returncode != 0:
-                raise SystemExit(f"{' '.join(command)}:\n{done.stdout}{done.stderr}")
-            return json.load(report)["requests"]
-
     def wrk(self, url, connections):
         """Requests a second by wrk, which must have seen no errors."""
         command = ["wrk", "-t1", f"-c{connections}", f"-d{self.options.seconds:g}s",
@@ -119,8 +106,8 @@ class Bench:
     def health(self, url, connections=64):
         if self.options.wrk:
             return self.wrk(url, connections)
-        return self.load(url, "health", "--seconds", self.options.seconds, "--connections",
-                         connections)[0]["rate"]
+        return self.programs.load(url, "health", "--seconds", self.options.seconds,
+                                  "--connections", connections)[0]["rate"]
 
     @contextlib.contextmanager
     def vcpd(self, *args):
@@ -147,9 +134,6 @@ class Bench:
                 node.start()
             yield
 
-    def against(self, daemon, scenario, *args):
-        return self.load(daemon.url, scenario, *args, token_file=daemon.token_file())
-
 
 def health(bench):
     with bench.vcpd() as daemon:
@@ -169,21 +153,21 @@ def transport(bench):
 def submit(connections):
     def measure(bench):
         with bench.vcpd() as daemon:
-            return bench.against(daemon, "submit", "--seconds", bench.options.seconds,
-                                 "--connections", connections)[0]["rate"]
+            return daemon.load("submit", "--seconds", bench.options.seconds,
+                               "--connections", connections)[0]["rate"]
     return measure
 
 
 def batch(bench):
     with bench.vcpd() as daemon:
-        return bench.against(daemon, "batch", "--count", 200_000)[0]["rate"]
+        return daemon.load("batch", "--count", 200_000)[0]["rate"]
 
 
 def end_to_end(nodes, slots):
     def measure(bench):
         with bench.vcpd() as daemon, bench.nodes(daemon, nodes, slots):
-            bench.against(daemon, "latency", "--count", 20)  # the module is compiled
-            return bench.against(daemon, "e2e", "--count", 10_000)[-1]["rate"]
+            daemon.load("latency", "--count", 20)  # the module is compiled
+            return daemon.load("e2e", "--count", 10_000)[-1]["rate"]
     return measure
 
 
@@ -197,9 +181,9 @@ def synced_writes(daemon):
 def single_tasks(bench):
     """The median milliseconds from submission to answer, and the mean of a synced write."""
     with bench.vcpd() as daemon, bench.nodes(daemon, 1, 256):
-        bench.against(daemon, "latency", "--count", 20)
+        daemon.load("latency", "--count", 20)
         before = synced_writes(daemon)
-        median = bench.against(daemon, "latency", "--count", 500)[0]["latency_us"]["p50"]
+        median = daemon.load("latency", "--count", 500)[0]["latency_us"]["p50"]
         writes, seconds = (now - then for now, then in zip(synced_writes(daemon), before))
         return median / 1000, 1000 * seconds / writes
 

@@ -57,10 +57,7 @@ class Counted(Daemon):
 
 def load(daemon, subject, count=None):
     _, arguments, usual = SUBJECTS[subject]
-    done = daemon.programs.run("vcp-load", *arguments, "--count", count or usual, "--server",
-                               daemon.url, "--token-file", daemon.token_file(), timeout=600)
-    if done.returncode != 0:
-        raise SystemExit(f"vcp-load failed: {done.stdout.decode()}{done.stderr.decode()}")
+    daemon.load(*arguments, "--count", count or usual)
 
 
 def synced_writes(daemon, subject):

@@ -100,10 +100,7 @@ def main():
             filled = programs.run("ended_tasks", daemon.data_dir, settings.ended, timeout=3600)
             assert filled.returncode == 0, filled
             daemon.start()
-            to = ["--server", daemon.url, "--token-file", daemon.token_file()]
-            registered = programs.run("vcp-load", "register", *to, "--count", settings.nodes,
-                                      timeout=600)
-            assert registered.returncode == 0, registered
+            daemon.load("register", "--count", settings.nodes)
             NodeAgent(programs, place / "node", daemon).start()
             page = Page(driver, daemon)
             page.sign_in(daemon.admin_token)

@@ -40,11 +40,9 @@ def cpu_seconds(daemon):
     return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
 
 
-def submit(programs, daemon, tasks):
+def submit(daemon, tasks):
     for first in range(0, tasks, BATCH):
-        done = programs.run("vcp-load", "batch", "--server", daemon.url, "--token-file",
-                            daemon.token_file(), "--count", min(BATCH, tasks - first), timeout=600)
-        assert done.returncode == 0, done
+        daemon.load("batch", "--count", min(BATCH, tasks - first))
 
 
 def take_leases(daemon, name):
@@ -80,9 +78,9 @@ def main():
                 daemon.start().terminate()
                 done = programs.run("ended_tasks", daemon.data_dir, arguments.ended, timeout=3600)
                 assert done.returncode == 0, done
-            submit(programs, daemon.start(), 1_000)  # what the first ones take once
+            submit(daemon.start(), 1_000)  # what the first ones take once
             empty = resident(daemon)
-            submit(programs, daemon, arguments.tasks)
+            submit(daemon, arguments.tasks)
             print(f"{arguments.tasks} pending tasks: {(resident(daemon) - empty) / MIB:.0f} MiB "
                   f"beside {empty / MIB:.0f} of the server", flush=True)
             take_leases(daemon, "before")

@@ -46,10 +46,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="vcp-takeover-") as work_dir:
         pair = Pair(programs, work_dir, database)
         for first in range(0, options.pending, BATCH):
-            done = programs.run("vcp-load", "batch", "--server", pair.leader.url, "--token-file",
-                                pair.leader.token_file(), "--count",
-                                min(BATCH, options.pending - first), timeout=600)
-            assert done.returncode == 0, done
+            pair.leader.load("batch", "--count", min(BATCH, options.pending - first))
         for _ in range(options.rounds):
             time.sleep(1)
             before = cpu_seconds(pair.other)

@@ -21,10 +21,7 @@ WITHOUT = {"health": 50_000, "submit": 100_000, "batch": 100_000, "register": 5_
 
 def load(daemon: Daemon, scenarios: dict[str, int]) -> None:
     for scenario, count in scenarios.items():
-        done = daemon.programs.run("vcp-load", scenario, "--count", count, "--server", daemon.url,
-                                   "--token-file", daemon.token_file(), timeout=600)
-        if done.returncode != 0:
-            raise SystemExit(f"vcp-load {scenario}:\n{done.stdout.decode()}{done.stderr.decode()}")
+        daemon.load(scenario, "--count", count)
 
 
 def stop(process: Daemon | NodeAgent) -> None:

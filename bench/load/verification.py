@@ -45,17 +45,13 @@ def cpu_seconds(daemon):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def through_http(programs, daemon, target, body, proofs, seconds, work_dir):
+def through_http(daemon, target, body, proofs, seconds, work_dir):
     """The same of POST `target` with `body`, which holds so many."""
-    body_file, report = work_dir / "body.json", work_dir / "report.json"
+    body_file = work_dir / "body.json"
     body_file.write_text(json.dumps(body))
     before = cpu_seconds(daemon)
-    done = programs.run("vcp-load", "post", "--server", daemon.url, "--token-file",
-                        daemon.token_file(), "--target", target, "--body", body_file, "--seconds",
-                        str(seconds), "--connections", str(4 * CORES), "--json", report,
-                        timeout=seconds + 120)
-    assert done.returncode == 0, done
-    requests = json.loads(report.read_text())["requests"][0]
+    requests = daemon.load("post", "--target", target, "--body", body_file, "--seconds", seconds,
+                           "--connections", 4 * CORES)[0]
     used = cpu_seconds(daemon) - before
     return proofs * requests["rate"], used / (proofs * requests["count"]) * 1e6
 
@@ -72,9 +68,9 @@ def main():
         try:
             daemon = Daemon(programs, work_dir / "vcpd").start()
             circuit = zk.product(daemon.admin)
-            one = through_http(programs, daemon, "/api/v1/proofs/verify",
+            one = through_http(daemon, "/api/v1/proofs/verify",
                                {"circuit_id": circuit, **statement}, 1, arguments.seconds, work_dir)
-            many = through_http(programs, daemon, "/api/v1/proofs/verify/batch",
+            many = through_http(daemon, "/api/v1/proofs/verify/batch",
                                 {"circuit_id": circuit, "proofs": [statement] * BATCH}, BATCH,
                                 arguments.seconds, work_dir)
         finally:

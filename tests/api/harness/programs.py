@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The three programs as processes: started on free ports and fresh directories, and ended."""
 
+import json
 import os
 import re
 import signal
 import ssl
 import subprocess
+import tempfile
 from pathlib import Path
 
 from .expect import ok
@@ -39,6 +41,16 @@ class Programs:
         return subprocess.run([self.path(name), *map(str, args)], env=self.environment(env),
                               input=stdin if stdin is not None else b"", capture_output=True,
                               timeout=timeout, cwd=cwd, check=False)
+
+    def load(self, url, scenario, *args):
+        """Runs a scenario of vcp-load, which must succeed; returns the `requests` of its report."""
+        with tempfile.NamedTemporaryFile(suffix=".json") as report:
+            done = self.run("vcp-load", scenario, "--server", url, "--json", report.name, *args,
+                            timeout=3600)
+            if done.returncode != 0:
+                raise AssertionError(f"vcp-load {scenario} exited {done.returncode}:\n"
+                                     f"{done.stdout.decode()}{done.stderr.decode()}")
+            return json.load(report)["requests"]
 
     def environment(self, extra=None):
         """The environment without settings of the person who runs the tests."""
@@ -220,6 +232,10 @@ class Daemon(Process):
         path = self.work_dir / f"{token[-12:]}.token"
         path.write_text(token + "\n")
         return path
+
+    def load(self, scenario, *args):
+        """Programs.load on this server, as its administrator."""
+        return self.programs.load(self.url, scenario, "--token-file", self.token_file(), *args)
 
     def _listening(self):
         if self.process.poll() is not None:
