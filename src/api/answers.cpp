@@ -33,7 +33,7 @@ Response no_content() { return {.status = 204, .content_type = {}, .body = {}}; 
 Response created_response(Created created, std::string_view location_prefix) {
   Response response = json_response(std::move(created.answer.body), created.answer.status);
   if (!location_prefix.empty()) {
-    append(response.headers.emplace_back("Location", "").second, location_prefix,
+    append(response.headers.emplace_back("Location", std::string()).second, location_prefix,
            created.answer.subject);
   }
   return response;

@@ -91,9 +91,11 @@ Digest sha256(std::string_view bytes) {
 bool equal_constant_time(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;
   constexpr std::size_t kBlockBytes = 16;  // OpenSSL compares any other length byte by byte
+  const std::size_t step = std::min(kBlockBytes, a.size());
   int differ = 0;
-  for (std::size_t at = 0; at < a.size(); at += kBlockBytes) {
-    differ |= CRYPTO_memcmp(&a[at], &b[at], std::min(kBlockBytes, a.size() - at));
+  for (std::size_t next = 0; next < a.size(); next += step) {
+    const std::size_t at = std::min(next, a.size() - step);  // the last block may overlap
+    differ |= CRYPTO_memcmp(&a[at], &b[at], step);
   }
   return differ == 0;
 }

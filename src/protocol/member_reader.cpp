@@ -154,7 +154,7 @@ bool MemberReader::read(std::string& value, const About& about) {
       fields_.fail(name, fmt::format("must have at most {} bytes", most));
       return false;
     }
-    value = given->source();
+    value = std::string(given->source());  // cheaper than assigning the view
     return true;
   }
   if (!about.names.empty()) {
