@@ -50,6 +50,12 @@ TEST(ReadCsv, ReadsNumbersAsPeopleSeeThem) {
   EXPECT_EQ(read_csv("a\n0,5\n2\n")->rows, (Values{{"0.5"}, {"2"}}));
 }
 
+TEST(ReadCsv, TakesTextThatBeginsLikeANumber) {
+  const auto csv = read_csv("title\n\"1,001. The nights\"\n");
+  ASSERT_TRUE(csv) << csv.error().message;
+  EXPECT_EQ(csv->rows, (Values{{"1,001. The nights"}}));
+}
+
 TEST(ReadCsv, GuessesNoNumbers) {
   EXPECT_EQ(refusal("a,b\n\"1,234.5\",2\n"),
             "line 2: a: write '1,234.5' without separators of thousands");

@@ -229,7 +229,7 @@ Result<> read_numbers(Cells& cells, Csv& csv, std::size_t line, char separator) 
     std::string& cell = cells[i];
     cell = plain_number(cell);
     const bool grouped = is_grouped(cell);
-    if (separator == ',' ? grouped && cell.contains('.') : has_both_marks(cell)) {
+    if (has_both_marks(cell) && (grouped || separator != ',')) {
       return wrong(line, csv.names[i] + ": write '" + cell + "' without separators of thousands");
     }
     // Which of them a tab comes with depends on the country.
