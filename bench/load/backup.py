@@ -51,7 +51,7 @@ class Bench:
 
     def rate(self, tasks):
         """Tasks a second from submission to result."""
-        requests = self.daemon.load("e2e", "--count", tasks)
+        requests = self.daemon.load("e2e", "--count", tasks, timeout=3600)
         return next(each["rate"] for each in requests if each["name"] == "end to end")
 
     def rate_beside_backups(self, tasks):

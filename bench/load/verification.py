@@ -51,7 +51,7 @@ def through_http(daemon, target, body, proofs, seconds, work_dir):
     body_file.write_text(json.dumps(body))
     before = cpu_seconds(daemon)
     requests = daemon.load("post", "--target", target, "--body", body_file, "--seconds", seconds,
-                           "--connections", 4 * CORES)[0]
+                           "--connections", 4 * CORES, timeout=seconds + 120)[0]
     used = cpu_seconds(daemon) - before
     return proofs * requests["rate"], used / (proofs * requests["count"]) * 1e6
 

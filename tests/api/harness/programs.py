@@ -42,11 +42,11 @@ class Programs:
                               input=stdin if stdin is not None else b"", capture_output=True,
                               timeout=timeout, cwd=cwd, check=False)
 
-    def load(self, url, scenario, *args):
+    def load(self, url, scenario, *args, timeout=600):
         """Runs a scenario of vcp-load, which must succeed; returns the `requests` of its report."""
         with tempfile.NamedTemporaryFile(suffix=".json") as report:
             done = self.run("vcp-load", scenario, "--server", url, "--json", report.name, *args,
-                            timeout=3600)
+                            timeout=timeout)
             if done.returncode != 0:
                 raise AssertionError(f"vcp-load {scenario} exited {done.returncode}:\n"
                                      f"{done.stdout.decode()}{done.stderr.decode()}")
@@ -233,9 +233,10 @@ class Daemon(Process):
         path.write_text(token + "\n")
         return path
 
-    def load(self, scenario, *args):
+    def load(self, scenario, *args, **options):
         """Programs.load on this server, as its administrator."""
-        return self.programs.load(self.url, scenario, "--token-file", self.token_file(), *args)
+        return self.programs.load(self.url, scenario, "--token-file", self.token_file(), *args,
+                                  **options)
 
     def _listening(self):
         if self.process.poll() is not None:
