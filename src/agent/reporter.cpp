@@ -21,7 +21,7 @@ using std::chrono::seconds;
 /// After a result with files could not be sent.
 constexpr seconds kFilesPause{2};
 
-/// What one request takes.
+/// The limits of one request.
 constexpr std::size_t kMaxReports = 1024;
 constexpr std::size_t kMaxReportBytes = 4 << 20;
 

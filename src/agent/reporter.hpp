@@ -34,10 +34,10 @@ class Reporter {
   /// The ledger has finished results.
   void notify() { finished_.notify(); }
 
-  /// Cuts short the pauses that follow failures so far.
+  /// Retries early whatever is waiting after a failure.
   void hurry();
 
-  /// Tries nothing again. Call it until `is_active` is false.
+  /// Stops retrying. Call it until `is_active` is false.
   void stop();
 
   [[nodiscard]] bool is_active() const { return coroutines_ > 0; }
@@ -62,7 +62,7 @@ class Reporter {
   Wakeup finished_;
 
   std::atomic<bool> stopped_{false};
-  std::atomic<unsigned> hurried_{0};  ///< how often
+  std::atomic<unsigned> hurried_{0};  ///< calls of `hurry`
   std::atomic<int> coroutines_{0};
   std::atomic<int> sending_groups_{0};
   std::atomic<int> pausing_groups_{0};  ///< after a failure; the others wait with them
