@@ -1,25 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Python functions that run on nodes.
-
-The interpreter is built of Debian's sources, once, which takes some minutes; where that cannot be,
-the tests are skipped.
-"""
+"""Python functions that run on nodes."""
 
 import hashlib
 import math
-import subprocess
-import sys
 from collections import Counter
-from pathlib import Path
 
 import pytest
 
-from harness.packages import CACHE
-
-PACKAGE = Path(__file__).parent.parent.parent / "clients" / "python"
-sys.path.insert(0, str(PACKAGE / "src"))
-
-ambient_vcp = pytest.importorskip("ambient_vcp")
+import ambient_vcp
+from ambient_vcp.interpreter import FILE, SHA256
+from harness.interpreters import python_interpreter
 
 OUTSIDE = 3
 
@@ -27,13 +17,8 @@ OUTSIDE = 3
 @pytest.fixture(scope="session")
 def interpreter():
     """None for the package's own; a file if other tools have built another one here."""
-    from ambient_vcp.interpreter import FILE, SHA256
-    if not FILE.exists():
-        made = subprocess.run([PACKAGE / "interpreter" / "build", CACHE / "interpreter"],
-                              capture_output=True, text=True, check=False)
-        if not FILE.exists():
-            pytest.skip(f"no interpreter: {made.stderr[-500:]}")
-    return None if hashlib.sha256(FILE.read_bytes()).hexdigest() == SHA256 else FILE
+    built = python_interpreter()
+    return None if hashlib.sha256(built.read_bytes()).hexdigest() == SHA256 else built
 
 
 @pytest.fixture(scope="module")
@@ -165,7 +150,6 @@ def test_what_cannot_travel_is_refused_at_once(function, why):
 
 
 def test_a_script_runs_here_with_its_files(programs, interpreter, tmp_path):
-    from ambient_vcp.interpreter import FILE
     (tmp_path / "data").mkdir()
     for year in (2025, 2026):
         (tmp_path / "data" / f"{year}.csv").write_text(f"month,sales\n1,{year}\n2,10\n")

@@ -1,28 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Scripts in JavaScript, with the interpreter of examples/javascript.
-
-It is built of Debian's sources, which are fetched once; where that cannot be, the tests are
-skipped.
-"""
-
-import subprocess
-from pathlib import Path
+"""Scripts in JavaScript, with the interpreter of examples/javascript."""
 
 import pytest
 
-from harness.packages import CACHE
-
-BUILD = Path(__file__).parent.parent.parent / "examples" / "javascript" / "build"
+from harness.interpreters import javascript_interpreter
 
 
 @pytest.fixture(scope="module")
 def interpreter():
-    made = subprocess.run([BUILD, CACHE / "javascript"], capture_output=True, text=True,
-                          check=False)
-    if made.returncode != 0 and not (CACHE / "javascript" / "quickjs").exists():
-        pytest.skip(f"no sources: {made.stderr[-500:]}")
-    assert made.returncode == 0, made.stderr
-    return Path(made.stdout.splitlines()[-1])
+    return javascript_interpreter()
 
 
 @pytest.fixture

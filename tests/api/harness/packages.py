@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What tests take from PyPI and npm: once, into the cache of the project's builds."""
+"""Packages that tests need, downloaded once into the project's cache."""
 
+import fcntl
 import os
 import shutil
 import subprocess
+import sys
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -11,23 +14,42 @@ import pytest
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ambient-vcp"
 
 
-def run(*command, cwd=None, timeout=300):
+def run(*command, cwd=None, timeout=1000, env=None):
     return subprocess.run([str(part) for part in command], cwd=cwd, capture_output=True, text=True,
-                          timeout=timeout, check=False)
+                          timeout=timeout, env=env, check=False)
+
+
+def succeed(*command, statuses=(0,), **options):
+    """Runs a command and returns its output. Fails the test if it is missing or fails."""
+    __tracebackhide__ = True
+    if shutil.which(command[0]) is None:
+        pytest.fail(f"{command[0]} is missing: run scripts/install-dependencies")
+    ran = run(*command, **options)
+    if ran.returncode not in statuses:
+        pytest.fail(f"{' '.join(map(str, command))} exited with {ran.returncode}:\n"
+                    f"{ran.stdout[-4000:]}{ran.stderr[-4000:]}")
+    return ran.stdout
+
+
+@contextmanager
+def locked(place):
+    """Keeps other test processes out of a directory of the cache."""
+    place.parent.mkdir(parents=True, exist_ok=True)
+    with place.with_name(place.name + ".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 def installed(place, wanted, *steps):
-    """A directory with these packages, or a skip that says why there is none."""
+    """Returns a directory in which the commands `steps` have installed the packages `wanted`."""
+    # A virtual environment does not survive an upgrade of Python.
+    stamp = " ".join([*wanted, f"python{sys.version_info.major}.{sys.version_info.minor}"])
     done = place / "installed"
-    if done.exists() and done.read_text() == " ".join(wanted):
-        return place
-    shutil.rmtree(place, ignore_errors=True)
-    place.mkdir(parents=True)
-    for step in steps:
-        if shutil.which(step[0]) is None:
-            pytest.skip(f"there is no {step[0]}")
-        made = run(*step, cwd=place, timeout=1000)
-        if made.returncode != 0:
-            pytest.skip(f"{' '.join(map(str, step))}: {made.stderr[-500:]}")
-    done.write_text(" ".join(wanted))
+    with locked(place):
+        if not done.exists() or done.read_text() != stamp:
+            shutil.rmtree(place, ignore_errors=True)
+            place.mkdir()
+            for step in steps:
+                succeed(*step, cwd=place)
+            done.write_text(stamp)
     return place

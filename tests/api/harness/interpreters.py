@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The interpreters for Python and JavaScript, built from Debian's sources.
+
+Each is kept in the cache under a hash of its build files, so a test never gets the result of an
+older build. The first build takes some minutes.
+"""
+
+import filecmp
+import hashlib
+import shutil
+from pathlib import Path
+
+from harness.packages import CACHE, locked, succeed
+
+ROOT = Path(__file__).resolve().parents[3]
+PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
+NOT_THE_PINNED_BYTES = 3  # The status of a successful build with other tools than Debian 12's.
+BUILD_SECONDS = 3600
+
+
+def python_interpreter():
+    """Returns the path of CPython for WASI, and puts a copy into the package as its build does.
+
+    The package accepts its own copy only if it has the pinned SHA-256. To be independent of the
+    tools that built it, pass the path as `Mesh(python=...)` or in VCP_PYTHON.
+    """
+    work = CACHE / "interpreter"
+    with locked(work):
+        built = _build(ROOT / "clients" / "python" / "interpreter", work, "python.wasm",
+                       statuses=(0, NOT_THE_PINNED_BYTES))
+        packaged = PACKAGE / "python.wasm"
+        if not packaged.exists() or not filecmp.cmp(built, packaged, shallow=False):
+            _copy_atomically(built, packaged)
+    return built
+
+
+def javascript_interpreter():
+    """Returns the path of QuickJS for WASI."""
+    work = CACHE / "javascript"
+    with locked(work):
+        return _build(ROOT / "examples" / "javascript", work, "js.wasm")
+
+
+def _build(sources, work, name, statuses=(0,)):
+    built = work / "built" / _hash_of(sources) / name
+    if not built.exists():
+        (work / name).unlink(missing_ok=True)
+        succeed(sources / "build", work, statuses=statuses, timeout=BUILD_SECONDS)
+        built.parent.mkdir(parents=True, exist_ok=True)
+        _copy_atomically(work / name, built)
+    return built
+
+
+def _hash_of(sources):
+    """Hashes what decides the outcome of a build: its files and the compiler."""
+    files = [file for file in sorted(sources.iterdir()) if file.is_file() and file.suffix != ".md"]
+    digest = hashlib.sha256(succeed("clang-19", "--version").encode())
+    for file in [*files, ROOT / "scripts" / "wasi.sh"]:
+        digest.update(file.name.encode() + hashlib.sha256(file.read_bytes()).digest())
+    return digest.hexdigest()[:16]
+
+
+def _copy_atomically(source, target):
+    partial = target.with_name(target.name + ".part")
+    shutil.copyfile(source, partial)
+    partial.replace(target)
