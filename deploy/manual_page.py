@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the manual page of a program from what its --help says, and the changelog, both compressed.
+"""Writes a program's manual page, made from its --help, and the changelog, both compressed.
 
     manual_page.py PROGRAM SECTION VERSION CHANGELOG DIRECTORY
 """
 
+import datetime
 import gzip
 import os
 import re
@@ -98,16 +99,20 @@ vcp submit wordcount.wasm \-\-input LICENSE
 
 ITEM = re.compile(r"^  (?P<name>\S.*?)(?:  +(?P<text>\S.*))?$")
 
+Items = list[list[str]]  # Each has a name and a text.
 
-def roff(text):
+
+def roff(text: str) -> str:
     """The text so that roff shows it as it is."""
     text = text.replace("\\", r"\e").replace("-", r"\-")
     return "\\&" + text if text.startswith((".", "'")) else text
 
 
-def parse(text):
+def parse(text: str) -> tuple[str, str, dict[str, Items]]:
     """The paragraph before "Usage:", the usage, and the sections, each a list of [name, text]."""
-    intro, usage, sections, items = [], "", {}, None
+    intro, usage = [], ""
+    sections: dict[str, Items] = {}
+    items: Items | None = None
     for line in text.splitlines():
         heading = re.match(r"^(\[?[A-Za-z][\w -]*\]?):$", line)
         item = ITEM.match(line)
@@ -124,7 +129,7 @@ def parse(text):
     return " ".join(filter(None, map(str.strip, intro))), usage, sections
 
 
-def argument(name, text):
+def argument(name: str, text: str) -> tuple[str, str, str]:
     """An argument and its text for people: "--slots N" and "leases it may hold; 1 to 4096", of
     "--slots UINT:INT in [1 - 4096]" and "leases it may hold"."""
     name, required = re.subn(r" REQUIRED$", "", name)
@@ -149,24 +154,24 @@ def argument(name, text):
 class Page:
     """The manual page of a program."""
 
-    def __init__(self, executable):
+    def __init__(self, executable: str) -> None:
         self.executable = executable
         self.program = Path(executable).name
-        self.lines = []
+        self.lines: list[str] = []
 
-    def help_of(self, command):
+    def help_of(self, command: list[str]) -> tuple[str, str, dict[str, Items]]:
         environment = {name: value for name, value in os.environ.items()
                        if not name.startswith("VCP_")}
         return parse(subprocess.run([self.executable, *command, "--help"], check=True, text=True,
                                     capture_output=True, env=environment, timeout=60).stdout)
 
-    def add_items(self, items):
+    def add_items(self, items: Items) -> None:
         for name, text in items:
             flag, value, text = argument(name, text)
-            self.lines += [".TP", rf"\fB{roff(flag)}\fR \fI{roff(value)}\fR".replace(r" \fI\fR", ""),
-                           roff(text)]
+            tag = rf"\fB{roff(flag)}\fR \fI{roff(value)}\fR".replace(r" \fI\fR", "")
+            self.lines += [".TP", tag, roff(text)]
 
-    def add_command(self, command):
+    def add_command(self, command: list[str]) -> None:
         """A command with its arguments and options; of a group, each command in it."""
         intro, usage, sections = self.help_of(command)
         groups = sections.pop("Subcommands", [])
@@ -181,7 +186,7 @@ class Page:
         for name, _ in groups:
             self.add_command([*command, name])
 
-    def render(self, section, version, date):
+    def render(self, section: str, version: str, date: datetime.date) -> str:
         intro, _, sections = self.help_of([])
         commands = sections.pop("Subcommands", [])
         self.lines = [
@@ -200,17 +205,17 @@ class Page:
         return "\n".join(self.lines) + MORE[self.program]
 
 
-def compress(path, text):
+def compress(path: Path, text: str) -> None:
     path.write_bytes(gzip.compress(text.encode(), 9, mtime=0))
 
 
-def main(executable, section, version, changelog, directory):
+def main(executable: str, section: str, version: str, changelog: str, directory: str) -> None:
     page = Page(executable)
     log = Path(changelog).read_text()
-    date = parsedate_to_datetime(re.search(r"^ -- .*>  (.*)$", log, re.MULTILINE)[1]).date()
-    directory = Path(directory)
-    compress(directory / f"{page.program}.{section}.gz", page.render(section, version, date))
-    compress(directory / "changelog.gz",
+    date = parsedate_to_datetime(re.findall(r"^ -- .*>  (.*)$", log, re.MULTILINE)[0]).date()
+    place = Path(directory)
+    compress(place / f"{page.program}.{section}.gz", page.render(section, version, date))
+    compress(place / "changelog.gz",
              re.sub(r"^ambient-vcp ", f"{page.program} ", log, flags=re.MULTILINE))
 
 

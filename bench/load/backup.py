@@ -26,7 +26,7 @@ MIB = 1 << 20
 
 
 class Bench:
-    def __init__(self, programs, directory, ended):
+    def __init__(self, programs: Programs, directory: pathlib.Path, ended: int) -> None:
         self.programs = programs
         self.archive = directory / "vcp.tar"
         self.daemon = Daemon(programs, directory / "vcpd", args=["--log-level", "warn"])
@@ -35,30 +35,30 @@ class Bench:
             self.run("ended_tasks", self.daemon.data_dir, ended)
         self.daemon.start(timeout=600)
 
-    def run(self, program, *arguments):
+    def run(self, program: str, *arguments: object) -> None:
         done = self.programs.run(program, *arguments, timeout=3600)
         assert done.returncode == 0, done
 
-    def call(self, program, *arguments):
+    def call(self, program: str, *arguments: object) -> None:
         self.run(program, "--server", self.daemon.url, "--token-file", self.daemon.token_file(),
                  *arguments)
 
-    def back_up(self):
+    def back_up(self) -> float:
         """How many seconds it took."""
         start = time.monotonic()
         self.call("vcp", "backup", self.archive)
         return time.monotonic() - start
 
-    def rate(self, tasks):
+    def rate(self, tasks: int) -> float:
         """Tasks a second from submission to result."""
         requests = self.daemon.load("e2e", "--count", tasks, timeout=3600)
-        return next(each["rate"] for each in requests if each["name"] == "end to end")
+        return next(float(each["rate"]) for each in requests if each["name"] == "end to end")
 
-    def rate_beside_backups(self, tasks):
+    def rate_beside_backups(self, tasks: int) -> tuple[float, list[float]]:
         """The same, and how many seconds the backups took meanwhile."""
         done, seconds = threading.Event(), []
 
-        def repeat():
+        def repeat() -> None:
             while not done.is_set():
                 seconds.append(self.back_up())
 
@@ -71,7 +71,7 @@ class Bench:
             thread.join()
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin-dir", default="build/release/bin")
     parser.add_argument("--ended", type=int, default=1_000_000, help="tasks that ended long ago")

@@ -23,7 +23,7 @@ from harness.relay import Relay  # noqa: E402
 from harness.wait import eventually  # noqa: E402
 
 
-def run_batch(daemon, module, count):
+def run_batch(daemon: Daemon, module: str, count: int) -> float:
     """Seconds from the submission of that many tasks to the end of the last."""
     begin = time.monotonic()
     tasks.batch(daemon.submitter(), tasks.lines(*[tasks.body(module)] * count), timeout=60)
@@ -34,7 +34,7 @@ def run_batch(daemon, module, count):
         time.sleep(0.01)
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--bin-dir", default="build/release/bin")
     parser.add_argument("--round-trip-ms", type=float, default=150)
@@ -43,8 +43,8 @@ def main():
     arguments = parser.parse_args()
 
     programs = Programs(arguments.bin_dir)
-    with tempfile.TemporaryDirectory() as directory:
-        directory = pathlib.Path(directory)
+    with tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
         daemon = Daemon(programs, directory / "vcpd").start()
         node = Process(programs, "vcp-node", directory / "node")
         try:

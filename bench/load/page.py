@@ -40,25 +40,25 @@ TIMES = """
 """
 
 
-def measure_loads(page):
+def measure_loads(page: Page) -> None:
     for view, selector in VIEWS.items():
         times = []
         for _ in range(LOADS):
             page.open(view)
             page.driver.refresh()
             times.append(page.driver.execute_async_script(TIMES, selector))
-        painted, filled = (statistics.median(column) for column in zip(*times))
+        painted, filled = (statistics.median(column) for column in zip(*times, strict=True))
         print(f"#/{view:6} first paint {painted:4.0f} ms, filled {filled:4.0f} ms", flush=True)
 
 
-def heap_mib(page):
+def heap_mib(page: Page) -> tuple[float, int]:
     page.driver.execute_cdp_cmd("HeapProfiler.collectGarbage", {})
     metrics = page.driver.execute_cdp_cmd("Performance.getMetrics", {})["metrics"]
     values = {metric["name"]: metric["value"] for metric in metrics}
     return values["JSHeapUsedSize"] / (1 << 20), int(values["Nodes"])
 
 
-def run_tasks(daemon, module, stop):
+def run_tasks(daemon: Daemon, module: str, stop: threading.Event) -> None:
     """Small batches, so that events come all the time."""
     content = tasks.lines(*[tasks.body(module)] * 100)
     while not stop.is_set():
@@ -66,7 +66,7 @@ def run_tasks(daemon, module, stop):
         stop.wait(0.5)
 
 
-def measure_heap(page, daemon, seconds):
+def measure_heap(page: Page, daemon: Daemon, seconds: int) -> None:
     page.driver.execute_cdp_cmd("Performance.enable", {})
     page.open()
     stop = threading.Event()
@@ -83,7 +83,7 @@ def measure_heap(page, daemon, seconds):
         load.join()
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--bin-dir", default="build/release/bin")
     parser.add_argument("--nodes", type=int, default=10_000)

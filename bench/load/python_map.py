@@ -18,7 +18,7 @@ from ambient_vcp import Mesh  # noqa: E402
 NOTHING = b'(module (func (export "nothing")))'
 
 
-def main(count):
+def main(count: int) -> None:
     with Mesh() as mesh:
         mesh.run(NOTHING, function="nothing")
         began, busy = time.perf_counter(), time.process_time()

@@ -11,8 +11,10 @@ The databases run on the same disk, and each measurement begins with an empty on
 import argparse
 import contextlib
 import statistics
+from collections.abc import Iterator
 
 import compare  # and with it, the harness of the tests
+from harness.programs import Daemon
 from harness.shared import Database, Replicated, ready
 
 SUBJECTS = ("submit1", "submit64", "batch", "e2e1", "latency")
@@ -21,21 +23,21 @@ SUBJECTS = ("submit1", "submit64", "batch", "e2e1", "latency")
 class Bench(compare.Bench):
     """As of compare.py, with vcpd on a database if there is one."""
 
-    database = None
+    database: Database | Replicated | None = None
 
     @contextlib.contextmanager
-    def vcpd(self):
+    def vcpd(self, *arguments: str) -> Iterator[Daemon]:
         if self.database is None:
-            with super().vcpd() as daemon:
+            with super().vcpd(*arguments) as daemon:
                 yield daemon
             return
         self.database.query("drop schema public cascade")
         self.database.query("create schema public")
-        with super().vcpd("--store", self.database.url) as daemon:
+        with super().vcpd("--store", self.database.url, *arguments) as daemon:
             yield ready(daemon)
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0],
                                      formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("subject", nargs="*", default=SUBJECTS, help="as of compare.py")
@@ -45,20 +47,22 @@ def main():
     parser.add_argument("--directory", help="where data directories are made, on a real disk")
     options = parser.parse_args()
     with contextlib.ExitStack() as running:
-        databases = {"RocksDB": None}
+        databases: dict[str, Database | Replicated | None] = {"RocksDB": None}
         for name, make in (("PostgreSQL", Database), ("with a standby", Replicated)):
-            databases[name] = make()
-            running.callback(databases[name].end)
-        bench = Bench(options, None, options.bin_dir)
+            databases[name] = database = make()
+            running.callback(database.end)
+        # The constructor is inherited from compare.py, which has no types.
+        bench = Bench(options, None, options.bin_dir)  # type: ignore[no-untyped-call]
         for subject in options.subject:
             what, measure, unit = compare.SUBJECTS[subject]
-            figures = {name: [] for name in databases}
+            figures: dict[str, list[float]] = {name: [] for name in databases}
             for _ in range(options.rounds):
                 for name, bench.database in databases.items():
                     figures[name].append(measure(bench))
             print(what)
             for name, those in figures.items():
-                ratio = statistics.median(a / b for a, b in zip(those, figures["RocksDB"]))
+                pairs = zip(those, figures["RocksDB"], strict=True)
+                ratio = statistics.median(a / b for a, b in pairs)
                 print(f"  {name:16} {statistics.median(those):12,.1f} {unit}   {ratio:.2f}",
                       flush=True)
 

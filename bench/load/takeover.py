@@ -11,30 +11,31 @@ import re
 import sys
 import tempfile
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "api"))
 
-from harness.programs import Programs  # noqa: E402
+from harness.programs import Daemon, Programs  # noqa: E402
 from harness.shared import Database, Pair  # noqa: E402
 
 BATCH = 200_000
 
 
-def moment(daemon, words):
+def moment(daemon: Daemon, words: str) -> float:
     """When the daemon last wrote a line with these words into its log."""
     line = [line for line in daemon.log().splitlines() if re.search(words, line)][-1]
     return datetime.fromisoformat(line.split()[0].replace("Z", "+00:00")).timestamp()
 
 
-def cpu_seconds(daemon):
+def cpu_seconds(daemon: Daemon) -> float:
     """What the daemon has taken of the processor so far."""
+    assert daemon.process is not None
     fields = Path(f"/proc/{daemon.process.pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0],
                                      formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--bin-dir", default="build/release/bin", help="where the programs are")
@@ -50,7 +51,7 @@ def main():
         for _ in range(options.rounds):
             time.sleep(1)
             before = cpu_seconds(pair.other)
-            killed = datetime.now(timezone.utc).timestamp()
+            killed = datetime.now(UTC).timestamp()
             pair.crash()
             used = cpu_seconds(pair.leader) - before
             leads = moment(pair.leader, "this coordinator leads")

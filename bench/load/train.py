@@ -12,7 +12,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "api"))
 
-from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
+from harness.programs import Daemon, NodeAgent, Process, Programs  # noqa: E402
 
 # Scenarios of vcp-load. Counts and not seconds, so that every machine weighs them alike.
 WITH_A_NODE = {"latency": 5_000, "e2e": 50_000}
@@ -24,7 +24,7 @@ def load(daemon: Daemon, scenarios: dict[str, int]) -> None:
         daemon.load(scenario, "--count", count)
 
 
-def stop(process: Daemon | NodeAgent) -> None:
+def stop(process: Process) -> None:
     """A program writes its profile only as it exits."""
     if process.terminate(timeout=120) != 0:
         raise SystemExit(f"{process.name} failed:\n{process.log()}")

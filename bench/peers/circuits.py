@@ -32,14 +32,14 @@ PROGRAMS = {
 class Place:
     """A directory to work in, and the programs of a build."""
 
-    def __init__(self, programs, directory):
+    def __init__(self, programs: Path, directory: str) -> None:
         self.programs = programs
         self.directory = directory
         self.environment = {**os.environ, "XDG_CACHE_HOME": directory}
 
-    def run(self, program, *arguments):
+    def run(self, program: str, *arguments: str) -> str:
         """Processor time in seconds and memory in MiB."""
-        command = [self.programs / program, *arguments]
+        command = [str(self.programs / program), *arguments]
         process = subprocess.Popen(command, cwd=self.directory, env=self.environment,
                                    stdout=subprocess.DEVNULL)
         _, status, usage = os.wait4(process.pid, 0)
@@ -48,7 +48,7 @@ class Place:
         return f"{usage.ru_utime + usage.ru_stime:7.2f} s {usage.ru_maxrss / 1024:5.0f} MiB"
 
 
-def compile_program(place, name):
+def compile_program(place: Place, name: str) -> tuple[int, str]:
     function, options, _ = PROGRAMS[name]
     subprocess.run(["clang-19", "--target=wasm32", "-O2", "-nostdlib", "-Wl,--no-entry", "-o",
                     f"{name}.wasm", (SOURCES / f"{name}.c").resolve()], cwd=place.directory,
@@ -59,7 +59,7 @@ def compile_program(place, name):
     return manifest["constraints"], cost
 
 
-def prove(place, name, constraints):
+def prove(place: Place, name: str, constraints: int) -> tuple[str, str]:
     """What the witness and the proof take."""
     (Path(place.directory) / "inputs.json").write_text(json.dumps(PROGRAMS[name][2]))
     place.run("trapdoor_ptau", str(constraints.bit_length() + 1), "powers.ptau")
@@ -78,7 +78,7 @@ console.log((await initialize()).compile(source).constraintCount);
 """
 
 
-def compile_with_zokrates(folder, name):
+def compile_with_zokrates(folder: Path, name: str) -> str:
     """The constraints of the same program there."""
     ran = subprocess.run(["node", "--input-type=module", "-e", ZOKRATES,
                           (SOURCES / f"{name}.zok").resolve()], cwd=folder, capture_output=True,
@@ -86,7 +86,7 @@ def compile_with_zokrates(folder, name):
     return f"{int(ran.stdout):11,}" if ran.returncode == 0 else "     failed"
 
 
-def main():
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("build", type=Path)
     parser.add_argument("--prove", action="store_true", help="also make a key and a proof of each")

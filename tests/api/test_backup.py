@@ -81,7 +81,8 @@ def test_what_was_acknowledged_before_is_in_it_though_work_goes_on(start_daemon,
         for number in range(3):
             before = dict(acknowledged)
             back_up(daemon, tmp_path / f"{number}.tar")
-            eventually(lambda: len(acknowledged) > len(before) + 20, "work that goes on")
+            eventually(lambda before=before: len(acknowledged) > len(before) + 20,
+                       "work that goes on")
     finally:
         stop.set()
         for worker in workers:

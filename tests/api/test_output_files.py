@@ -86,8 +86,8 @@ def test_an_equal_task_has_the_same_files(client):
     second = tasks.completed(client, modules.writing("x", size=9_000), limits=KEPT, reuse=True)
     assert second["reused_from"] == first["task_id"]
     assert client.get(f"tasks/{second['task_id']}/files/x").body == b"a" * 9_000
-    other = tasks.completed(client, modules.writing("x", size=9_000), limits={"files_bytes": 1 << 21},
-                            reuse=True)
+    other = tasks.completed(client, modules.writing("x", size=9_000),
+                            limits={"files_bytes": 1 << 21}, reuse=True)
     assert "reused_from" not in other
 
 
@@ -104,7 +104,8 @@ def test_a_receipt_names_them_and_can_be_replayed(client, vcp):
 
 @pytest.mark.usefixtures("real_node")
 def test_vcp_puts_them_into_a_folder(vcp, wat, tmp_path):
-    run = vcp("submit", wat(modules.writing("x", "y" * 50, size=70_000)), "--out", tmp_path / "results")
+    run = vcp("submit", wat(modules.writing("x", "y" * 50, size=70_000)),
+              "--out", tmp_path / "results")
     assert (run.returncode, run.stdout) == (0, b"done"), run
     assert (tmp_path / "results" / "x").read_bytes() == b"a" * 70_000
     assert (tmp_path / "results" / ("y" * 50)).read_bytes() == b"b" * 70_000
@@ -118,7 +119,8 @@ def test_vcp_submits_nothing_if_it_cannot_keep_the_files(vcp, wat, tmp_path):
 
 @pytest.mark.usefixtures("real_node")
 def test_vcp_puts_those_of_a_set_into_a_folder_each(vcp, wat, tmp_path):
-    (tmp_path / "sweep.toml").write_text(f'program = "{wat(modules.writing("x"))}"\ncount = 2\nout_mb = 1\n')
+    (tmp_path / "sweep.toml").write_text(
+        f'program = "{wat(modules.writing("x"))}"\ncount = 2\nout_mb = 1\n')
     run = vcp("sets", "submit", "sweep.toml", "--out", "results", cwd=tmp_path)
     assert run.returncode == 0, run
     for task in ("0", "1"):
@@ -193,7 +195,7 @@ def test_a_quorum_compares_them(client, make_node, module):
     task = tasks.submit(client, module, limits=KEPT,
                         requirements=tasks.requirements(labels=labels),
                         verification={"mode": "quorum", "agree": 2, "adaptive": False})
-    for each, content in zip(nodes, (b"right", b"wrong", b"right")):
+    for each, content in zip(nodes, (b"right", b"wrong", b"right"), strict=True):
         ok(hand_in(each, each.lease_one(), [("a", content)]))
     info = ok(client.get(f"tasks/{task['task_id']}?wait=10"))
     assert info["status"] == "completed"

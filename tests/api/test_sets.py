@@ -139,7 +139,8 @@ def test_a_set_is_kept_or_deleted_as_a_whole(start_daemon):
     new = fill(client, node, running, 6, module)
     for _ in range(4 + 5):
         status(node.result(node.lease_one(), b"x"), 200)
-    eventually(lambda: [info["set_id"] for info in client.items("sets")] == [running], "one is kept")
+    eventually(lambda: [info["set_id"] for info in client.items("sets")] == [running],
+               "one is kept")
     eventually(lambda: {task["task_id"] for task in client.items("tasks")} == set(new),
                "its tasks are kept")
     problem(client.get(f"tasks/{old[0]}"), 404)

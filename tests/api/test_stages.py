@@ -80,7 +80,7 @@ def test_a_job_of_three_stages_is_submitted_at_once(vcp, wat, tmp_path):
     (tmp_path / "fits.toml").write_text(
         f'program = "{wat(modules.reading("part", to="out/model"))}"\nout_mb = 1\n'
         '[parameters]\npart = ["north", "south", "west"]\n')
-    fits = submitted("sets", "submit", "fits.toml", "--file-from", "part=%s/{part}" % split)
+    fits = submitted("sets", "submit", "fits.toml", "--file-from", f"part={split}/{{part}}")
     compare = wat(modules.reading("models/2/model", "models/1/model", "models/0/model",
                                   to="out/report"))
     run = vcp("submit", compare, "--file-from", f"models={fits}", "--out", tmp_path / "results")

@@ -78,7 +78,8 @@ def test_a_folder_of_inputs_becomes_a_folder_of_outputs(vcp, sweep, tmp_path):
 
 
 @pytest.mark.parametrize("text, table, message", [
-    ('argv = ["{alhpa}"]\n[parameters]\nalpha = [1]', b"", "there is no parameter 'alhpa'; there are alpha"),
+    ('argv = ["{alhpa}"]\n[parameters]\nalpha = [1]', b"",
+     "there is no parameter 'alhpa'; there are alpha"),
     ('parameters_file = "t.csv"', b"a,b\n1,2\n3\n", "t.csv: line 3: has 1 cells"),
     ('parameters_file = "t.csv"', b"a\n", "t.csv: has no rows"),
     ('input = "{f}.txt"\n[parameters]\nf = ["gone"]', b"", "gone.txt: there is no such file"),

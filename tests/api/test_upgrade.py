@@ -32,7 +32,7 @@ def store(request, tmp_path):
 
 
 def assert_kept(before, now, where):
-    """All members of `before` are there `now`, with the same values; new ones may be beside them."""
+    """All members of `before` are there `now`, with the same values; there may be new ones."""
     if isinstance(before, dict):
         for name, value in before.items():
             assert name in now, f"{where}.{name} is gone"

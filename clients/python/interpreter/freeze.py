@@ -8,6 +8,7 @@ Run by `build`, with a Python of the same version: marshalled code is good for t
 
 import marshal
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 # What a task has no use for: there are no sockets, processes, threads, terminals or installed
@@ -23,7 +24,7 @@ LEFT_OUT = set(
 )
 
 
-def modules(library):
+def modules(library: Path) -> Iterator[tuple[str, Path, bool]]:
     """Name, file and whether it is a package."""
     for path in sorted(library.rglob("*.py")):
         parts = path.relative_to(library).with_suffix("").parts
@@ -33,7 +34,7 @@ def modules(library):
         yield ".".join(parts[:-1] if package else parts), path, package
 
 
-def main(library, out):
+def main(library: str, out: str) -> None:
     content, table = bytearray(), []
     for name, path, package in modules(Path(library)):
         code = compile(path.read_bytes(), f"<frozen {name}>", "exec", dont_inherit=True, optimize=2)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a release offers to programs: its OpenAPI document, and the flags and settings of its programs.
+"""The interface of a release: its OpenAPI document, and its programs' flags and settings.
 
 After a release, with its programs:
     python3 tests/api/harness/contract.py BIN_DIR tests/api/contract/VERSION.json.gz

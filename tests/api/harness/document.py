@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The server's own description of its interface, held against every answer that a test gets.
 
-An answer must have a status, a media type and a shape that `/openapi.json` names, and no member that
-it does not name; a request that was accepted must be one that it allows.
+An answer must have a status, a media type and a shape that `/openapi.json` names, and no member
+that it does not name; a request that was accepted must be one that it allows.
 """
 
 import copy
@@ -26,6 +26,7 @@ class Document:
         # What has no parameters goes before what has.
         self.paths.sort(key=lambda entry: entry[0].groups)
         self.resolver = jsonschema.RefResolver.from_schema(self.document)
+        self.validator = functools.cache(self.make_validator)
 
     def check(self, method, target, request, answer):
         """Asserts that the document allows this answer to this request, of which `request` has the
@@ -102,11 +103,11 @@ class Document:
         return part
 
     def validate(self, schema, value, what):
-        error = jsonschema.exceptions.best_match(self.validator(json.dumps(schema)).iter_errors(value))
+        errors = self.validator(json.dumps(schema)).iter_errors(value)
+        error = jsonschema.exceptions.best_match(errors)
         assert error is None, f"{error.json_path}: {error.message[:500]}\nin {what}"
 
-    @functools.cache  # pylint: disable=method-cache-max-size-none
-    def validator(self, schema):
+    def make_validator(self, schema):
         return jsonschema.Draft202012Validator(
             json.loads(schema), resolver=self.resolver,
             format_checker=jsonschema.Draft202012Validator.FORMAT_CHECKER)

@@ -8,7 +8,7 @@ import time
 
 
 class Relay:
-    """Passes connections of a loopback port on to another one, bytes `delay` seconds later each way.
+    """Forwards connections from one loopback port to another, `delay` seconds late each way.
 
     It may also answer for the server behind it; `answered` counts these answers.
     """

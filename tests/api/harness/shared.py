@@ -39,7 +39,7 @@ class Database:
                                             stderr=log)
         eventually(lambda: self.query("select 1"), "PostgreSQL answers", timeout=60)
 
-    def query(self, statement):
+    def query(self, statement: str) -> str:
         """The answer as text; empty if there is none."""
         done = subprocess.run(["psql", "--no-psqlrc", "-At", "-c", statement, self.url],
                               capture_output=True, check=False, text=True)
@@ -87,7 +87,7 @@ class Replicated:
     def url(self):
         return self.primary.url
 
-    def query(self, statement):
+    def query(self, statement: str) -> str:
         return self.primary.query(statement)
 
     def crash(self):
@@ -203,7 +203,7 @@ class Pair:
         args = options.pop("args", [])
         first, second = (Daemon(programs, Path(work_dir) / name,
                                 args=[*args, "--store", database.url], **options)
-                         for name, database in zip("ab", databases * 2))
+                         for name, database in zip("ab", databases * 2, strict=False))
         self.leader = ready(first.start())
         second.data_dir.mkdir(mode=0o700)
         shutil.copy(first.data_dir / "log.key", second.data_dir)

@@ -31,7 +31,7 @@ class Troubled(Pair):
         self.wires = [Wire(lambda: self.cluster.primary) for _ in range(2)]
         super().__init__(programs, work_dir, *self.wires)
         self._token = self.leader.admin_token
-        self._way = dict(zip((self.leader, self.other), self.wires))
+        self._way = dict(zip((self.leader, self.other), self.wires, strict=True))
         self._random = random.Random(f"{seed} faults")
         self._faults = faults
         self._next = []
