@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 #include <optional>
 #include <string_view>
 
@@ -42,6 +43,10 @@ class Grammar final : public boost::beast::http::basic_parser<true> {
   void on_response_impl(int, View, int, ErrorCode&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, ErrorCode&) override {}
   void on_finish_impl(ErrorCode&) override {}
+#if BOOST_VERSION >= 109000
+  // Trailers are not used. Earlier versions of Beast pass them to on_field_impl.
+  void on_trailer_field_impl(FieldName, View, View, ErrorCode&) override {}
+#endif
 
   [[nodiscard]] Place place(std::string_view part) const { return Place::of(part, bytes_); }
   [[nodiscard]] bool is_folded(std::string_view name, std::string_view value) const;
