@@ -2,6 +2,7 @@
 vcp_module(
   base
   SOURCES cgroup.cpp
+          check.cpp
           encoding.cpp
           file.cpp
           file_list.cpp

@@ -5,8 +5,8 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
-#include <cassert>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp {
@@ -23,24 +23,24 @@ using Context = std::unique_ptr<EVP_MD_CTX, FreeContext>;
 /// costs more than hashing a kilobyte.
 const EVP_MD* algorithm() {
   static const EVP_MD* const fetched = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  assert(fetched != nullptr);
+  VCP_CHECK(fetched != nullptr);
   return fetched;
 }
 
 void start(EVP_MD_CTX* context) {
   const int done = EVP_DigestInit_ex2(context, algorithm(), nullptr);
-  assert(done == 1);
+  VCP_CHECK(done == 1);
 }
 
 void add(EVP_MD_CTX* context, std::string_view bytes) {
   const int done = EVP_DigestUpdate(context, bytes.data(), bytes.size());
-  assert(done == 1);
+  VCP_CHECK(done == 1);
 }
 
 Digest end(EVP_MD_CTX* context) {
   Digest digest;
   const int done = EVP_DigestFinal_ex(context, digest.bytes.data(), nullptr);
-  assert(done == 1);
+  VCP_CHECK(done == 1);
   return digest;
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <cassert>
 #include <limits>
 #include <utility>
 
 #include "json_escape.hpp"
 #include "utf8.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text.hpp"
 
@@ -259,7 +259,7 @@ Document::Document(Document&&) noexcept = default;
 Document& Document::operator=(Document&&) noexcept = default;
 
 Result<Value> Document::parse(std::string_view text, int max_depth) {
-  assert(max_depth <= kDeepest);
+  VCP_CHECK(max_depth <= kDeepest);
   text_ = text;
   nodes_.clear();
   nodes_.reserve(std::min(text.size() / kUsualBytesANode, kUsualNodes));

@@ -2,10 +2,10 @@
 #include "vcp/base/random.hpp"
 
 #include <array>
-#include <cassert>
 #include <cstring>
 
 #include "sodium.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp {
 
@@ -16,7 +16,7 @@ std::uint64_t Random::next() {
 }
 
 std::uint64_t Random::below(std::uint64_t bound) {
-  assert(bound > 0);
+  VCP_CHECK(bound > 0);
   // Of 2^64 values, the lowest 2^64 mod bound would make some remainders more frequent.
   const std::uint64_t biased = (0 - bound) % bound;
   std::uint64_t value = next();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/base/result.hpp"
 
-#include <cassert>
+#include "vcp/base/check.hpp"
 
 namespace vcp {
 
@@ -49,8 +49,7 @@ std::string_view to_string(Code code) {
     case Code::internal:
       return "internal";
   }
-  assert(!"a Code outside its enumeration");
-  return {};
+  VCP_UNREACHABLE("a Code outside its enumeration");
 }
 
 }  // namespace vcp

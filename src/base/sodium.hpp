@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#include <cassert>
+#include "vcp/base/check.hpp"
 
 namespace vcp {
 
@@ -11,7 +11,7 @@ namespace vcp {
 /// first. Any thread.
 inline void require_sodium() {
   static const int status = sodium_init();
-  assert(status >= 0);
+  VCP_CHECK(status >= 0);
 }
 
 }  // namespace vcp

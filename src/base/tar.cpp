@@ -2,9 +2,10 @@
 #include "vcp/base/tar.hpp"
 
 #include <algorithm>
-#include <cassert>
 #include <chrono>
 #include <span>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::tar {
 namespace {
@@ -33,7 +34,7 @@ constexpr std::string_view kEnds("\0 ", 2);                         // of octal 
 constexpr std::uint64_t kMostOctal = (std::uint64_t{1} << 33) - 1;  // eleven digits
 
 void put(std::string& block, Field field, std::string_view bytes) {
-  assert(bytes.size() <= field.length);
+  VCP_CHECK(bytes.size() <= field.length);
   std::ranges::copy(bytes, block.begin() + static_cast<std::ptrdiff_t>(field.offset));
 }
 
@@ -122,7 +123,7 @@ std::string seal(const Digest& before, std::string_view remark, Time modified) {
   std::string text = before.hex();
   text += kOfStandardInput;
   if (!remark.empty()) text.append(kComment).append(remark).append("\n");
-  assert(text.size() <= kBlockBytes);
+  VCP_CHECK(text.size() <= kBlockBytes);
   std::string end = header(kSealName, text.size(), modified) + text;
   end.resize(kSealBytes, '\0');
   return end;

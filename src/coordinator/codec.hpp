@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cassert>
 #include <cstdint>
 #include <cstring>
 #include <limits>
@@ -18,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
@@ -69,7 +69,7 @@ class Encoder {
   }
   template <class Member>
   [[gnu::always_inline]] void operator()(const Member& member, const About& about) {
-    assert(about.since <= kRecordVersion);
+    VCP_CHECK(about.since <= kRecordVersion);
     if (about.stored && about.since <= version) field(member);
   }
   template <class Part>

@@ -3,12 +3,13 @@
 
 #include <array>
 #include <bit>
-#include <cassert>
 #include <cmath>
 #include <cstdint>
 #include <cstring>
 #include <limits>
 #include <type_traits>
+
+#include "vcp/base/check.hpp"
 
 // The resolvers of cloned functions run before a sanitizer is ready.
 #if defined(__x86_64__) && defined(__GNUC__) && !defined(__clang__) && \
@@ -123,7 +124,7 @@ VCP_FL_INLINE auto with_format(Dtype dtype, Work work) {
     case Dtype::f64:
       return work(F64{});
     default:
-      assert(dtype == Dtype::f32 || dtype == Dtype::c64);
+      VCP_CHECK(dtype == Dtype::f32 || dtype == Dtype::c64);
       return work(F32{});
   }
 }
@@ -282,18 +283,18 @@ VCP_FL_CLONES void divide(Dtype dtype, Sums sums, double divisor) {
 }
 
 VCP_FL_CLONES void subtract(std::span<double> values, std::span<const double> subtrahend) {
-  assert(values.size() == subtrahend.size());
+  VCP_CHECK(values.size() == subtrahend.size());
   for (std::size_t i = 0; i < values.size(); ++i) values[i] -= subtrahend[i];
 }
 
 VCP_FL_CLONES void add(std::span<double> values, std::span<const double> addend) {
-  assert(values.size() == addend.size());
+  VCP_CHECK(values.size() == addend.size());
   for (std::size_t i = 0; i < values.size(); ++i) values[i] += addend[i];
 }
 
 VCP_FL_CLONES void accumulate_truncated(std::span<const double> values, double factor,
                                         std::span<double> sum) {
-  assert(values.size() == sum.size());
+  VCP_CHECK(values.size() == sum.size());
   for (std::size_t i = 0; i < values.size(); ++i) sum[i] += std::trunc(factor * values[i]);
 }
 
@@ -306,7 +307,7 @@ VCP_FL_CLONES double sum_of_squares(std::span<const double> values) {
 }
 
 VCP_FL_CLONES double squared_distance(std::span<const double> a, std::span<const double> b) {
-  assert(a.size() == b.size());
+  VCP_CHECK(a.size() == b.size());
   return sum_in_lanes(a.size(), [a, b](std::size_t i) {
     const double difference = a[i] - b[i];
     return difference * difference;
@@ -314,7 +315,7 @@ VCP_FL_CLONES double squared_distance(std::span<const double> a, std::span<const
 }
 
 VCP_FL_CLONES void sort_pairwise(std::span<double> a, std::span<double> b) {
-  assert(a.size() == b.size());
+  VCP_CHECK(a.size() == b.size());
   double* const __restrict low = a.data();
   double* const __restrict high = b.data();
   for (std::size_t i = 0; i < a.size(); ++i) {

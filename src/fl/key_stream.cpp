@@ -3,9 +3,10 @@
 
 #include <sodium.h>
 
-#include <cassert>
 #include <cstring>
 #include <span>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::fl {
 
@@ -13,7 +14,7 @@ static_assert(NoiseKey::kBytes == crypto_stream_chacha20_KEYBYTES);
 
 NoiseKey::NoiseKey(Random& random) {
   const int status = sodium_init();
-  assert(status >= 0);
+  VCP_CHECK(status >= 0);
   random.fill(std::as_writable_bytes(std::span(bytes_)));
 }
 

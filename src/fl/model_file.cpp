@@ -4,10 +4,11 @@
 #include <fcntl.h>
 
 #include <algorithm>
-#include <cassert>
 #include <map>
 #include <string_view>
 #include <utility>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::fl {
 
@@ -105,7 +106,7 @@ NewModelFile::~NewModelFile() {
 
 Result<> NewModelFile::write(const Tile& tile, std::string_view elements) {
   const Tensor& tensor = layout_.tensors[tile.tensor];
-  assert(elements.size() == tile.count * size_of(tensor.dtype));
+  VCP_CHECK(elements.size() == tile.count * size_of(tensor.dtype));
   return file_.write_at(layout_.data_begin() + tensor.begin + tile.first * size_of(tensor.dtype),
                         elements);
 }

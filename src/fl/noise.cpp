@@ -2,8 +2,9 @@
 #include "noise.hpp"
 
 #include <array>
-#include <cassert>
 #include <cstddef>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -104,7 +105,7 @@ bool try_normal(std::uint32_t& k, LazyUniform& x, KeyStream& stream) {
 
 /// ±(k + x), rounded to the grid.
 std::int64_t signed_on_grid(std::uint64_t k, LazyUniform& x, int grid_bits, KeyStream& stream) {
-  assert(grid_bits >= 1 && grid_bits <= kMaxGridBits);
+  VCP_CHECK(grid_bits >= 1 && grid_bits <= kMaxGridBits);
   const auto magnitude = static_cast<std::int64_t>((k << grid_bits) + x.round(grid_bits, stream));
   return (stream.next() & 1) != 0 ? magnitude : -magnitude;
 }

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <utility>
 
 #include "center.hpp"
 #include "cohort.hpp"
 #include "kernels.hpp"
 #include "rule.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
 
 namespace vcp::fl {
@@ -56,7 +56,7 @@ class ServerState {
 
  private:
   ServerState(const Layout& model, std::vector<Slot> slots) : slots_(std::move(slots)) {
-    assert(std::ranges::is_sorted(slots_, {}, &Slot::name));
+    VCP_CHECK(std::ranges::is_sorted(slots_, {}, &Slot::name));
     std::uint64_t first = 0;
     for (const Tensor& tensor : model.tensors) {
       firsts_.push_back(first);

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <cmath>
 #include <utility>
 
 #include "rule.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
 
 namespace vcp::fl {
@@ -103,13 +103,13 @@ Result<Strategy> validate_strategy(Strategy strategy, std::uint64_t min_clients)
 
 double Parameters::operator[](std::string_view name) const {
   const auto found = strategy_.parameters.find(name);
-  assert(found != strategy_.parameters.end());
+  VCP_CHECK(found != strategy_.parameters.end());
   return found->second;
 }
 
 std::unique_ptr<Rule> make_rule(const Strategy& strategy) {
   const std::optional<RuleType> rule = find_rule(strategy.name);
-  assert(rule);
+  VCP_CHECK(rule);
   return rule->make(Parameters(strategy));
 }
 

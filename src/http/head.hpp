@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
+#include "vcp/base/check.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::http {
@@ -28,7 +28,7 @@ struct Place {
 
   [[nodiscard]] static Place of(std::string_view part, std::string_view head) {
     if (part.empty()) return {};
-    assert(part.data() >= head.data() && part.data() + part.size() <= head.data() + head.size());
+    VCP_CHECK(part.data() >= head.data() && part.data() + part.size() <= head.data() + head.size());
     return {.offset = static_cast<std::uint32_t>(part.data() - head.data()),
             .size = static_cast<std::uint32_t>(part.size())};
   }

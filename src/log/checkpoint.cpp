@@ -2,13 +2,13 @@
 #include "vcp/log/checkpoint.hpp"
 
 #include <algorithm>
-#include <cassert>
 #include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <optional>
 #include <utility>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp::log {
@@ -42,7 +42,7 @@ std::optional<Digest> parse_root(std::string_view text) {
 }  // namespace
 
 std::string to_text(const Checkpoint& checkpoint) {
-  assert(!checkpoint.origin.empty() && !checkpoint.origin.contains('\n'));
+  VCP_CHECK(!checkpoint.origin.empty() && !checkpoint.origin.contains('\n'));
   return checkpoint.origin + '\n' + std::to_string(checkpoint.tree.size) + '\n' +
          to_base64(checkpoint.tree.root.view()) + '\n';
 }

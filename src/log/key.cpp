@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keys of signed notes and their texts.
 #include <algorithm>
-#include <cassert>
 #include <cstring>
 #include <optional>
 #include <utility>

@@ -4,9 +4,10 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cassert>
 #include <cstring>
 #include <string>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::log {
 namespace {
@@ -136,7 +137,7 @@ Result<Digest> tree_root(std::uint64_t size, const ReadNode& read) {
 }
 
 Result<Proof> prove_inclusion(std::uint64_t index, std::uint64_t size, const ReadNode& read) {
-  assert(index < size);
+  VCP_CHECK(index < size);
   std::vector<Range> siblings;
   for (Range range{0, size}; range.size() > 1;) {
     const std::uint64_t split = range.split();
@@ -148,7 +149,7 @@ Result<Proof> prove_inclusion(std::uint64_t index, std::uint64_t size, const Rea
 }
 
 Result<Proof> prove_consistency(std::uint64_t old_size, std::uint64_t size, const ReadNode& read) {
-  assert(old_size <= size);
+  VCP_CHECK(old_size <= size);
   if (old_size == 0) return Proof{};
   std::vector<Range> roots;
   Range range{0, size};

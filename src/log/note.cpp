@@ -2,11 +2,11 @@
 #include "vcp/log/note.hpp"
 
 #include <algorithm>
-#include <cassert>
 #include <cstring>
 #include <optional>
 #include <utility>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp::log {
@@ -49,7 +49,7 @@ bool holds(const Note::Signature& signature, const VerifierKey& key, std::string
 }  // namespace
 
 std::string sign_note(std::string_view text, std::span<const SignerKey> keys) {
-  assert(text.ends_with('\n') && std::ranges::all_of(text, is_note_character));
+  VCP_CHECK(text.ends_with('\n') && std::ranges::all_of(text, is_note_character));
   std::string note(text);
   note += '\n';
   for (const SignerKey& key : keys) {

@@ -3,9 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <cstring>
 #include <utility>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::log {
 namespace {
@@ -68,14 +69,14 @@ Result<Tile> Tile::parse(std::string_view bytes) {
 }
 
 void Tile::push(const Digest& hash) {
-  assert(!complete());
+  VCP_CHECK(!complete());
   constexpr std::size_t kGroup = 1U << kUpperHeight;
   row_.push_back(hash);
   if (row_.size() % kGroup == 0) upper_row_.push_back(fold(std::span(row_).last(kGroup)));
 }
 
 Digest Tile::node(std::uint32_t height, std::uint64_t index) const {
-  assert(height <= kTileHeight && (index + 1) << height <= width());
+  VCP_CHECK(height <= kTileHeight && (index + 1) << height <= width());
   const bool upper = height >= kUpperHeight;
   const std::span<const Digest> row = upper ? upper_row_ : row_;
   const std::size_t count = std::size_t{1} << (upper ? height - kUpperHeight : height);
@@ -83,7 +84,7 @@ Digest Tile::node(std::uint32_t height, std::uint64_t index) const {
 }
 
 std::string Tile::served(std::uint32_t width) const {
-  assert(width <= this->width());
+  VCP_CHECK(width <= this->width());
   std::string out;
   out.reserve(width * kHashBytes);
   append_hashes(out, std::span(row_).first(width));
@@ -110,7 +111,7 @@ ReadNode nodes_in_tiles(std::uint64_t size, ReadTile read) {
     const std::uint32_t height = node.height % kTileHeight;
     const std::uint32_t rise = kTileHeight - height;  // from the node to the root of its tile
     const TileId id{static_cast<std::uint8_t>(level), node.index >> rise};
-    assert(level < kTileLevels);
+    VCP_CHECK(level < kTileLevels);
 
     std::optional<Last>& last = memory[level];
     if (!last || last->index != id.index) {

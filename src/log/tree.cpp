@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/log/tree.hpp"
 
-#include <cassert>
 #include <string_view>
 #include <utility>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::log {
 namespace {
@@ -44,7 +45,7 @@ TreeHead Tree::head() const {
                        return fail(Code::internal, "a root is made of the right edge alone");
                      }));
   const Result<Digest> root = tree_root(size_, read);
-  assert(root.has_value());
+  VCP_CHECK(root.has_value());
   return {.size = size_, .root = *root};
 }
 

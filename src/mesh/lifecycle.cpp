@@ -2,7 +2,8 @@
 #include "lifecycle.hpp"
 
 #include <array>
-#include <cstdlib>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::mesh {
 namespace {
@@ -39,7 +40,7 @@ constexpr bool allowed(TaskStatus from, TaskStatus to) {
 }  // namespace
 
 void move_to(Task& task, TaskStatus to, Time now) {
-  if (!allowed(task.status, to)) std::abort();
+  VCP_CHECK(allowed(task.status, to));
   task.status = to;
   task.updated_at = now;
 }

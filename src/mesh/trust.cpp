@@ -2,11 +2,11 @@
 #include "trust.hpp"
 
 #include <algorithm>
-#include <cassert>
 #include <functional>
 #include <numeric>
 
 #include "quorum.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::mesh {
 namespace {
@@ -93,7 +93,7 @@ Crowd Crowd::of(std::span<const TrackRecord> records) {
 
 QuorumOdds quorum_odds(std::uint32_t agree, std::uint32_t max_replicas, double first,
                        double other) {
-  assert(agree >= 1 && agree <= max_replicas);
+  VCP_CHECK(agree >= 1 && agree <= max_replicas);
   const QuorumOdds if_wrong = odds_from(agree, max_replicas - 1, 1, 0, other);
   const QuorumOdds if_right = odds_from(agree, max_replicas - 1, 0, 1, other);
   return {.wrong = first * if_wrong.wrong + (1 - first) * if_right.wrong,

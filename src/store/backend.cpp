@@ -2,13 +2,13 @@
 #include "vcp/store/backend.hpp"
 
 #include <bit>
-#include <cassert>
 #include <cstring>
 #include <limits>
 #include <type_traits>
 #include <utility>
 
 #include "vcp/base/append.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::store {
 namespace {
@@ -26,7 +26,7 @@ struct Header {
 static_assert(std::has_unique_object_representations_v<Header>);
 
 std::uint32_t length(std::string_view bytes) {
-  assert(bytes.size() <= std::numeric_limits<std::uint32_t>::max());
+  VCP_CHECK(bytes.size() <= std::numeric_limits<std::uint32_t>::max());
   return static_cast<std::uint32_t>(bytes.size());
 }
 

@@ -2,7 +2,6 @@
 #include "vcp/store/committer.hpp"
 
 #include <atomic>
-#include <cassert>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "commit_record.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::store {
 namespace {
@@ -60,7 +60,7 @@ class Committer::State {
     bool wake = false;
     {
       const std::lock_guard lock(mutex_);
-      assert(failure_ || number == last_given_ + 1);
+      VCP_CHECK(failure_ || number == last_given_ + 1);
       last_given_ = number;
       wake = queue_.empty();
       queue_.push_back({number, std::move(batch), std::move(done)});

@@ -4,10 +4,10 @@
 #include <fcntl.h>
 
 #include <array>
-#include <cassert>
 #include <span>
 #include <utility>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/file.hpp"
 
@@ -93,19 +93,19 @@ ContentStore::Writer& ContentStore::Writer::operator=(Writer&&) noexcept = defau
 ContentStore::Writer::~Writer() = default;
 
 Result<> ContentStore::Writer::append(std::string_view bytes) {
-  assert(state_);
+  VCP_CHECK(state_);
   state_->hash.update(bytes);
   state_->size += bytes.size();
   return state_->file.write(bytes);
 }
 
 std::uint64_t ContentStore::Writer::size() const {
-  assert(state_);
+  VCP_CHECK(state_);
   return state_->size;
 }
 
 Result<Digest> ContentStore::Writer::finish() {
-  assert(state_);
+  VCP_CHECK(state_);
   const std::unique_ptr<State> state = std::move(state_);
   const Digest digest = state->hash.finish();
   if (const Result<> done = state->publish(digest); !done) {

@@ -5,17 +5,18 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <string>
 #include <utility>
 
 #include "ingestion.hpp"
 #include "rocks_events.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::store {
 namespace {
@@ -64,6 +65,20 @@ Error not_opened(const rocksdb::Status& status, const std::filesystem::path& pat
   return to_error(status, "the store in " + path.string() + " does not open");
 }
 
+/// Calls `open` with the out parameter that this RocksDB expects: version 11 takes only a pointer
+/// to a unique_ptr, and versions before 10 only a pointer to a raw pointer.
+template <class Open>
+rocksdb::Status open_into(std::unique_ptr<rocksdb::DB>& owner, Open open) {
+#if ROCKSDB_MAJOR >= 10
+  return open(&owner);
+#else
+  rocksdb::DB* db = nullptr;
+  rocksdb::Status status = open(&db);
+  owner.reset(db);
+  return status;
+#endif
+}
+
 }  // namespace
 
 Database::Database(Database&& other) noexcept
@@ -110,10 +125,9 @@ rocksdb::DBOptions database_options() {
 Result<Database> open_database(const std::filesystem::path& path,
                                const rocksdb::DBOptions& options) {
   Database database;
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status =
-      rocksdb::DB::Open(options, path, column_families(), &database.tables, &db);
-  database.db.reset(db);
+  const rocksdb::Status status = open_into(database.db, [&](auto* db) {
+    return rocksdb::DB::Open(options, path, column_families(), &database.tables, db);
+  });
   if (!status.ok()) return std::unexpected(not_opened(status, path));
   return database;
 }
@@ -131,7 +145,7 @@ Result<> apply(const Database& database, const Batch& batch) {
     const rocksdb::Slice key = to_slice(write.key);
     const rocksdb::Status status =
         write.erase ? writes.Delete(table, key) : writes.Put(table, key, to_slice(write.value));
-    assert(status.ok());
+    VCP_CHECK(status.ok());
   });
   rocksdb::WriteOptions options;
   options.disableWAL = true;
@@ -149,11 +163,13 @@ Result<> flush(const Database& database) {
 
 Result<std::unique_ptr<rocksdb::DB>> open_meta(const std::filesystem::path& path,
                                                const rocksdb::DBOptions& options) {
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status =
-      rocksdb::DB::OpenForReadOnly(rocksdb::Options(options, column_family_options()), path, &db);
+  std::unique_ptr<rocksdb::DB> meta;
+  const rocksdb::Status status = open_into(meta, [&](auto* db) {
+    return rocksdb::DB::OpenForReadOnly(rocksdb::Options(options, column_family_options()), path,
+                                        db);
+  });
   if (!status.ok()) return std::unexpected(not_opened(status, path));
-  return std::unique_ptr<rocksdb::DB>(db);
+  return meta;
 }
 
 Error to_error(const rocksdb::Status& status, std::string_view what) {

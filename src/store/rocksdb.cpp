@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/store/rocksdb.hpp"
 
-#include <cassert>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +14,7 @@
 #include "rocks_backend.hpp"
 #include "rocks_database.hpp"
 #include "rocks_events.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/file.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
@@ -229,7 +229,7 @@ class Opening {
   Result<> renew_mark(rocksdb::DB& db, const Inspection& found) {
     const Result<std::uint64_t> last = stored_commit(db);
     if (!last) return std::unexpected(last.error());
-    assert(accept_loss_ || *last >= found.last);
+    VCP_CHECK(accept_loss_ || *last >= found.last);
     if (accept_loss_) {
       spdlog::error("opened with --accept-data-loss: the store ends with commit {}; {}", *last,
                     loss(files_, marked_, *last));

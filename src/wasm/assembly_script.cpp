@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <cstring>
 #include <exception>
 #include <string>
 
 #include "call.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -100,7 +100,7 @@ void define_abort(wasmtime_linker_t& linker) {
   const ErrorPtr error(
       wasmtime_linker_define_func_unchecked(&linker, kModule.data(), kModule.size(), kName.data(),
                                             kName.size(), type.get(), abort, nullptr, nullptr));
-  assert(error == nullptr);
+  VCP_CHECK(error == nullptr);
 }
 
 }  // namespace vcp::wasm

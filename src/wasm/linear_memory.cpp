@@ -4,11 +4,11 @@
 #include <sys/mman.h>
 
 #include <algorithm>
-#include <cassert>
 #include <memory>
 #include <utility>
 
 #include "configuration.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -72,8 +72,8 @@ void delete_memory(void* env) { delete static_cast<LinearMemory*>(env); }
 wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t minimum, std::size_t,
                              std::size_t reserved, std::size_t guard,
                              wasmtime_linear_memory_t* out) {
-  assert(current_use != nullptr && reserved == kMemoryReservationBytes &&
-         guard == kMemoryGuardBytes);
+  VCP_CHECK(current_use != nullptr && reserved == kMemoryReservationBytes &&
+            guard == kMemoryGuardBytes);
   auto* pool = static_cast<MemoryPool*>(env);
   const MemoryPool::Slot slot = pool->acquire(minimum);
   if (slot.base == nullptr) {
@@ -91,7 +91,7 @@ wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t mi
 }  // namespace
 
 MemoryUse::Scope::Scope(MemoryUse& use) {
-  assert(current_use == nullptr);
+  VCP_CHECK(current_use == nullptr);
   current_use = &use;
 }
 
@@ -139,7 +139,7 @@ void MemoryPool::release(Slot slot) {
 }
 
 bool MemoryPool::resize(Slot& slot, std::size_t bytes) {
-  assert(bytes <= kMemoryReservationBytes);
+  VCP_CHECK(bytes <= kMemoryReservationBytes);
   const std::size_t from = std::min(slot.accessible, bytes);
   const std::size_t to = std::max(slot.accessible, bytes);
   const int access = bytes > slot.accessible ? PROT_READ | PROT_WRITE : PROT_NONE;

@@ -2,7 +2,6 @@
 #include "wasi.hpp"
 
 #include <bit>
-#include <cassert>
 #include <exception>
 #include <string>
 #include <string_view>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "call.hpp"
+#include "vcp/base/check.hpp"
 #include "wasi_functions.hpp"
 #include "wasi_signatures.hpp"
 
@@ -148,15 +148,15 @@ FunctionTypePtr make_type(const WasiSignature& signature) {
 
 void define_wasi(wasmtime_linker_t& linker) {
   const std::vector<WasiFunction> functions = host_functions();
-  assert(functions.size() == kWasiSignatures.size());
+  VCP_CHECK(functions.size() == kWasiSignatures.size());
   for (const WasiFunction& function : functions) {
     const WasiSignature* signature = find_wasi_signature(function.name);
-    assert(signature != nullptr && signature->params == function.params);
+    VCP_CHECK(signature != nullptr && signature->params == function.params);
     const FunctionTypePtr type = make_type(*signature);
     const ErrorPtr error(wasmtime_linker_define_func_unchecked(
         &linker, kWasiModule.data(), kWasiModule.size(), function.name.data(), function.name.size(),
         type.get(), function.callback, nullptr, nullptr));
-    assert(error == nullptr);
+    VCP_CHECK(error == nullptr);
   }
 }
 

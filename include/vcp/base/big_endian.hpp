@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cassert>
 #include <cstdint>
 #include <string>
 #include <string_view>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp {
 
@@ -15,7 +16,7 @@ inline void append_u64(std::string& out, std::uint64_t number) {
 
 /// Reads a number written by `append_u64` from the start of `bytes`.
 inline std::uint64_t read_u64(std::string_view bytes) {
-  assert(bytes.size() >= 8);
+  VCP_CHECK(bytes.size() >= 8);
   std::uint64_t number = 0;
   for (const char byte : bytes.substr(0, 8))
     number = number << 8 | static_cast<unsigned char>(byte);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // FedAvg: w ← Σ n_k w_k / Σ n_k. McMahan et al. 2017, arXiv 1602.05629, algorithm 1.
-#include <cassert>
 
 #include "rule.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::fl {
 
@@ -16,7 +16,7 @@ Result<Weighting> Rule::weigh(const Cohort& cohort) const {
 }
 
 void Rule::combine(Rows, std::span<double>) const {
-  assert(!"a rule that combines by coordinate overrides this");
+  VCP_UNREACHABLE("a rule that combines by coordinate overrides this");
 }
 
 void Rule::step(std::span<const double>, std::span<double>,

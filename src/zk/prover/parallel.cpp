@@ -3,15 +3,16 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cassert>
 #include <thread>
 #include <vector>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::zk {
 
 void in_parallel(unsigned threads, std::size_t count,
                  const std::function<void(unsigned worker, std::size_t number)>& task) {
-  assert(threads > 0);
+  VCP_CHECK(threads > 0);
   std::atomic<std::size_t> next{0};
   const auto work = [&](unsigned worker) {
     for (std::size_t number = next++; number < count; number = next++) task(worker, number);

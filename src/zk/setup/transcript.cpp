@@ -5,13 +5,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <optional>
 
 #include "formats/binfile.hpp"
 #include "formats/points.hpp"
 #include "group.hpp"
 #include "portable.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -69,7 +69,7 @@ Fp next_coordinate(WordStream& words) {
 
 Transcript::Transcript() {
   const int status = sodium_init();
-  assert(status >= 0);
+  VCP_CHECK(status >= 0);
   crypto_generichash_blake2b_init(&state_, nullptr, 0, kDigestBytes);
 }
 
