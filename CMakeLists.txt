@@ -1,12 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  set(CMAKE_USER_MAKE_RULES_OVERRIDE "${CMAKE_SOURCE_DIR}/cmake/DefaultFlags.cmake")
+endif()
 project(ambient-vcp VERSION 0.2.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 
+if(PROJECT_IS_TOP_LEVEL)
+  option(BUILD_TESTING "Build tests and benchmarks; needs GoogleTest, Google Benchmark and Python" ON)
+  option(VCP_WITH_POSTGRESQL "Let coordinators share a PostgreSQL database; needs libpq" ON)
+  option(VCP_WITH_SYSTEMD "Report to systemd and install its units; needs libsystemd" ON)
+  option(VCP_WITH_TCMALLOC "Link vcpd with the faster allocator of gperftools" ON)
+  include(GNUInstallDirs)
+endif()
+
 include(Toolchain)    # language level, warnings, sanitizers, ccache
 include(Dependencies) # every library from outside, found in one place
-include(Module)       # vcp_module(), vcp_test(): one library a module
+include(Module)       # vcp_module(): one library for each module
 
 if(NOT PROJECT_IS_TOP_LEVEL) # a project that has fetched it for its libraries
   foreach(module base zk log client)
@@ -15,7 +26,10 @@ if(NOT PROJECT_IS_TOP_LEVEL) # a project that has fetched it for its libraries
   return()
 endif()
 
-enable_testing()
+if(BUILD_TESTING)
+  enable_testing()
+  include(Testing) # vcp_test(), vcp_fuzz(), vcp_bench()
+endif()
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 
 # Lowest first; a module may link, and so include, only those above its line.
@@ -36,9 +50,12 @@ add_subdirectory(src/client)
 add_subdirectory(src/agent)
 add_subdirectory(src/apps)
 add_subdirectory(examples)
-add_subdirectory(tests)
-add_subdirectory(bench)
+add_subdirectory(bench/load)
 add_subdirectory(deploy)
+if(BUILD_TESTING)
+  add_subdirectory(tests)
+  add_subdirectory(bench)
+endif()
 
 include(Pgo)     # scripts/build-pgo
 include(Library) # find_package(AmbientVCP)

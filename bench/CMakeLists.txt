@@ -1,14 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# vcp_bench(NAME file LINKS library...): a benchmark, built by `ninja benchmarks` only.
-add_custom_target(benchmarks)
-function(vcp_bench name)
-  cmake_parse_arguments(arg "" "" "LINKS" ${ARGN})
-  add_executable(${name} EXCLUDE_FROM_ALL ${arg_UNPARSED_ARGUMENTS})
-  target_link_libraries(${name} PRIVATE ${arg_LINKS})
-  add_dependencies(benchmarks ${name})
-endfunction()
-
-vcp_bench(bench_json micro/json.cpp LINKS vcp::base benchmark::benchmark_main)
+vcp_bench(bench_json micro/json.cpp
+          LINKS vcp::base benchmark::benchmark_main nlohmann_json::nlohmann_json)
 vcp_bench(bench_committer micro/committer.cpp
           LINKS vcp::store benchmark::benchmark_main Boost::headers)
 vcp_bench(bench_copy_out micro/copy_out.cpp LINKS vcp::mesh benchmark::benchmark_main)
@@ -29,4 +21,6 @@ target_include_directories(bench_placement PRIVATE "${CMAKE_SOURCE_DIR}/src/mesh
 vcp_bench(trust_simulation trust.cpp LINKS vcp::mesh)
 target_include_directories(trust_simulation PRIVATE "${CMAKE_SOURCE_DIR}/src/mesh")
 
-add_subdirectory(load)
+vcp_bench(http_null load/http_null.cpp LINKS vcp::http)
+vcp_bench(ended_tasks load/ended_tasks.cpp LINKS vcp::coordinator)
+target_include_directories(ended_tasks PRIVATE "${CMAKE_SOURCE_DIR}/src/coordinator")

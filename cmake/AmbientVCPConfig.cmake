@@ -3,7 +3,7 @@
 
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
-find_dependency(Boost 1.81)
+find_dependency(Boost 1.81 CONFIG)
 find_dependency(OpenSSL 3)
 find_dependency(CURL 7.88)
 find_dependency(PkgConfig)

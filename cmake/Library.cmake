@@ -2,7 +2,7 @@
 # What find_package(AmbientVCP) reads where the project is installed: vcp::client, vcp::zk, vcp::log.
 
 include(CMakePackageConfigHelpers)
-set(directory lib/cmake/AmbientVCP)
+set(directory "${CMAKE_INSTALL_LIBDIR}/cmake/AmbientVCP")
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/AmbientVCPConfigVersion.cmake"
                                  COMPATIBILITY AnyNewerVersion)
 install(EXPORT AmbientVCP FILE AmbientVCPTargets.cmake NAMESPACE vcp:: DESTINATION ${directory}

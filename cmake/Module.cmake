@@ -27,43 +27,15 @@ function(vcp_module name)
     set_target_properties(vcp_${name} PROPERTIES EXPORT_NAME ${name})
     target_compile_features(vcp_${name} INTERFACE cxx_std_23)
     install(TARGETS vcp_${name} EXPORT AmbientVCP COMPONENT library
-            ARCHIVE DESTINATION lib INCLUDES DESTINATION include)
+            INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
     list(TRANSFORM arg_INSTALLS PREPEND "${PROJECT_SOURCE_DIR}/include/vcp/${name}/")
-    install(FILES ${arg_INSTALLS} DESTINATION include/vcp/${name} COMPONENT library)
+    install(FILES ${arg_INSTALLS} DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/vcp/${name}"
+            COMPONENT library)
   endif()
 endfunction()
 
 # vcp_compile_quickly(target...): for code that parses flags, connects parts and prints. Less
 # optimisation takes a third less time to compile.
 function(vcp_compile_quickly)
-  set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
-endfunction()
-
-# vcp_test(MODULE file...): the module's unit tests, one program, one ctest entry a test. With
-# sanitizers a process takes longer to start than most tests do, so that a few processes share them.
-function(vcp_test module)
-  add_executable(test_${module} ${ARGN})
-  target_include_directories(test_${module} PRIVATE "${CMAKE_SOURCE_DIR}/src/${module}"
-                                                    "${CMAKE_SOURCE_DIR}/tests")
-  target_link_libraries(test_${module} PRIVATE vcp::${module} GTest::gtest GTest::gmock
-                                               GTest::gtest_main)
-  if(NOT VCP_SANITIZE)
-    gtest_discover_tests(test_${module} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 120)
-    return()
-  endif()
-  foreach(shard RANGE 3)
-    add_test(NAME ${module}.${shard} COMMAND test_${module} --gtest_brief=1)
-    set_tests_properties(${module}.${shard} PROPERTIES TIMEOUT 1200 ENVIRONMENT
-                         "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${shard}")
-  endforeach()
-endfunction()
-
-# vcp_fuzz(NAME file LINKS library...): a libFuzzer target, built in the fuzz preset only.
-function(vcp_fuzz name)
-  cmake_parse_arguments(arg "" "" "LINKS" ${ARGN})
-  if(VCP_SANITIZE MATCHES "fuzzer")
-    add_executable(fuzz_${name} ${arg_UNPARSED_ARGUMENTS})
-    target_link_libraries(fuzz_${name} PRIVATE ${arg_LINKS})
-    target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  endif()
+  set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release,RelWithDebInfo>:-O1>)
 endfunction()

@@ -20,12 +20,13 @@ else()
   message(FATAL_ERROR "VCP_PGO must be generate, use or empty, not ${VCP_PGO}")
 endif()
 # False warnings depend on what was inlined, and so on the profile.
-list(APPEND _pgo -O3 -Wno-error -Wno-stringop-overflow -Wno-stringop-overread)
+list(APPEND _pgo -O3 -Wno-stringop-overflow -Wno-stringop-overread)
 
 # The path of a request. The sandbox and the arithmetic of proofs and models stay as in `release`.
 foreach(module base protocol log mesh store coordinator http api client agent)
   target_compile_options(vcp_${module} PRIVATE ${_pgo})
   target_link_options(vcp_${module} INTERFACE "$<BUILD_INTERFACE:${_pgo}>")
+  set_property(TARGET vcp_${module} PROPERTY COMPILE_WARNING_AS_ERROR OFF)
   # An object has the path of its profile in it, so that no other checkout can use it.
   set_property(TARGET vcp_${module} PROPERTY CXX_COMPILER_LAUNCHER)
 endforeach()

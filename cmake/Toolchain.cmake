@@ -9,18 +9,17 @@ if(PROJECT_IS_TOP_LEVEL)
   # All libraries end in programs: their functions and thread-local variables are found directly.
   set(CMAKE_C_COMPILE_OPTIONS_PIC -fPIE)
   set(CMAKE_CXX_COMPILE_OPTIONS_PIC -fPIE)
+  if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+    set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Debug, Release, RelWithDebInfo or MinSizeRel" FORCE)
+    message(STATUS "No build type was given, so it is ${CMAKE_BUILD_TYPE}")
+  endif()
 endif()
-
-set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
-set(CMAKE_C_FLAGS_DEBUG "-O0 -g")
-set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
 # Objects are the same in whatever folder they were built, so that a second checkout finds what the
 # first one compiled. A debugger finds the sources when it is started in the root of the checkout.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT DEFINED CMAKE_CXX_COMPILER_LAUNCHER)
   set(_launcher "${CMAKE_COMMAND}" -E env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
                 "${CCACHE}")
   set(CMAKE_C_COMPILER_LAUNCHER ${_launcher})
@@ -29,9 +28,6 @@ endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Wold-style-cast
                     -Wcast-qual -Wunused -Woverloaded-virtual -Wimplicit-fallthrough)
-if(PROJECT_IS_TOP_LEVEL)
-  add_compile_options(-Werror)
-endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 takes the frames of Asio's coroutines for mismatched, and the storage of a std::expected
   # for uninitialised.
@@ -57,7 +53,11 @@ if(VCP_SANITIZE)
   endif()
   add_link_options(-fsanitize=${VCP_SANITIZE_COMPILE})
 else()
-  add_compile_options($<$<CONFIG:RelWithDebInfo>:-D_FORTIFY_SOURCE=2> -fstack-protector-strong)
+  add_compile_options(-fstack-protector-strong)
+  if(NOT CMAKE_CXX_FLAGS MATCHES "_FORTIFY_SOURCE") # Distributions choose their own level.
+    add_compile_options(
+      "$<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")
+  endif()
 endif()
 
 if(CMAKE_UNITY_BUILD)

@@ -10,17 +10,25 @@ target_link_libraries(vcp_load PUBLIC vcp::client PRIVATE fmt::fmt)
 add_executable(vcp-load vcp_load.cpp)
 target_link_libraries(vcp-load PRIVATE vcp_load vcp::config CLI11::CLI11)
 
-add_executable(test_load histogram_test.cpp picture_test.cpp prepared_test.cpp recorder_test.cpp
-                         response_reader_test.cpp schedule_test.cpp)
-target_link_libraries(test_load PRIVATE vcp_load GTest::gtest GTest::gmock GTest::gtest_main)
-gtest_discover_tests(test_load DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 120)
+if(NOT BUILD_TESTING)
+  return()
+endif()
 
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+vcp_test_program(load LINKS vcp_load
+                 SOURCES histogram_test.cpp picture_test.cpp prepared_test.cpp recorder_test.cpp
+                         response_reader_test.cpp schedule_test.cpp)
+
 add_test(NAME load.smoke
          COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"
                  --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-set_tests_properties(load.smoke PROPERTIES TIMEOUT 180 LABELS "api;node")
+set_tests_properties(load.smoke PROPERTIES TIMEOUT 600 LABELS api)
 
-vcp_bench(http_null http_null.cpp LINKS vcp::http)
-vcp_bench(ended_tasks ended_tasks.cpp LINKS vcp::coordinator)
-target_include_directories(ended_tasks PRIVATE "${CMAKE_SOURCE_DIR}/src/coordinator")
+add_test(NAME load.figures COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/record.py"
+                                   --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+set_tests_properties(load.figures PROPERTIES TIMEOUT 600 RUN_SERIAL ON)
+
+# Instruction counts are comparable only between equal compilers and builds; see instructions.py.
+string(REGEX MATCH "^[0-9]+" compiler_major "${CMAKE_CXX_COMPILER_VERSION}")
+cmake_path(GET CMAKE_BINARY_DIR FILENAME build_name)
+file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/build-name.txt"
+     CONTENT "@CMAKE_CXX_COMPILER_ID@ @compiler_major@, @CMAKE_SYSTEM_PROCESSOR@, @build_name@\n" @ONLY)

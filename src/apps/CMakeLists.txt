@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
+add_library(vcp_systemd STATIC service/systemd.cpp)
+target_compile_definitions(vcp_systemd PRIVATE VCP_WITH_SYSTEMD=$<BOOL:${VCP_WITH_SYSTEMD}>)
+if(VCP_WITH_SYSTEMD)
+  target_link_libraries(vcp_systemd PRIVATE PkgConfig::SYSTEMD)
+endif()
+
 add_executable(vcpd vcpd.cpp daemon/json_log.cpp daemon/lifecycle.cpp daemon/local_node.cpp daemon/log_keys.cpp
                     daemon/moving.cpp daemon/node_changes.cpp daemon/recheck.cpp daemon/settings.cpp daemon/standby.cpp
                     log/plain_formatter.cpp)
 target_include_directories(vcpd PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(vcpd PRIVATE vcp::api vcp::agent vcp::config CLI11::CLI11 spdlog::spdlog
-                                   PkgConfig::SYSTEMD)
+target_link_libraries(vcpd PRIVATE vcp::api vcp::agent vcp::config CLI11::CLI11 spdlog::spdlog vcp_systemd)
 if(TARGET PkgConfig::TCMALLOC)
   target_link_libraries(vcpd PRIVATE PkgConfig::TCMALLOC)
 endif()
@@ -13,7 +18,7 @@ add_executable(vcp-node vcp_node.cpp cli/fields.cpp cli/table.cpp cli/terminal.c
                         node/activity.cpp
                         node/data_dir.cpp node/recorder.cpp node/serve.cpp node/settings.cpp node/status.cpp)
 target_include_directories(vcp-node PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(vcp-node PRIVATE vcp::agent vcp::config CLI11::CLI11 spdlog::spdlog PkgConfig::SYSTEMD)
+target_link_libraries(vcp-node PRIVATE vcp::agent vcp::config CLI11::CLI11 spdlog::spdlog vcp_systemd)
 
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.cpp)
 add_executable(vcp vcp.cpp ${cli_sources})

@@ -14,22 +14,30 @@ vcp_module(
           manifest.cpp
           mark.cpp
           memory.cpp
-          postgresql/connection.cpp
           postgresql/copying.cpp
-          postgresql/database_contents.cpp
           postgresql/follower.cpp
           postgresql/leadership.cpp
-          postgresql/postgres_tables.cpp
           postgresql/replica.cpp
-          postgresql/schema.cpp
           postgresql/shared_log.cpp
-          postgresql/shared_store.cpp
-          postgresql/snapshot.cpp
-          postgresql/term.cpp
           rocks_backend.cpp
           rocks_database.cpp
           rocks_events.cpp
           rocksdb.cpp
           write_buffer.cpp
   LINKS base
-  PRIVATE PkgConfig::LIBPQ PkgConfig::ROCKSDB PkgConfig::SODIUM spdlog::spdlog Threads::Threads)
+  PRIVATE PkgConfig::ROCKSDB PkgConfig::SODIUM spdlog::spdlog Threads::Threads)
+
+if(VCP_WITH_POSTGRESQL)
+  target_sources(
+    vcp_store
+    PRIVATE postgresql/connection.cpp
+            postgresql/database_contents.cpp
+            postgresql/postgres_tables.cpp
+            postgresql/schema.cpp
+            postgresql/shared_store.cpp
+            postgresql/snapshot.cpp
+            postgresql/term.cpp)
+  target_link_libraries(vcp_store PRIVATE PkgConfig::LIBPQ)
+else()
+  target_sources(vcp_store PRIVATE postgresql/not_built.cpp)
+endif()

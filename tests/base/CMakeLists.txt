@@ -3,6 +3,7 @@ vcp_test(
   base
   append_test.cpp
   cgroup_test.cpp
+  check_test.cpp
   config_test.cpp
   encoding_test.cpp
   file_list_test.cpp
@@ -21,4 +22,4 @@ vcp_test(
   tar_test.cpp
   text_test.cpp
   time_test.cpp)
-target_link_libraries(test_base PRIVATE vcp::config CLI11::CLI11)
+target_link_libraries(test_base PRIVATE vcp::config CLI11::CLI11 nlohmann_json::nlohmann_json)

@@ -11,9 +11,13 @@ vcp_test(
   call_test.cpp
   compile_test.cpp
   instructions_test.cpp
-  random_test.cpp
-  wasm_suite_test.cpp)
+  random_test.cpp)
 target_link_libraries(test_circuit PRIVATE vcp::circom)
+
+vcp_test_program(wasm_suite LONG LINKS vcp::circuit vcp::circom
+                 SOURCES ../wasm/main.cpp ../wasm/sandbox.cpp simulated.cpp calls.cpp expression.cpp
+                         wasm_suite_test.cpp)
+target_include_directories(test_wasm_suite PRIVATE "${CMAKE_SOURCE_DIR}/src/circuit")
 
 if(VCP_SANITIZE MATCHES "fuzzer")
   find_package(Wasmtime REQUIRED)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Proves the calls of WebAssembly/testsuite that are about integers, control flow and memory, if
+// Proves the calls of WebAssembly/testsuite that are about integers, control flow and memory.
 // VCP_WASM_SUITE names a checkout.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -286,11 +286,11 @@ class WebAssemblySuite : public testing::TestWithParam<std::string_view> {
   static inline unsigned proved = 0;
   static inline std::map<std::string, unsigned> refused = {};
 };
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(WebAssemblySuite);
 
 TEST_P(WebAssemblySuite, GivesTheExpectedResultsAndTraps) {
-  std::ifstream file(std::filesystem::path(std::getenv("VCP_WASM_SUITE")) /
-                     fmt::format("{}.wast", GetParam()));
+  const char* suite = std::getenv("VCP_WASM_SUITE");
+  ASSERT_NE(suite, nullptr) << "VCP_WASM_SUITE names no checkout of the suite";
+  std::ifstream file(std::filesystem::path(suite) / fmt::format("{}.wast", GetParam()));
   ASSERT_TRUE(file);
   const std::string text{std::istreambuf_iterator<char>(file), {}};
   Script script;
@@ -304,13 +304,7 @@ TEST_P(WebAssemblySuite, GivesTheExpectedResultsAndTraps) {
   std::cout << fmt::format("{} proved, {} refused\n", script.proved, others);
 }
 
-/// None without a checkout.
-std::vector<std::string_view> files() {
-  if (std::getenv("VCP_WASM_SUITE") == nullptr) return {};
-  return {kFiles.begin(), kFiles.end()};
-}
-
-INSTANTIATE_TEST_SUITE_P(Files, WebAssemblySuite, testing::ValuesIn(files()), [](const auto& file) {
+INSTANTIATE_TEST_SUITE_P(Files, WebAssemblySuite, testing::ValuesIn(kFiles), [](const auto& file) {
   std::string name(file.param);
   std::ranges::replace(name, '-', '_');
   return name;

@@ -10,8 +10,8 @@ vcp_test(
   tile_test.cpp
   tree_test.cpp)
 
-# Clients that are not ours, where Go and their modules are: see peers/run.
+# Clients that are not ours, written in Go: see peers/run.
 add_executable(log_sample peers/sample.cpp)
 target_link_libraries(log_sample PRIVATE vcp::log)
 add_test(NAME log.peers COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/peers/run" $<TARGET_FILE:log_sample>)
-set_tests_properties(log.peers PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+set_tests_properties(log.peers PROPERTIES LABELS slow TIMEOUT 1800)

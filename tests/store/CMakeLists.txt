@@ -15,17 +15,11 @@ vcp_test(
   rocksdb_test.cpp)
 target_link_libraries(test_store PRIVATE PkgConfig::ROCKSDB)
 
-# Those that need a database are one ctest entry, so that it is started once.
-add_executable(
-  test_store_postgresql
-  backend_test.cpp
-  postgresql/shared_backend.cpp
-  postgresql/shared_store_test.cpp)
-target_compile_definitions(test_store_postgresql
-                           PRIVATE VCP_TEST_POSTGRESQL="${CMAKE_SOURCE_DIR}/tests/postgresql")
-target_include_directories(test_store_postgresql PRIVATE "${CMAKE_SOURCE_DIR}/src/store"
-                                                         "${CMAKE_SOURCE_DIR}/tests")
-target_link_libraries(test_store_postgresql PRIVATE vcp::store PkgConfig::LIBPQ GTest::gmock
-                                                    GTest::gtest_main)
-add_test(NAME store.postgresql COMMAND test_store_postgresql --gtest_brief=1)
-set_tests_properties(store.postgresql PROPERTIES TIMEOUT 300)
+if(VCP_WITH_POSTGRESQL)
+  vcp_test_program(store_postgresql LINKS vcp::store PkgConfig::LIBPQ
+                   SOURCES backend_test.cpp postgresql/shared_backend.cpp
+                           postgresql/shared_store_test.cpp)
+  target_compile_definitions(test_store_postgresql
+                             PRIVATE VCP_TEST_POSTGRESQL="${CMAKE_SOURCE_DIR}/tests/postgresql")
+  target_include_directories(test_store_postgresql PRIVATE "${CMAKE_SOURCE_DIR}/src/store")
+endif()

@@ -2,7 +2,10 @@
 // On a file system of its own of a few megabytes, which needs the right to mount one.
 #include <gtest/gtest.h>
 #include <sys/mount.h>
+#include <unistd.h>
 
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -26,7 +29,9 @@ class FullDiskTest : public testing::Test {
  protected:
   void SetUp() override {
     mounted_ = ::mount("tmpfs", disk().c_str(), "tmpfs", 0, "size=8m") == 0;
-    if (!mounted_) GTEST_SKIP() << "mounting a small file system is not permitted here";
+    if (mounted_) return;
+    ASSERT_TRUE(errno == EPERM || errno == EACCES) << std::strerror(errno);
+    GTEST_SKIP() << (::geteuid() == 0 ? "no namespaces" : "no root");
   }
   void TearDown() override {
     if (mounted_) {

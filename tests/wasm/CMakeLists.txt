@@ -21,11 +21,16 @@ vcp_test(
   own_files_test.cpp
   scalar_test.cpp
   session_test.cpp
-  wasi_suite_test.cpp
   wasi_test.cpp)
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
-if(TARGET examples)
+vcp_test_program(wasi_suite LONG LINKS vcp::wasm
+                 SOURCES main.cpp sandbox.cpp command.cpp data_directory.cpp wasi_suite_test.cpp)
+target_include_directories(test_wasi_suite PRIVATE "${CMAKE_SOURCE_DIR}/src/wasm")
+
+if(NOT TARGET examples)
+  vcp_missing_test(wasm.examples "the examples need clang and wasi-libc: see examples/build")
+else()
   target_sources(test_wasm PRIVATE examples_test.cpp)
   target_compile_definitions(test_wasm PRIVATE "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
   add_dependencies(test_wasm examples)

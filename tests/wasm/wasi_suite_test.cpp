@@ -64,7 +64,7 @@ Expected read_expected(const fs::path& program, const fs::path& storage) {
 
 TEST_F(DataDirectory, PassesTheSuiteOfPreviewOne) {
   const char* suite = std::getenv("VCP_WASI_SUITE");
-  if (suite == nullptr) GTEST_SKIP() << "VCP_WASI_SUITE names no checkout of the suite";
+  ASSERT_NE(suite, nullptr) << "VCP_WASI_SUITE names no checkout of the suite";
   std::size_t programs = 0;
   for (const auto& entry : fs::recursive_directory_iterator(fs::path(suite) / "tests")) {
     const fs::path& path = entry.path();

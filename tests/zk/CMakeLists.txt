@@ -20,6 +20,7 @@ vcp_test(
   prover/ntt_test.cpp
   prover/prover_test.cpp
   setup/setup_test.cpp)
+target_link_libraries(test_zk PRIVATE nlohmann_json::nlohmann_json)
 target_compile_definitions(test_zk PRIVATE VCP_ZK_DATA_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/data")
 
 # What instantiates the arithmetic, and the reference, which multiplies large integers by the million.

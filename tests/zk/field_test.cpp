@@ -25,7 +25,7 @@ template <class Field>
 class FieldOn : public testing::Test {
  protected:
   void SetUp() override {
-    if (!is_available<typename Field::Instructions>()) GTEST_SKIP() << "not on this machine";
+    if (!is_available<typename Field::Instructions>()) GTEST_SKIP() << "no AVX-512";
   }
   using Public = typename Field::Public;
 

@@ -130,7 +130,7 @@ class ProofCheck : public testing::TestWithParam<Instructions> {
  protected:
   void SetUp() override {
     verifier_ = make_verifier(GetParam(), setup_.key());
-    if (!verifier_) GTEST_SKIP() << "not on this machine";
+    if (!verifier_) GTEST_SKIP() << "no AVX-512";
   }
 
   [[nodiscard]] Verdict verdict() const { return verifier_->verify(proof_, signals_); }

@@ -20,7 +20,7 @@ using Elements = std::array<Fp, Lanes::kCount>;
 class LanesTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (!Lanes::available()) GTEST_SKIP() << "not on this machine";
+    if (!Lanes::available()) GTEST_SKIP() << "no AVX-512";
   }
 
   Elements sample_elements() {

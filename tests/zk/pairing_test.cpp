@@ -20,7 +20,7 @@ class PairingOn : public testing::Test {
   using E = Ext2<Field>;
 
   void SetUp() override {
-    if (!is_available<typename F::Instructions>()) GTEST_SKIP() << "not on this machine";
+    if (!is_available<typename F::Instructions>()) GTEST_SKIP() << "no AVX-512";
   }
 
   Ext12<Field> random_fp12() {

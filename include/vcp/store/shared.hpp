@@ -32,6 +32,9 @@ class SharedStore {
     std::uint64_t snapshot_after_bytes = std::uint64_t{128} << 20;  ///< of log, or more
   };
 
+  /// Fails if the program was built without PostgreSQL.
+  [[nodiscard]] static Result<> check_built();
+
   /// Connects, and creates the tables if there are none. Fails, with words for a person, if the
   /// database cannot be used, or a newer version wrote it. `random` may be used from any thread.
   [[nodiscard]] static Result<std::unique_ptr<SharedStore>> open(Options options, Random& random);

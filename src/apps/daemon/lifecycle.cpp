@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "lifecycle.hpp"
 
-#include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,6 +13,7 @@
 #include <thread>
 
 #include "node_changes.hpp"
+#include "service/systemd.hpp"
 #include "vcp/api/api.hpp"
 #include "vcp/base/file.hpp"
 #include "vcp/base/logging.hpp"
@@ -103,11 +103,11 @@ Async<Result<End>> Lifecycle::live(const Serving& serving) {
   serving.server.start();
   spdlog::info("vcpd {} serves {}", kVersion, serving.server.url());
   std::cout << "listening on " << serving.server.url() << std::endl;
-  ::sd_notify(0, "READY=1");
+  systemd::notify("READY=1");
 
   co_await stop_.wait();
   draining_ = true;
-  ::sd_notify(0, "STOPPING=1");
+  systemd::notify("STOPPING=1");
   spdlog::info("stopping: no new requests");
   if (serving.local_agent) serving.local_agent->stop();
   coordinator_.close();
@@ -151,14 +151,13 @@ Async<void> Lifecycle::watch_signals(http::Server& server) {
     ::clock_gettime(CLOCK_MONOTONIC, &now);
     const auto microseconds = std::uint64_t{1'000'000} * static_cast<std::uint64_t>(now.tv_sec) +
                               static_cast<std::uint64_t>(now.tv_nsec) / 1'000;
-    ::sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%llu",
-                 static_cast<unsigned long long>(microseconds));
+    systemd::notify("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(microseconds));
     if (const Result<> reloaded = server.reload_tls(); !reloaded) {
       spdlog::error("the old certificate stays: {}", reloaded.error().message);
     } else {
       spdlog::info("the certificate was read again");
     }
-    ::sd_notify(0, "READY=1");
+    systemd::notify("READY=1");
   }
 }
 
@@ -173,17 +172,16 @@ Async<void> Lifecycle::watch_lead(const store::SharedStore::Lead& lead) {
 }
 
 Async<void> inform_systemd(std::function<std::string()> status) {
-  std::uint64_t watchdog_usec = 0;
-  ::sd_watchdog_enabled(0, &watchdog_usec);
+  const std::chrono::microseconds watchdog = systemd::watchdog_timeout();
   auto interval = std::chrono::microseconds(5'000'000);
-  if (watchdog_usec > 0) {
-    ::sd_notifyf(0, "WATCHDOG_USEC=%llu", static_cast<unsigned long long>(watchdog_usec));
-    interval = std::min(interval, std::chrono::microseconds(watchdog_usec / 3));
+  if (watchdog.count() > 0) {
+    systemd::notify("WATCHDOG_USEC=" + std::to_string(watchdog.count()));
+    interval = std::min(interval, watchdog / 3);
   }
   const Executor executor = co_await asio::this_coro::executor;
   while (true) {
     const std::string state = "WATCHDOG=1\nSTATUS=" + status();
-    ::sd_notify(0, state.c_str());
+    systemd::notify(state);
     Timer timer(executor, interval);
     co_await timer.async_wait(use_async);
   }

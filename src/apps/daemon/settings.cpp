@@ -18,6 +18,7 @@
 #include "vcp/base/cgroup.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/store/shared.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -289,6 +290,9 @@ Result<http::ServerOptions> server_options(const Settings& settings) {
   const bool loopback = is_loopback(options.host);
   if ((settings.move_in || settings.move_out) && !is_shared(settings)) {
     return fail(Code::invalid, "store: name the database, as postgresql://…");
+  }
+  if (const Result<> built = store::SharedStore::check_built(); is_shared(settings) && !built) {
+    return fail(Code::invalid, "store: " + built.error().message);
   }
   if (settings.accept_data_loss && is_shared(settings)) {
     return fail(Code::invalid, "accept_data_loss: only works with the store rocksdb");

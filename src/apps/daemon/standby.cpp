@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "standby.hpp"
 
-#include <systemd/sd-daemon.h>
-
 #include <boost/asio/basic_signal_set.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -13,6 +11,7 @@
 #include <vector>
 
 #include "lifecycle.hpp"
+#include "service/systemd.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/http/message.hpp"
@@ -60,7 +59,7 @@ Async<void> watch_signals(http::Server& server, std::jthread& election) {
 
 /// Nothing feeds the watchdog of systemd while the store is read; inform_systemd sets it back.
 void allow_loading() {
-  if (::sd_watchdog_enabled(0, nullptr) > 0) ::sd_notify(0, "WATCHDOG_USEC=900000000");
+  if (systemd::watchdog_timeout().count() > 0) systemd::notify("WATCHDOG_USEC=900000000");
 }
 
 }  // namespace
@@ -105,7 +104,7 @@ Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(store::SharedStore& s
   (*server)->start();
   spdlog::info("standing by on {}", listens);
   std::cout << "listening on " << listens << std::endl;
-  ::sd_notify(0, "READY=1");
+  systemd::notify("READY=1");
   io.run();
   election.join();
   if (lead && *lead) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "serve.hpp"
 
-#include <systemd/sd-daemon.h>
-
 #include <algorithm>
 #include <boost/asio/basic_signal_set.hpp>
 #include <boost/asio/basic_waitable_timer.hpp>
@@ -11,6 +9,7 @@
 #include <csignal>
 #include <string>
 
+#include "service/systemd.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::node {
@@ -29,11 +28,10 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
   using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                            asio::wait_traits<std::chrono::steady_clock>, Executor>;
   auto executor = co_await asio::this_coro::executor;
-  std::uint64_t watchdog_usec = 0;
-  sd_watchdog_enabled(0, &watchdog_usec);
+  const std::chrono::microseconds watchdog = systemd::watchdog_timeout();
   auto interval = std::chrono::microseconds(2'000'000);
-  if (watchdog_usec > 0) {
-    interval = std::min(interval, std::chrono::microseconds(watchdog_usec / 3));
+  if (watchdog.count() > 0) {
+    interval = std::min(interval, watchdog / 3);
   }
   bool ready = false;
   for (bool first = true; true; first = false) {
@@ -44,13 +42,13 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
     // A coordinator that refuses the node at once is an error of the start. One that cannot be
     // reached is none: nobody, least of all a machine that boots, waits for it.
     if (!ready && (summary.registered || !first)) {
-      sd_notify(0, "READY=1");
+      systemd::notify("READY=1");
       ready = true;
     }
     const std::string status = "WATCHDOG=1\nSTATUS=" + std::to_string(summary.running) +
                                " running, " + std::to_string(summary.reported) +
                                " results so far; " + state;
-    sd_notify(0, status.c_str());
+    systemd::notify(status);
     Timer timer(executor, interval);
     co_await timer.async_wait(use_async);
   }
@@ -63,7 +61,7 @@ Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder) {
   signals.async_wait([&](const boost::system::error_code& ec, int) {
     if (ec) return;
     spdlog::info("stopping");
-    sd_notify(0, "STOPPING=1");
+    systemd::notify("STOPPING=1");
     signals.clear();  // the next one ends the program at once
     agent.stop();
   });

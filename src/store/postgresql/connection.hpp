@@ -13,12 +13,10 @@
 #include <string>
 #include <string_view>
 
+#include "postgresql/shared_tables.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::store {
-
-/// What is large goes to the database in pieces of about this size.
-inline constexpr std::size_t kPieceBytes = 1 << 20;
 
 /// A connection to PostgreSQL. Every error is `unavailable`, with the words of the database; the
 /// connection is of no more use then. One thread at a time.

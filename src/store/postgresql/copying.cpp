@@ -3,7 +3,6 @@
 #include <string>
 
 #include "commit_record.hpp"
-#include "postgresql/connection.hpp"
 #include "postgresql/replica.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/store/shared.hpp"

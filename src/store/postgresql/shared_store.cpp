@@ -19,6 +19,8 @@ constexpr std::chrono::seconds kLongestSilence{10};
 
 }  // namespace
 
+Result<> SharedStore::check_built() { return {}; }
+
 Result<std::unique_ptr<SharedStore>> SharedStore::open(Options options, Random& random) {
   Result<Connection> connection =
       Connection::open(options.database, [](auto silence) { return silence < kLongestSilence; });

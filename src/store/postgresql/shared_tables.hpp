@@ -11,6 +11,9 @@
 
 namespace vcp::store {
 
+/// What is large goes to the database in pieces of about this size.
+inline constexpr std::size_t kPieceBytes = 1 << 20;
+
 /// What the database did not answer is tried again after so long.
 inline constexpr std::chrono::milliseconds kBetweenAttempts{100};
 

@@ -71,7 +71,7 @@ TEST_F(Proving, GivesAnotherProofEachTime) {
 
 TEST_F(Proving, IsTheSameWithEitherInstructionSet) {
 #if defined(__x86_64__)
-  if (!Adx::available()) GTEST_SKIP() << "this machine has one";
+  if (!Adx::available()) GTEST_SKIP() << "no AVX-512";
   const std::string bytes = circom::file("zkey");
   const std::string witness = circom::file("wtns");
   const Zkey key = read_zkey(bytes).value();

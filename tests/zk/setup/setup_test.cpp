@@ -223,7 +223,7 @@ TEST(ExportedKey, OfAKeyThatNobodyContributedToIsRefused) {
 
 #if defined(__x86_64__)
 TEST(SetupArithmetic, IsTheSameWithEitherInstructionSet) {
-  if (!Adx::available()) GTEST_SKIP() << "this machine has one";
+  if (!Adx::available()) GTEST_SKIP() << "no AVX-512";
   SystemRandom random;
   const auto adx = make_adx_setup_arithmetic();
   const auto portable = make_portable_setup_arithmetic();

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+# Unit tests, fuzz targets and benchmarks. docs/contributing.md lists the ctest labels.
+
+add_custom_target(unit_tests)
+add_custom_target(long_tests)
+add_custom_target(benchmarks)
+add_custom_target(fuzz_targets)
+
+# vcp_test_program(NAME [LONG] SOURCES file... LINKS library...): the GoogleTest program test_NAME, as
+# one ctest entry. A LONG one is built only for `scripts/test --long`, and is no part of a plain ctest.
+function(vcp_test_program name)
+  cmake_parse_arguments(arg "LONG" "" "SOURCES;LINKS" ${ARGN})
+  add_executable(test_${name} ${arg_SOURCES})
+  target_link_libraries(test_${name} PRIVATE ${arg_LINKS} vcp_test_main)
+  if(arg_LONG)
+    set_target_properties(test_${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+    add_dependencies(long_tests test_${name})
+  else()
+    add_dependencies(unit_tests test_${name})
+    add_test(NAME unit.${name} COMMAND test_${name} --gtest_brief=1)
+    set_tests_properties(unit.${name} PROPERTIES TIMEOUT 1800 LABELS unit)
+  endif()
+endfunction()
+
+# vcp_test(MODULE file...): the module's unit tests, which also see its private headers.
+function(vcp_test module)
+  vcp_test_program(${module} SOURCES ${ARGN} LINKS vcp::${module})
+  target_include_directories(test_${module} PRIVATE "${CMAKE_SOURCE_DIR}/src/${module}")
+endfunction()
+
+# vcp_missing_test(NAME REASON): a failing entry in place of tests that could not be built, so that
+# they do not disappear unnoticed.
+function(vcp_missing_test name reason)
+  add_test(NAME ${name} COMMAND sh -c "echo \"$0\"; exit 1" "Not built: ${reason}")
+endfunction()
+
+# vcp_fuzz(NAME file LINKS library...): a libFuzzer target, built in the fuzz preset only.
+function(vcp_fuzz name)
+  cmake_parse_arguments(arg "" "" "LINKS" ${ARGN})
+  if(VCP_SANITIZE MATCHES "fuzzer")
+    add_executable(fuzz_${name} ${arg_UNPARSED_ARGUMENTS})
+    target_link_libraries(fuzz_${name} PRIVATE ${arg_LINKS})
+    target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+    add_dependencies(fuzz_targets fuzz_${name})
+  endif()
+endfunction()
+
+# vcp_bench(NAME file LINKS library...): a benchmark, built by the target `benchmarks` only.
+function(vcp_bench name)
+  cmake_parse_arguments(arg "" "" "LINKS" ${ARGN})
+  add_executable(${name} EXCLUDE_FROM_ALL ${arg_UNPARSED_ARGUMENTS})
+  target_link_libraries(${name} PRIVATE ${arg_LINKS})
+  add_dependencies(benchmarks ${name})
+endfunction()

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// SharedStore in a build without libpq, where none can be opened.
+#include "postgresql/boot_clock.hpp"
+#include "postgresql/replica.hpp"
+#include "vcp/base/check.hpp"
+#include "vcp/store/shared.hpp"
+
+namespace vcp::store {
+
+Result<> SharedStore::check_built() {
+  return fail(Code::invalid, "this program was built without PostgreSQL (VCP_WITH_POSTGRESQL=OFF)");
+}
+
+Result<std::unique_ptr<SharedStore>> SharedStore::open(Options, Random&) {
+  return std::unexpected(check_built().error());
+}
+
+SharedStore::~SharedStore() = default;
+
+std::uint64_t SharedStore::position() const { VCP_UNREACHABLE("no SharedStore exists"); }
+
+std::string SharedStore::leader() const { VCP_UNREACHABLE("no SharedStore exists"); }
+
+Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::string&,
+                                                                 const std::stop_token&) {
+  VCP_UNREACHABLE("no SharedStore exists");
+}
+
+}  // namespace vcp::store

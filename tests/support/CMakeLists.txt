@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: Apache-2.0
+# main.cpp stays an object of its own, so that a test program can bring another main function.
+add_library(vcp_test_main STATIC main.cpp run_tests.cpp)
+set_target_properties(vcp_test_main PROPERTIES UNITY_BUILD OFF)
+target_include_directories(vcp_test_main PUBLIC "${CMAKE_SOURCE_DIR}/tests")
+target_compile_definitions(vcp_test_main
+                           PRIVATE VCP_ALLOWED_SKIPS="${CMAKE_SOURCE_DIR}/tests/allowed_skips.txt")
+# Some test helpers use assert.
+target_compile_options(vcp_test_main PUBLIC -UNDEBUG)
+target_link_libraries(vcp_test_main PUBLIC GTest::gtest GTest::gmock)
+
+add_executable(forbidden_skip forbidden_skip.cpp)
+target_link_libraries(forbidden_skip PRIVATE vcp_test_main)
+add_test(NAME support.forbidden_skip COMMAND forbidden_skip)
+set_tests_properties(support.forbidden_skip PROPERTIES WILL_FAIL ON
+                                                       ENVIRONMENT_MODIFICATION VCP_FINDINGS=unset:)
