@@ -5,6 +5,8 @@
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/ambient-vcp
 jobs=$(nproc)
+# The distribution's packages for Python belong to this interpreter.
+python=/usr/bin/python3
 
 # say TEXT: one line, with the minutes and seconds since the script started.
 say() {
@@ -31,13 +33,9 @@ build() {
   configure "$preset" && ninja -C "$root/build/$preset" -j "$jobs" "$@"
 }
 
-# configure PRESET: once; afterwards Ninja does it where a CMake file has changed. With VCP_UNITY=ON
-# the files of a module are compiled as one, for who builds everything once and then uses it.
+# configure PRESET: configures once; afterwards Ninja does it when a CMake file has changed.
 configure() {
-  # Debian's Python is the one that Debian's pytest belongs to.
-  [ -e "$root/build/$1/build.ninja" ] ||
-    (cd "$root" && cmake --preset "$1" -DPython3_EXECUTABLE=/usr/bin/python3 \
-      ${VCP_UNITY:+-DCMAKE_UNITY_BUILD="$VCP_UNITY"})
+  [ -e "$root/build/$1/build.ninja" ] || (cd "$root" && cmake --preset "$1")
 }
 
 # programs PRESET PATTERN: the programs of a configured preset whose names match, as targets of build.

@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2034,SC2154
+# The steps of scripts/test, which sources this file. A step is a function step_NAME that fails on a
+# finding. Since it may be cut off, it also reports each finding at once: by a line that begins with
+# "FAILED: ", or by a file in the directory $VCP_FINDINGS.
+
+plain_steps=(build quick slow)
+all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
+long_steps=("${all_steps[@]}" cmake suites peers asan-api tsan-api pgo)
+# No time limit leaves these out.
+required_steps=(sources build quick)
+
+declare -A titles=(
+  [sources]='Format, linters and types'
+  [build]='The build'
+  [quick]='The quick tests'
+  [tidy]='clang-tidy'
+  [slow]='The slow tests'
+  [compile]='Compiling benchmarks and fuzz targets'
+  [instructions]='The instruction count'
+  [asan]='AddressSanitizer and UndefinedBehaviorSanitizer'
+  [fuzz]='Fuzzing'
+  [package]='Packages and systemd'
+  [tsan]='ThreadSanitizer'
+  [cmake]='A plain CMake build without optional libraries'
+  [suites]="WebAssembly's own test suites"
+  [peers]='Proofs compared with snarkjs, arkworks and gnark'
+  [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
+  [tsan-api]='Black-box tests with ThreadSanitizer'
+  [pgo]='The profile-guided build')
+
+# run_ctest PRESET OPTION...: prints a line for each test program, and the output of those that fail.
+run_ctest() {
+  local directory=$root/build/$1 status=0
+  shift
+  ctest --test-dir "$directory" --parallel "$jobs" --output-on-failure --no-tests=error \
+    --no-label-summary "$@" |
+    sed -uE '/^ +Start +[0-9]+: |^Internal ctest|^Test project/d
+      s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: (.*\*\*\*)/FAILED: \1/
+      s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: /  /' || status=$?
+  # ctest hides the output of programs that pass, and with it their skips, retries and totals.
+  awk '/^(Skipped|Retried): / { print }
+    /^\[  PASSED  \] [0-9]+ test/ { passed += $4 }
+    match($0, /[0-9]+ passed.* in [0-9.]+s/) { passed += substr($0, RSTART) }
+    END { print "Test cases that passed: " passed + 0 }' "$directory/Testing/Temporary/LastTest.log"
+  return $status
+}
+
+# sanitized PRESET OPTION...: runs ctest. Reports go to files, because a black-box test throws away the
+# output of a program that it ends early.
+sanitized() {
+  local common="log_path=$VCP_FINDINGS/report:halt_on_error=1"
+  # Wasmtime's trap handler allocates, which is safe: machine code holds no lock when it traps.
+  local tsan=second_deadlock_stack=1:report_signal_unsafe=0
+  ASAN_OPTIONS=$common:detect_stack_use_after_return=1 \
+    UBSAN_OPTIONS=$common:print_stacktrace=1 \
+    TSAN_OPTIONS=$common:$tsan:suppressions=$root/scripts/tsan.suppressions \
+    run_ctest "$@"
+}
+
+step_sources() {
+  "$root/scripts/check-sources"
+  "$root/scripts/check-wasmtime"
+}
+
+step_build() {
+  build release
+}
+
+step_quick() {
+  run_ctest release --label-exclude 'slow|systemd'
+}
+
+step_tidy() {
+  build fuzz build.ninja
+  "$root/scripts/check-tidy" "$root/build/fuzz" "$cache/tidy"
+}
+
+step_slow() {
+  run_ctest release --label-regex slow
+}
+
+step_compile() {
+  build release benchmarks long_tests zk_peer_cases store_without_postgresql
+  build fuzz fuzz_targets
+}
+
+step_instructions() {
+  "$python" "$root/bench/load/instructions.py" --bin-dir "$root/build/release/bin" --check
+}
+
+# The fuzz targets have these sanitizers too, so one build serves both.
+step_asan() {
+  build fuzz unit_tests
+  sanitized fuzz --label-regex unit
+}
+
+step_fuzz() {
+  "$root/scripts/fuzz" --seconds "$fuzz_seconds"
+}
+
+step_package() {
+  "$root/scripts/check-packages"
+  run_ctest release --label-regex systemd
+}
+
+step_tsan() {
+  build tsan unit_tests
+  sanitized tsan --label-regex unit
+}
+
+step_cmake() {
+  local directory=$root/build/plain
+  cmake -S "$root" -B "$directory" -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
+    -DVCP_WITH_POSTGRESQL=OFF -DVCP_WITH_SYSTEMD=OFF -DVCP_WITH_TCMALLOC=OFF
+  cmake --build "$directory" --parallel "$jobs"
+  "$python" "$root/bench/load/smoke.py" --bin-dir "$directory/bin"
+}
+
+# checkout REPOSITORY COMMIT: prints the folder of that commit of a repository on GitHub, fetched once.
+checkout() {
+  local directory=$cache/suites/$2
+  if [ ! -d "$directory" ]; then
+    rm -rf "$directory.partial" && git init --quiet "$directory.partial" &&
+      git -C "$directory.partial" fetch --quiet --depth 1 "https://github.com/$1" "$2" &&
+      git -C "$directory.partial" checkout --quiet FETCH_HEAD &&
+      mv "$directory.partial" "$directory" || return
+  fi
+  printf '%s\n' "$directory"
+}
+
+step_suites() {
+  : "${VCP_WASI_SUITE:=$(checkout WebAssembly/wasi-testsuite 9f80ca35444cfd9e63100725615140a346652e6c)}"
+  : "${VCP_WASM_SUITE:=$(checkout WebAssembly/testsuite 193e551ff22663995b1ac95dc62344133669e14b)}"
+  [ -d "$VCP_WASI_SUITE" ] && [ -d "$VCP_WASM_SUITE" ] ||
+    die 'cannot get the suites; VCP_WASI_SUITE and VCP_WASM_SUITE may name checkouts of them'
+  export VCP_WASI_SUITE VCP_WASM_SUITE
+  build release long_tests
+  "$root/build/release/bin/test_wasi_suite" --gtest_brief=1
+  "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
+}
+
+step_peers() {
+  local peer
+  for peer in snarkjs proofs setups arkworks gnark; do
+    say "  $peer"
+    "$root/tests/zk/peers/run" "$root/build/release" "$peer" 20
+  done
+}
+
+step_asan-api() {
+  build fuzz
+  sanitized fuzz --label-regex api --label-exclude 'slow|durability|systemd'
+}
+
+step_tsan-api() {
+  build tsan
+  sanitized tsan --label-regex api --label-exclude 'slow|durability|systemd'
+}
+
+step_pgo() {
+  "$root/scripts/build-pgo"
+  build pgo log_sample
+  run_ctest pgo --label-regex api --label-exclude 'slow|systemd'
+}
