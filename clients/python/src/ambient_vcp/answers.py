@@ -42,7 +42,8 @@ class TaskInfo(Row):
     @property
     def tags(self) -> dict[str, str]:
         """The task's tags."""
-        return self.data.get("tags", {})
+        tags: dict[str, str] = self.data.get("tags", {})
+        return tags
 
     @property
     def reason(self) -> str | None:

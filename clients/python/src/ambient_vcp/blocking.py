@@ -3,15 +3,15 @@
 
 from __future__ import annotations
 
-import asyncio
+import atexit
 import concurrent.futures
 import functools
-import threading
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from types import TracebackType
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from .answers import TaskInfo
+from .loop import Loop, pass_on
 from .mesh import AsyncMesh
 from .sets import AsyncSets, SetInfo
 from .submission import Program
@@ -21,80 +21,6 @@ from .work import Stream
 
 P = ParamSpec("P")
 T = TypeVar("T")
-
-
-class Loop:
-    """An event loop in a background thread, which ends with the program."""
-
-    def __init__(self) -> None:
-        self._loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self._serve, name="mesh", daemon=True)
-        self._thread.start()
-
-    def run(self, coroutine: Coroutine[Any, Any, T]) -> T:
-        """Runs a coroutine and returns its result. If this thread is interrupted, cancels the
-        coroutine and waits until it has ended."""
-        if threading.current_thread() is self._thread:
-            coroutine.close()
-            raise RuntimeError("a callback of a task must not wait for the mesh")
-        ended: concurrent.futures.Future[T] = concurrent.futures.Future()
-        running: list[asyncio.Task[T]] = []
-
-        def start() -> None:
-            running.append(self._loop.create_task(coroutine))
-            running[0].add_done_callback(lambda task: _pass_on(task, ended))
-
-        self._loop.call_soon_threadsafe(start)
-        try:
-            return ended.result()
-        except BaseException:
-            if not ended.done():
-                self._loop.call_soon_threadsafe(lambda: running[0].cancel())
-                concurrent.futures.wait([ended])
-            raise
-
-    def submit(self, submitting: Coroutine[Any, Any, AsyncTask[T]]) -> Task[T]:
-        """Returns a future for a task that is being submitted."""
-
-        async def made() -> Task[T]:
-            return Task(self, await submitting)
-
-        return self.run(made())
-
-    def iterate(self, stream: Stream[T]) -> Iterator[T]:
-        """Yields the items of a stream, and closes it when the loop over them ends."""
-
-        async def next_group() -> tuple[T, ...] | None:
-            try:
-                return tuple(await stream.groups.__anext__())
-            except StopAsyncIteration:
-                return None
-
-        try:
-            while (group := self.run(next_group())) is not None:
-                yield from group
-        finally:
-            self.run(stream.aclose())
-
-    def stop(self) -> None:
-        self.run(self._loop.shutdown_asyncgens())
-        self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join()
-
-    def _serve(self) -> None:
-        self._loop.run_forever()
-        self._loop.close()
-
-
-def _pass_on(task: asyncio.Future[T], to: concurrent.futures.Future[T]) -> None:
-    """Copies a finished future's outcome to another future."""
-    if task.cancelled():
-        concurrent.futures.Future.cancel(to)
-        to.set_running_or_notify_cancel()
-    elif error := task.exception():
-        to.set_exception(error)
-    else:
-        to.set_result(task.result())
 
 
 class Task(concurrent.futures.Future[T]):
@@ -108,7 +34,19 @@ class Task(concurrent.futures.Future[T]):
         self.id = task.id
         self._loop = loop
         self._task = task
-        task.add_done_callback(lambda task: _pass_on(task, self))
+        task.add_done_callback(lambda task: pass_on(task, self))
+
+    def result(self, timeout: float | None = None) -> T:
+        self._refuse_endless_wait()
+        return super().result(timeout)
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        self._refuse_endless_wait()
+        return super().exception(timeout)
+
+    def _refuse_endless_wait(self) -> None:
+        if not self.done():
+            self._loop.check_can_wait()
 
     def info(self) -> TaskInfo:
         """The task's current state."""
@@ -123,6 +61,15 @@ class Task(concurrent.futures.Future[T]):
 
     def _repr_html_(self) -> str:
         return self.info()._repr_html_()
+
+
+def _submit(loop: Loop, submit: Callable[[], Coroutine[Any, Any, AsyncTask[T]]]) -> Task[T]:
+    """Submits a task and returns a future for it."""
+
+    async def made() -> Task[T]:
+        return Task(loop, await submit())
+
+    return loop.run(made())
 
 
 def _blocking(
@@ -140,7 +87,7 @@ def _submitting(
 ) -> Callable[Concatenate[Mesh, P], Task[T]]:
     @functools.wraps(method)
     def call(self: Mesh, /, *args: P.args, **options: P.kwargs) -> Task[T]:
-        return self._loop.submit(method(self._mesh, *args, **options))
+        return _submit(self._loop, lambda: method(self._mesh, *args, **options))
 
     return call
 
@@ -213,11 +160,18 @@ class Mesh:
         log_key: str | None = None,
         python: Program | None = None,
     ) -> None:
-        self._loop = Loop()
         self._mesh = AsyncMesh(server, token, ca_file=ca_file, log_key=log_key, python=python)
+        self._loop = Loop()
         self._mesh.receipt_of = self.receipt
         self._mesh.file_of = self.file
         self.sets = Sets(self._loop, self._mesh.sets)
+        atexit.register(self._cancel_maps)
+
+    def _cancel_maps(self) -> None:
+        """Runs at exit. The mesh stays open, because other exit handlers may still use it."""
+        waiting = self._mesh._work.waiting
+        if waiting.needs_cleanup:
+            self._loop.clean_up(waiting.cancel_maps)
 
     @property
     def server(self) -> str:
@@ -233,11 +187,11 @@ class Mesh:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        self._loop.run(self._mesh.__aexit__(kind, error, trace))
-        self._loop.stop()
+        self._loop.stop_after(lambda: self._mesh.__aexit__(kind, error, trace))
+        atexit.unregister(self._cancel_maps)
 
     def close(self) -> None:
-        """Closes the connections. Tasks keep running."""
+        """Closes the connections. Tasks keep running, except those of an unfinished `map`."""
         self.__exit__(None, None, None)
 
     run = _blocking(AsyncMesh.run)
@@ -291,7 +245,7 @@ class Function(Generic[P, T]):
 
     def submit(self, *args: P.args, **options: P.kwargs) -> Task[T]:
         """Calls the function without waiting for its result."""
-        return self._loop.submit(self._function.submit(*args, **options))
+        return _submit(self._loop, lambda: self._function.submit(*args, **options))
 
     def map(self, *each: Iterable[Any], progress: bool | None = None, **same: Any) -> Iterator[T]:
         """Calls the function for each item, like the built-in `map`. `same` are keyword

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from .answers import TaskInfo
 
+CLOSED = "the mesh was closed"
+
 
 class MeshError(Exception):
     """The base class of all errors from a mesh."""

@@ -6,12 +6,12 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
-from typing import Any, Union
+from typing import Any
 
 from .submission import Input
 
 # By name, or by where they are here; or as the API has them.
-Files = Union[Mapping[str, Input], Iterable[Union[str, "os.PathLike[str]", dict[str, Any]]]]
+Files = Mapping[str, Input] | Iterable[str | os.PathLike[str] | dict[str, Any]]
 
 
 def listed(files: Files) -> Iterator[tuple[str, Input] | dict[str, Any]]:

@@ -53,7 +53,7 @@ def train(client: NumPyClient, names: Sequence[str] | None = None) -> Train:
             metrics = {**metrics, "loss": loss}
         fitted, samples, of_fit = client.fit(parameters, config)
         said = {name: value for name, value in {**of_fit, **metrics}.items() if name in METRICS}
-        return dict(zip(order, fitted)), samples, said
+        return dict(zip(order, fitted, strict=False)), samples, said
 
     return once
 

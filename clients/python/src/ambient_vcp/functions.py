@@ -59,9 +59,9 @@ class AsyncFunction(Generic[P, T]):
 
         async def tasks() -> Iterator[Prepared]:
             module, terms = await self._ready()
-            return (self._task(module, terms, args, same) for args in zip(*each))
+            return (self._task(module, terms, args, same) for args in zip(*each, strict=False))
 
-        return self._work.answers(tasks(), _result, length(each), progress)
+        return self._work.answers(tasks, _result, length(each), progress)
 
     async def _ready(self) -> tuple[str, dict[str, Any]]:
         """The interpreter, and the options of every call."""

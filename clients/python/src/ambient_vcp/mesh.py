@@ -91,9 +91,11 @@ class AsyncMesh:
         await self.aclose()
 
     async def aclose(self) -> None:
-        """Closes the connections. Tasks keep running."""
-        await self._work.waiting.close()
-        await self._api.close()
+        """Closes the connections. Tasks keep running, except those of an unfinished `map`."""
+        try:
+            await self._work.waiting.close()
+        finally:
+            await self._api.close()
 
     # --- Running programs
 
@@ -175,8 +177,9 @@ class AsyncMesh:
     ) -> Stream[Answer]:
         """Like `submit_all`, but yields the answers, in the same order.
 
-        Submits up to 10,000 tasks ahead. Leaving the loop early, also because of an exception,
-        cancels the unfinished tasks. Shows a progress bar on terminals and in notebooks; `progress`
+        Submits up to 10,000 tasks ahead. The unfinished ones are cancelled when the iterator is
+        closed or dropped, as by leaving a loop over it, and at the latest when the mesh is closed
+        or the program ends. Shows a progress bar on terminals and in notebooks; `progress`
         overrides this.
         """
 
@@ -185,7 +188,7 @@ class AsyncMesh:
             ready = await self._work.with_files(options)
             return self._bodies(module, args, inputs, function, time_limit, ready)
 
-        return self._work.answers(tasks(), self._answer, length((args, inputs)), progress)
+        return self._work.answers(tasks, self._answer, length((args, inputs)), progress)
 
     @overload
     def function(self, function: Callable[P, T], /) -> AsyncFunction[P, T]: ...
@@ -213,8 +216,9 @@ class AsyncMesh:
     ) -> Iterator[Prepared]:
         if args is None and inputs is None:
             raise TypeError("needs args, inputs or both")
-        both = zip(repeat(()) if args is None else args, repeat(None) if inputs is None else inputs)
-        for each, input in both:
+        args = repeat(()) if args is None else args
+        inputs = repeat(None) if inputs is None else inputs
+        for each, input in zip(args, inputs, strict=False):
             yield submission(module, function, each, time_limit, options), input
 
     async def upload(self, /, program: Program) -> str:

@@ -3,13 +3,15 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncGenerator, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
+from . import waiting
 from .answers import TaskInfo
-from .errors import ApiError
+from .errors import ApiError, MeshError
 from .submission import Input, Program
 from .tables import Row, Table
 from .transport import once
@@ -90,14 +92,17 @@ class AsyncSets:
                 places = ({"set_id": id, "set_index": first + i} for i in range(len(batch)))
                 ready = await self._work.with_inputs(batch)
                 outcomes = await self._work.post(
-                    [{**body, **place} for body, place in zip(ready, places)]
+                    [{**body, **place} for body, place in zip(ready, places, strict=True)]
                 )
                 for outcome in outcomes:
                     if "problem" in outcome:
                         raise ApiError(outcome["problem"])
                 first += len(batch)
         except BaseException:
-            await self.cancel(id)
+            try:
+                await asyncio.wait_for(self.cancel(id), waiting.CANCEL_SECONDS)
+            except (asyncio.TimeoutError, MeshError):
+                waiting.logger.warning("could not cancel the incomplete set %s", id)
             raise
         return await self.get(id)
 

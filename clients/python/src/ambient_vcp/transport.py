@@ -9,7 +9,7 @@ from typing import Any
 
 import httpx
 
-from .errors import ApiError, Unreachable
+from .errors import CLOSED, ApiError, MeshError, Unreachable
 from .submission import server_and_token, trust
 
 # Worth another try: whoever answered, the coordinator could not.
@@ -64,6 +64,8 @@ class Api:
         again = 0
         asked = 0
         while True:
+            if self._http.is_closed:
+                raise MeshError(CLOSED)
             wait = 0.0
             server = self.server
             try:

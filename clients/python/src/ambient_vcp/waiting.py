@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 import re
 import time
 from collections.abc import AsyncGenerator, Callable, Iterator
@@ -15,18 +16,20 @@ from typing import Any, TypeVar
 import httpx
 
 from .answers import Event, TaskInfo
-from .errors import ApiError, MeshError, TaskFailed
+from .errors import CLOSED, ApiError, MeshError, TaskFailed
 from .transport import Api
 
 TOGETHER = 200  # tasks that are read or cancelled with one request
 IDLE_SECONDS = 10  # for which the connection is kept when nobody waits
 SILENCE_SECONDS = 40  # after which it is dead: the coordinator says something every 15
-
+CANCEL_SECONDS = 20  # for which a caller waits until a cancellation is confirmed
 
 # Most events are not of an end; this is quicker than to read them.
 ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
 
 T = TypeVar("T")
+
+logger = logging.getLogger("ambient_vcp")
 
 
 class AsyncTask(asyncio.Future[T]):
@@ -101,6 +104,8 @@ class Waiting:
         self._work: asyncio.Future[None] | None = None
         self._to_cancel: list[str] = []
         self._cancelling: asyncio.Future[None] | None = None
+        self._cancellation_overdue = False
+        self.open_maps: set[Callable[[], None]] = set()  # each cancels the tasks of one `map`
 
     @contextmanager
     def making(self) -> Iterator[int]:
@@ -132,8 +137,7 @@ class Waiting:
         """Requests that a task is cancelled. `cancelled` waits until the coordinator has
         confirmed it."""
         self._to_cancel.append(id)
-        if self._cancelling is None or self._cancelling.done():
-            self._cancelling = asyncio.ensure_future(self._cancel())
+        self._start_cancelling()
 
     def cancel_all(self) -> None:
         """Cancels all tasks that this client created."""
@@ -141,16 +145,48 @@ class Waiting:
             if task.made_here:
                 task.cancel()
 
+    @property
+    def needs_cleanup(self) -> bool:
+        """Whether `cancel_maps` has anything to do."""
+        return bool(self.open_maps or self._to_cancel)
+
+    async def cancel_maps(self) -> None:
+        """Cancels the tasks of all unfinished maps, because nobody will read their answers. Then
+        gives up, with a warning, every cancellation that the coordinator does not confirm."""
+        while self.open_maps:
+            self.open_maps.pop()()
+        await self.cancelled()
+        if self._to_cancel and self._cancelling is not None:
+            _warn_of(self._to_cancel, f"no answer from {self.api.server}")
+            self._to_cancel.clear()
+            self._cancelling.cancel()
+
     async def cancelled(self) -> None:
-        while self._cancelling is not None and not self._cancelling.done():
-            await asyncio.wait({self._cancelling})
+        """Waits until the coordinator has confirmed all cancellations. If it is silent for
+        CANCEL_SECONDS, they continue in the background, so that a program can still end."""
+        while self._to_cancel:
+            cancelling, oldest = self._start_cancelling(), self._to_cancel[0]
+            if self._cancellation_overdue:
+                return
+            done, _ = await asyncio.wait({cancelling}, timeout=CANCEL_SECONDS)
+            self._cancellation_overdue = not done and self._to_cancel[:1] == [oldest]
+
+    def _start_cancelling(self) -> asyncio.Future[None]:
+        if self._cancelling is None or self._cancelling.done():
+            self._cancellation_overdue = False
+            self._cancelling = asyncio.ensure_future(self._cancel())
+        return self._cancelling
 
     async def _cancel(self) -> None:
-        """Cancels the tasks on the list, many with each request."""
-        while self._to_cancel:
-            ids = self._to_cancel[:TOGETHER]
-            del self._to_cancel[:TOGETHER]
-            await self.api.request("POST", "/tasks/cancel", params={"ids": ",".join(ids)})
+        """Cancels the tasks on the list, many with each request. They stay on the list until the
+        response, in case this coroutine is itself cancelled."""
+        while ids := self._to_cancel[:TOGETHER]:
+            try:
+                await self.api.request("POST", "/tasks/cancel", params={"ids": ",".join(ids)})
+            except Exception as error:  # There may be no caller to raise it to.
+                _warn_of(ids, str(error))
+            del self._to_cancel[: len(ids)]
+            self._cancellation_overdue = False
 
     async def stop(self, id: str) -> bool:
         """Cancels a task. Returns False if it had already ended."""
@@ -163,11 +199,11 @@ class Waiting:
         return True
 
     async def close(self) -> None:
-        await self.cancelled()
+        await self.cancel_maps()
         if self._work is not None:
             self._work.cancel()
             await asyncio.wait({self._work})
-        self._fail_all(MeshError("the mesh was closed"))
+        self._fail_all(MeshError(CLOSED))
 
     # --- What goes on while somebody waits
 
@@ -196,6 +232,11 @@ class Waiting:
             for part in parts:
                 if part.done():
                     part.result()
+        except asyncio.CancelledError:
+            # `asyncio.run` cancels this coroutine and waits for it before it returns. If nobody
+            # closes the mesh, that is the only notice of the program's end.
+            await self.cancel_maps()
+            raise
         finally:
             for part in parts:
                 part.cancel()
@@ -274,6 +315,10 @@ class Waiting:
             elif infos[id].ended:
                 for task in self._tasks.pop(id, []):
                     task.settle(infos[id])
+
+
+def _warn_of(ids: list[str], reason: str) -> None:
+    logger.warning("could not cancel %d tasks, such as %s: %s", len(ids), ids[0], reason)
 
 
 async def events_of(

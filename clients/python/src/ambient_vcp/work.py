@@ -23,9 +23,9 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
-from . import interpreter
+from . import interpreter, waiting
 from .answers import TaskInfo
-from .errors import ApiError
+from .errors import ApiError, MeshError
 from .files import listed
 from .progress import Progress
 from .submission import (
@@ -216,9 +216,9 @@ class Work:
         try:
             return await asyncio.shield(made)
         except asyncio.CancelledError:
-            await asyncio.wait({made})
-            if made.exception() is None:
-                await self.cancel(made.result())
+            made.add_done_callback(_cancel_created)
+            await asyncio.wait({made}, timeout=waiting.CANCEL_SECONDS)
+            await self.waiting.cancelled()
             raise
 
     async def answer(self, task: AsyncTask[T]) -> T:
@@ -236,26 +236,38 @@ class Work:
 
     def answers(
         self,
-        prepared: Awaitable[Iterator[Prepared]],
+        prepare: Callable[[], Awaitable[Iterator[Prepared]]],
         read: Callable[[TaskInfo], T],
         total: int | None,
         progress: bool | None,
     ) -> Stream[T]:
         """Submits tasks and yields their answers in order, in groups as they become available."""
-        return Stream(self._answers(prepared, read, Progress(total, progress)))
+        return Stream(self._answers(prepare, read, Progress(total, progress)))
 
     async def _answers(
         self,
-        prepared: Awaitable[Iterator[Prepared]],
+        prepare: Callable[[], Awaitable[Iterator[Prepared]]],
         read: Callable[[TaskInfo], T],
         progress: Progress,
     ) -> AsyncGenerator[Sequence[T], None]:
         tasks: deque[AsyncTask[T]] = deque()
         more = True
+
+        def cancel_rest() -> None:
+            progress.close()
+            for task in tasks:
+                task.cancel()
+
+        def raise_if_cancelled() -> None:
+            if cancel_rest not in self.waiting.open_maps:
+                raise MeshError("the map was cancelled: its mesh was closed or the program ended")
+
+        self.waiting.open_maps.add(cancel_rest)
         try:
-            bodies = await prepared
+            bodies = await prepare()
             while more or tasks:
                 while more and len(tasks) < AHEAD:
+                    raise_if_cancelled()
                     batch = list(islice(bodies, BATCH))
                     more = len(batch) == BATCH
                     for task in await self.submit(batch, read):
@@ -264,12 +276,24 @@ class Work:
                 if tasks:
                     await asyncio.wait({tasks[0]})
                 ready: list[T] = []
-                while tasks and tasks[0].done() and tasks[0].exception() is None:
+                while tasks and _succeeded(tasks[0]):
                     ready.append(tasks.popleft().result())
                 if ready:
                     yield ready
                 elif tasks:
+                    raise_if_cancelled()
                     tasks.popleft().result()  # raises
         finally:
-            progress.close()
-            await self.cancel(tasks)
+            self.waiting.open_maps.discard(cancel_rest)
+            cancel_rest()
+            await self.waiting.cancelled()
+
+
+def _succeeded(future: asyncio.Future[Any]) -> bool:
+    return future.done() and not future.cancelled() and future.exception() is None
+
+
+def _cancel_created(made: asyncio.Future[list[AsyncTask[T]]]) -> None:
+    if _succeeded(made):
+        for task in made.result():
+            task.cancel()
