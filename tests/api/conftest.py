@@ -12,6 +12,8 @@ from harness.node import FakeNode  # noqa: E402
 from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
 from harness.shared import Database  # noqa: E402
 
+pytest_plugins = ["harness.addresses", "harness.verdicts"]
+
 
 def pytest_addoption(parser):
     parser.addoption("--bin-dir", default="build/release/bin",

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Clients that stock generators make of /openapi.json, each of which has a session with a server.
 
-The generators come from PyPI and npm, once, into the cache of the project's builds; where they
-cannot be had, the tests are skipped.
+The generators come from PyPI and npm, once, into the cache of the project's builds.
 """
 
 import shutil
@@ -16,9 +15,10 @@ from harness.expect import status
 from harness.packages import CACHE, installed, run
 
 SESSIONS = Path(__file__).parent / "clients"
-PYTHON = ["openapi-python-client==0.29.1", "openapi-generator-cli==7.26.0", "pydantic", "urllib3",
-          "python-dateutil", "typing-extensions"]
-NODE = ["openapi-typescript@7.13.0", "openapi-fetch@0.17.0", "typescript@5", "@types/node@20"]
+PYTHON = ["openapi-python-client==0.29.1", "openapi-generator-cli==7.26.0", "pydantic==2.14.4",
+          "urllib3==2.8.1", "python-dateutil==2.9.0.post0", "typing-extensions==4.16.0"]
+NODE = ["openapi-typescript@7.13.0", "openapi-fetch@0.17.0", "typescript@5.9.3",
+        "@types/node@20.19.0"]
 
 
 @pytest.fixture(scope="session")
@@ -62,8 +62,7 @@ def test_openapi_python_client(python, session, tmp_path):
 
 
 def test_openapi_generator(python, session, tmp_path):
-    if shutil.which("java") is None:
-        pytest.skip("openapi-generator needs Java")
+    assert shutil.which("java"), "openapi-generator needs Java: run scripts/install-dependencies"
     document, told = session
     made = run(python / "openapi-generator-cli", "generate", "-i", document, "-g", "python", "-o",
                tmp_path, "--package-name", "vcp")

@@ -2,8 +2,7 @@
 """The example of docs/circuits.md: from a C program to a proof that stock snarkjs verifies, and
 calls that nodes prove.
 
-snarkjs comes from npm, once, into the cache of the project's builds; where it cannot be had, the
-tests are skipped.
+snarkjs comes from npm, once, into the cache of the project's builds.
 """
 
 import json
@@ -60,8 +59,7 @@ def tool(programs, tmp_path, monkeypatch):
 def module(request):
     """The example, compiled."""
     path = Path(request.config.getoption("--bin-dir")).parent / "examples" / "score.wasm"
-    if not path.exists():
-        pytest.skip("the examples are not built")
+    assert path.exists(), "the examples are not built"
     return path.resolve()
 
 

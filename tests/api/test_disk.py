@@ -23,13 +23,13 @@ DISK_MIB = 64
 def disk(tmp_path):
     """A small file system of its own."""
     if os.geteuid() != 0:
-        pytest.skip("mounting needs root")
+        pytest.skip("no root")
     path = tmp_path / "disk"
     path.mkdir()
     mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MIB}m", "tmpfs",
                               str(path)], check=False, capture_output=True)
     if mounted.returncode != 0:
-        pytest.skip("mounting is not allowed here")
+        pytest.skip("no namespaces")
     yield path
     subprocess.run(["umount", "-l", str(path)], check=False)
 

@@ -144,14 +144,14 @@ def test_an_unknown_member_is_named_by_its_pointer(owner, module, name, pointer)
     invalid(owner.post("tasks", json=tasks.parked(module, **{name: 1})), pointer)
 
 
-@pytest.mark.parametrize("value", [None, True, 1, 1.5, "x", [], {}], ids=repr)
-@pytest.mark.parametrize("member, fits", [
-    ("task_type", str), ("module_id", str), ("requirements", dict), ("limits", dict),
-    ("priority", int), ("env", dict), ("argv", list), ("args", list),
-])
-def test_a_wrong_type_is_named(owner, module, member, fits, value):
-    if type(value) is fits:
-        pytest.skip("that is the right type")
+@pytest.mark.parametrize("member, value", [
+    (member, value)
+    for member, fits in [("task_type", str), ("module_id", str), ("requirements", dict),
+                         ("limits", dict), ("priority", int), ("env", dict), ("argv", list),
+                         ("args", list)]
+    for value in [None, True, 1, 1.5, "x", [], {}] if type(value) is not fits
+], ids=repr)
+def test_a_wrong_type_is_named(owner, module, member, value):
     invalid_within(owner.post("tasks", json=tasks.parked(module, **{member: value})),
                    f"/{member}")
 

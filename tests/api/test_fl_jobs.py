@@ -362,6 +362,7 @@ def test_an_update_that_breaks_off_is_not_there(server):
 
 # --- time ---------------------------------------------------------------------------------------
 
+@pytest.mark.clock
 def test_a_round_closes_at_its_timeout_with_enough_clients(client):
     job = Job(client, FIRST, min_clients=1, target_clients=5, round_timeout_sec=1)
     ok(job.update(1, "a", model(w=[3.0, 3.0], b=[3.0])), 202)
@@ -369,6 +370,7 @@ def test_a_round_closes_at_its_timeout_with_enough_clients(client):
     assert job.values(2) == {"w": [3.0, 3.0], "b": [3.0]}
 
 
+@pytest.mark.clock
 def test_a_round_without_enough_clients_is_extended_once_then_paused(client):
     with Stream(client, "events?types=round") as events:
         job = Job(client, FIRST, round_timeout_sec=1)

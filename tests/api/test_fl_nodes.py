@@ -20,8 +20,7 @@ PIXELS, HIDDEN, CLASSES = 64, 32, 10
 def digits(request):
     """The example client, as the build made it."""
     path = Path(request.config.getoption("--bin-dir")).parent / "examples" / "digits.wasm"
-    if not path.exists():
-        pytest.skip("the examples are not built")
+    assert path.exists(), "the examples are not built"
     return path.read_bytes()
 
 

@@ -253,6 +253,7 @@ def test_a_request_in_small_pieces_is_understood(server):
 
 
 @pytest.mark.slow
+@pytest.mark.clock
 def test_a_header_that_is_not_complete_in_10_seconds_ends_the_connection(server):
     begun = time.monotonic()
     with server.raw(timeout=30) as raw:

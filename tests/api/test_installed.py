@@ -25,8 +25,7 @@ def run(*command, timeout=600, **options):
 @pytest.fixture(scope="module")
 def prefix(programs, tmp_path_factory):
     build = programs.bin_dir.parent
-    if not (build / "cmake_install.cmake").exists():
-        pytest.skip("the programs are not in a build directory")
+    assert (build / "cmake_install.cmake").exists(), "the programs are not in a build directory"
     path = tmp_path_factory.mktemp("installed") / "x"
     listed = run("cmake", "--install", build, "--prefix", path)
     files = [line.split(": ", 1)[1] for line in listed.splitlines()
@@ -99,7 +98,7 @@ def test_every_installed_header_stands_alone(prefix, tmp_path):
 
 
 def test_a_project_fetches_the_libraries(tmp_path):
-    """It is configured with nothing but what the libraries need; compiling them is the same work."""
+    """It is only configured, with just what the libraries need; compiling is the same work."""
     build = tmp_path / "build"
     run("cmake", "-S", ROOT / "tests/consumer", "-B", build, "-G", "Ninja", f"-DFETCH={ROOT}")
     run("cmake", "--build", build, "--target", "vcp_log")

@@ -86,6 +86,7 @@ def test_an_input_above_64_kib_comes_as_a_blob(client, node, size):
         assert unb64(lease["input"]) == content
 
 
+@pytest.mark.clock
 def test_a_lease_lasts_30_seconds_whatever_the_task_may_take(client, node):
     for seconds in (1, 3600):
         wanted = node.requirements(max_execution_time_sec=seconds)
@@ -96,18 +97,21 @@ def test_a_lease_lasts_30_seconds_whatever_the_task_may_take(client, node):
 
 # --- asking -------------------------------------------------------------------------------------
 
+@pytest.mark.clock
 def test_no_work_is_an_empty_list_at_once(node):
     begun = time.monotonic()
     assert node.lease() == []
     assert time.monotonic() - begun < 5
 
 
+@pytest.mark.clock
 def test_waiting_for_work_in_vain_takes_the_time(node):
     begun = time.monotonic()
     assert node.lease(1, 1) == []
     assert 0.9 < time.monotonic() - begun < 10
 
 
+@pytest.mark.clock
 def test_waiting_for_work_ends_when_there_is_some(client, node):
     found = []
     waiter = threading.Thread(target=lambda: found.extend(node.lease(1, 30)))
@@ -285,6 +289,7 @@ def pair(hasty, names):
 
 
 @pytest.mark.slow
+@pytest.mark.clock
 def test_a_lease_that_is_not_renewed_is_placed_again_after_its_deadline(pair):
     client, (first, second), submit = pair
     task = submit()
@@ -302,6 +307,7 @@ def test_a_lease_that_is_not_renewed_is_placed_again_after_its_deadline(pair):
 
 
 @pytest.mark.slow
+@pytest.mark.clock
 def test_a_heartbeat_renews_the_leases_that_it_names(pair):
     client, (first, second), submit = pair
     submit(), submit()
@@ -317,6 +323,7 @@ def test_a_heartbeat_renews_the_leases_that_it_names(pair):
 
 
 @pytest.mark.slow
+@pytest.mark.clock
 def test_a_task_whose_nodes_vanish_fails_when_its_retries_are_spent(pair):
     client, nodes, submit = pair
     task = submit(max_retries=1)

@@ -62,6 +62,7 @@ def test_a_task_that_runs_is_cancelled(owner):
     assert output_of(tasks.completed(owner, modules.echo(), input=b64(b"free"))) == b"free"
 
 
+@pytest.mark.clock
 def test_what_was_running_at_a_crash_runs_again(daemon, owner):
     task = tasks.submit(owner, tasks.upload(owner, modules.endless()),
                         requirements=tasks.requirements(max_execution_time_sec=1), max_retries=1)

@@ -4,6 +4,8 @@
 import json
 import re
 
+import pytest
+
 from harness import modules, tasks
 from harness.expect import ok, status
 from harness.node import FakeNode
@@ -28,7 +30,8 @@ def token_id(client):
 
 def test_registrations_and_removals_are_logged_with_who_did_it(server, names):
     node = FakeNode(server, names("node"))
-    logged(server, rf"info node {node.node_id} was registered by=join owner=default token_id=\S{{36}} ")
+    logged(server,
+           rf"info node {node.node_id} was registered by=join owner=default token_id=\S{{36}} ")
     logged(server, rf"info node is online: {node.node_id}$")
     status(server.admin.delete(f"nodes/{node.node_id}"), 204)
     who = token_id(server.admin)
@@ -59,6 +62,7 @@ def test_a_node_that_goes_and_comes_is_logged(start_daemon, names):
     logged(daemon, rf"info node is online: {node.node_id}$")
 
 
+@pytest.mark.clock
 def test_many_nodes_at_once_take_few_lines(start_daemon, names):
     daemon = start_daemon(env={HEARTBEAT_INTERVAL: "1000"})
     nodes = [FakeNode(daemon, names("node")) for _ in range(40)]

@@ -5,7 +5,7 @@ tried here by itself. A new collection wants an entry in `things`."""
 import re
 import threading
 import uuid
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -95,7 +95,7 @@ def token_of(server, role, owner, job=None, **options):
 
 
 def in_a_moment():
-    return (datetime.now(timezone.utc) + timedelta(seconds=1)).isoformat()
+    return (datetime.now(UTC) + timedelta(seconds=1)).isoformat()
 
 
 # --- what a token may do at all -------------------------------------------------------------------
@@ -121,6 +121,7 @@ def test_a_revoked_token_calls_nothing(server, guarded, job, role):
         problem(each.call(server.client(token)), 401)
 
 
+@pytest.mark.clock
 def test_an_expired_token_calls_nothing(server, guarded, job):
     roles = [role for role in ROLES if role != "node"]  # a node's does not expire
     clients = [server.client(token_of(server, role, OWNER, job, expires_at=in_a_moment())[0])
@@ -175,13 +176,13 @@ def test_lists_have_nothing_of_strangers(server, guarded, things, role):
 class Waiting:
     """A request that waits, on a thread of its own."""
 
-    def __init__(self, call):
+    def __init__(self, call, *arguments, **options):
         self.answer = None
-        self._thread = threading.Thread(target=self._run, args=(call,))
+        self._thread = threading.Thread(target=self._run, args=(call, arguments, options))
         self._thread.start()
 
-    def _run(self, call):
-        self.answer = call()
+    def _run(self, call, arguments, options):
+        self.answer = call(*arguments, timeout=60, **options)
 
     def end(self):
         self._thread.join(60)
@@ -201,15 +202,14 @@ def test_who_waits_is_not_answered_once_its_token_is_revoked(server, guarded):
         if role == "node":
             node_id = next(item["node_id"] for item in server.admin.items("tokens")
                            if item["token_id"] == token_id)
-            waiting = Waiting(lambda: each.call(client, node_id, "?wait=30", timeout=60))
+            waiting = Waiting(each.call, client, node_id, "?wait=30")
         elif each.method == "GET":
             of = ok(ann.post("sets", json={"tasks": 1}), 201)["set_id"]
             task = tasks.park(ann, module, set_id=of)["task_id"]
             awaited = of if each.collection == "sets" else task
-            waiting = Waiting(lambda: each.call(client, awaited, "?wait=30", timeout=60))
+            waiting = Waiting(each.call, client, awaited, "?wait=30")
         else:
-            waiting = Waiting(lambda: client.post("tasks?wait=30", json=tasks.parked(module),
-                                                  timeout=60))
+            waiting = Waiting(client.post, "tasks?wait=30", json=tasks.parked(module))
         if role != "node":
             eventually(lambda: ann.items("tasks?status=pending"), "the task")
         status(server.admin.delete(f"tokens/{token_id}"), 204)

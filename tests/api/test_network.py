@@ -21,7 +21,8 @@ def http(status, body, content_type="text/plain", headers=""):
 
 NOT_THE_COORDINATOR = {
     "no backend": http("404 Not Found", "404 page not found\n"),
-    "a gateway": http("502 Bad Gateway", "<html><title>502 Bad Gateway</title></html>", "text/html"),
+    "a gateway": http("502 Bad Gateway", "<html><title>502 Bad Gateway</title></html>",
+                      "text/html"),
     "a firewall": http("403 Forbidden", "<html><title>Blocked</title></html>", "text/html"),
     "another API": http("401 Unauthorized", '{"message":"no credentials"}', "application/json"),
     "a login page": http("200 OK", "<html><title>Welcome</title></html>", "text/html"),
@@ -66,9 +67,9 @@ def test_a_node_outlasts_whatever_answers_in_place_of_its_coordinator(
     relay = relay_to(daemon)
     node = start_node_behind(daemon, relay, args=["--heartbeat-sec", "1"])
     for answer in NOT_THE_COORDINATOR.values():
-        before = relay.answered
+        enough = relay.answered + 3
         relay.answer(answer)
-        eventually(lambda: relay.answered >= before + 3, "the node asking")
+        eventually(lambda enough=enough: relay.answered >= enough, "the node asking")
     relay.answer(None)
     # The lease may have gone to a poll that the relay had just cut off: it is lost for 30 s.
     task = tasks.completed(daemon.submitter(), modules.echo(), wait=60, input=b64(b"still here"))
@@ -100,14 +101,12 @@ def test_a_node_far_away_runs_tasks(start_daemon, relay_to, start_node_behind):
     assert output_of(task) == b"far away"
 
 
+@pytest.mark.address("::1")
 def test_a_dead_address_of_a_name_does_not_keep_the_others_from_answering(programs, server):
     """Where `localhost` is both ::1 and 127.0.0.1; elsewhere it is only reached."""
     with contextlib.ExitStack() as opened:
         dead = opened.enter_context(socket.socket(socket.AF_INET6))
-        try:
-            dead.bind(("::1", server.port))
-        except OSError:
-            pytest.skip("no IPv6 on loopback")
+        dead.bind(("::1", server.port))
         dead.listen(0)
         for _ in range(4):  # a full queue drops what comes next without a word
             waiting = opened.enter_context(socket.socket(socket.AF_INET6))

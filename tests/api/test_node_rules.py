@@ -116,6 +116,7 @@ def test_a_second_result_does_not_replace_the_first(client, node):
     assert output_of(ok(client.get(f"tasks/{lease['task_id']}"))) == b"the truth"
 
 
+@pytest.mark.clock
 def test_a_node_that_takes_work_and_is_never_heard_again_costs_its_lease_only(start_daemon):
     daemon = start_daemon(args=["--lease-ttl-ms", "1000"])
     client = daemon.submitter("ann")

@@ -485,6 +485,7 @@ def test_only_what_is_handed_back_can_be_unfit(client, node):
 # --- offline ------------------------------------------------------------------------------------
 
 @pytest.mark.slow
+@pytest.mark.clock
 def test_a_node_that_misses_three_beats_is_offline_and_comes_back(start_daemon):
     daemon = start_daemon(env={HEARTBEAT_INTERVAL: "1000"})
     node = FakeNode(daemon, "sleeper")

@@ -5,7 +5,6 @@ import datetime
 import os
 import re
 import signal
-import socket
 import subprocess
 
 import pytest
@@ -162,14 +161,10 @@ def test_it_serves_once_the_line_is_out(start_daemon):
     status(start_daemon().anonymous.get("/readyz"), 200)
 
 
+@pytest.mark.address("::1")
 def test_ipv6_loopback_is_served(make_daemon):
     daemon = make_daemon()
     daemon.host = "[::1]"
-    try:
-        with socket.create_server(("::1", 0), family=socket.AF_INET6):
-            pass
-    except OSError:
-        pytest.skip("no IPv6 here")
     daemon.start()
     daemon.host = "::1"
     status(daemon.anonymous.get("health"), 200)
@@ -203,11 +198,13 @@ def test_a_directory_that_is_none_exits_1(programs, tmp_path, kind):
     assert str(target) in text(run)
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="root may write anywhere")
 def test_an_unwritable_directory_exits_1(programs, tmp_path):
     path = tmp_path / "locked"
     path.mkdir(mode=0o500)
-    run = programs.run("vcpd", "--data-dir", path / "data", "--listen", "127.0.0.1:0")
+    command = [programs.path("vcpd"), "--data-dir", path / "data", "--listen", "127.0.0.1:0"]
+    if os.geteuid() == 0:  # Without this capability, permissions also hold for root.
+        command = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override", *command]
+    run = subprocess.run(command, env=programs.environment(), capture_output=True, timeout=60)
     assert run.returncode == 1
     assert str(path) in text(run)
 

@@ -18,14 +18,12 @@ from pathlib import Path
 
 import pytest
 
+import ambient_vcp
 from harness import modules
 from harness.relay import Relay
 from harness.wait import eventually
 
 SOURCES = Path(__file__).parent.parent.parent / "clients" / "python" / "src"
-sys.path.insert(0, str(SOURCES))
-
-ambient_vcp = pytest.importorskip("ambient_vcp")
 
 NOWHERE = {"requirements": {"labels": {"placed": "never"}}}
 ECHO = modules.echo().encode()
@@ -310,6 +308,7 @@ def test_events_follow_a_task(mesh):
     assert next(again) == seen[1]
 
 
+@pytest.mark.clock
 def test_a_log_is_read_while_the_program_runs(mesh):
     task = mesh.submit(modules.slow_log("one ", "two").encode())
     log = mesh.log(task.id)

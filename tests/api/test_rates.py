@@ -2,7 +2,6 @@
 """Rate limits: what a client is told, and what it gets when it does not listen."""
 
 import re
-import socket
 
 import pytest
 
@@ -11,17 +10,7 @@ from harness.expect import problem, status
 POLICY = re.compile(r'^"(token|address)";q=(\d+);w=1$')
 LEFT = re.compile(r'^"(token|address)";r=(\d+);t=\d+$')
 RATE = 3
-
-
-def own_address():
-    """An address of this machine that is not loopback; None if it has none."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.connect(("192.0.2.1", 9))  # RFC 5737; connecting sends nothing
-            address = probe.getsockname()[0]
-        except OSError:
-            return None
-    return None if address.startswith("127.") else address
+ADDRESS = "192.0.2.1"  # RFC 5737; only the test's own network namespace has it.
 
 
 @pytest.fixture
@@ -33,13 +22,9 @@ def limited(make_daemon):
 @pytest.fixture
 def limited_by_address(make_daemon):
     """Starts a vcpd on an address that a limit for addresses holds for: loopback is exempt."""
-    address = own_address()
-    if address is None:
-        pytest.skip("this machine has no address but loopback")
-
     def start(*arguments):
         daemon = make_daemon(args=["--behind-proxy", *arguments])
-        daemon.host = address
+        daemon.host = ADDRESS
         return daemon.start()
 
     return start
@@ -80,6 +65,7 @@ def test_one_token_does_not_use_up_another_ones_rate(limited):
     status(other.get("tasks"), 200)
 
 
+@pytest.mark.address(ADDRESS)
 def test_an_address_beyond_its_rate_is_refused_with_and_without_a_token(limited_by_address):
     daemon = limited_by_address("--rate-per-address", RATE)
     answers = exhaust(daemon.anonymous, "health")

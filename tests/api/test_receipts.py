@@ -3,7 +3,6 @@
 
 import hashlib
 import json
-import os
 import pathlib
 import shutil
 import subprocess
@@ -209,19 +208,17 @@ def test_a_log_without_its_key_is_not_gone_on_with(make_daemon, tmp_path, names)
 
 # --- clients that are not ours --------------------------------------------------------------------
 
-PEER = pathlib.Path(__file__).parent.parent / "log" / "peers" / "sumdb"
+PEERS = pathlib.Path(__file__).parent.parent / "log" / "peers"
 
 
 @pytest.fixture(scope="module")
 def sumdb(tmp_path_factory):
     """Go's own packages for such logs, as a program that checks a copy of one."""
-    if not shutil.which("go"):
-        pytest.skip("there is no Go")
     program = tmp_path_factory.mktemp("go") / "sumdb"
-    built = subprocess.run(["go", "build", "-o", program, "."], cwd=PEER, capture_output=True,
-                           env=os.environ | {"GOPROXY": "off", "GOTOOLCHAIN": "local"})
-    if built.returncode != 0:
-        pytest.skip("its modules are not there")
+    built = subprocess.run([PEERS / "build", "sumdb", program], capture_output=True, text=True)
+    if built.returncode == 77:
+        pytest.skip("no recent Go")
+    assert built.returncode == 0, built.stderr
     return program
 
 

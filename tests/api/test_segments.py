@@ -145,6 +145,7 @@ def test_old_nodes_get_no_segments(client, make_node):
 
 # --- real nodes -----------------------------------------------------------------------------------
 
+@pytest.mark.clock
 def test_a_run_outlives_its_nodes_and_a_lie(start_daemon, start_node, wat):
     """Twelve segments under a quorum of two, on nodes that come and go. The one that is played lies
     about the state after its third segment."""

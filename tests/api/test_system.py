@@ -10,6 +10,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import TIME, ok, problem, status
 from harness.node import FakeNode
+from harness.packages import CACHE, installed, run
 
 STATS = {"total_nodes", "healthy_nodes", "total_tasks", "pending_tasks", "running_tasks",
          "completed_tasks", "failed_tasks", "avg_health_score", "total_compute_capacity"}
@@ -70,16 +71,15 @@ def test_metrics_have_types_and_a_latency_histogram(server):
 
 
 @pytest.fixture(scope="module")
-def promtool(tmp_path_factory):
+def promtool():
     """Prometheus's own checker, out of Debian's package if it is not installed."""
     found = shutil.which("promtool")
     if found:
         return found
-    place = tmp_path_factory.mktemp("promtool")
-    fetched = subprocess.run("apt-get download prometheus && dpkg-deb --extract prometheus*.deb .",
-                             shell=True, cwd=place, capture_output=True, check=False, timeout=120)
-    if fetched.returncode != 0:
-        pytest.skip(f"no promtool: {fetched.stderr[-300:]}")
+    # Debian 12 has it in the package of the server, Debian 13 in its own.
+    package = "promtool" if run("apt-cache", "show", "promtool").stdout else "prometheus"
+    place = installed(CACHE / "promtool", ["promtool"], ["apt-get", "download", package],
+                      ["sh", "-c", "dpkg-deb --extract ./*.deb . && rm ./*.deb"])
     return place / "usr" / "bin" / "promtool"
 
 

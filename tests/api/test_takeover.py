@@ -4,10 +4,10 @@
 import signal
 import threading
 import time
-from pathlib import Path
 
 import pytest
 
+import ambient_vcp
 from harness import modules, tasks
 from harness.expect import ok, problem
 from harness.programs import Daemon, NodeAgent
@@ -66,6 +66,7 @@ def test_who_stands_by_says_so_and_where_the_leader_is(pair):
     assert "vcp_leads 1" in pair.leader.admin.get("/metrics").body.decode()
 
 
+@pytest.mark.clock
 def test_everything_acknowledged_is_there_within_ten_seconds_of_a_kill(pair):
     pair.token_of_all = pair.leader.admin_token
     module_id = tasks.upload(pair.leader.admin, modules.echo())
@@ -110,6 +111,7 @@ def test_who_was_stopped_past_its_term_answers_nothing_from_old_state(pair):
     eventually(lambda: stands_by_for(old, pair.leader), "the old leader stands by")
 
 
+@pytest.mark.clock
 def test_a_leader_that_is_told_to_stop_is_followed_at_once(pair):
     assert pair.leader.terminate() == 0
     pair.taken_over()
@@ -163,9 +165,7 @@ def test_nodes_and_clients_that_know_both_find_the_leader(pair, programs, tmp_pa
     programs.end(agent)
 
 
-def test_the_python_package_finds_the_leader(pair, monkeypatch):
-    monkeypatch.syspath_prepend(Path(__file__).parents[2] / "clients" / "python" / "src")
-    ambient_vcp = pytest.importorskip("ambient_vcp")
+def test_the_python_package_finds_the_leader(pair):
     both = f"{pair.other.url}, {pair.leader.url}"
     with ambient_vcp.Mesh(both, pair.leader.admin_token, ca_file=pair.ca_file) as mesh:
         assert len(mesh.nodes()) == 0

@@ -161,6 +161,7 @@ def test_a_time_that_is_none_is_refused(client, given):
 
 # --- real programs ------------------------------------------------------------------------------
 
+@pytest.mark.clock
 def test_a_real_node_sends_the_log_of_a_program_that_runs(client, real_node):
     del real_node
     task = tasks.submit(client, tasks.upload(client, modules.slow_log("begun", "done")))
@@ -170,6 +171,7 @@ def test_a_real_node_sends_the_log_of_a_program_that_runs(client, real_node):
         assert written(stream.take(2)) == "done"
 
 
+@pytest.mark.clock
 def test_the_command_line_follows(vcp, server, real_node):
     del real_node
     module = tasks.upload(server.admin, modules.slow_log("one", "two"))

@@ -260,6 +260,7 @@ def test_what_is_anothers_is_404(server, owner, command, names):
     assert other.items("tasks") == []
 
 
+@pytest.mark.clock
 def test_waiting_returns_when_the_time_is_up(owner, command):
     task = tasks.park(owner, command)["task_id"]
     begun = time.monotonic()
@@ -267,6 +268,7 @@ def test_waiting_returns_when_the_time_is_up(owner, command):
     assert 0.9 < time.monotonic() - begun < 10
 
 
+@pytest.mark.clock
 def test_waiting_returns_when_the_task_ends(client, node):
     lease = node.leased(client)
     answers = []
@@ -283,6 +285,7 @@ def test_waiting_returns_when_the_task_ends(client, node):
     assert [answer.json()["status"] for answer in answers] == ["completed"] * 4
 
 
+@pytest.mark.clock
 def test_waiting_for_what_has_ended_does_not_wait(client, node):
     lease = node.leased(client)
     status(node.result(lease), 200)

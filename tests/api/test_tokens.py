@@ -163,6 +163,7 @@ def test_others_neither_list_nor_revoke(server, role):
     problem(server.role(role).delete("tokens/none"), 403, 404)
 
 
+@pytest.mark.clock
 def test_an_expired_token_is_401(server):
     made = make(server, role="reader", expires_at=at(2))
     assert TIME.match(made["expires_at"])

@@ -4,26 +4,22 @@
 import shutil
 
 import pytest
+from selenium import webdriver
+from selenium.common.exceptions import StaleElementReferenceException
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.support.ui import Select
 
 from .wait import eventually
-
-try:
-    from selenium import webdriver
-    from selenium.common.exceptions import StaleElementReferenceException
-    from selenium.webdriver.chrome.service import Service
-    from selenium.webdriver.common.by import By
-    from selenium.webdriver.support.ui import Select
-except ImportError:
-    webdriver = None
 
 PHONE = (360, 740)
 
 
 def start_browser():
-    """Chromium without a window, driven by its own driver; a skip where they are not installed."""
+    """Starts Chromium without a window."""
     driver = shutil.which("chromedriver")
-    if webdriver is None or driver is None:
-        pytest.skip("there is no Chromium with its driver: scripts/install-dependencies --all")
+    if driver is None:
+        pytest.fail("chromedriver is missing: run scripts/install-dependencies")
     options = webdriver.ChromeOptions()
     for argument in ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage",
                      "--window-size=1280,900"]:
