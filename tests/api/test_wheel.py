@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Python package as people install it: from a wheel, and from a git repository.
+"""The Python package as people install it: from a wheel, a source distribution and Git.
 
-What it needs, and Flower, comes from PyPI, once; where that cannot be had, the tests are skipped.
+What it needs, and Flower, comes from PyPI, once.
 """
 
 import sys
@@ -10,20 +10,22 @@ from pathlib import Path
 import pytest
 
 from harness import modules
-from harness.packages import CACHE, installed, run
+from harness.packages import CACHE, installed, locked, run, succeed
 
 ROOT = Path(__file__).parent.parent.parent
 SESSION = Path(__file__).parent / "clients" / "installed_package.py"
-NEEDED = ["pip>=24", "hatchling", "httpx", "cryptography", "tqdm", "numpy", "safetensors",
-          "flwr==1.42.0"]
+NEEDED = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.28.1", "cryptography==50.0.2",
+          "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0", "flwr==1.42.0"]
 
 
 @pytest.fixture(scope="session")
 def python():
     """A Python that has what the package needs, but not the package."""
     place = CACHE / "package"
-    return installed(place, NEEDED, [sys.executable, "-m", "venv", "."],
-                     [place / "bin" / "pip", "install", "--quiet", *NEEDED]) / "bin" / "python"
+    installed(place, NEEDED, [sys.executable, "-m", "venv", "."],
+              [place / "bin" / "pip", "install", "--quiet", *NEEDED])
+    with locked(place):  # The tests install the package there.
+        yield place / "bin" / "python"
 
 
 def pip(python, *arguments):
@@ -37,6 +39,11 @@ def works(python, daemon):
     assert ran.returncode == 0 and ran.stdout.endswith("works\n"), ran.stdout + ran.stderr
 
 
+def installed_version(python):
+    code = "from importlib.metadata import version; print(version('ambient-vcp'))"
+    return succeed(python, "-I", "-c", code).strip()
+
+
 @pytest.fixture
 def daemon(start_daemon):
     return start_daemon(args=["--local-slots", 2])
@@ -48,6 +55,16 @@ def test_a_wheel_works(python, daemon, tmp_path):
     [wheel] = tmp_path.glob("ambient_vcp-*-py3-none-any.whl")
     pip(python, "install", "--no-deps", "--force-reinstall", wheel)
     works(python, daemon)
+    assert installed_version(python) == daemon.anonymous.get("health").json()["version"]
+
+
+def test_a_source_distribution_works_away_from_the_checkout(python, daemon, tmp_path):
+    succeed(python, "-m", "hatchling", "build", "--target", "sdist", "--directory", tmp_path,
+            cwd=ROOT / "clients" / "python")
+    [archive] = tmp_path.glob("ambient_vcp-*.tar.gz")
+    pip(python, "install", "--no-deps", "--no-build-isolation", "--force-reinstall", archive)
+    works(python, daemon)
+    assert installed_version(python) == daemon.anonymous.get("health").json()["version"]
 
 
 def test_a_git_repository_works(python, daemon):

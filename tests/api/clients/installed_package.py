@@ -3,13 +3,13 @@
 
 import sys
 import threading
-from importlib.metadata import version
 from pathlib import Path
 
-import ambient_vcp
 import numpy as np
-from ambient_vcp import Mesh, fl, flower
 from flwr.client import NumPyClient
+
+import ambient_vcp
+from ambient_vcp import Mesh, fl, flower
 
 ROUNDS = 12
 
@@ -64,7 +64,6 @@ def learn(mesh, url):
 def main(url, token, echo):
     assert Path(sys.prefix) in Path(ambient_vcp.__file__).parents, ambient_vcp.__file__
     assert (Path(ambient_vcp.__file__).parent / "py.typed").exists()
-    assert version("ambient-vcp")
     with Mesh(url, token) as mesh:
         answer = mesh.run(echo.encode(), input="hello")
         assert answer.text == "hello"
