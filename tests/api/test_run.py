@@ -107,3 +107,22 @@ def test_bad_arguments_are_named(run, arguments, words):
     assert refused.returncode in (1, 2), refused
     for word in words:
         assert word in refused.stderr.decode(), refused
+
+
+@pytest.mark.parametrize("flag, number", [
+    ("--gas", "1e9"), ("--memory-mb", "1e2"), ("--output-bytes", "2.5e3"), ("--out-mb", "1e1"),
+    ("--max-time-sec", "1e2"), ("--seed", "1e3")])
+def test_run_and_submit_take_the_same_numbers(run, vcp, wat, flag, number):
+    ran = run(modules.echo(), "--out", "results", flag, number)
+    assert ran.returncode == 0, ran
+    submitted = vcp("submit", wat(modules.echo()), "--no-wait", flag, number)
+    assert submitted.returncode == 0, submitted
+    for wrong in ("1.5", "1e-3", "-1", "1e30"):
+        assert run(modules.echo(), "--out", "results", f"{flag}={wrong}").returncode == 2, wrong
+        assert vcp("submit", wat(modules.echo()), f"{flag}={wrong}").returncode == 2, wrong
+
+
+def test_a_limit_with_an_exponent_has_its_value(run):
+    assert run(modules.echo(), "--output-bytes", "1e1", stdin=b"x" * 10).returncode == 0
+    refused = run(modules.echo(), "--output-bytes", "1e1", stdin=b"x" * 11)
+    assert refused.returncode == 1 and b"output_too_large" in refused.stderr, refused

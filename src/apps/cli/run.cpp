@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "cli/cache_directory.hpp"
+#include "cli/count_option.hpp"
 #include "cli/files.hpp"
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
@@ -36,7 +37,7 @@ struct RunArguments {
   std::uint64_t gas = UINT64_MAX;
   std::uint64_t memory_mb = 256;
   std::uint64_t output_bytes = std::uint64_t{64} << 20;
-  std::uint64_t max_time_sec = 3'600;
+  std::uint32_t max_time_sec = 3'600;
 };
 
 /// The program in machine code, which is kept for the next time.
@@ -156,19 +157,20 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
   auto* out = verb->add_option("--out", arguments->out,
                                "folder for the files that the program writes below /out")
                   ->type_name("FOLDER");
-  verb->add_option("--out-mb", arguments->out_mb, "limit on those files together")
+  add_count(*verb, "--out-mb", arguments->out_mb, "limit on those files together")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 20))
       ->needs(out)
       ->capture_default_str();
-  verb->add_option("--seed", arguments->seed, "seed of the program's random numbers")
+  add_count(*verb, "--seed", arguments->seed, "seed of the program's random numbers")
       ->capture_default_str();
-  verb->add_option("--gas", arguments->gas, "instruction limit (default: none)")->default_str("");
-  verb->add_option("--memory-mb", arguments->memory_mb, "memory limit in MiB")
+  add_count(*verb, "--gas", arguments->gas, "instruction limit, such as 1e12 (default: none)")
+      ->default_str("");
+  add_count(*verb, "--memory-mb", arguments->memory_mb, "memory limit in MiB")
       ->check(CLI::Range(1U, 4096U))
       ->capture_default_str();
-  verb->add_option("--output-bytes", arguments->output_bytes, "limit on the output, in bytes")
+  add_count(*verb, "--output-bytes", arguments->output_bytes, "limit on the output, in bytes")
       ->capture_default_str();
-  verb->add_option("--max-time-sec", arguments->max_time_sec, "time limit in seconds")
+  add_count(*verb, "--max-time-sec", arguments->max_time_sec, "time limit in seconds")
       ->capture_default_str();
   commands.push_back({verb, [arguments, compiler](Session&) { return run(*arguments, compiler); }});
 }

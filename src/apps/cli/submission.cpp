@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/count_option.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 
@@ -140,15 +141,6 @@ void write_limits(json::Writer& writer, const Submission& submission) {
   writer.end_object();
 }
 
-/// Of a count that is written as people write large ones, such as 1e13. What is none is left as it
-/// is, to be refused.
-std::string to_digits(const std::string& text) {
-  json::Document document;
-  const auto value = document.parse(text);
-  const auto count = value ? value->as_uint64() : std::nullopt;
-  return count ? std::to_string(*count) : text;
-}
-
 }  // namespace
 
 void declare(CLI::App& app, Submission& task) {
@@ -162,8 +154,8 @@ void declare(CLI::App& app, Submission& task) {
                  "prove the input with this circuit, instead of running a module")
       ->type_name("CIRCUIT")
       ->excludes(module);
-  app.add_option("--segments", task.segments,
-                 "run it in up to N parts, which keep their state below /state")
+  add_count(app, "--segments", task.segments,
+            "run it in up to N parts, which keep their state below /state")
       ->check(CLI::Range(1, 100'000));
   declare_options(app, task);
 }
@@ -181,19 +173,16 @@ void declare_options(CLI::App& app, Submission& task) {
   add_list("--env", task.env, "K=V, an environment variable for the program; can be repeated");
   app.add_option("--verify", task.verify, "how the result is verified")
       ->type_name("{none,quorum,recheck,auto}");
-  const auto add_count = [&app](const char* name, auto& count, const char* help) {
-    app.add_option(name, count, help)->transform(to_digits);
-  };
-  add_count("--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
-  add_count("--memory-mb", task.memory_mb, "memory limit in MiB");
-  add_count("--output-bytes", task.output_bytes, "limit on the output, in bytes");
+  add_count(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
+  add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");
+  add_count(app, "--output-bytes", task.output_bytes, "limit on the output, in bytes");
   add_list("--file-from", task.files_from,
            "[NAME=]TASK/PATH for a file that another task writes below /out, or NAME=ID for all "
            "files of a task or set; can be repeated");
-  app.add_option("--out-mb", task.out_mb,
-                 "keep the files that the program writes below /out, up to this many megabytes")
+  add_count(app, "--out-mb", task.out_mb,
+            "keep the files that the program writes below /out, up to this many megabytes")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
-  app.add_option("--max-time-sec", task.max_time_sec, "time limit in seconds")
+  add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
       ->capture_default_str();
   app.add_option("--nodes", task.nodes, "run on this many nodes at once")->capture_default_str();
   app.add_flag("--gpu", task.gpu, "only on nodes with a GPU");
@@ -217,8 +206,8 @@ void declare_options(CLI::App& app, Submission& task) {
   add_list("--after", task.after, "wait for this task or set to end first; can be repeated");
   app.add_option("--after-failure", task.after_failure, "what to do if that does not complete")
       ->type_name("{cancel,run}");
-  app.add_option("--seed", task.seed,
-                 "number that its random numbers follow from (default: its id, or 0 with --reuse)");
+  add_count(app, "--seed", task.seed,
+            "number that its random numbers follow from (default: its id, or 0 with --reuse)");
   app.add_flag("--reuse", task.reuse, "accept the result of an equal task that has completed");
 }
 
