@@ -19,10 +19,10 @@ constexpr std::string_view kNative =
     "this is a program for another machine, not WebAssembly: compile it for wasm32-wasip1";
 constexpr std::string_view kScript =
     "this is a script, not WebAssembly: submit its interpreter, compiled for wasm32-wasip1, with "
-    "the script as its input";
+    "the script as a file, as in `vcp submit python fit.py`";
 constexpr std::string_view kText =
     "this is text, not WebAssembly: compile a program for wasm32-wasip1; for a script, submit its "
-    "interpreter with the script as its input";
+    "interpreter with the script as a file";
 
 constexpr std::array kFormats{
     Format{"\x1f\x8b", kCompressed},          // gzip
