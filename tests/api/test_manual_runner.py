@@ -2,6 +2,7 @@
 """The runner of the manual's examples notices what a reader would notice."""
 
 import pytest
+
 from manual import pages
 from manual.shell import Shell
 
@@ -32,6 +33,8 @@ def test_a_wrong_marker_is_refused(marker):
     ("100 the", "101 the", False),
     ("100 the", "100 the\n69 or", False),
     ("a\nb", "a b", False),
+    ("OK", "vcp: running: n1 is still compiling\n\x1b[32mOK\x1b[0m", True),
+    ("OK", "vcp: trap: unreachable\nOK", False),
     ("019c13f0-7a52-7000-8f4e-2d6a51b0c9e1", "01a20f77-0000-7000-8000-000000000000", True),
     ("019c13f0-7a52-7000-8f4e-2d6a51b0c9e1", "none", False),
     ("at 2026-01-31T09:30:00.250Z", "at 2030-02-01T00:00:00.000Z", True),

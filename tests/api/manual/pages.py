@@ -14,8 +14,8 @@ In a `console` block, a line that begins with `$ ` is a command, and the lines u
 command are what it prints, on standard output and standard error together.
 
 In shown output, `…` stands for any omitted text. Ids, times and durations match any other of the
-same shape (see SHAPES). The amount of white space does not matter, and JSON may be broken into
-lines. Everything else must be as shown.
+same shape (see SHAPES). Colours, vcp's progress notes and the amount of white space do not matter,
+and JSON may be broken into lines. Everything else must be as shown.
 """
 
 import re
@@ -36,6 +36,8 @@ SHAPES = [
     r'_ms":\d+(?:\.\d+)?',  # a duration in JSON
     r"^id: \d+$",  # the id of a server-sent event
 ]
+# Colours, and the notes that vcp prints only if a machine is slow enough to keep it waiting.
+IGNORED = re.compile(r"\x1b\[[0-9;]*m|^vcp: (?:pending|running|verifying)\b.*\n", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -95,6 +97,7 @@ def commands(block):
 def matches(shown, real, language="text"):
     """Tells whether `real` is the output that a page shows as `shown`."""
     def tidy(text):
+        text = IGNORED.sub("", text)
         if language == "json":
             return re.sub(r"\s*\n\s*", "", text).strip()
         return "\n".join(" ".join(line.split()) for line in text.strip().splitlines())

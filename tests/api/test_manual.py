@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The manual's examples run and print what it shows: the pages that need no download or build.
+
+manual/pages.py describes the markers with which a page says how to run a block.
+"""
+
+import re
+
+import pytest
+
+from harness import models, zk
+from manual import contents, mentions, pages
+from manual.pages import ROOT
+from manual.reader import Reader
+
+USER_PAGES = contents.QUICK + contents.SLOW + contents.OPERATIONS
+SOURCE_PATH = re.compile(r"(?<![\w/.-])(?:bench|clients|deploy|examples|include|scripts|src|tests)"
+                         r"/[\w/.*-]*[\w*]")
+
+
+@pytest.fixture
+def reader(programs, start_daemon, start_node, tmp_path):
+    return Reader(programs, start_daemon(), start_node, tmp_path)
+
+
+def prepare_rest(reader):
+    reader.has_programs("report")
+    reader.has_circuit()
+    for name in ("proof.json", "public.json"):
+        reader.has(name, zk.file("product", name))
+    reader.has("first.safetensors", models.model(w=[0, 0]))
+    reader.has("update.safetensors", models.model(w=[1, 2]))
+
+
+PREPARE = {"README.md": lambda reader: reader.has_python_package(), "docs/rest.md": prepare_rest}
+
+
+def has_examples(page):
+    return any(block.marker != "not run" for block in pages.blocks(page))
+
+
+@pytest.mark.parametrize("page", list(filter(has_examples, contents.QUICK)))
+def test_the_examples_work(reader, page):
+    if page in PREPARE:
+        PREPARE[page](reader)
+    reader.follow(page)
+
+
+def test_every_page_is_tested_or_about_internals():
+    found = [str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")]
+    listed = [page for page in USER_PAGES + contents.INTERNALS if page.startswith("docs/")]
+    assert sorted(found) == sorted(listed), "put each page on one list in manual/contents.py"
+
+
+@pytest.mark.parametrize("page", contents.QUICK + contents.SLOW)
+def test_every_block_is_run_or_marked(page):
+    blocks = pages.blocks(page)
+    for block in blocks:
+        if block.marker == "file":
+            name = block.argument.split("/")[0].removesuffix(".cpp")
+            assert any(name in later.text for later in blocks
+                       if later.line > block.line and later.marker not in ("file", "not run")
+                       ), f"{block}: no later example uses {block.argument}"
+        elif block.marker != "not run":
+            assert block.language in ("sh", "console", "python"), f"{block}: not run or marked"
+
+
+@pytest.fixture(scope="module")
+def help_texts(programs):
+    return mentions.Help(programs)
+
+
+@pytest.mark.parametrize("page", USER_PAGES)
+def test_commands_in_the_text_exist(help_texts, page):
+    wrong = [f"{page}:{line}: `{' '.join(words)}` has no {', '.join(unknown)}"
+             for line, words in mentions.mentioned(page)
+             if (unknown := help_texts.unknown_in(words))]
+    assert not wrong, "\n".join(wrong)
+
+
+@pytest.mark.parametrize(("command", "unknown"), [
+    ("vcp tasks output ID [-o FILE]", []), ("vcp tasks outptu ID", ["outptu"]),
+    ("vcp submit python fit.py --fiel data.csv", ["--fiel"]), ("vcpd --data", ["--data"])])
+def test_a_command_that_does_not_exist_is_noticed(help_texts, command, unknown):
+    assert help_texts.unknown_in(command.split()) == unknown
+
+
+@pytest.mark.parametrize("page", USER_PAGES)
+def test_files_that_a_page_names_exist(programs, page):
+    """Covers the paths in blocks that are not run, and in the text."""
+    text = (ROOT / page).read_text(encoding="utf-8")
+    missing = [path for path in SOURCE_PATH.findall(text) if not any(ROOT.glob(path))
+               and not path.endswith("python.wasm")]  # The interpreter's build script makes it.
+    missing += [path for path in re.findall(r"build/release/(examples/[\w.]*\w)", text)
+                if not (programs.bin_dir.parent / path).exists()]
+    assert not missing
