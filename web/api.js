@@ -5,12 +5,18 @@ const kTokenKey = "vcp.token";
 
 export const token = {
   get: () => sessionStorage.getItem(kTokenKey),
+  /** @param {string} text */
   set: (text) => sessionStorage.setItem(kTokenKey, text),
   forget: () => sessionStorage.removeItem(kTokenKey),
 };
 
 // What the server refused, or that it did not answer: then `status` is 0.
 export class Problem extends Error {
+  /**
+   * @param {number} status
+   * @param {string} detail
+   * @param {Api.Problem["errors"]} errors
+   */
   constructor(status, detail, errors = []) {
     super(detail);
     this.status = status;
@@ -18,21 +24,45 @@ export class Problem extends Error {
   }
 }
 
+/**
+ * Returns the message of something that was thrown.
+ * @param {unknown} error
+ */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
+/**
+ * Returns the status with which the server refused a request, or 0 for any other error.
+ * @param {unknown} error
+ */
+export const statusOf = (error) => (error instanceof Problem ? error.status : 0);
+
+/** @typedef {Record<string, string | number | null | undefined>} Query Empty values are not sent. */
+
+/** @param {(string | number)[]} parts */
 export const path = (...parts) => parts.map(encodeURIComponent).join("/");
 
+/**
+ * Sends a request to a path below /api/v1. Throws a Problem unless it succeeds.
+ * @param {string} method
+ * @param {string} target
+ * @param {RequestInit & {query?: Query}} [options]
+ */
 export async function request(method, target, { query, headers, ...options } = {}) {
   const fields = new Headers(headers);
   if (token.get()) fields.set("Authorization", `Bearer ${token.get()}`);
-  const asked = Object.entries(query ?? {}).filter(([, value]) => value);
+  const asked = Object.entries(query ?? {}).flatMap(([name, value]) =>
+    value ? [[name, String(value)]] : [],
+  );
   const suffix = asked.length ? `?${new URLSearchParams(asked)}` : "";
   let answer;
   try {
     answer = await fetch(`/api/v1/${target}${suffix}`, { method, headers: fields, ...options });
   } catch (error) {
-    if (error.name === "AbortError") throw error;
+    if (error instanceof DOMException && error.name === "AbortError") throw error;
     throw new Problem(0, "The server does not respond.");
   }
   if (answer.ok) return answer;
+  /** @type {Partial<Api.Problem>} */
   const problem = await answer.json().catch(() => ({}));
   throw new Problem(
     answer.status,
@@ -41,10 +71,24 @@ export async function request(method, target, { query, headers, ...options } = {
   );
 }
 
+/**
+ * @template T
+ * @param {string} target
+ * @param {Query} [query]
+ * @param {RequestInit} [options]
+ * @returns {Promise<T>}
+ */
 export async function get(target, query, options) {
   return (await request("GET", target, { query, ...options })).json();
 }
 
+/**
+ * @template T
+ * @param {string} target
+ * @param {unknown} [body]
+ * @param {RequestInit} [options]
+ * @returns {Promise<T>}
+ */
 export async function post(target, body, options) {
   const sent =
     body === undefined

@@ -5,13 +5,23 @@ import { make } from "./dom.js";
 
 const kSvg = "http://www.w3.org/2000/svg";
 
+/**
+ * @param {string} tag
+ * @param {Record<string, string>} attributes
+ */
 function shape(tag, attributes) {
   const element = document.createElementNS(kSvg, tag);
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
   return element;
 }
 
-// One path for all bars of a series, `width` slots wide, ending at the right.
+/**
+ * Draws all bars of a series as one path, `slots` wide and aligned to the right.
+ * @param {number[]} values
+ * @param {number} highest
+ * @param {number} slots
+ * @param {string} kind
+ */
 function bars(values, highest, slots, kind) {
   const left = slots - values.length;
   const path = values
@@ -22,8 +32,16 @@ function bars(values, highest, slots, kind) {
   return shape("path", { d: path, class: kind });
 }
 
-// `series` are {name, kind, values}, drawn one before the other; the first is the headline. `write`
-// makes text of a value, `begins[i]` is when slot i began.
+/**
+ * Draws a bar chart over time. The first series is drawn in front.
+ * @param {object} chart
+ * @param {string} chart.title
+ * @param {{name: string, kind: string, values: number[]}[]} chart.series
+ * @param {number} chart.slots
+ * @param {(value: number) => string} chart.write Formats a value.
+ * @param {number[]} chart.begins When each slot began, in milliseconds.
+ * @param {string} chart.total
+ */
 export function chart({ title, series, slots, write, begins, total }) {
   const highest = Math.max(...series.flatMap((each) => each.values), 0);
   const drawing = shape("svg", {
@@ -37,6 +55,7 @@ export function chart({ title, series, slots, write, begins, total }) {
     drawing.append(bars(each.values, highest || 1, slots, each.kind));
   }
   const value = make("span", { class: "soft" }, total);
+  /** @param {PointerEvent} event */
   const point = (event) => {
     const place = drawing.getBoundingClientRect();
     const slot = Math.floor(((event.clientX - place.left) / place.width) * slots);
@@ -68,13 +87,21 @@ export function chart({ title, series, slots, write, begins, total }) {
   );
 }
 
-// A value over rounds. `points` are {x, y}, in order.
+/** @typedef {{x: number, y: number}} Point */
+
+/**
+ * Draws a value over rounds. There must be at least one point, and the points must be in order.
+ * @param {{title: string, points: Point[]}} curve
+ */
 export function curve({ title, points }) {
+  /** @param {number} value */
   const write = (value) => (Number.isInteger(value) ? String(value) : value.toPrecision(3));
   const values = points.map(({ y }) => y);
   const [lowest, highest] = [Math.min(...values), Math.max(...values)];
-  const [first, last] = [points[0], points.at(-1)];
+  const [first, last] = [points[0], points[points.length - 1]];
+  /** @param {Point} point */
   const across = ({ x }) => (last.x === first.x ? 50 : (100 * (x - first.x)) / (last.x - first.x));
+  /** @param {Point} point */
   const up = ({ y }) => (highest === lowest ? 50 : 96 - (92 * (y - lowest)) / (highest - lowest));
   const drawing = shape("svg", {
     viewBox: "0 0 100 100",

@@ -1,22 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 // The reference: /openapi.json as a page, with a command for each route and a search.
 
-import { make } from "./dom.js";
+import { messageOf } from "./api.js";
+import { byId, make } from "./dom.js";
 import { exampleOf, signIn } from "./examples.js";
 
 const methods = ["get", "post", "put", "delete"];
 
+/** @param {string} text */
 const code = (text) => make("code", {}, text);
 
-// What stands between backticks becomes code.
+/**
+ * What stands between backticks becomes code.
+ * @param {string} [text]
+ */
 function prose(text) {
   return (text || "").split("`").map((part, i) => (i % 2 ? code(part) : part));
 }
 
+/** @param {HTMLElement[]} rows */
 function table(rows, kind = "plain") {
   return make("div", { class: "scroll" }, make("table", { class: kind }, make("tbody", {}, rows)));
 }
 
+/**
+ * @param {Content} head
+ * @param {Content[]} cells
+ */
 function row(head, ...cells) {
   return make(
     "tr",
@@ -28,18 +38,29 @@ function row(head, ...cells) {
 
 // --- Schemas
 
-const nameOf = (reference) => reference.split("/").pop();
+/** @param {string} reference */
+const nameOf = (reference) => reference.slice(reference.lastIndexOf("/") + 1);
 
+/** @param {string} reference */
 function schemaLink(reference) {
   const name = nameOf(reference);
   return make("a", { href: `#schema-${name}` }, name);
 }
 
+/**
+ * @param {Content[]} parts
+ * @param {string} separator
+ * @returns {Content[]}
+ */
 function joined(parts, separator) {
-  return parts.flatMap((part, i) => (i ? [separator, part] : [part])).flat();
+  return parts.flatMap((part, i) => (i ? [separator, part] : [part]));
 }
 
-// The type of a schema in a few words.
+/**
+ * The type of a schema in a few words.
+ * @param {OpenApi.Schema} schema
+ * @returns {Content[]}
+ */
 function typeOf(schema) {
   if (schema.$ref) return [schemaLink(schema.$ref)];
   if (schema.enum)
@@ -68,13 +89,17 @@ function typeOf(schema) {
   );
 }
 
-// What else bounds a value.
+/**
+ * What else bounds a value.
+ * @param {OpenApi.Schema} schema
+ */
 function boundsOf(schema) {
+  /** @type {Content[]} */
   const bounds = [];
+  /** @type {(least: number | undefined, greatest: number | undefined, unit: string) => void} */
   const range = (least, greatest, unit) => {
-    if (least === undefined && greatest === undefined) return;
     if (greatest !== undefined) bounds.push(`${least ?? "up"} to ${greatest}${unit}`);
-    else if (least > 0) bounds.push(`at least ${least}${unit}`);
+    else if (least !== undefined && least > 0) bounds.push(`at least ${least}${unit}`);
   };
   range(schema.minimum, schema.maximum, "");
   range(schema.minLength, schema.maxLength, " characters");
@@ -86,10 +111,15 @@ function boundsOf(schema) {
   return joined(bounds, ", ");
 }
 
+/** @param {Content[][]} parts */
 const paragraphs = (parts) =>
   parts.filter((part) => part.length > 0).map((part) => make("div", {}, part));
 
-// Rows for the members of an object, and for the members of what they hold.
+/**
+ * Rows for the members of an object, and for the members of what they hold.
+ * @param {OpenApi.Schema} schema
+ * @returns {HTMLElement[]}
+ */
 function memberRows(schema, prefix = "") {
   const required = schema.required || [];
   return Object.entries(schema.properties || {}).flatMap(([name, described]) => {
@@ -104,6 +134,7 @@ function memberRows(schema, prefix = "") {
   });
 }
 
+/** @param {[string, OpenApi.Schema]} entry */
 function schemaArticle([name, schema]) {
   const article = make(
     "article",
@@ -126,9 +157,11 @@ function schemaArticle([name, schema]) {
 
 // --- Operations
 
+/** @param {OpenApi.MediaTypes} [content] */
 function contentOf(content) {
   return joined(
     Object.entries(content || {}).map(([type, { schema }]) => {
+      /** @type {Content[]} */
       const parts = [code(type)];
       if (schema?.$ref) parts.push(" ", schemaLink(schema.$ref));
       if (schema?.description) {
@@ -140,19 +173,25 @@ function contentOf(content) {
   );
 }
 
+/** @param {OpenApi.Operation} operation */
 function rolesOf(operation) {
   const roles = (operation.security || []).flatMap((each) => Object.values(each).flat());
   return roles.length ? ["For ", ...joined(roles.map(code), ", "), "."] : ["Needs no token."];
 }
 
+/** @param {OpenApi.Parameter} parameter */
 function parameterRow(parameter) {
   const name = [code(parameter.name), make("span", { class: "place" }, parameter.in)];
   const text = paragraphs([prose(parameter.description), boundsOf(parameter.schema)]);
   return row(name, typeOf(parameter.schema), text);
 }
 
+/**
+ * @param {OpenApi.Document} api
+ * @param {[string, OpenApi.Operation["responses"][string]]} entry
+ */
 function responseRow(api, [status, response]) {
-  const whole = response.$ref ? api.components.responses[nameOf(response.$ref)] : response;
+  const whole = "$ref" in response ? api.components.responses[nameOf(response.$ref)] : response;
   const headers = Object.keys(whole.headers || {}).map(code);
   return row(
     code(status),
@@ -162,8 +201,13 @@ function responseRow(api, [status, response]) {
   );
 }
 
-// What is answered when all goes well, and behind a click what else.
+/**
+ * What is answered when all goes well, and behind a click what else.
+ * @param {OpenApi.Document} api
+ * @param {OpenApi.Operation} operation
+ */
 function answersOf(api, { responses }) {
+  /** @param {string[]} statuses */
   const rows = (statuses) =>
     table(
       statuses.map((each) => responseRow(api, [each, responses[each]])),
@@ -178,6 +222,10 @@ function answersOf(api, { responses }) {
   ];
 }
 
+/**
+ * @param {OpenApi.Document} api
+ * @param {OpenApi.Route} route
+ */
 function operationArticle(api, { method, path, operation }) {
   const id = operation.operationId;
   const article = make(
@@ -207,25 +255,41 @@ function operationArticle(api, { method, path, operation }) {
   }
   article.append(make("h4", {}, "Answers"), ...answersOf(api, operation));
   const example = exampleOf({ method, path, operation });
-  if (example) article.append(make("h4", {}, "Try it"), command(example, operation.summary));
+  if (example) {
+    article.append(make("h4", {}, "Try it"));
+    if (example.note) article.append(make("p", { class: "note" }, prose(example.note)));
+    article.append(command(example.command, operation.summary));
+  }
   return article;
 }
 
-// A command with a button that copies it.
+/**
+ * A command with a button that copies it.
+ * @param {string} text
+ * @param {string} what
+ */
 function command(text, what) {
-  const copy = async ({ currentTarget }) => {
+  const copy = async () => {
     await navigator.clipboard.writeText(text);
-    currentTarget.textContent = "Copied";
+    button.textContent = "Copied";
   };
+  const button = make(
+    "button",
+    { type: "button", click: copy, "aria-label": `Copy: ${what}` },
+    "Copy",
+  );
   return make(
     "div",
     { class: "example" },
     make("pre", { tabindex: "0", "aria-label": "Command" }, text),
-    navigator.clipboard &&
-      make("button", { type: "button", click: copy, "aria-label": `Copy: ${what}` }, "Copy"),
+    navigator.clipboard && button,
   );
 }
 
+/**
+ * @param {OpenApi.Document} api
+ * @param {string} tag
+ */
 function operationsOf(api, tag) {
   return Object.entries(api.paths).flatMap(([path, item]) =>
     methods
@@ -236,6 +300,12 @@ function operationsOf(api, tag) {
 
 // --- The page
 
+/**
+ * @param {string} id
+ * @param {string} title
+ * @param {string} text
+ * @param {Content} articles
+ */
 function section(id, title, text, articles) {
   return make(
     "section",
@@ -246,6 +316,11 @@ function section(id, title, text, articles) {
   );
 }
 
+/**
+ * @param {string} title
+ * @param {string} id
+ * @param {HTMLElement[]} links
+ */
 function contentsOf(title, id, links) {
   return [
     make("h2", {}, make("a", { href: `#${id}` }, title)),
@@ -257,30 +332,30 @@ function contentsOf(title, id, links) {
   ];
 }
 
+/** @param {OpenApi.Document} api */
 function show(api) {
-  const main = document.getElementById("content");
-  const contents = document.getElementById("contents");
-  document
-    .getElementById("state")
-    .replaceWith(
-      make(
-        "p",
-        { class: "soft" },
-        "Version ",
-        api.info.version,
-        " · ",
-        make("a", { href: "/openapi.json" }, "openapi.json"),
-      ),
-      make("p", {}, prose(api.info.description)),
-      section(
-        "sign-in",
-        "Sign in",
-        "A request carries a token: `Authorization: Bearer TOKEN`. The administrator's is in `admin.token` " +
-          "in the server's data directory, `/var/lib/vcpd` where vcpd was installed as a package. " +
-          "The commands on this page work after these two lines:",
-        command(signIn(location.origin), "signing in"),
-      ),
-    );
+  const main = byId("content");
+  const contents = byId("contents");
+  byId("state").replaceWith(
+    make(
+      "p",
+      { class: "soft" },
+      "Version ",
+      api.info.version,
+      " · ",
+      make("a", { href: "/openapi.json" }, "openapi.json"),
+    ),
+    make("p", {}, prose(api.info.description)),
+    section(
+      "sign-in",
+      "Sign in",
+      "A request carries a token: `Authorization: Bearer TOKEN`. The administrator's is in `admin.token` " +
+        "in the server's data directory, `/var/lib/vcpd` where vcpd was installed as a package. " +
+        "The commands on this page work in bash after the two lines below, on a mesh that has a node. " +
+        "Each creates what it needs, changes nothing that was there before, and saves downloads in a new folder.",
+      command(signIn(location.origin), "signing in"),
+    ),
+  );
   for (const { name, description } of api.tags) {
     const operations = operationsOf(api, name);
     const id = `tag-${name}`;
@@ -323,7 +398,10 @@ function show(api) {
 
 // --- Search
 
-// What an article says of its own: the problems are nearly the same everywhere.
+/**
+ * What an article says of its own: the problems are nearly the same everywhere.
+ * @param {HTMLElement} article
+ */
 function ownText(article) {
   const parts = [...article.children].filter((part) => !part.matches("details, .example"));
   return parts
@@ -332,7 +410,10 @@ function ownText(article) {
     .toLowerCase();
 }
 
-// Leaves what has every word that is searched for.
+/**
+ * Leaves what has every word that is searched for.
+ * @param {string} text
+ */
 function search(text) {
   const words = text
     .toLowerCase()
@@ -344,20 +425,19 @@ function search(text) {
     article.hidden = !words.every((word) => content.includes(word));
     if (!article.hidden) found += 1;
   }
-  for (const link of document.querySelectorAll("#contents li a")) {
-    link.parentElement.hidden = document.getElementById(
-      decodeURIComponent(link.hash.slice(1)),
-    ).hidden;
+  for (const item of byId("contents").querySelectorAll("li")) {
+    const [link] = item.querySelectorAll("a");
+    item.hidden = byId(decodeURIComponent(link.hash.slice(1))).hidden;
   }
-  for (const part of document.querySelectorAll("main > section")) {
+  for (const part of byId("content").querySelectorAll("section")) {
     const articles = [...part.querySelectorAll("article")];
     part.hidden = words.length > 0 && articles.every((article) => article.hidden);
   }
-  document.getElementById("found").textContent = words.length ? `${found} found` : "";
+  byId("found").textContent = words.length ? `${found} found` : "";
 }
 
 function startSearch() {
-  const field = document.getElementById("search");
+  const field = /** @type {HTMLInputElement} */ (byId("search"));
   field.addEventListener("input", () => search(field.value));
   document.addEventListener("keydown", (event) => {
     if (event.key !== "/" || event.target === field) return;
@@ -366,18 +446,19 @@ function startSearch() {
   });
 }
 
-async function start() {
-  const answer = await fetch("/openapi.json").catch((error) => ({
-    ok: false,
-    status: error.message,
-  }));
-  if (answer.ok) {
-    show(await answer.json());
-    startSearch();
-  } else {
-    const state = document.getElementById("state");
-    state.textContent = `openapi.json could not be read: ${answer.status}`;
-  }
+/** @returns {Promise<OpenApi.Document>} */
+async function readDocument() {
+  const answer = await fetch("/openapi.json");
+  if (!answer.ok) throw new Error(String(answer.status));
+  return answer.json();
 }
 
-start();
+readDocument().then(
+  (api) => {
+    show(api);
+    startSearch();
+  },
+  (error) => {
+    byId("state").textContent = `openapi.json could not be read: ${messageOf(error)}`;
+  },
+);

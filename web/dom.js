@@ -1,22 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 // Elements, and how the page writes things. Text only ever becomes text, never markup.
 
-// make("a", {href, click: handler}, "text", element, [more]): null and false are left out.
+/**
+ * Creates an element: make("a", {href, click: handler}, "text", element, [more]).
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Record<string, Attribute>} attributes
+ * @param {Content[]} children
+ */
 export function make(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
     if (typeof value === "function") element.addEventListener(name, value);
     else if (value === true) element.setAttribute(name, "");
-    else if (value !== false && value != null) element.setAttribute(name, value);
+    else if (value !== false && value != null) element.setAttribute(name, String(value));
   }
-  element.append(...children.flat(Infinity).filter((child) => child != null && child !== false));
+  element.append(...flatten(children));
   return element;
 }
 
-// A button that cannot be clicked again while what it does is under way. If that fails, the page
-// tells of it.
+/**
+ * Returns content as a list that `append` and `replaceChildren` accept.
+ * @param {Content} content
+ * @returns {(Node | string)[]}
+ */
+export function flatten(content) {
+  if (Array.isArray(content)) return content.flatMap(flatten);
+  if (content == null || content === false || content === "") return [];
+  return [typeof content === "number" ? String(content) : content];
+}
+
+/**
+ * Returns an element that the document is known to have.
+ * @param {string} id
+ */
+export function byId(id) {
+  const element = document.getElementById(id);
+  if (!element) throw new Error(`The page has no element #${id}.`);
+  return element;
+}
+
+/**
+ * A button that cannot be clicked again while what it does is under way. If that fails, the page
+ * tells of it.
+ * @param {Content} label
+ * @param {() => unknown} act
+ */
 export function makeButton(label, act) {
-  const click = async ({ currentTarget: button }) => {
+  const click = async () => {
     button.disabled = true;
     try {
       await act();
@@ -24,27 +55,46 @@ export function makeButton(label, act) {
       button.disabled = false;
     }
   };
-  return make("button", { type: "button", click }, label);
+  const button = make("button", { type: "button", click }, label);
+  return button;
 }
 
+/** @type {WeakMap<Element, string>} */
 const shown = new WeakMap();
 const kFocusable = "a, button, input, select, summary, textarea";
 
-// Fills an element anew, unless `state` is what it shows already: so selected text stays selected.
+/** @param {Element} element */
+const focusable = (element) =>
+  /** @type {HTMLElement[]} */ ([...element.querySelectorAll(kFocusable)]);
+
+/**
+ * Fills an element anew, unless `state` is what it shows already: so selected text stays selected.
+ * @template State
+ * @param {Element} element
+ * @param {State} state
+ * @param {(state: State) => Content} render
+ */
 export function show(element, state, render) {
   const text = JSON.stringify(state);
   if (shown.get(element) === text) return;
   shown.set(element, text);
-  const focused = [...element.querySelectorAll(kFocusable)].indexOf(document.activeElement);
-  element.replaceChildren(...[render(state)].flat(Infinity).filter((child) => child));
-  if (focused >= 0) element.querySelectorAll(kFocusable)[focused]?.focus();
+  const focused = focusable(element).findIndex((each) => each.isSameNode(document.activeElement));
+  element.replaceChildren(...flatten(render(state)));
+  if (focused >= 0) focusable(element)[focused]?.focus();
 }
 
-// A table whose rows stay in place while what they show stays the same. `columns` are
-// {name, cell(item), aside}: those aside are left out on narrow screens.
+/**
+ * Creates a table whose rows stay in place as long as their items do not change.
+ * @template Item
+ * @param {string} label
+ * @param {Column<Item>[]} columns
+ * @param {(item: Item) => string | number} key
+ */
 export function makeTable(label, columns, key) {
   const body = make("tbody");
+  /** @type {Map<string | number, HTMLElement>} */
   const rows = new Map();
+  /** @param {Column<Item>} column */
   const kind = (column) => (column.aside ? "aside" : null);
   const heads = columns.map((column) =>
     make("th", { scope: "col", class: kind(column) }, column.name),
@@ -58,6 +108,10 @@ export function makeTable(label, columns, key) {
   );
   return {
     element: make("div", { class: "panel table" }, table, empty),
+    /**
+     * @param {Item[]} items
+     * @param {string} none The text for an empty table.
+     */
     show(items, none) {
       empty.textContent = none;
       empty.hidden = items.length > 0;
@@ -82,7 +136,7 @@ export function makeTable(label, columns, key) {
   };
 }
 
-// Pairs of a name and what stands for it; a pair without a value is left out.
+/** @param {Fact[]} pairs */
 export function facts(pairs) {
   return make(
     "dl",
@@ -93,10 +147,15 @@ export function facts(pairs) {
   );
 }
 
+/**
+ * @param {string} title
+ * @param {Content[]} children
+ */
 export function section(title, ...children) {
   return make("section", {}, make("h2", {}, title), ...children);
 }
 
+/** @param {string} name */
 export function state(name) {
   return make("span", { class: `state ${name}` }, name.replaceAll("_", " "));
 }
@@ -106,9 +165,12 @@ export function state(name) {
 const whole = new Intl.NumberFormat("en");
 const short = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 1 });
 
+/** @param {number} number */
 export const count = (number) => whole.format(number);
+/** @param {number} number */
 export const roughly = (number) => (number < 10_000 ? whole.format(number) : short.format(number));
 
+/** @param {number} size */
 export function bytes(size) {
   const units = ["bytes", "KiB", "MiB", "GiB", "TiB"];
   let unit = 0;
@@ -120,6 +182,7 @@ export function bytes(size) {
   return `${unit ? value.toFixed(1) : value} ${size === 1 ? "byte" : units[unit]}`;
 }
 
+/** @param {number} ms */
 export function duration(ms) {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   if (ms < 60_000) return `${(ms / 1_000).toFixed(1)} s`;
@@ -130,20 +193,26 @@ export function duration(ms) {
   return `${Math.floor(ms / 86_400_000)} days`;
 }
 
+/** @type {[seconds: number, unit: string][]} */
+const kLongUnits = [
+  [86_400, "d"],
+  [3_600, "h"],
+  [60, "min"],
+];
+
+/** @param {string} then */
 function distance(then) {
   const seconds = Math.round((Date.now() - Date.parse(then)) / 1_000);
   if (Math.abs(seconds) < 2) return "now";
-  const [size, unit] = [
-    [86_400, "d"],
-    [3_600, "h"],
-    [60, "min"],
-    [1, "s"],
-  ].find(([least]) => Math.abs(seconds) >= least);
+  const [size, unit] = kLongUnits.find(([least]) => Math.abs(seconds) >= least) ?? [1, "s"];
   const text = `${Math.floor(Math.abs(seconds) / size)} ${unit}`;
   return seconds < 0 ? `in ${text}` : `${text} ago`;
 }
 
-// A moment as the distance from now, which `tellTime` keeps right.
+/**
+ * A moment as the distance from now, which `tellTime` keeps right.
+ * @param {string} time
+ */
 export function ago(time) {
   return make(
     "time",
@@ -153,12 +222,16 @@ export function ago(time) {
 }
 
 export function tellTime() {
-  for (const element of document.querySelectorAll("time.ago")) {
+  for (const element of document.querySelectorAll("time")) {
     const text = distance(element.dateTime);
     if (element.textContent !== text) element.textContent = text;
   }
 }
 
-// Ids are long: their end tells those of tasks apart, their beginning those of hashes.
+/**
+ * Ids are long: their end tells those of tasks apart, their beginning those of hashes.
+ * @param {string} id
+ */
 export const shortId = (id) => `…${id.slice(-8)}`;
+/** @param {string} hash */
 export const shortHash = (hash) => hash.replace("sha256:", "").slice(0, 10);

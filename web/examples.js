@@ -1,30 +1,80 @@
 // SPDX-License-Identifier: Apache-2.0
-// A command for each route that works when it is pasted after `kSignIn`. What it changes or removes
-// it has made itself.
+// A bash command for each route, to be pasted after `signIn`. Readers paste these on meshes and in
+// folders that are in use, so a command changes only what it has created, and downloads with `save`.
+// tests/api/test_docs_examples.py runs them all.
 
+/** @param {string} origin */
 export const signIn = (origin) => `URL=${origin}
 AUTH="Authorization: Bearer $(cat vcp-data/admin.token)"`;
 
-const kJson = `-H 'Content-Type: application/json'`;
-const kSafetensors = `-H 'Content-Type: application/vnd.safetensors'`;
+// --- Lines of bash
+
 const kApi = "$URL/api/v1";
+const kPost = "-X POST";
+const kDelete = "-X DELETE";
+const kJson = "-H 'Content-Type: application/json'";
+const kLines = "-H 'Content-Type: application/x-ndjson'";
+const kWat = "-H 'Content-Type: text/wat'";
+const kSafetensors = "-H 'Content-Type: application/vnd.safetensors'";
+const kNewName = "NAME=example-$RANDOM-$RANDOM\n";
 
-// Takes the value of a member out of the JSON that comes.
-const member = (name) => `sed 's/.*"${name}":"\\([^"]*\\)".*/\\1/'`;
-const take = (variable, command, name) =>
-  `${variable}=$(curl -s -H "$AUTH" ${command} | ${member(name)})\n`;
-
-// In one line if that is short, else with an option a line.
-function call(target, ...options) {
-  const parts = [`curl -H "$AUTH" "${target}"`, ...options];
+/**
+ * Joins the parts of a command: on one line if that is short, otherwise one part per line.
+ * @param {string[]} parts
+ */
+function wrap(...parts) {
   const line = parts.join(" ");
   return line.length <= 90 ? line : parts.join(" \\\n  ");
 }
-const post = (target, ...options) => call(target, "-X POST", ...options);
-const json = (target, body) => call(target, kJson, `-d '${JSON.stringify(body)}'`);
 
-// The newest of a list.
-const newest = (list, name) => take("ID", `"${kApi}/${list}"`, name);
+/**
+ * Returns the request that an example is about.
+ * @param {string} path The path below /api/v1.
+ * @param {string[]} options
+ */
+const call = (path, ...options) => wrap(`curl -H "$AUTH" "${kApi}/${path}"`, ...options);
+
+/**
+ * Returns a request that only prepares the example, and prints nothing unless it fails.
+ * @type {typeof call}
+ */
+const prepare = (path, ...options) =>
+  `${wrap(`curl -fsS -o /dev/null -H "$AUTH" "${kApi}/${path}"`, ...options)}\n`;
+
+/**
+ * Returns a request that sets `variable` to a member of the response, or to nothing if it fails.
+ * @param {string} variable
+ * @param {string} member
+ * @param {string} path
+ * @param {string[]} options
+ */
+function take(variable, member, path, ...options) {
+  const request = wrap(`${variable}=$(curl -fsS -H "$AUTH" "${kApi}/${path}"`, ...options);
+  return `${request} |\n  sed -nE 's/.*"${member}":"?([^",}]*).*/\\1/p')\n`;
+}
+
+/**
+ * Returns a download. It goes into a new folder, so that it replaces no file, and -f keeps curl
+ * from saving an error as the content.
+ * @param {string} path
+ * @param {string} file
+ */
+const save = (path, file) =>
+  call(path, `-f -o "$(mktemp -d example-XXXXXX)/${file}" -w 'Saved %{filename_effective}\\n'`);
+
+/**
+ * Quotes a text for bash, which still expands each $VARIABLE and $(cat FILE) in it.
+ * @param {string} text
+ */
+const quote = (text) => `'${text.replace(/\$[A-Z]+|\$\(cat [\w.]+\)/g, `'"$&"'`)}'`;
+
+/** @param {object | string} body */
+const json = (body) => [
+  kJson,
+  `-d ${quote(typeof body === "string" ? body : JSON.stringify(body))}`,
+];
+
+// --- Tasks, sets, modules and blobs
 
 // (i32, i32) -> i32, which adds.
 const kAdd = "AGFzbQEAAAABBwFgAn9/AX8DAgEABwcBA2FkZAAACgkBBwAgACABags=";
@@ -36,61 +86,10 @@ const kTask = {
   args: [2, 40],
   requirements: kRequirements,
 };
+const kWait = "tasks?wait=60";
+const kEndedTask = take("ID", "task_id", kWait, ...json(kTask));
 const kParked = { ...kTask, requirements: { ...kRequirements, labels: { place: "nowhere" } } };
-
-const made = (list, body, name) =>
-  take("ID", `${kJson} -d '${JSON.stringify(body)}' "${kApi}/${list}"`, name);
-
-// A body in which "ID" is what the variable holds.
-const withId = (body) => `-d '${JSON.stringify(body).replaceAll('"ID"', `"'$ID'"`)}'`;
-
-const kSet = { name: "example", tasks: 1 };
-const kNewSet = made("sets", kSet, "set_id");
-
-const kNode = {
-  region: "here",
-  node_type: "compute",
-  labels: { example: "ID" },
-  capabilities: { bandwidth_mbps: 100, cpu_cores: 1, memory_gb: 1, gpu_available: false },
-};
-const register = (node) =>
-  `ID=example-$RANDOM\ncurl -s -o /dev/null -H "$AUTH" ${kJson} ${withId(node)} "${kApi}/nodes"\n`;
-const kRegistration = { node_id: "ID", ...kNode };
-const kNewNode = register(kRegistration);
-
-const kJob = {
-  name: "example",
-  rounds: 3,
-  strategy: { name: "fedavg" },
-  min_clients: 1,
-  round_timeout_sec: 600,
-};
-const kNewJob = made("fl/jobs", kJob, "job_id");
-const kModel = `printf '\\070\\0\\0\\0\\0\\0\\0\\0{"w":{"dtype":"F32","shape":[1],"data_offsets":[0,4]}}  \\0\\0\\0\\0' |\n  `;
-const kFirstModel = `${kModel}curl -s -o /dev/null -T - -H "$AUTH" ${kSafetensors} "${kApi}/fl/jobs/$ID/model"\n`;
-
-const kProgram = { format: "sp1", program_vkey: `0x00${"2a".repeat(31)}` };
-const kNewCircuit = made("circuits", kProgram, "circuit_id");
-const kProof = { proof: "0x00", public_values: "0x00" };
-// What snarkjs and circom write.
-const kOwnCircuit = take(
-  "ID",
-  `${kJson} -d @verification_key.json "${kApi}/circuits"`,
-  "circuit_id",
-);
-const kFiles = [
-  ["proving-key", "circuit.zkey"],
-  ["witness-generator", "circuit.wasm"],
-];
-const kCircuitFiles = Object.fromEntries(
-  kFiles.flatMap(([kind, file]) => {
-    const target = `${kApi}/circuits/$ID/${kind}`;
-    return [
-      [`put_circuits_id_${kind}`, kOwnCircuit + call(target, `-T ${file}`)],
-      [`get_circuits_id_${kind}`, kOwnCircuit + call(target, `-o ${file}`)],
-    ];
-  }),
-);
+const kParkedTask = take("ID", "task_id", "tasks", ...json(kParked));
 
 // A program that writes "hello" to a file.
 const kWriter = `(module
@@ -105,150 +104,286 @@ const kWriter = `(module
       (i64.const 64) (i64.const 0) (i32.const 0) (i32.const 8)))
     (i32.store (i32.const 0) (i32.const 16)) (i32.store (i32.const 4) (i32.const 5))
     (drop (call $write (i32.load (i32.const 8)) (i32.const 0) (i32.const 1) (i32.const 12)))))`;
-const kNewWriter = take(
-  "MODULE",
-  `-H 'Content-Type: text/wat' -d '${kWriter}' "${kApi}/modules"`,
-  "module_id",
-);
-const writing = (requirements) =>
-  withId({
-    task_type: "computation",
-    module_id: "MODULE",
-    limits: { files_bytes: 1000 },
-    requirements,
-  }).replace('"MODULE"', `"'$MODULE'"`);
-const kWritten = `${kNewWriter}ID=$(curl -s -H "$AUTH" ${kJson} ${writing(kRequirements)} "${kApi}/tasks?wait=10" | ${member("task_id")})\n`;
+const kNewWriter = take("MODULE", "module_id", "modules", kWat, `-d '${kWriter}'`);
+const kWriterTask = {
+  task_type: "computation",
+  module_id: "$MODULE",
+  limits: { files_bytes: 1000 },
+  requirements: kRequirements,
+};
+const kWritten = kNewWriter + take("ID", "task_id", kWait, ...json(kWriterTask));
 
-// A node's part: it takes the lease of a task that only it can run.
-const kForNode = { ...kRequirements, labels: { example: "ID" } };
-const lease = (
-  body,
-) => `TASK=$(curl -s -H "$AUTH" ${kJson} ${body} "${kApi}/tasks" | ${member("task_id")})
-EPOCH=$(curl -s -X POST -H "$AUTH" "${kApi}/nodes/$ID/leases?wait=5" | sed 's/.*"epoch":\\([0-9]*\\).*/\\1/')
-`;
-const kLease = kNewNode + lease(withId({ ...kTask, requirements: kForNode }));
+const kSet = { name: "example", tasks: 1 };
+const kNewSet = take("ID", "set_id", "sets", ...json(kSet));
+
+const kModule = [kWat, `-d '(module (func (export "answer") (result i32) i32.const 42))'`];
+const kNewModule = take("ID", "module_id", "modules", ...kModule);
+const kBlob = "--data-binary 'hello'";
+const kNewBlob = take("ID", "blob_id", "blobs", kBlob);
+
+// --- Nodes
+
+// A node cannot choose its tasks. To keep it from those of the mesh, it has the least memory that a
+// node may have, 64 MiB, and asks for one lease only when its own task waits at the top priority.
+const kNode = {
+  node_id: "$NAME",
+  region: "here",
+  node_type: "compute",
+  labels: { example: "$NAME" },
+  capabilities: { bandwidth_mbps: 100, cpu_cores: 1, memory_gb: 0.0625, gpu_available: false },
+};
+/** @param {object} node */
+const register = (node) => kNewName + take("ID", "node_id", "nodes", ...json(node));
+const kNewNode = register(kNode);
+
+/**
+ * Submits a task that only the example's node can run, and takes its lease.
+ * @param {{task_type: string, limits?: object}} task
+ */
+function lease(task) {
+  const own = {
+    ...task,
+    priority: 9,
+    limits: { ...task.limits, memory_mb: 16 },
+    requirements: { ...kRequirements, labels: kNode.labels },
+  };
+  return (
+    take("TASK", "task_id", "tasks", ...json(own)) +
+    take("EPOCH", "epoch", "nodes/$ID/leases?max=1&wait=60", kPost)
+  );
+}
+const kLease = kNewNode + lease(kTask);
 const kWriterLease =
-  kNewWriter +
-  register({ ...kRegistration, features: ["output_files"] }) +
-  lease(writing(kForNode));
-const kResult = `"epoch":'$EPOCH',"status":"ok","output":"WzQyXQ=="`;
+  kNewWriter + register({ ...kNode, features: ["output_files"] }) + lease(kWriterTask);
+const kResult = `"epoch":$EPOCH,"status":"ok","output":"WzQyXQ=="`;
+const kResultWithFile = `printf '{"node_id":"%s","epoch":%s,"status":"ok","output":"","files":[{"path":"a.txt","size":5}]}\\nhello' "$ID" "$EPOCH" |\n  `;
 
-const kExamples = {
-  ...kCircuitFiles,
-  get_proofs_id: `ID=$(curl -s -H "$AUTH" "${kApi}/tasks" | grep -o '"proof_id":"[^"]*' | head -n 1 | cut -d '"' -f 4)\n${call(`${kApi}/proofs/$ID`)}`,
-  get_events: `${call(`${kApi}/events`, "-N")}`,
-  get_backup: call(`${kApi}/backup`, "-o vcp-backup.tar"),
-  get_log_tile_path___: 'curl "$URL/log/tile/0/000.p/1" | base64',
+// --- Federated learning
+
+const kJob = {
+  name: "example",
+  rounds: 3,
+  strategy: { name: "fedavg" },
+  min_clients: 1,
+  round_timeout_sec: 600,
+};
+const kNewJob = take("ID", "job_id", "fl/jobs", ...json(kJob));
+const kModel = `printf '\\070\\0\\0\\0\\0\\0\\0\\0{"w":{"dtype":"F32","shape":[1],"data_offsets":[0,4]}}  \\0\\0\\0\\0' |\n  `;
+const kRunningJob = kNewJob + kModel + prepare("fl/jobs/$ID/model", "-T -", kSafetensors);
+
+// --- Proofs
+
+const kProgram = { format: "sp1", program_vkey: `0x00${"2a".repeat(31)}` };
+/** @param {string} key The file with the verification key. */
+const registerKey = (key) => take("ID", "circuit_id", "circuits", kJson, `-d @${key}`);
+const kCircuit = registerKey("verification_key.json");
+const kStatement = `"proof":$(cat proof.json),"public_signals":$(cat public.json)`;
+const kProvingKey = prepare("circuits/$ID/proving-key", "-T circuit.zkey");
+const kGenerator = prepare("circuits/$ID/witness-generator", "-T circuit.wasm");
+const kProofTask = `{"task_type":"zk_proof","circuit_id":"$ID","inputs":$(cat input.json),"requirements":${JSON.stringify(kRequirements)}}`;
+const kManifest = ["-X PUT", kJson, "-d @score.json"];
+const kPrivateCall = {
+  task_type: "computation",
+  module_id: "$MODULE",
+  function: "score",
+  args: [3, 41, 7],
+  verification: { mode: "proof", circuit_id: "$ID" },
+  requirements: { ...kRequirements, max_execution_time_sec: 60 },
+};
+
+/**
+ * Runs a command as a new owner. A circuit's id is the hash of its key, so an upload under the
+ * reader's own name would replace the files of a circuit that the reader has already registered.
+ * @param {string} command
+ */
+function asNewOwner(command) {
+  const token = take("TOKEN", "token", "tokens", ...json({ role: "submitter", owner: "$NAME" }));
+  return kNewName + token + command.replaceAll('"$AUTH"', '"Authorization: Bearer $TOKEN"');
+}
+
+// --- The examples, by operation id
+
+/** @type {Record<string, string>} */
+const kCommands = {
+  get_events: call("events", "-N"),
+  get_backup: save("backup", "vcp-backup.tar"),
+
+  post_tokens: call("tokens", ...json({ role: "reader", name: "example" })),
+  delete_tokens_id:
+    take("ID", "token_id", "tokens", ...json({ role: "reader" })) + call("tokens/$ID", kDelete),
+
+  get_log_tile_path___: `${kEndedTask}${prepare("tasks/$ID/receipt")}curl -fsS "$URL/log/tile/0/000.p/1" | base64`,
   get_log_ended_log_checkpoint: 'curl "$URL/log/ended/0/checkpoint"',
   get_log_ended_log_key: 'curl "$URL/log/ended/0/key"',
-  get_log_ended_log_tile_path___: 'curl "$URL/log/ended/0/tile/0/000.p/1" | base64',
-  get_blobs_id: `${take("ID", `--data-binary 'hello' "${kApi}/blobs"`, "blob_id")}${call(`${kApi}/blobs/$ID`)}`,
-  get_blobs_id_content: `${take("ID", `--data-binary 'hello' "${kApi}/blobs"`, "blob_id")}${call(`${kApi}/blobs/$ID/content`)}`,
-  get_circuits_id: kNewCircuit + call(`${kApi}/circuits/$ID`),
-  get_modules_id_content: `${newest("modules?limit=1", "module_id")}${call(`${kApi}/modules/$ID/content`, "-o module.wasm")}`,
-  get_sets_id: kNewSet + call(`${kApi}/sets/$ID`),
-  get_sets_id_tasks: kNewSet + call(`${kApi}/sets/$ID/tasks`),
-  get_fl_jobs_id: kNewJob + call(`${kApi}/fl/jobs/$ID`),
-  get_fl_jobs_id_model:
-    kNewJob + kFirstModel + call(`${kApi}/fl/jobs/$ID/model`, "-o model.safetensors"),
-  get_fl_jobs_id_rounds_n: kNewJob + kFirstModel + call(`${kApi}/fl/jobs/$ID/rounds/1`),
-  get_tasks_id_output:
-    newest("tasks?status=completed&limit=1", "task_id") + call(`${kApi}/tasks/$ID/output`),
-  get_tasks_id_files: kWritten + call(`${kApi}/tasks/$ID/files`),
-  get_tasks_id_files_tar: kWritten + call(`${kApi}/tasks/$ID/files.tar`, "-o files.tar"),
-  get_tasks_id_files_path___: kWritten + call(`${kApi}/tasks/$ID/files/hello.txt`),
-  get_tasks_id_events:
-    newest("tasks?status=completed&limit=1", "task_id") + call(`${kApi}/tasks/$ID/events`, "-N"),
-  get_tasks_id_receipt:
-    newest("tasks?status=completed&limit=1", "task_id") + call(`${kApi}/tasks/$ID/receipt`),
+  get_log_ended_log_tile_path___: 'curl -fsS "$URL/log/ended/0/tile/0/000.p/1" | base64',
 
-  post_tasks: json(`${kApi}/tasks?wait=10`, kTask),
-  post_tasks_batch: call(
-    `${kApi}/tasks/batch`,
-    `-H 'Content-Type: application/x-ndjson'`,
-    `-d '${JSON.stringify(kTask)}'`,
+  post_tasks: call(kWait, ...json(kTask)),
+  post_tasks_batch: call("tasks/batch", kLines, `-d '${JSON.stringify(kTask)}'`),
+  get_tasks_id: kEndedTask + call("tasks/$ID"),
+  get_tasks_id_input: kEndedTask + call("tasks/$ID/input"),
+  get_tasks_id_output: kEndedTask + call("tasks/$ID/output"),
+  get_tasks_id_events: kEndedTask + call("tasks/$ID/events", "-N"),
+  get_tasks_id_receipt: kEndedTask + call("tasks/$ID/receipt"),
+  get_tasks_id_explain: kEndedTask + call("tasks/$ID/explain"),
+  get_tasks_id_files: kWritten + call("tasks/$ID/files"),
+  get_tasks_id_files_tar: kWritten + save("tasks/$ID/files.tar", "files.tar"),
+  get_tasks_id_files_path___: kWritten + call("tasks/$ID/files/hello.txt"),
+  get_tasks_id_opening: asNewOwner(
+    registerKey("score.key.json") +
+      prepare("circuits/$ID/proving-key", "-T score.zkey") +
+      prepare("circuits/$ID/witness-generator", "-T score.witness.wasm") +
+      prepare("circuits/$ID/manifest", ...kManifest) +
+      take(
+        "MODULE",
+        "module_id",
+        "modules",
+        "-H 'Content-Type: application/wasm'",
+        "--data-binary @score.wasm",
+      ) +
+      take("TASK", "task_id", kWait, ...json(kPrivateCall)) +
+      call("tasks/$TASK/opening"),
   ),
-  post_tasks_id_cancel: made("tasks", kParked, "task_id") + post(`${kApi}/tasks/$ID/cancel`),
-  post_tasks_cancel: made("tasks", kParked, "task_id") + post(`${kApi}/tasks/cancel?ids=$ID`),
-  post_tasks_id_retry:
-    newest("tasks?status=completed&limit=1", "task_id") + post(`${kApi}/tasks/$ID/retry`),
-  post_tasks_id_result:
-    kLease + call(`${kApi}/tasks/$TASK/result`, kJson, `-d '{"node_id":"'$ID'",${kResult}}'`),
-  post_tasks_id_result_files: `${kWriterLease}printf '{"node_id":"%s","epoch":%s,"status":"ok","output":"","files":[{"path":"a.txt","size":5}]}\\nhello' $ID $EPOCH |
-  ${call(`${kApi}/tasks/$TASK/result/files`, "--data-binary @-", "-H 'Content-Type: application/octet-stream'")}`,
-  post_sets: json(`${kApi}/sets`, kSet),
-  post_sets_id_cancel: kNewSet + post(`${kApi}/sets/$ID/cancel`),
-  post_sets_id_retry: kNewSet + post(`${kApi}/sets/$ID/retry`),
-  post_modules: call(
-    `${kApi}/modules`,
-    `-H 'Content-Type: text/wat'`,
-    `-d '(module (func (export "answer") (result i32) i32.const 42))'`,
-  ),
-  post_blobs: call(`${kApi}/blobs`, `--data-binary 'hello'`),
-  put_circuits_id_manifest:
-    kOwnCircuit + call(`${kApi}/circuits/$ID/manifest`, "-X PUT", kJson, "-d @circuit.json"),
-  post_circuits: json(`${kApi}/circuits`, kProgram),
-  post_proofs_verify:
-    kNewCircuit + call(`${kApi}/proofs/verify`, kJson, withId({ circuit_id: "ID", ...kProof })),
-  post_proofs_verify_batch:
-    kNewCircuit +
-    call(`${kApi}/proofs/verify/batch`, kJson, withId({ circuit_id: "ID", proofs: [kProof] })),
-  post_nodes: `ID=example-$RANDOM
-${call(`${kApi}/nodes`, kJson, withId(kRegistration))}`,
-  post_nodes_id_drain: kNewNode + post(`${kApi}/nodes/$ID/drain`),
-  post_nodes_id_undrain: kNewNode + post(`${kApi}/nodes/$ID/undrain`),
-  post_nodes_id_leases: kNewNode + post(`${kApi}/nodes/$ID/leases?wait=1`),
-  post_nodes_id_logs: kNewNode + call(`${kApi}/nodes/$ID/logs`, kJson, `-d '{"parts":[]}'`),
+  post_tasks_id_cancel: kParkedTask + call("tasks/$ID/cancel", kPost),
+  post_tasks_cancel: kParkedTask + call("tasks/cancel?ids=$ID", kPost),
+  post_tasks_id_retry: kEndedTask + call("tasks/$ID/retry", kPost),
+
+  post_sets: call("sets", ...json(kSet)),
+  get_sets_id: kNewSet + call("sets/$ID"),
+  get_sets_id_tasks: kNewSet + call("sets/$ID/tasks"),
+  post_sets_id_cancel: kNewSet + call("sets/$ID/cancel", kPost),
+  post_sets_id_retry: kNewSet + call("sets/$ID/retry", kPost),
+
+  // The id of a module or a blob is its hash, so the one to delete has content that nobody else has.
+  post_modules: call("modules", ...kModule),
+  get_modules_id: kNewModule + call("modules/$ID"),
+  get_modules_id_content: kNewModule + save("modules/$ID/content", "module.wasm"),
+  delete_modules_id:
+    kNewName +
+    take("ID", "module_id", "modules", kWat, `-d ${quote('(module (func (export "$NAME")))')}`) +
+    call("modules/$ID", kDelete),
+  post_blobs: call("blobs", kBlob),
+  get_blobs_id: kNewBlob + call("blobs/$ID"),
+  get_blobs_id_content: kNewBlob + call("blobs/$ID/content"),
+  delete_blobs_id:
+    kNewName + take("ID", "blob_id", "blobs", '--data-binary "$NAME"') + call("blobs/$ID", kDelete),
+
+  post_nodes: kNewName + call("nodes", ...json(kNode)),
+  get_nodes_id: take("ID", "node_id", "nodes?limit=1") + call("nodes/$ID"),
+  delete_nodes_id: kNewNode + call("nodes/$ID", kDelete),
+  post_nodes_id_drain: kNewNode + call("nodes/$ID/drain", kPost),
+  post_nodes_id_undrain: kNewNode + call("nodes/$ID/undrain", kPost),
+  put_nodes_id_heartbeat:
+    kNewNode +
+    call("nodes/$ID/heartbeat", "-X PUT", ...json({ telemetry: { cpu_usage_percent: 40 } })),
+  post_nodes_id_leases:
+    kNewNode + prepare("nodes/$ID/drain", kPost) + call("nodes/$ID/leases?wait=1", kPost),
+  post_nodes_id_logs: kNewNode + call("nodes/$ID/logs", ...json({ parts: [] })),
   post_nodes_id_results:
-    kLease +
+    kLease + call("nodes/$ID/results", kLines, `-d ${quote(`{"task_id":"$TASK",${kResult}}`)}`),
+  post_tasks_id_result:
+    kLease + call("tasks/$TASK/result", ...json(`{"node_id":"$ID",${kResult}}`)),
+  post_tasks_id_result_files:
+    kWriterLease +
+    kResultWithFile +
     call(
-      `${kApi}/nodes/$ID/results`,
-      "-H 'Content-Type: application/x-ndjson'",
-      `-d '{"task_id":"'$TASK'",${kResult}}'`,
+      "tasks/$TASK/result/files",
+      "--data-binary @-",
+      "-H 'Content-Type: application/octet-stream'",
     ),
-  post_fl_jobs: json(`${kApi}/fl/jobs`, kJob),
-  post_fl_jobs_id_pause: kNewJob + kFirstModel + post(`${kApi}/fl/jobs/$ID/pause`),
+
+  post_circuits: call("circuits", ...json(kProgram)),
+  get_circuits_id: take("ID", "circuit_id", "circuits", ...json(kProgram)) + call("circuits/$ID"),
+  "put_circuits_id_proving-key": asNewOwner(
+    kCircuit + call("circuits/$ID/proving-key", "-T circuit.zkey"),
+  ),
+  "get_circuits_id_proving-key": asNewOwner(
+    kCircuit + kProvingKey + save("circuits/$ID/proving-key", "circuit.zkey"),
+  ),
+  "put_circuits_id_witness-generator": asNewOwner(
+    kCircuit + call("circuits/$ID/witness-generator", "-T circuit.wasm"),
+  ),
+  "get_circuits_id_witness-generator": asNewOwner(
+    kCircuit + kGenerator + save("circuits/$ID/witness-generator", "circuit.wasm"),
+  ),
+  put_circuits_id_manifest: asNewOwner(
+    registerKey("score.key.json") + call("circuits/$ID/manifest", ...kManifest),
+  ),
+  post_proofs_verify:
+    kCircuit + call("proofs/verify", ...json(`{"circuit_id":"$ID",${kStatement}}`)),
+  post_proofs_verify_batch:
+    kCircuit +
+    call("proofs/verify/batch", ...json(`{"circuit_id":"$ID","proofs":[{${kStatement}}]}`)),
+  get_proofs_id: asNewOwner(
+    kCircuit +
+      kProvingKey +
+      kGenerator +
+      take("PROOF", "proof_id", kWait, ...json(kProofTask)) +
+      call("proofs/$PROOF"),
+  ),
+
+  post_fl_jobs: call("fl/jobs", ...json(kJob)),
+  get_fl_jobs_id: kNewJob + call("fl/jobs/$ID"),
+  delete_fl_jobs_id: kNewJob + call("fl/jobs/$ID", kDelete),
+  put_fl_jobs_id_model: kNewJob + kModel + call("fl/jobs/$ID/model", "-T -", kSafetensors),
+  get_fl_jobs_id_model: kRunningJob + save("fl/jobs/$ID/model", "model.safetensors"),
+  get_fl_jobs_id_rounds_n: kRunningJob + call("fl/jobs/$ID/rounds/1"),
+  post_fl_jobs_id_pause: kRunningJob + call("fl/jobs/$ID/pause", kPost),
   post_fl_jobs_id_resume:
-    kNewJob +
-    kFirstModel +
-    `curl -s -o /dev/null -X POST -H "$AUTH" "${kApi}/fl/jobs/$ID/pause"\n` +
-    post(`${kApi}/fl/jobs/$ID/resume`),
-  post_fl_jobs_id_rounds_n_updates: `${kNewJob}${kFirstModel}${kModel}${call(
-    `${kApi}/fl/jobs/$ID/rounds/1/updates?client_id=me&num_samples=10`,
-    "--data-binary @-",
-    kSafetensors,
-  )}`,
-  post_tokens: json(`${kApi}/tokens`, { role: "reader", name: "example" }),
-
-  put_nodes_id_heartbeat: `${kNewNode}${call(`${kApi}/nodes/$ID/heartbeat`, "-X PUT", kJson, `-d '{"telemetry":{"cpu_usage_percent":40}}'`)}`,
-  put_fl_jobs_id_model: `${kNewJob}${kModel}${call(`${kApi}/fl/jobs/$ID/model`, "-T -", kSafetensors)}`,
-
-  delete_modules_id: `${take("ID", `-H 'Content-Type: text/wat' -d '(module (func (export "short_lived")))' "${kApi}/modules"`, "module_id")}${call(`${kApi}/modules/$ID`, "-X DELETE")}`,
-  delete_blobs_id: `${take("ID", `--data-binary 'short-lived' "${kApi}/blobs"`, "blob_id")}${call(`${kApi}/blobs/$ID`, "-X DELETE")}`,
-  delete_nodes_id: kNewNode + call(`${kApi}/nodes/$ID`, "-X DELETE"),
-  delete_fl_jobs_id: kNewJob + call(`${kApi}/fl/jobs/$ID`, "-X DELETE"),
-  delete_tokens_id:
-    made("tokens", { role: "reader" }, "token_id") + call(`${kApi}/tokens/$ID`, "-X DELETE"),
+    kRunningJob + prepare("fl/jobs/$ID/pause", kPost) + call("fl/jobs/$ID/resume", kPost),
+  post_fl_jobs_id_rounds_n_updates:
+    kRunningJob +
+    kModel +
+    call(
+      "fl/jobs/$ID/rounds/1/updates?client_id=me&num_samples=10",
+      "--data-binary @-",
+      kSafetensors,
+    ),
 };
 
-// What the first of a list is called, for routes that only read.
-const kIds = {
-  tasks: "task_id",
-  nodes: "node_id",
-  modules: "module_id",
-  circuits: "circuit_id",
-  tokens: "token_id",
+const kAsNewOwner = "It works as a new owner, so that your own circuits stay as they are.";
+const kOfSnarkjs = "Needs these files of a circom circuit:";
+const kKeyNote = `${kOfSnarkjs} \`verification_key.json\`, \`circuit.zkey\`. ${kAsNewOwner}`;
+const kGeneratorNote = `${kOfSnarkjs} \`verification_key.json\`, \`circuit.wasm\`. ${kAsNewOwner}`;
+const kProofNote = `${kOfSnarkjs} \`verification_key.json\`, \`proof.json\`, \`public.json\`.`;
+const kOfScore = "Needs these files of the example in docs/circuits.md:";
+const kTakesLease =
+  "On a mesh where tasks of priority 9 and at most 64 MiB are waiting, this node may be given one of them instead of its own.";
+const kRestored = "Needs a server that was restored from a backup; any other responds with 404.";
+
+/**
+ * What the reader must know before pasting a command. The test provides the files named here.
+ * @type {Record<string, string>}
+ */
+const kNotes = {
+  get_events: "Runs until you press Ctrl-C.",
+  post_nodes_id_leases: "The node is drained first, so that it takes none of your tasks.",
+  post_nodes_id_results: kTakesLease,
+  post_tasks_id_result: kTakesLease,
+  post_tasks_id_result_files: kTakesLease,
+  get_log_ended_log_checkpoint: kRestored,
+  get_log_ended_log_key: kRestored,
+  get_log_ended_log_tile_path___: kRestored,
+  "put_circuits_id_proving-key": kKeyNote,
+  "get_circuits_id_proving-key": kKeyNote,
+  "put_circuits_id_witness-generator": kGeneratorNote,
+  "get_circuits_id_witness-generator": kGeneratorNote,
+  post_proofs_verify: kProofNote,
+  post_proofs_verify_batch: kProofNote,
+  get_proofs_id: `${kOfSnarkjs} \`verification_key.json\`, \`circuit.zkey\`, \`circuit.wasm\`, \`input.json\`. ${kAsNewOwner}`,
+  put_circuits_id_manifest: `${kOfScore} \`score.key.json\`, \`score.json\`. ${kAsNewOwner}`,
+  get_tasks_id_opening: `${kOfScore} \`score.key.json\`, \`score.zkey\`, \`score.witness.wasm\`, \`score.json\`, \`score.wasm\`. ${kAsNewOwner}`,
 };
 
-// The example of an operation of the OpenAPI document; null if there is none.
+/**
+ * Returns the example of a route, or null if it has none. A GET without parameters in its path
+ * needs no entry above.
+ * @param {OpenApi.Route} route
+ * @returns {{command: string, note?: string} | null}
+ */
 export function exampleOf({ method, path, operation }) {
   const id = operation.operationId;
-  if (id in kExamples) return kExamples[id];
-  if (method !== "get") return null;
-  const guarded = operation.security.length > 0;
-  const plain = (target) => (guarded ? call(target) : `curl "${target}"`);
-  if (!path.includes("{")) return plain(`$URL${path}`);
-  const list = path.split("/")[3];
-  if (!kIds[list] || path.includes("/circuits/")) return null;
-  return newest(`${list}?limit=1`, kIds[list]) + plain(`$URL${path.replace("{id}", "$ID")}`);
+  if (id in kCommands) return { command: kCommands[id], note: kNotes[id] };
+  if (method !== "get" || path.includes("{")) return null;
+  const authorization = operation.security.length > 0 ? '-H "$AUTH" ' : "";
+  return { command: `curl ${authorization}"$URL${path}"` };
 }

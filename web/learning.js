@@ -4,18 +4,20 @@
 import { get, path } from "./api.js";
 import { curve } from "./chart.js";
 import { ago, count, facts, make, makeTable, section, show, state } from "./dom.js";
-import { filterForm, pager } from "./lists.js";
+import { filterForm, ownerColumn, pager } from "./lists.js";
 
 const kPage = 50;
 const kStates = ["waiting", "running", "paused", "completed"];
 const kPoints = 60; // of a curve: a job may have 100,000 rounds, each of them a call
 const kAtOnce = 6;
 
+/** @param {number} value */
 const epsilon = (value) => value.toFixed(2);
 
+/** @param {Api.FlJob} job */
 function budget(job) {
-  if (job.epsilon_budget == null)
-    return job.privacy ? epsilon(job.epsilon_spent) : "none asked for";
+  if (job.epsilon_spent == null) return "none asked for";
+  if (job.epsilon_budget == null) return epsilon(job.epsilon_spent);
   const text = `${epsilon(job.epsilon_spent)} of ${epsilon(job.epsilon_budget)}`;
   return make(
     "span",
@@ -30,33 +32,37 @@ function budget(job) {
   );
 }
 
+/** @param {Api.FlJob} job */
 const done = (job) => Math.max(0, job.round - 1);
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openJobs({ query, session }) {
   const filters = filterForm("learning", query, { state: { label: "State", options: kStates } });
-  const table = makeTable(
-    "Federated learning jobs",
-    [
-      { name: "Job", cell: (job) => make("a", { href: `#/learning/${job.job_id}` }, job.name) },
-      { name: "State", cell: (job) => state(job.state) },
-      { name: "Rounds", cell: (job) => `${count(done(job))} of ${count(job.rounds)}` },
-      {
-        name: "Clients",
-        aside: true,
-        cell: (job) => `${job.cohort.accepted} of ${job.cohort.target_clients}`,
-      },
-      { name: "Privacy spent", aside: true, cell: budget },
-      ...(session.isAdmin ? [{ name: "Owner", aside: true, cell: (job) => job.owner }] : []),
-      { name: "Last change", aside: true, cell: (job) => ago(job.updated_at) },
-    ],
-    (job) => job.job_id,
-  );
+  /** @type {Column<Api.FlJob>[]} */
+  const columns = [
+    { name: "Job", cell: (job) => make("a", { href: `#/learning/${job.job_id}` }, job.name) },
+    { name: "State", cell: (job) => state(job.state) },
+    { name: "Rounds", cell: (job) => `${count(done(job))} of ${count(job.rounds)}` },
+    {
+      name: "Clients",
+      aside: true,
+      cell: (job) => `${job.cohort.accepted} of ${job.cohort.target_clients}`,
+    },
+    { name: "Privacy spent", aside: true, cell: budget },
+    ...ownerColumn(session),
+    { name: "Last change", aside: true, cell: (job) => ago(job.updated_at) },
+  ];
+  const table = makeTable("Federated learning jobs", columns, (job) => job.job_id);
   const pages = pager("learning", query);
   return {
     title: "Federated learning",
     content: [filters, table.element, pages.element],
     follows: ["round"],
     async refresh() {
+      /** @type {Api.List<Api.FlJob>} */
       const page = await get("fl/jobs", { ...Object.fromEntries(query), limit: kPage });
       table.show(page.items, "There are no jobs.");
       pages.show(page.next_cursor);
@@ -64,6 +70,7 @@ export function openJobs({ query, session }) {
   };
 }
 
+/** @param {Api.FlJob} job */
 function summary(job) {
   return facts([
     ["State", state(job.state)],
@@ -87,22 +94,31 @@ function summary(job) {
   ]);
 }
 
-// Numbers of at most `kPoints` rounds, spread evenly, the newest among them.
+/**
+ * Numbers of at most `kPoints` rounds, spread evenly, the newest among them.
+ * @param {number} last
+ */
 function sample(last) {
   const step = Math.max(1, last / kPoints);
+  /** @type {Set<number>} */
   const rounds = new Set();
   for (let round = last; round >= 1; round -= step) rounds.add(Math.round(round));
   return [...rounds].reverse();
 }
 
+/** @param {Api.FlRound[]} rounds */
 function curves(rounds) {
   const names = new Set(rounds.flatMap((round) => Object.keys(round.metrics ?? {})));
+  /** @param {(round: Api.FlRound) => number | null | undefined} value */
   const points = (value) =>
-    rounds.map((round) => ({ x: round.round, y: value(round) })).filter(({ y }) => y != null);
+    rounds.flatMap((round) => {
+      const y = value(round);
+      return y == null ? [] : [{ x: round.round, y }];
+    });
   const drawn = [...names].map((name) =>
     curve({ title: name, points: points((round) => round.metrics?.[name]) }),
   );
-  if (rounds.some((round) => round.epsilon_spent > 0)) {
+  if (rounds.some((round) => round.epsilon_spent)) {
     drawn.push(
       curve({ title: "privacy spent (ε)", points: points((round) => round.epsilon_spent) }),
     );
@@ -111,23 +127,30 @@ function curves(rounds) {
   return drawn;
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openJob({ id }) {
   const heading = make("p", { class: "soft" });
   const main = make("div", { class: "panel" });
   const drawn = make("div", { class: "charts" });
+  /** @type {Map<number, Api.FlRound>} */
   const closed = new Map();
 
+  /** @param {number} last */
   async function readRounds(last) {
     const wanted = sample(last);
     const missing = wanted.filter((round) => !closed.has(round));
     while (missing.length) {
       const part = missing.splice(0, kAtOnce);
+      /** @type {Api.FlRound[]} */
       const read = await Promise.all(
         part.map((round) => get(path("fl", "jobs", id, "rounds", round))),
       );
       for (const round of read) closed.set(round.round, round);
     }
-    return wanted.map((round) => closed.get(round));
+    return wanted.flatMap((round) => closed.get(round) ?? []);
   }
 
   return {
@@ -135,6 +158,7 @@ export function openJob({ id }) {
     content: [heading, main, section("Round by round", drawn)],
     follows: ["round"],
     async refresh() {
+      /** @type {Api.FlJob} */
       const job = await get(path("fl", "jobs", id));
       heading.textContent = job.name;
       show(main, job, summary);

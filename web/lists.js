@@ -3,13 +3,23 @@
 
 import { make, show } from "./dom.js";
 
+/**
+ * @param {string} name
+ * @param {URLSearchParams} query
+ */
 const address = (name, query) => `#/${name}${query.size ? `?${query}` : ""}`;
 
-// A form with a field for each filter, which applies as soon as one changes. What is typed into `id`
-// is opened.
+/**
+ * A form with a field for each filter, which applies as soon as one changes. What is typed into
+ * `id` is opened.
+ * @param {string} name
+ * @param {URLSearchParams} query
+ * @param {Record<string, {label: string, options?: string[], placeholder?: string}>} filters
+ */
 export function filterForm(name, query, filters) {
   const fields = Object.entries(filters).map(([key, { label, options, placeholder }]) => {
     const value = query.get(key) ?? "";
+    /** @param {string} option */
     const choose = (option) =>
       make(
         "option",
@@ -21,26 +31,37 @@ export function filterForm(name, query, filters) {
       : make("input", { name: key, value, placeholder, type: "search", spellcheck: "false" });
     return make("label", {}, label, field);
   });
+  /** @param {Event} event */
   const apply = (event) => {
     event.preventDefault();
-    const chosen = [...new FormData(event.currentTarget)]
-      .map(([key, value]) => [key, value.trim()])
+    const chosen = [...new FormData(form)]
+      .map(([key, value]) => [key, String(value).trim()])
       .filter(([, value]) => value);
     const { id } = Object.fromEntries(chosen);
     location.hash = id
       ? `#/${name}/${encodeURIComponent(id)}`
       : address(name, new URLSearchParams(chosen));
   };
-  return make("form", { class: "filters", role: "search", change: apply, submit: apply }, fields);
+  const form = make(
+    "form",
+    { class: "filters", role: "search", change: apply, submit: apply },
+    fields,
+  );
+  return form;
 }
 
-// Links to the first and the next page.
+/**
+ * Links to the first and the next page.
+ * @param {string} name
+ * @param {URLSearchParams} query
+ */
 export function pager(name, query) {
   const element = make("nav", { class: "pager", "aria-label": "Pages of the list" });
   const first = new URLSearchParams(query);
   first.delete("cursor");
   return {
     element,
+    /** @param {string | null} cursor */
     show(cursor) {
       const next = new URLSearchParams(first);
       if (cursor) next.set("cursor", cursor);
@@ -50,4 +71,13 @@ export function pager(name, query) {
       ]);
     },
   };
+}
+
+/**
+ * Returns the column of owners for an administrator, and no column for those who see only their own.
+ * @param {Session} session
+ * @returns {Column<{owner: string}>[]}
+ */
+export function ownerColumn(session) {
+  return session.isAdmin ? [{ name: "Owner", aside: true, cell: (item) => item.owner }] : [];
 }

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // What happens, as it happens. EventSource could not send the token.
 
-import { request } from "./api.js";
+import { request, statusOf } from "./api.js";
 
 const kLongestWaitMs = 15_000;
 
+/**
+ * @param {string} target
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<LiveEvent>}
+ */
 async function* events(target, signal) {
   const answer = await request("GET", target, { signal });
+  if (!answer.body) return;
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   yield { name: "begun" };
   let text = "";
@@ -15,7 +21,7 @@ async function* events(target, signal) {
     if (done) return;
     text += value;
     const blocks = text.split("\n\n");
-    text = blocks.pop();
+    text = blocks.pop() ?? "";
     for (const block of blocks) {
       const fields = Object.fromEntries(
         block.split("\n").map((line) => {
@@ -42,9 +48,13 @@ function whenVisible() {
   });
 }
 
-// Calls `tell` with each event until `signal` says stop. "begun" comes whenever what was missed has
-// to be read anew, "lost" when the server cannot be heard. A hidden tab holds no connection: browsers
-// allow few to a server, for all tabs together.
+/**
+ * Calls `tell` with each event until `signal` says stop. "begun" comes whenever what was missed has
+ * to be read anew, "lost" when the server cannot be heard. A hidden tab holds no connection:
+ * browsers allow few to a server, for all tabs together.
+ * @param {(event: LiveEvent) => void} tell
+ * @param {AbortSignal} signal
+ */
 export async function follow(tell, signal, target = "events") {
   let wait = 500;
   while (!signal.aborted) {
@@ -61,7 +71,7 @@ export async function follow(tell, signal, target = "events") {
     } catch (error) {
       if (signal.aborted) return;
       if (hidden.signal.aborted) continue;
-      if (error.status === 401 || error.status === 403) return;
+      if ([401, 403].includes(statusOf(error))) return;
       tell({ name: "lost" });
     } finally {
       hidden.abort();
@@ -74,10 +84,12 @@ export async function follow(tell, signal, target = "events") {
 // Calls `refresh` soon after each `want`, but one at a time, and never so often that it would take
 // more than a fifth of the time.
 export class Refresher {
+  /** @type {(() => Promise<void>) | null} */
   #refresh;
   #wanted = false;
   #busy = false;
 
+  /** @param {() => Promise<void>} refresh */
   constructor(refresh) {
     this.#refresh = refresh;
   }

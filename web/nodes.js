@@ -9,8 +9,13 @@ const kPage = 50;
 const kStatuses = ["online", "safe_mode", "draining", "offline"];
 const kTypes = ["compute", "gateway", "storage", "validator", "any"];
 
+/**
+ * @param {HTMLElement} bar
+ * @param {Content} text
+ */
 const level = (bar, text) => make("span", { class: "level" }, bar, text);
 
+/** @param {Api.Node} node */
 function health({ health_score: score }) {
   const bounds = { min: 0, low: 40, high: 70, max: 100, optimum: 100 };
   return level(
@@ -19,14 +24,20 @@ function health({ health_score: score }) {
   );
 }
 
+/** @param {Api.Node} node */
 function load({ slots, slots_free: free }) {
   const bar = make("progress", { max: slots, value: slots - free, "aria-hidden": "true" });
   return level(bar, `${slots - free} of ${slots}`);
 }
 
+/** @param {number | null | undefined} value */
 const percent = (value) => value != null && `${Math.round(value)} %`;
 
-// Takes a node out of service or back into it; `then` when that is done.
+/**
+ * Takes a node out of service or back into it; `then` when that is done.
+ * @param {Api.Node} node
+ * @param {() => Promise<void>} then
+ */
 function drainButton(node, then) {
   const draining = node.status === "draining";
   const label = [
@@ -39,6 +50,10 @@ function drainButton(node, then) {
   });
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openNodes({ query, session }) {
   const filters = filterForm("nodes", query, {
     status: { label: "State", options: kStatuses },
@@ -47,6 +62,7 @@ export function openNodes({ query, session }) {
     sort: { label: "Sort by", options: ["health", "load"] },
     id: { label: "Open by id" },
   });
+  /** @type {Column<Api.Node>[]} */
   const columns = [
     {
       name: "Node",
@@ -63,11 +79,13 @@ export function openNodes({ query, session }) {
     },
     { name: "Region", aside: true, cell: (node) => node.region },
     { name: "Heard of", aside: true, cell: (node) => ago(node.last_seen) },
-    ...(session.isAdmin ? [{ name: "Service", cell: (node) => drainButton(node, refresh) }] : []),
   ];
+  if (session.isAdmin)
+    columns.push({ name: "Service", cell: (node) => drainButton(node, refresh) });
   const table = makeTable("Nodes", columns, (node) => node.node_id);
   const pages = pager("nodes", query);
   async function refresh() {
+    /** @type {Api.List<Api.Node>} */
     const page = await get("nodes", { ...Object.fromEntries(query), limit: kPage });
     table.show(page.items, "No node matches.");
     pages.show(page.next_cursor);
@@ -80,8 +98,11 @@ export function openNodes({ query, session }) {
   };
 }
 
+/** @param {Api.Node} node */
 function describe(node) {
   const { capabilities: has, telemetry: told, safety_policy: policy } = node;
+  /** @type {Fact[]} */
+  const labels = Object.entries(node.labels).map(([name, value]) => [`Label ${name}`, value]);
   return [
     facts([
       ["State", state(node.status)],
@@ -122,16 +143,21 @@ function describe(node) {
         ],
         ["Power", told?.power_watts != null && `${Math.round(told.power_watts)} W`],
         ["Sandbox", make("span", { title: node.engine }, node.engine.split("/")[0])],
-        ...Object.entries(node.labels).map(([name, value]) => [`Label ${name}`, value]),
+        ...labels,
       ]),
     ),
   ];
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openNode({ id, session }) {
   const rest = make("div");
   const actions = make("p", { class: "actions" });
   async function refresh() {
+    /** @type {Api.Node} */
     const node = await get(path("nodes", id));
     show(actions, node.status, () => session.isAdmin && drainButton(node, refresh));
     show(rest, node, describe);

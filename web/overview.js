@@ -8,6 +8,11 @@ import { taskTable } from "./tasks.js";
 
 const kSlots = 120;
 
+/**
+ * @param {string} name
+ * @param {string} value
+ * @param {string} [href]
+ */
 function tile(name, value, href, kind = "") {
   const number = make("strong", { class: kind }, value);
   return href
@@ -15,6 +20,7 @@ function tile(name, value, href, kind = "") {
     : make("div", { class: "panel tile" }, number, make("span", {}, name));
 }
 
+/** @param {Api.Statistics} stats */
 function tiles(stats) {
   const offline = stats.total_nodes - stats.healthy_nodes;
   return [
@@ -36,9 +42,12 @@ function tiles(stats) {
   ];
 }
 
+/** @param {Api.History} history */
 function charts({ from, interval_ms, intervals }) {
   const begins = intervals.map((_, i) => Date.parse(from) + i * interval_ms);
+  /** @param {keyof Api.History["intervals"][number]} member */
   const of = (member) => intervals.map((each) => each[member]);
+  /** @param {"completed" | "failed"} member */
   const sum = (member) => of(member).reduce((a, b) => a + b, 0);
   const common = { slots: kSlots, begins };
   return [
@@ -69,6 +78,10 @@ function charts({ from, interval_ms, intervals }) {
   ];
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openOverview({ session }) {
   const numbers = make("div", { class: "tiles" });
   const hour = make("div", { class: "charts" });
@@ -78,6 +91,7 @@ export function openOverview({ session }) {
     content: [numbers, hour, section("Newest tasks", newest.element)],
     follows: ["task", "node"],
     async refresh() {
+      /** @type {[Api.Statistics, Api.History, Api.List<Api.TaskInfo>]} */
       const [stats, history, tasks] = await Promise.all([
         get("cluster/stats"),
         get("cluster/history"),

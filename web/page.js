@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page: who is signed in, which view is open, and what keeps it up to date.
 
-import { get, token } from "./api.js";
-import { make, tellTime } from "./dom.js";
+import { get, messageOf, statusOf, token } from "./api.js";
+import { byId, flatten, make, tellTime } from "./dom.js";
 import { openJob, openJobs } from "./learning.js";
 import { follow, Refresher } from "./live.js";
 import { openNode, openNodes } from "./nodes.js";
@@ -12,8 +12,7 @@ import { openSubmit } from "./submit.js";
 import { openTask } from "./task.js";
 import { openTasks } from "./tasks.js";
 
-// A view is {title, content, refresh, follows, close}: `refresh` reads it anew, and is called when
-// one of the events in `follows` has come, and every ten seconds for what no event tells.
+/** @type {Record<string, (place: Place) => View>} */
 const kViews = {
   "": openOverview,
   tasks: (place) => (place.id ? openTask(place) : openTasks(place)),
@@ -24,34 +23,40 @@ const kViews = {
 };
 const kRefreshMs = 10_000;
 
-const at = (id) => document.getElementById(id);
-
+/** @type {Session | null} */
 let session = null;
+/** @type {View | null} */
 let view = null;
+/** @type {Refresher | null} */
 let refresher = null;
+/** @type {AbortController | null} */
 let listening = null;
 
 // What is wrong: with the last click until the next view, with the server until it answers.
 const trouble = { click: "", server: "" };
 
+/**
+ * @param {keyof typeof trouble} of
+ * @param {string} text
+ */
 function complain(of, text) {
   trouble[of] = text;
-  at("trouble").textContent = trouble.click || trouble.server;
-  at("trouble").hidden = !at("trouble").textContent;
+  byId("trouble").textContent = trouble.click || trouble.server;
+  byId("trouble").hidden = !byId("trouble").textContent;
 }
 
 // --- Signing in
 
 async function signIn() {
-  session = await get("whoami");
-  if (!["admin", "submitter", "reader"].includes(session.role)) {
+  /** @type {Api.WhoAmI} */
+  const { role, owner } = await get("whoami");
+  if (!["admin", "submitter", "reader"].includes(role)) {
     token.forget();
-    throw new Error(`A token of role ${session.role} shows nothing here.`);
+    throw new Error(`A token of role ${role} shows nothing here.`);
   }
-  session.isAdmin = session.role === "admin";
-  session.maySubmit = session.role !== "reader";
-  at("who").textContent = `${session.role} of ${session.owner}`;
-  at("menu").hidden = at("session").hidden = false;
+  session = { role, owner, isAdmin: role === "admin", maySubmit: role !== "reader" };
+  byId("who").textContent = `${role} of ${owner}`;
+  byId("menu").hidden = byId("session").hidden = false;
   listen();
 }
 
@@ -61,13 +66,14 @@ function listen() {
   if (session) follow(hear, listening.signal);
 }
 
+/** @param {string} [why] */
 function signOut(why) {
   token.forget();
   session = null;
   view?.close?.();
   listen();
   refresher?.stop();
-  at("menu").hidden = at("session").hidden = true;
+  byId("menu").hidden = byId("session").hidden = true;
   askForToken(why);
 }
 
@@ -83,6 +89,7 @@ function askForToken(why = "") {
     spellcheck: "false",
   });
   const refusal = make("p", { role: "alert", class: "bad" }, why);
+  /** @param {Event} event */
   const submit = async (event) => {
     event.preventDefault();
     token.set(field.value.trim());
@@ -92,11 +99,11 @@ function askForToken(why = "") {
     } catch (error) {
       token.forget();
       refusal.textContent =
-        error.status === 401 ? "This token is invalid or expired." : error.message;
+        statusOf(error) === 401 ? "This token is invalid or expired." : messageOf(error);
       field.select();
     }
   };
-  at("main").replaceChildren(
+  byId("main").replaceChildren(
     make(
       "form",
       { class: "panel signin", submit },
@@ -121,21 +128,26 @@ function askForToken(why = "") {
 
 // --- Views
 
-function parsePlace() {
+/**
+ * @param {Session} session
+ * @returns {Place}
+ */
+function parsePlace(session) {
   const [way, query] = location.hash.replace(/^#\/?/, "").split("?");
-  const [name, id] = way.split("/").map(decodeURIComponent);
+  const [name, id = ""] = way.split("/").map(decodeURIComponent);
   return { name, id, query: new URLSearchParams(query), session };
 }
 
 function open() {
-  const place = parsePlace();
+  if (!session) return;
+  const place = parsePlace(session);
   refresher?.stop();
   complain("click", "");
   view?.close?.();
   view = (kViews[place.name] ?? openOverview)(place);
   document.title = `${view.title} – Ambient VCP`;
-  at("main").replaceChildren(make("h1", {}, view.title), ...[view.content].flat());
-  for (const link of at("menu").children) {
+  byId("main").replaceChildren(make("h1", {}, view.title), ...flatten(view.content));
+  for (const link of byId("menu").querySelectorAll("a")) {
     const here = link.hash.split("/")[1] === place.name && link.pathname === "/";
     here ? link.setAttribute("aria-current", "page") : link.removeAttribute("aria-current");
   }
@@ -146,17 +158,18 @@ function open() {
       if (shown === view) complain("server", "");
     } catch (error) {
       if (shown !== view) return;
-      if (error.status === 401) signOut("The token is no longer valid.");
-      else complain("server", error.message);
+      if (statusOf(error) === 401) signOut("The token is no longer valid.");
+      else complain("server", messageOf(error));
     }
   });
   refresher.want();
 }
 
+/** @param {LiveEvent} event */
 function hear({ name }) {
-  at("live").className = name === "lost" ? "lost" : "heard";
+  byId("live").className = name === "lost" ? "lost" : "heard";
   const text = name === "lost" ? "Not connected" : "Live";
-  if (at("live").textContent !== text) at("live").textContent = text;
+  if (byId("live").textContent !== text) byId("live").textContent = text;
   if (name === "begun" || view?.follows?.includes(name)) refresher?.want();
 }
 
@@ -165,13 +178,13 @@ function hear({ name }) {
 window.addEventListener("hashchange", () => {
   if (!session || (location.hash && !location.hash.startsWith("#/"))) return;
   open();
-  at("main").focus();
+  byId("main").focus();
   scrollTo(0, 0);
 });
-at("leave").addEventListener("click", () => signOut());
-window.addEventListener("unhandledrejection", ({ reason }) => complain("click", reason.message));
+byId("leave").addEventListener("click", () => signOut());
+window.addEventListener("unhandledrejection", ({ reason }) => complain("click", messageOf(reason)));
 setInterval(tellTime, 1_000);
 setInterval(() => refresher?.want(), kRefreshMs);
 
 // A server without authentication takes everybody in.
-signIn().then(open, (error) => askForToken(token.get() ? error.message : ""));
+signIn().then(open, (error) => askForToken(token.get() ? messageOf(error) : ""));

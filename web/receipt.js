@@ -5,11 +5,18 @@ const kLeaf = 0;
 const kNode = 1;
 const kEd25519 = 1;
 
+/** @typedef {Uint8Array<ArrayBuffer>} Bytes */
+
+/** @param {string} text */
 const encode = (text) => new TextEncoder().encode(text);
+/** @param {string} base64 */
 const decode = (base64) => Uint8Array.from(atob(base64), (each) => each.charCodeAt(0));
+/** @param {Bytes} bytes */
 const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+/** @type {(a: Bytes, b: Bytes) => boolean} */
 const equal = (a, b) => hex(a) === hex(b);
 
+/** @param {ArrayLike<number>[]} parts */
 function join(...parts) {
   const whole = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
   let at = 0;
@@ -20,17 +27,29 @@ function join(...parts) {
   return whole;
 }
 
+/** @param {Bytes} bytes */
 const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
-// JSON as RFC 8785 writes it; of numbers a receipt has whole ones only.
+/**
+ * JSON as RFC 8785 writes it; of numbers a receipt has whole ones only.
+ * @param {unknown} value
+ * @returns {string}
+ */
 function canonical(value) {
   if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
   if (value === null || typeof value !== "object") return JSON.stringify(value);
-  const members = Object.keys(value).sort();
-  return `{${members.map((name) => `${JSON.stringify(name)}:${canonical(value[name])}`).join(",")}}`;
+  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${members.map(([name, each]) => `${JSON.stringify(name)}:${canonical(each)}`).join(",")}}`;
 }
 
-// The root that an inclusion proof leads to (RFC 9162, section 2.1.3.2); null if its length is wrong.
+/**
+ * The root that an inclusion proof leads to (RFC 9162, section 2.1.3.2); null if its length is
+ * wrong.
+ * @param {Bytes} entry
+ * @param {number} index
+ * @param {number} size
+ * @param {Bytes[]} proof
+ */
 async function rootOf(entry, index, size, proof) {
   let hash = await sha256(join([kLeaf], entry));
   let place = BigInt(index);
@@ -52,6 +71,7 @@ async function rootOf(entry, index, size, proof) {
   return last === 0n ? hash : null;
 }
 
+/** @param {string} note */
 function parseCheckpoint(note) {
   const end = note.indexOf("\n\n") + 1;
   const [origin, size, root] = note.slice(0, end).split("\n");
@@ -73,7 +93,11 @@ function parseCheckpoint(note) {
   };
 }
 
-// Whether one of the keys has signed the checkpoint; null if this browser cannot tell.
+/**
+ * Whether one of the keys has signed the checkpoint; null if this browser cannot tell.
+ * @param {ReturnType<typeof parseCheckpoint>} checkpoint
+ * @param {string} keys
+ */
 async function isSigned(checkpoint, keys) {
   for (const line of keys.split("\n").filter((each) => each)) {
     const [name, keyId] = line.split("+", 2);
@@ -93,8 +117,12 @@ async function isSigned(checkpoint, keys) {
   return false;
 }
 
-// What was checked, each with `holds`: true, false, or null where the browser cannot tell. `output`
-// are the bytes that the task gave, `keys` the verifier keys, one a line.
+/**
+ * Returns what was checked, each with `holds`: true, false, or null if the browser cannot tell.
+ * @param {Api.Receipt} evidence
+ * @param {Bytes} output The output of the task.
+ * @param {string} keys The verifier keys, one per line.
+ */
 export async function checkReceipt(
   { receipt, leaf_index, tree_size, inclusion_proof, checkpoint },
   output,

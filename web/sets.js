@@ -14,20 +14,24 @@ import {
   show,
   state,
 } from "./dom.js";
-import { filterForm, pager } from "./lists.js";
+import { filterForm, ownerColumn, pager } from "./lists.js";
 import { kStatuses } from "./tasks.js";
 
 const kPage = 50;
 
+/** @param {Api.Set} set */
 const ended = (set) => set.completed + set.failed + set.cancelled;
 
+/** @param {Api.Set} set */
 function progress(set) {
   const bar = make("progress", { max: set.tasks, value: ended(set), "aria-hidden": "true" });
   return make("span", { class: "level" }, bar, `${count(ended(set))} of ${count(set.tasks)}`);
 }
 
+/** @param {Api.Set} set */
 const timeLeft = (set) => set.seconds_left != null && duration(1_000 * set.seconds_left);
 
+/** @param {Api.Set} set */
 const link = (set) =>
   make(
     "a",
@@ -35,14 +39,19 @@ const link = (set) =>
     set.name || `…${set.set_id.slice(-8)}`,
   );
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openSets({ query, session }) {
+  /** @type {Column<Api.Set>[]} */
   const columns = [
     { name: "Set", cell: link },
     { name: "State", cell: (set) => state(set.status) },
     { name: "Ended", cell: progress },
     { name: "Failed", cell: (set) => count(set.failed) },
     { name: "Time left", aside: true, cell: (set) => timeLeft(set) || "" },
-    ...(session.isAdmin ? [{ name: "Owner", aside: true, cell: (set) => set.owner }] : []),
+    ...ownerColumn(session),
     { name: "Submitted", aside: true, cell: (set) => ago(set.created_at) },
   ];
   const table = makeTable("Sets", columns, (set) => set.set_id);
@@ -52,6 +61,7 @@ export function openSets({ query, session }) {
     content: [table.element, pages.element],
     follows: ["task"],
     async refresh() {
+      /** @type {Api.List<Api.Set>} */
       const page = await get("sets", { ...Object.fromEntries(query), limit: kPage });
       table.show(page.items, "No sets yet. Create one with vcp sets submit.");
       pages.show(page.next_cursor);
@@ -59,6 +69,7 @@ export function openSets({ query, session }) {
   };
 }
 
+/** @param {Api.Set} set */
 function describe(set) {
   const failed = { href: `#/sets/${set.set_id}?status=failed` };
   return facts([
@@ -78,14 +89,20 @@ function describe(set) {
   ]);
 }
 
+/** @param {Api.TaskInfo} task */
 const parametersOf = (task) =>
   Object.entries(task.parameters ?? {})
     .map((pair) => pair.join("="))
     .join(", ");
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openSet({ id, query, session }) {
   const about = make("div");
   const actions = make("p", { class: "actions" });
+  /** @type {Column<Api.TaskInfo>[]} */
   const columns = [
     {
       name: "Task",
@@ -101,11 +118,13 @@ export function openSet({ id, query, session }) {
     status: { label: "State", options: kStatuses },
   });
   const pages = pager(`sets/${id}`, query);
+  /** @param {string} verb */
   const act = (verb) => async () => {
     await post(path("sets", id, verb));
     await refresh();
   };
   async function refresh() {
+    /** @type {Api.Set} */
     const set = await get(path("sets", id));
     const isRunning = set.status === "running";
     const canRetry = !isRunning && set.completed < set.tasks;
@@ -115,6 +134,7 @@ export function openSet({ id, query, session }) {
     ]);
     show(about, set, describe);
     const chosen = { ...Object.fromEntries(query), limit: kPage };
+    /** @type {Api.List<Api.TaskInfo>} */
     const page = await get(path("sets", id, "tasks"), chosen);
     tasks.show(page.items, query.size ? "No task matches." : "No tasks yet.");
     pages.show(page.next_cursor);

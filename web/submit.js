@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A task by hand: a program that is there or comes from a file, and what it is called with.
 
-import { get, request } from "./api.js";
-import { make, shortHash } from "./dom.js";
+import { get, messageOf, Problem, request } from "./api.js";
+import { flatten, make, shortHash } from "./dom.js";
 
 const kModules = 200;
 const kVerifications = {
@@ -12,17 +12,30 @@ const kVerifications = {
   auto: "The cheapest reliable way",
 };
 
+/** @typedef {[name: string, json: string][]} Members */
+
+/**
+ * @param {string} text
+ * @param {HTMLElement} field
+ * @param {string} [hint]
+ */
 const labelled = (text, field, hint) =>
   make("label", {}, text, field, hint && make("span", { class: "soft" }, hint));
+/** @param {HTMLTextAreaElement} field */
 const lines = (field) => field.value.split("\n").filter((line) => line.trim());
 
+/** @param {string} text */
 function base64(text) {
   const bytes = new TextEncoder().encode(text);
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }
 
-// The fields of a call, as the program's ABI has them; `add` puts them into a submission. Arguments
-// of a scalar call stay the text that was typed: integers of 64 bits would not survive as numbers.
+/**
+ * The fields of a call, as the program's ABI has them; `add` puts them into a submission. Arguments
+ * of a scalar call stay the text that was typed: integers of 64 bits would not survive as numbers.
+ * @param {Api.Module} module
+ * @returns {{element: Content, add: (members: Members) => Promise<void>}}
+ */
 function callFields(module) {
   if (module.abi === "scalar") {
     const names = Object.keys(module.functions);
@@ -65,9 +78,11 @@ function callFields(module) {
           ["env", JSON.stringify(Object.fromEntries(pairs))],
         );
       }
-      if (file.files.length) {
+      if (file.files?.length) {
         const answer = await request("POST", "blobs", { body: file.files[0] });
-        members.push(["input_blob", JSON.stringify((await answer.json()).blob_id)]);
+        /** @type {Api.Blob} */
+        const blob = await answer.json();
+        members.push(["input_blob", JSON.stringify(blob.blob_id)]);
       } else if (input.value) {
         members.push(["input", JSON.stringify(base64(input.value))]);
       }
@@ -75,6 +90,10 @@ function callFields(module) {
   };
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openSubmit({ session }) {
   if (!session.maySubmit) {
     return {
@@ -82,7 +101,9 @@ export function openSubmit({ session }) {
       content: make("p", {}, "Your token may read, but not submit."),
     };
   }
+  /** @type {Api.Module[]} */
   let modules = [];
+  /** @type {ReturnType<typeof callFields> | null} */
   let call = null;
   const program = make("select", { id: "program", change: () => choose() });
   const upload = make("input", { type: "file", accept: ".wasm,.wat", change: () => send() });
@@ -98,20 +119,25 @@ export function openSubmit({ session }) {
   const refusal = make("p", { role: "alert", class: "bad" });
   const button = make("button", { type: "submit", class: "main", disabled: true }, "Run it");
 
+  /** @param {unknown} error */
   const refuse = (error) => {
-    const fields = error.errors?.map((each) => `${each.pointer} ${each.detail}`) ?? [];
-    refusal.textContent = fields.length ? fields.join("; ") : error.message;
+    const errors = error instanceof Problem ? error.errors : [];
+    const fields = errors.map((each) => `${each.pointer} ${each.detail}`);
+    refusal.textContent = fields.length ? fields.join("; ") : messageOf(error);
   };
 
   function choose() {
     const module = modules.find((each) => each.module_id === program.value);
     call = module ? callFields(module) : null;
-    callBox.replaceChildren(...(call?.element.filter((each) => each) ?? []));
+    callBox.replaceChildren(...flatten(call?.element));
     button.disabled = !call;
   }
 
+  /** @param {string} [chosen] */
   async function load(chosen) {
-    modules = (await get("modules", { limit: kModules })).items;
+    /** @type {Api.List<Api.Module>} */
+    const page = await get("modules", { limit: kModules });
+    modules = page.items;
     modules.sort((a, b) => b.created_at.localeCompare(a.created_at));
     const options = modules.map((each) =>
       make(
@@ -129,7 +155,7 @@ export function openSubmit({ session }) {
   }
 
   async function send() {
-    const [file] = upload.files;
+    const file = upload.files?.[0];
     if (!file) return;
     refusal.textContent = "";
     const type = file.name.endsWith(".wat") ? "text/wat" : "application/wasm";
@@ -144,11 +170,14 @@ export function openSubmit({ session }) {
     }
   }
 
+  /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
+    if (!call) return;
     refusal.textContent = "";
     button.disabled = true;
     try {
+      /** @type {Members} */
       const members = [
         ["task_type", '"wasm_execution"'],
         ["module_id", JSON.stringify(program.value)],

@@ -23,10 +23,16 @@ const kEnded = ["completed", "failed", "cancelled"];
 const kMostText = 100_000;
 const kMostFiles = 200;
 
+/** @param {string} id */
 const nodeLink = (id) => make("a", { href: `#/nodes/${encodeURIComponent(id)}` }, id);
 
+/** @param {string} tag */
 const tagLink = (tag) => make("a", { href: `#/tasks?tag=${encodeURIComponent(tag)}` }, tag);
 
+/**
+ * @param {string} content
+ * @param {string} what
+ */
 function text(content, what) {
   const cut = content.length > kMostText;
   return [
@@ -35,6 +41,10 @@ function text(content, what) {
   ];
 }
 
+/**
+ * @param {string} target
+ * @param {string} name
+ */
 async function save(target, name) {
   const answer = await request("GET", target);
   const url = URL.createObjectURL(await answer.blob());
@@ -42,6 +52,7 @@ async function save(target, name) {
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
+/** @param {Api.TaskInfo} task */
 function summary(task) {
   const ran = task.result;
   const tags = Object.entries(task.tags ?? {}).map((tag) => tag.join("="));
@@ -53,7 +64,7 @@ function summary(task) {
         make("a", { href: `#/sets/${task.set_id}` }, `task ${task.set_index} of its set`),
     ],
     ...Object.entries(task.parameters ?? {}),
-    ["Segment", task.segments && `${task.set_index + 1} of up to ${count(task.segments)}`],
+    ["Segment", task.segments && `${(task.set_index ?? 0) + 1} of up to ${count(task.segments)}`],
     ["Of the run", task.run_progress],
     [
       "Continued by",
@@ -88,8 +99,15 @@ function summary(task) {
   ]);
 }
 
+/** @param {Api.Explanation} explained */
 function waiting(explained) {
-  const obstacles = explained.constraints.filter((each) => each.nodes_removed > 0);
+  /** @type {Fact[]} */
+  const obstacles = explained.constraints
+    .filter((each) => each.nodes_removed > 0)
+    .map((each) => [
+      `Ruled out by ${each.constraint.replaceAll("_", " ")}`,
+      `${count(each.nodes_removed)} nodes`,
+    ]);
   return section(
     "Waiting for",
     make(
@@ -103,34 +121,31 @@ function waiting(explained) {
       ["Comes after", explained.after?.join(", ")],
       ["Tasks ahead of it", explained.position != null && count(explained.position)],
       ["Not before", explained.not_before && ago(explained.not_before)],
-      ...obstacles.map((each) => [
-        `Ruled out by ${each.constraint.replaceAll("_", " ")}`,
-        `${count(each.nodes_removed)} nodes`,
-      ]),
+      ...obstacles,
     ]),
   );
 }
 
+/** @param {Api.TaskInfo} task */
 function answers(task) {
-  const table = makeTable(
-    "Answers",
-    [
-      { name: "Node", cell: (answer) => nodeLink(answer.node_id) },
-      { name: "Judged", cell: (answer) => state(answer.judgement) },
-      { name: "Ended", cell: (answer) => answer.status.replaceAll("_", " ") },
-      {
-        name: "Output",
-        cell: (answer) =>
-          make("code", { title: answer.output_sha256 }, shortHash(answer.output_sha256)),
-      },
-      { name: "Gas", aside: true, cell: (answer) => count(answer.gas_used) },
-    ],
-    (answer) => answer.epoch,
-  );
+  /** @type {Column<Api.TaskAnswer>[]} */
+  const columns = [
+    { name: "Node", cell: (answer) => nodeLink(answer.node_id) },
+    { name: "Judged", cell: (answer) => state(answer.judgement) },
+    { name: "Ended", cell: (answer) => answer.status.replaceAll("_", " ") },
+    {
+      name: "Output",
+      cell: (answer) =>
+        make("code", { title: answer.output_sha256 }, shortHash(answer.output_sha256)),
+    },
+    { name: "Gas", aside: true, cell: (answer) => count(answer.gas_used) },
+  ];
+  const table = makeTable("Answers", columns, (answer) => answer.epoch);
   table.show(task.answers, "");
   return section("Answers", table.element);
 }
 
+/** @param {Api.TaskFailure} failure */
 function failure({ reason, detail, attempts }) {
   const runs = attempts.map((each) =>
     make(
@@ -148,27 +163,30 @@ function failure({ reason, detail, attempts }) {
   );
 }
 
-function files(task) {
+/**
+ * @param {Api.TaskInfo} task
+ * @param {Api.TaskFile[]} written
+ */
+function files(task, written) {
+  /** @param {Api.TaskFile} file */
   const of = (file) => path("tasks", task.task_id, "files", ...file.path.split("/"));
-  const table = makeTable(
-    "Files",
-    [
-      { name: "File", cell: (file) => file.path },
-      { name: "Size", aside: true, cell: (file) => bytes(file.size) },
-      {
-        name: "Save",
-        cell: (file) => makeButton("Save", () => save(of(file), file.path.split("/").at(-1))),
-      },
-    ],
-    (file) => file.path,
-  );
-  const shown = task.result.files.slice(0, kMostFiles);
-  const size = task.result.files.reduce((sum, file) => sum + file.size, 0);
+  /** @type {Column<Api.TaskFile>[]} */
+  const columns = [
+    { name: "File", cell: (file) => file.path },
+    { name: "Size", aside: true, cell: (file) => bytes(file.size) },
+    {
+      name: "Save",
+      cell: (file) => makeButton("Save", () => save(of(file), file.path.replace(/.*\//s, ""))),
+    },
+  ];
+  const table = makeTable("Files", columns, (file) => file.path);
+  const shown = written.slice(0, kMostFiles);
+  const size = written.reduce((sum, file) => sum + file.size, 0);
   table.show(shown, "");
   return section(
     "Files",
     table.element,
-    shown.length < task.result.files.length &&
+    shown.length < written.length &&
       make("p", { class: "soft" }, `These are the first ${count(kMostFiles)}.`),
     makeButton(`Save all, ${bytes(size)}`, () =>
       save(path("tasks", task.task_id, "files.tar"), `${task.task_id}.tar`),
@@ -176,8 +194,13 @@ function files(task) {
   );
 }
 
-function output(task) {
-  const { output: encoded, output_text: plain, log, log_truncated: cut } = task.result;
+/**
+ * @param {Api.TaskInfo} task
+ * @param {Api.TaskResult} result
+ */
+function output(task, result) {
+  const { output: encoded = "", output_text: plain, log, log_truncated: cut } = result;
+  const written = result.files ?? [];
   const size = (encoded.length / 4) * 3 - (encoded.match(/=*$/)?.[0].length ?? 0);
   return [
     section(
@@ -194,7 +217,7 @@ function output(task) {
           save(path("tasks", task.task_id, "output"), `${task.task_id}.output`),
         ),
     ),
-    task.result.files?.length > 0 && !task.next_segment && files(task),
+    written.length > 0 && !task.next_segment && files(task, written),
     log &&
       section(
         "Log",
@@ -204,17 +227,23 @@ function output(task) {
   ];
 }
 
-// The log of a running task, until `stop` is aborted.
+/**
+ * The log of a running task, until `stop` is aborted.
+ * @param {string} id
+ * @param {AbortController} stop
+ */
 function growingLog(id, stop) {
   const log = make("pre", { tabindex: "0", "aria-label": "Log" });
   const element = section("Log", log);
   element.hidden = true;
   let text = "";
+  /** @param {LiveEvent} event */
   const tell = ({ name, data }) => {
     if (name === "end") stop.abort();
     if (name !== "log") return;
     const atEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 4;
-    text = (data.from === 0 ? "" : text) + data.text;
+    const part = /** @type {{from: number, text: string}} */ (data);
+    text = (part.from === 0 ? "" : text) + part.text;
     log.textContent = text;
     element.hidden = false;
     if (atEnd) log.scrollTop = log.scrollHeight;
@@ -225,21 +254,23 @@ function growingLog(id, stop) {
 
 const kVerdicts = { true: "✓ ", false: "✗ ", null: "? " };
 
+/** @param {Api.TaskInfo} task */
 function receipt(task) {
   const findings = make("ul", { class: "checks", role: "status" });
   const check = async () => {
+    /** @type {[Api.Receipt, string]} */
     const [evidence, keys] = await Promise.all([
       get(path("tasks", task.task_id, "receipt")),
       fetch("/log/key").then((answer) => answer.text()),
     ]);
-    const output = Uint8Array.from(atob(task.result.output), (each) => each.charCodeAt(0));
+    const output = Uint8Array.from(atob(task.result?.output ?? ""), (each) => each.charCodeAt(0));
     const checks = await checkReceipt(evidence, output, keys);
     findings.replaceChildren(
       ...checks.map(({ text, holds }) =>
         make(
           "li",
           { class: holds === false && "bad" },
-          kVerdicts[holds],
+          kVerdicts[`${holds}`],
           text,
           holds === null && ": this browser cannot tell",
         ),
@@ -266,6 +297,10 @@ function receipt(task) {
   );
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openTask({ id, session }) {
   const main = make("div");
   const told = make("p", { class: "unseen", role: "status" });
@@ -278,10 +313,12 @@ export function openTask({ id, session }) {
     await refresh();
   };
   const retry = async () => {
+    /** @type {Api.TaskInfo} */
     const again = await post(path("tasks", id, "retry"));
     location.hash = `#/tasks/${again.task_id}`;
   };
   async function refresh() {
+    /** @type {Api.TaskInfo} */
     const task = await get(path("tasks", id));
     const ended = kEnded.includes(task.status);
     show(told, task.status, (status) => `The task is ${status}.`);
@@ -291,6 +328,7 @@ export function openTask({ id, session }) {
     } else if (task.status === "running" && !live.firstChild) {
       live.append(growingLog(id, stop));
     }
+    /** @type {Api.Explanation | null} */
     const explained = ended ? null : await get(path("tasks", id, "explain"));
     show(main, { ...task, result: null, ran: task.result?.execution_time_ms }, () => summary(task));
     const repeatable = ended && task.task_type !== "federated_learning";
@@ -302,7 +340,7 @@ export function openTask({ id, session }) {
       explained && waiting(explained),
       task.failure && failure(task.failure),
       task.answers.length > 0 && answers(task),
-      task.result && output(task),
+      task.result && output(task, task.result),
       task.receipt_id && receipt(task),
     ]);
   }

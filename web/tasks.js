@@ -3,7 +3,7 @@
 
 import { get } from "./api.js";
 import { ago, duration, make, makeTable, shortHash, shortId, state } from "./dom.js";
-import { filterForm, pager } from "./lists.js";
+import { filterForm, ownerColumn, pager } from "./lists.js";
 
 const kPage = 50;
 export const kStatuses = ["pending", "running", "verifying", "completed", "failed", "cancelled"];
@@ -11,6 +11,7 @@ const kTypes = ["wasm_execution", "computation", "zk_proof", "federated_learning
 // The server looks at some 10,000 records a call, and says where to go on.
 const kCallsForAPage = 5;
 
+/** @param {Api.TaskInfo} task */
 function nodesOf(task) {
   const [first, ...others] = [...new Set(task.assigned_nodes)];
   if (!first) return "";
@@ -20,14 +21,22 @@ function nodesOf(task) {
   ];
 }
 
-// How a task stands, in a few words.
+/**
+ * How a task stands, in a few words.
+ * @param {Api.TaskInfo} task
+ */
 function outcomeOf(task) {
   if (task.failure) return task.failure.reason.replaceAll("_", " ");
   if (task.progress != null) return `${Math.floor(100 * task.progress)} %`;
   return task.result ? duration(task.result.execution_time_ms) : "";
 }
 
+/**
+ * @param {string} label
+ * @param {Session} session
+ */
 export function taskTable(label, session) {
+  /** @type {Column<Api.TaskInfo>[]} */
   const columns = [
     { name: "State", cell: (task) => state(task.status) },
     {
@@ -54,16 +63,21 @@ export function taskTable(label, session) {
           shortHash(task.module_id),
         ),
     },
-    ...(session.isAdmin ? [{ name: "Owner", aside: true, cell: (task) => task.owner }] : []),
+    ...ownerColumn(session),
     { name: "Submitted", cell: (task) => ago(task.created_at) },
   ];
   return makeTable(label, columns, (task) => task.task_id);
 }
 
-// A page of matches. With few of them among many tasks it may take several calls.
+/**
+ * A page of matches. With few of them among many tasks it may take several calls.
+ * @param {Record<string, string>} query
+ */
 async function readPage(query) {
+  /** @type {Api.List<Api.TaskInfo>} */
   const page = { items: [], next_cursor: query.cursor };
   for (let call = 0; call < kCallsForAPage && page.items.length < kPage; ++call) {
+    /** @type {Api.List<Api.TaskInfo>} */
     const part = await get("tasks", {
       ...query,
       cursor: page.next_cursor,
@@ -76,6 +90,10 @@ async function readPage(query) {
   return page;
 }
 
+/**
+ * @param {Place} place
+ * @returns {View}
+ */
 export function openTasks({ query, session }) {
   const filters = filterForm("tasks", query, {
     status: { label: "State", options: kStatuses },

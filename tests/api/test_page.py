@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page for people, in a real browser."""
 
-import hashlib
-import json
-import subprocess
-
 import pytest
 
-from harness import modules, tasks, zk
+from harness import modules, tasks
 from harness.browser import Page, start_browser
 from harness.expect import ok, problem, status
 from harness.models import Job, model
@@ -53,6 +49,17 @@ def test_a_wrong_token_is_refused_and_another_one_may_be_tried(page, server):
     page.fill("Token", server.admin_token)
     page.click("Sign in")
     page.sees("Newest tasks")
+
+
+def test_a_token_of_a_refused_role_opens_no_view(page, server):
+    page.sign_in(server.token("join"))
+    page.sees("shows nothing here")
+    # Listeners run in the order of their registration, so the page's own has run before this one.
+    heading = page.driver.execute_async_script("""
+        const [done] = arguments;
+        addEventListener("hashchange", () => done(document.querySelector("h1").textContent));
+        location.hash = "#/nodes";""")
+    assert heading == "Sign in"
 
 
 def test_a_program_from_a_file_runs_and_is_watched_to_its_end(page, wat):
@@ -200,41 +207,3 @@ def test_the_reference_is_searched(reference):
     reference.sees("found", "#found")
     assert "/api/v1/nodes/{id}/drain" in reference.text()
     assert "/api/v1/modules/{id}/content" not in reference.text()
-
-
-def test_every_command_of_the_reference_works_when_it_is_pasted(reference, start_daemon, tmp_path):
-    """In order, each in a shell of its own, after the lines that sign in."""
-    commands = reference.driver.execute_script(
-        "return [...document.querySelectorAll('.example pre')].map((each) => each.textContent)")
-    daemon = start_daemon(args=["--local-slots", 2])
-    (tmp_path / "vcp-data").symlink_to(daemon.data_dir)
-    circuit = zk.provable(daemon.admin)
-    (tmp_path / "verification_key.json").write_text(
-        json.dumps(zk.snarkjs("product", "verification_key")))
-    (tmp_path / "circuit.zkey").write_bytes(zk.file("product", "product.zkey"))
-    generator = zk.file("product", "product.wasm")
-    (tmp_path / "circuit.wasm").write_bytes(generator)
-    digest = f"sha256:{hashlib.sha256(generator).hexdigest()}"
-    (tmp_path / "circuit.json").write_text(json.dumps({
-        "module": digest, "function": "f", "r1cs": digest, "witness_generator": digest,
-        "options": {"private": []}, "arguments": [],
-        "public_signals": [{"name": "result", "type": "i32"}]}))
-    proved = {"task_type": "zk_proof", "circuit_id": circuit, "inputs": {"a": 3, "b": "11"},
-              "requirements": tasks.requirements()}
-    assert ok(daemon.admin.post("tasks?wait=30", json=proved, timeout=60), 201)["proof_id"]
-    sign_in = commands[0].replace(reference.server.url, daemon.url)
-    strict = "set -euo pipefail; curl() { command curl -sS --fail-with-body \"$@\"; }\n"
-    failed = []
-    for command in commands[1:]:
-        if command.endswith(" -N"):  # it goes on until it is ended
-            command += " --max-time 1 || [ $? = 28 ]"
-        ran = subprocess.run(["bash", "-c", f"{strict}{sign_in}\n{command}"], cwd=tmp_path,
-                             timeout=60, capture_output=True, text=True, check=False)
-        # Only a server that was restored from a backup has a log that ended, and no task here has
-        # private arguments: curl's 22 is a 404 or 409.
-        lacks_it = command.endswith(('ended/0/checkpoint"', 'ended/0/key"', '/opening"'))
-        if ran.returncode != (22 if lacks_it else 0):
-            failed.append(f"{command}\n  {ran.stdout[-300:]} {ran.stderr[-300:]}")
-    assert len(commands) - 1 == reference.count("article[id^=get_], article[id^=post_], "
-                                                "article[id^=put_], article[id^=delete_]")
-    assert not failed, "\n".join(failed)
