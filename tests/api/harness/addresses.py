@@ -7,6 +7,7 @@ in a network namespace whose loopback device has it.
 
 import os
 import sys
+import tempfile
 
 import pytest
 
@@ -32,6 +33,9 @@ def pytest_pyfunc_call(pyfuncitem):
     options += ["--tls"] if config.getoption("--tls") else []
     # This process records the failure, if there is one.
     environment = {name: value for name, value in os.environ.items() if name != "VCP_FINDINGS"}
-    succeed(*UNSHARE, "sh", "-c", ADD_ADDRESS, marker.args[0], sys.executable, "-B", "-m", "pytest",
-            "-q", pyfuncitem.nodeid, *options, cwd=config.rootpath, env=environment)
+    # In the namespace every user is root, and pytest would choose the real root's directory.
+    with tempfile.TemporaryDirectory() as directory:
+        succeed(*UNSHARE, "sh", "-c", ADD_ADDRESS, marker.args[0], sys.executable, "-B", "-m",
+                "pytest", "-q", "--basetemp", directory, pyfuncitem.nodeid, *options,
+                cwd=config.rootpath, env=environment)
     return True
