@@ -1,0 +1,395 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The examples of the operator's pages, taken from the pages and run on machines with systemd.
+
+`@examples` gives a test the blocks of some sections, and `quoted` a command from the running text.
+"""
+
+import contextlib
+import hashlib
+import os
+import re
+import shlex
+import ssl
+import textwrap
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from harness import modules, tasks
+from harness.events import Stream
+from harness.expect import ok
+from harness.machine import HOME, TIMEOUT_SEC, check, link
+from harness.rest import Client
+from manual import pages
+from manual.shell import Shell
+
+pytest_plugins = ["harness.machine_fixtures"]
+
+OPERATIONS, NODE, POSTGRESQL = "docs/operations.md", "docs/node.md", "docs/postgresql.md"
+SETTINGS = "/etc/vcp/vcpd.toml"
+CERTIFICATES = "/etc/letsencrypt/live/vcp.example.org"
+COVERED = set()
+
+
+def source(page):
+    return (pages.ROOT / page).read_text(encoding="utf-8")
+
+
+def section(page, heading):
+    """Returns the blocks between a heading and the next one."""
+    lines = source(page).splitlines()
+    headings = [number for number, line in enumerate(lines, 1) if re.match("#+ ", line)]
+    [start] = [number for number in headings if lines[number - 1].lstrip("# ") == heading]
+    end = min([number for number in headings if number > start], default=len(lines))
+    return [block for block in pages.blocks(page) if start < block.line < end]
+
+
+def examples(page, *headings):
+    """Passes the blocks of these sections as `blocks`. The test must unpack and run them all."""
+    blocks = [block for heading in headings for block in section(page, heading)]
+    COVERED.update(blocks)
+    return pytest.mark.parametrize("blocks", [blocks], ids=[page.removeprefix("docs/")])
+
+
+def quoted(page, start):
+    """Returns the first `code` in the running text of a page that begins with `start`."""
+    found = re.search(f"`({re.escape(start)}[^`\n]*)`", source(page))
+    assert found, f"{page} no longer has `{start}…`"
+    return found[1].replace(r"\|", "|")
+
+
+class Terminal(Shell):
+    """The operator's shell on a machine, in a folder that has the packages as the page has them."""
+
+    def __init__(self, machine, debs):
+        super().__init__(machine.prefix(), timeout=TIMEOUT_SEC)
+        self.machine = machine
+        machine.copy(debs, "build/pgo")
+        machine.run("ln -s build/pgo/*.deb .")
+
+    def install_coordinator(self):
+        self.run_block(section(OPERATIONS, "A coordinator")[0])
+
+    def will_edit(self, command):
+        """Makes the editor run a command on its file "$1", in place of a person who types."""
+        self.machine.write("/usr/bin/editor", f"#!/bin/sh\n{command}\n")
+        self.machine.run("sudo chmod +x /usr/bin/editor")
+
+    def edit_unit(self, unit, text):
+        self.will_edit(f'printf %s {shlex.quote(text)} >"$1"')
+        # systemctl edits only on a terminal, which `script` provides.
+        self.run(f"script -qec '{quoted(OPERATIONS, f'sudo systemctl edit {unit}')}' /dev/null")
+
+    def add_settings(self, text):
+        self.machine.run(f"sudo tee -a {SETTINGS}", stdin=text.encode())
+
+    def serve_tls(self, certificate, more=""):
+        """Follows the section on TLS, with a certificate that only root can read."""
+        [drop_in] = section(OPERATIONS, "TLS")
+        self.machine.copy(certificate.iterdir(), CERTIFICATES)
+        self.machine.run("sudo chmod -R go= /etc/letsencrypt")
+        self.edit_unit("vcpd", drop_in.text + more)
+        self.run(quoted(OPERATIONS, "sudo systemctl restart vcpd"))
+
+    def trust(self, certificate):
+        """Makes the certificate count as one from a public authority."""
+        self.machine.run("sudo tee -a /etc/ssl/certs/ca-certificates.crt",
+                         stdin=(certificate / "fullchain.pem").read_bytes())
+
+    def admin(self, port=8080, certificate=None):
+        """Returns a client with the shell's token, for use in the machine's network."""
+        tls = certificate and ssl.create_default_context(cafile=certificate / "fullchain.pem")
+        return Client("127.0.0.1", port, self.run('printf %s "$VCP_TOKEN"'), tls)
+
+    def wait_until_ready(self, url="http://127.0.0.1:8080"):
+        self.machine.wait_until(f"curl --fail {url}/readyz")
+
+    def add_program(self):
+        """Uploads a module, which is content, and so shows whether a mesh has kept its content."""
+        self.write("hello.wat", modules.printing("hello"))
+        self.run("vcp modules add hello.wat --name hello")
+
+    def assert_program_runs(self):
+        assert self.run("vcp submit hello 2>/dev/null") == "hello"
+
+
+@pytest.fixture
+def terminal(boot, debs):
+    """Boots a machine with a given host name, and opens a terminal on it."""
+    with contextlib.ExitStack() as shells:
+        yield lambda name: shells.enter_context(Terminal(boot(name), debs))
+
+
+@pytest.fixture
+def coordinator(terminal):
+    """A terminal on a newly installed coordinator, whose network the test is in."""
+    shell = terminal("server")
+    shell.install_coordinator()
+    with shell.machine.network():
+        yield shell
+
+
+@pytest.fixture
+def working_coordinator(coordinator):
+    """A coordinator that runs tasks itself, and has a program."""
+    coordinator.add_settings("local_slots = 1\n")
+    coordinator.run("sudo systemctl restart vcpd")
+    coordinator.add_program()
+    return coordinator
+
+
+@pytest.fixture
+def garage(terminal, coordinator, certificate):
+    """A terminal on a second machine, which knows the coordinator as vcp.example.org."""
+    shell = terminal("garage")
+    link((coordinator.machine, "vcp.example.org proxy.example.org"), (shell.machine, "garage"))
+    shell.trust(certificate)
+    coordinator.trust(certificate)
+    return shell
+
+
+@pytest.fixture(scope="module")
+def certificate(tmp_path_factory):
+    """A folder with a certificate for the names on the pages, and its key."""
+    folder = tmp_path_factory.mktemp("certificate")
+    check("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+          "-nodes", "-subj", "/CN=vcp.example.org", "-days", "2",
+          "-addext", "subjectAltName=DNS:*.example.org,IP:127.0.0.1",
+          "-out", folder / "fullchain.pem", "-keyout", folder / "privkey.pem")
+    return folder
+
+
+def test_every_block_has_a_test_or_a_reason():
+    assert [str(block) for page in (OPERATIONS, NODE, POSTGRESQL) for block in pages.blocks(page)
+            if block not in COVERED and block.marker != "not run"] == []
+
+
+@examples(OPERATIONS, "A coordinator", "Configure")
+def test_a_coordinator_is_installed_and_configured(blocks, terminal):
+    install, check_settings = blocks
+    shell = terminal("server")
+
+    shell.run_block(install)
+    shell.run_block(check_settings)
+
+    shell.add_settings(f"local_slots = 1\n{quoted(OPERATIONS, 'owners = ')}\n")
+    shell.run(f"{quoted(OPERATIONS, 'VCP_OWNERS=')} vcpd --config {SETTINGS} --check-config")
+    shell.run("sudo systemctl restart vcpd")
+    token = shell.run(f"{quoted(OPERATIONS, 'vcp tokens create --role submitter')} 2>/dev/null")
+    with shell.machine.network():
+        tasks.completed(shell.admin().using(token.strip()), modules.echo(), wait=TIMEOUT_SEC)
+        waiting = tasks.park(shell.admin())["task_id"]
+    assert "placed" in shell.run(quoted(OPERATIONS, "vcp tasks explain").replace("ID", waiting))
+    assert "alice" in shell.run(quoted(OPERATIONS, "vcp usage"))
+    assert "alice" in shell.run(quoted(OPERATIONS, "vcp tokens list"))
+    assert "127.0.0.1:8080" in shell.run(quoted(OPERATIONS, "ss -"))
+    log = shell.run(quoted(OPERATIONS, "sudo journalctl -u vcpd"))
+    assert "settings other than the defaults:" in log
+    assert "was made: submitter of alice by=admin" in log
+
+
+@examples(OPERATIONS, "TLS", "A node", "Reaching the coordinator")
+def test_a_node_joins_over_tls_and_through_a_proxy(blocks, coordinator, garage, certificate):
+    _, make_token, install, proxy_drop_in = blocks  # `serve_tls` uses the first.
+    url = "https://vcp.example.org:8443"
+    coordinator.run_block(make_token)
+    coordinator.add_program()
+    coordinator.serve_tls(certificate)
+    coordinator.run(f"export VCP_SERVER={url}")
+
+    garage.write("join.token", coordinator.run("cat join.token"))
+    garage.will_edit(f"""sed -i 's|^coordinator = .*|coordinator = "{url}"|' "$1" """)
+    garage.run_block(install)
+
+    coordinator.assert_program_runs()
+    show_log = quoted(OPERATIONS, "sudo journalctl -u vcp-node")
+    garage.machine.wait_until(f"{show_log} | grep 'ran task'")
+    garage.machine.wait_until(f"{quoted(NODE, 'sudo vcp-node status')} | grep '^default  *1 '")
+
+    coordinator.machine.write("/etc/tinyproxy/tinyproxy.conf", "Port 3128\nSyslog On\n")
+    coordinator.run("sudo systemctl start tinyproxy")
+    garage.run("sudo sed -i s/vcp.example.org// /etc/hosts")  # Now only the proxy can find it.
+    garage.edit_unit("vcp-node", proxy_drop_in.text)
+    garage.run("sudo systemctl restart vcp-node")
+    coordinator.assert_program_runs()
+
+    coordinator.write("cert.pem", (certificate / "fullchain.pem").read_text())
+    assert "DNS:*.example.org" in coordinator.run(quoted(OPERATIONS, "openssl x509"))
+    coordinator.run(quoted(OPERATIONS, "sudo systemctl reload vcpd"))
+    coordinator.machine.wait_until("sudo journalctl -u vcpd | grep 'certificate was read again'")
+
+
+@examples(NODE, "vcp-node: running a node", "What it has done")
+def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, certificate):
+    start, show_status = blocks
+    garage.write("join.token", coordinator.run("vcp tokens create --role join 2>/dev/null"))
+    low_port = [quoted(OPERATIONS, setting) for setting in
+                ("AmbientCapabilities=", "CapabilityBoundingSet=", "PrivateUsers=")]
+    coordinator.serve_tls(certificate, "\n".join(["Environment=VCP_LISTEN=0.0.0.0:443", *low_port]))
+    garage.run(quoted(OPERATIONS, "sudo apt install ./vcp-node_"))
+
+    garage.run_block(start)
+
+    admin = coordinator.admin(443, certificate)
+    for owner, program in [("bob", modules.echo())] + 3 * [("alice", modules.late_echo())]:
+        token = ok(admin.post("tokens", json={"role": "submitter", "owner": owner}), 201)["token"]
+        tasks.completed(admin.using(token), program, wait=TIMEOUT_SEC,
+                        requirements=tasks.requirements(max_execution_time_sec=TIMEOUT_SEC))
+    garage.machine.wait_until("vcp-node status | grep '^alice  *3 '")
+    garage.run_block(show_status)
+    assert "--only-when" in garage.run(quoted(NODE, "vcp-node --help"))
+    garage.interrupt()
+    assert "has stopped" in garage.run("vcp-node status")
+    coordinator.run(f"{quoted(NODE, 'vcp nodes rm')} garage --server https://vcp.example.org")
+    assert admin.items("nodes") == []
+
+
+@examples(OPERATIONS, "Without a package")
+def test_programs_run_without_a_package(blocks, terminal, programs, tmp_path):
+    run_from_home, start_service = blocks
+    shell = terminal("server")
+    # The machine has no build tools, so the host installs into a folder that is then copied over.
+    (tmp_path / "build").mkdir()
+    (tmp_path / "build/release").symlink_to(programs.bin_dir.parent)
+    for start in ("cmake --install", "sudo cmake --install"):
+        check("bash", "-c", quoted(OPERATIONS, start).removeprefix("sudo "), cwd=tmp_path,
+              env={**os.environ, "HOME": HOME, "DESTDIR": str(tmp_path / "root")}, umask=0o022)
+    check("sh", "-c", 'tar -c --exclude "*.a" -C "$0" . | "$@"', tmp_path / "root",
+          *shell.machine.prefix(), "sudo", "tar", "-x", "--no-overwrite-dir", "-C", "/")
+    check("rm", "-r", tmp_path / "root")
+    shell.run("sudo chown -R $USER ~/x")
+
+    shell.run_block(run_from_home)
+    shell.wait_until_ready()
+    shell.run("~/x/bin/vcp --token-file ~/x/var/lib/vcpd/admin.token nodes list")
+    shell.interrupt()
+
+    shell.run_block(start_service)
+    shell.run("sudo /opt/vcp/bin/vcp --token-file /var/lib/vcpd/admin.token nodes list")
+    assert quoted(OPERATIONS, "/etc/opt") in shell.machine.unit("vcpd", "ExecStart")
+
+
+@examples(OPERATIONS, "A proxy in front")
+def test_nginx_passes_waits_events_and_uploads(blocks, coordinator):
+    [location] = blocks
+    coordinator.machine.write("/etc/nginx/sites-enabled/default",
+                              f"server {{\nlisten 80;\n{location.text}}}\n")
+    coordinator.run("sudo systemctl start nginx")
+    client = coordinator.admin(port=80)
+
+    waits = [parameter["schema"]["maximum"]
+             for path in ok(client.get("/openapi.json"))["paths"].values()
+             for operation in path.values() for parameter in operation.get("parameters", [])
+             if parameter.get("name") == "wait"]
+    timeout = int(re.search(r"proxy_read_timeout (\d+)s;", location.text)[1])
+    assert timeout > max(waits), f"{location}: nginx cuts off waits longer than {timeout} s"
+
+    # An event must arrive while the stream is open, and a long wait must end with its task.
+    with Stream(client, timeout=TIMEOUT_SEC) as events, ThreadPoolExecutor() as pool:
+        task_id = tasks.park(client)["task_id"]
+        events.until(lambda event: event.data.get("task_id") == task_id)
+        poll = pool.submit(client.get, f"tasks/{task_id}?wait={max(waits)}", timeout=TIMEOUT_SEC)
+        assert ok(client.get(f"tasks/{task_id}?wait=1"))["status"] == "pending"
+        coordinator.run(f"vcp --server http://127.0.0.1 tasks cancel {task_id}")
+        assert ok(poll.result())["status"] == "cancelled"
+
+    data = os.urandom(64 << 20)
+    blob = ok(client.send("POST", "blobs", "application/octet-stream", data, timeout=TIMEOUT_SEC),
+              201)
+    with client.download(f"blobs/{blob['blob_id']}/content") as content:
+        assert hashlib.sha256(content.read()).digest() == hashlib.sha256(data).digest()
+
+
+@examples(OPERATIONS, "Health and metrics")
+def test_prometheus_scrapes_the_metrics(blocks, coordinator):
+    [scrape] = blocks
+    token_file, make_token = re.search(r"credentials_file: (\S+)}\s*# (.*)", scrape.text).groups()
+    coordinator.run(f"{make_token} | sudo tee {token_file}")
+    coordinator.machine.write("/etc/prometheus/prometheus.yml",
+                              f"global: {{scrape_interval: 1s}}\n{scrape.text}")
+
+    coordinator.run("promtool check config /etc/prometheus/prometheus.yml")
+    coordinator.run("sudo systemctl start prometheus")
+
+    coordinator.machine.wait_until(
+        "promtool query instant http://127.0.0.1:9090 vcp_build_info | grep 'job=\"vcp\"'")
+
+
+@examples(OPERATIONS, "Backup", "Restore")
+def test_a_backup_is_checked_and_restored(blocks, working_coordinator):
+    back_up, restore_by_hand, restore_service = blocks
+    shell = working_coordinator
+
+    shell.run_block(back_up)
+    assert shell.run(quoted(OPERATIONS, "head -c")) == "-: OK\n"
+    shell.run("age-keygen -o age.key")
+    shell.run(quoted(OPERATIONS, "set -o pipefail").replace("KEY", "$(age-keygen -y age.key)"))
+    assert "backup.sha256" in shell.run("age -d -i age.key vcp.tar.zst.age | zstd -d | tar -t")
+    shell.run("vcp modules rm hello")
+
+    shell.run("sudo systemctl stop vcpd")
+    shell.run_block(restore_by_hand)
+    shell.wait_until_ready()
+    shell.run("vcp modules show hello")
+    shell.interrupt()
+
+    shell.run_block(restore_service)
+    shell.assert_program_runs()
+
+
+def test_both_services_are_rated_as_the_page_says(terminal):
+    shell = terminal("server")
+    shell.run(quoted(OPERATIONS, "sudo apt install ./vcpd_*.deb ./vcp_*.deb ./vcp-node"))
+    shown = float(re.search(r"rates both about (\d+\.\d)", source(OPERATIONS))[1])
+
+    report = shell.run(quoted(OPERATIONS, "systemd-analyze security"))
+
+    ratings = [float(rating) for rating in re.findall(r"Overall exposure level .*: (\S+)", report)]
+    assert ratings == pytest.approx([shown, shown], abs=0.25)  # Versions of systemd differ a little.
+
+
+@examples(POSTGRESQL, "Set up", "Moving a mesh")
+def test_a_mesh_moves_into_postgresql_and_back(blocks, working_coordinator, terminal, certificate):
+    create_database, move_in, settings, replace_directory, retry_drop_in, move_out = blocks
+    first, second = working_coordinator, terminal("vcp-b")
+    link((first.machine, "vcp-a.example.org db.example.org"), (second.machine, "vcp-b.example.org"))
+    second.install_coordinator()
+    second.add_settings("local_slots = 1\n")
+    for shell in (first, second):
+        shell.trust(certificate)
+        shell.serve_tls(certificate)
+    first.run(textwrap.dedent("""\
+        sudo pg_conftool set listen_addresses '*'
+        echo 'host all all samenet scram-sha-256' | sudo tee -a /etc/postgresql/*/main/pg_hba.conf
+        sudo systemctl start postgresql"""))
+
+    first.machine.run(f"{quoted(POSTGRESQL, 'sudo -u postgres psql')} -v ON_ERROR_STOP=1",
+                      stdin=create_database.text.encode())
+    first.run_block(move_in)
+    first.add_settings(settings.text)
+    first.run(quoted(POSTGRESQL, "sudo systemctl start vcpd"))
+    urls = quoted(POSTGRESQL, "--coordinator ").removeprefix("--coordinator ")
+    first_url, second_url = urls.split(",")
+    first.wait_until_ready(first_url)
+    first.run(f"export VCP_SERVER={urls}")
+    first.assert_program_runs()
+
+    for name in ("pgpass", "log.key"):
+        second.write(name, first.run(f"sudo cat /var/lib/vcpd/{name}"))
+    second.run_block(replace_directory)
+    second.add_settings(settings.text.replace(first_url, second_url))
+    second.run("sudo systemctl start vcpd")
+    second.machine.wait_until(f"curl {second_url}/readyz | grep 'stands by for {first_url}'")
+    second.run_block(retry_drop_in)
+    assert second.machine.unit("vcpd", "StartLimitIntervalUSec") == "0"
+
+    # The second coordinator can have the program only from the database.
+    first.run("sudo systemctl stop vcpd")
+    second.wait_until_ready(second_url)
+    first.assert_program_runs()
+
+    second.run("sudo systemctl stop vcpd")
+    second.run_block(move_out)
+    first.run("sudo systemctl stop postgresql")
+    second.run(f"sudo sed -i '/^store = /d' {SETTINGS}; sudo systemctl start vcpd")
+    first.assert_program_runs()
