@@ -370,7 +370,7 @@ function show(api) {
             "a",
             { href: `#${operation.operationId}` },
             make("span", { class: `method ${method}` }, method),
-            operation.summary,
+            prose(operation.summary),
           ),
         ),
       ),
