@@ -232,12 +232,12 @@ std::optional<Wire> Simulated::find_freedom(const std::vector<Fr>& witness) cons
       const Fr square = factor.a * factor.b;
       const Fr single = factor.a * b + factor.b * a - factor.c;
       if (square.is_zero() && single.is_zero()) continue;
-      if (square.is_zero() || single.is_zero()) {
+      const bool contradicts =
+          choice.only && choice.only->first * square != single * choice.only->second;
+      if (square.is_zero() || single.is_zero() || contradicts) {
         choice.none = true;
       } else if (!choice.only) {
         choice.only = {single, square};
-      } else if (choice.only->first * square != single * choice.only->second) {
-        choice.none = true;
       }
     }
   }

@@ -261,7 +261,7 @@ class Script {
       const auto& [circuit, refusal] = instance.circuit(history, called.function);
       const bool traps = refusal.starts_with(kTrapsAlways);
       if (!circuit && !traps) return refusal;
-      const std::string proved =
+      std::string proved =
           traps ? refusal.substr(kTrapsAlways.size()) : prove(*circuit, type, arguments);
       if (proved.starts_with("a loop that goes on")) return proved;
       const bool has_one_reason = !proved.starts_with("in ");

@@ -34,7 +34,8 @@ class SilentServer {
     for (int i = 0; i < 4; ++i) {
       tcp::socket& socket = waiting_.emplace_back(io, tcp::v4());
       socket.native_non_blocking(true);
-      ::connect(socket.native_handle(), here.data(), static_cast<socklen_t>(here.size()));
+      // The attempt only has to begin, so its result does not matter.
+      (void)::connect(socket.native_handle(), here.data(), static_cast<socklen_t>(here.size()));
     }
   }
 

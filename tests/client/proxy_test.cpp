@@ -58,7 +58,7 @@ class ProxyTest : public ::testing::Test {
     names_.emplace_back(name);
   }
 
-  ~ProxyTest() override {
+  void TearDown() override {
     for (const char* name : names_) ::unsetenv(name);
   }
 

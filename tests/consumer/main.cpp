@@ -54,8 +54,8 @@ bool report(const char* what, const vcp::Result<T>& result) {
 
 int main(int argc, char** argv) {
   if (argc != 4) return 2;
-  const bool good = report("output", run_program(argv[1], argv[2], argv[3])) &
-                    report("proof", verify_proof(argv[3])) &
-                    report("receipt", verify_receipt(argv[3]));
-  return good ? 0 : 1;
+  const bool ran = report("output", run_program(argv[1], argv[2], argv[3]));
+  const bool proved = report("proof", verify_proof(argv[3]));
+  const bool logged = report("receipt", verify_receipt(argv[3]));
+  return ran && proved && logged ? 0 : 1;
 }

@@ -72,7 +72,7 @@ TEST_P(ClockIsSet, WhatIsToldIsTheTimeOfDay) {
   const Offer offer = mesh_.lease("a").at(0);
   EXPECT_EQ(offer.lease.granted_at, mesh_.now());
   EXPECT_EQ(offer.deadline, mesh_.now() + kTerm);
-  mesh_.beat("a");
+  ASSERT_TRUE(mesh_.beat("a"));
   EXPECT_EQ(mesh_.node("a")->last_seen, mesh_.now());
   EXPECT_EQ(mesh_.core().next_event(), mesh_.now() + kTerm);
 }
@@ -129,7 +129,7 @@ TEST_F(StoredByAFastClock, ALeaseIsNotRenewedUntilTomorrow) {
   restart();
   const std::vector<LeaseName> held{{offer.task->id, offer.lease.epoch}};
   for (int i = 0; i < 10; ++i) {
-    after_.beat("a", {}, held);
+    ASSERT_TRUE(after_.beat("a", {}, held));
     after_.pass(Duration(10'000));
   }
   EXPECT_EQ(after_.task(tasks_[0])->status, TaskStatus::pending);

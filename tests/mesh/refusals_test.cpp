@@ -22,7 +22,7 @@ class RefusalTest : public ::testing::Test {
 
 TEST_F(RefusalTest, WhatANodeCanNeverRunDoesNotComeToItAgain) {
   mesh_.pass(kLater);
-  mesh_.beat("small");
+  ASSERT_TRUE(mesh_.beat("small"));
   EXPECT_TRUE(mesh_.lease("small").empty());
   EXPECT_EQ(mesh_.task(task_)->status, TaskStatus::pending);
 }
