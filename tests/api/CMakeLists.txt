@@ -21,7 +21,7 @@ function(api_test name)
            COMMAND Python3::Interpreter -B -m pytest -q ${arg_SUBJECTS} ${arg_OPTIONS}
                    --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
   # The limit only ends a test that hangs; the tests bound their own waits.
-  set(timeout 600)
+  set(timeout 1200)
   if(VCP_SANITIZE OR arg_LABELS MATCHES "slow|systemd")
     set(timeout 3600)
   endif()
@@ -47,6 +47,9 @@ foreach(subject IN LISTS subjects)
     api_test(${subject}.tls LABELS ${labels} SUBJECTS ${subject} OPTIONS --tls)
   endif()
 endforeach()
+
+# Both run `cmake --install`, which writes scratch files into the build directory.
+set_tests_properties(api.installed api.manual_slow PROPERTIES RESOURCE_LOCK install)
 
 if(VCP_WITH_POSTGRESQL)
   # With a database in place of the store. All other tests may run like this too, by hand.

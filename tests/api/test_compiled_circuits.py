@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The example of docs/circuits.md: from a C program to a proof that stock snarkjs verifies, and
 calls that nodes prove.
-
-snarkjs comes from npm, once, into the cache of the project's builds.
 """
 
 import json
@@ -12,34 +10,22 @@ import pytest
 
 from harness import tasks, zk
 from harness.expect import invalid, ok, problem
-from harness.packages import CACHE, installed, run
+from harness.packages import succeed
+from harness.snarkjs import powers_of_tau, snarkjs_program
 
-SNARKJS = ["snarkjs@0.7.6"]
 INPUTS = {"arguments": [3, 41, 7], "salt": "83027412390817"}
 
 
 @pytest.fixture(scope="session")
 def snarkjs():
     """Runs snarkjs, which has to succeed, and returns what it says."""
-    place = installed(CACHE / "snarkjs", SNARKJS,
-                      ["npm", "install", "--silent", "--prefix", ".", *SNARKJS])
-
-    def call(*arguments, cwd):
-        ran = run(place / "node_modules" / ".bin" / "snarkjs", *arguments, cwd=cwd)
-        assert ran.returncode == 0, ran.stdout + ran.stderr
-        return ran.stdout
-
-    return call
+    program = snarkjs_program()
+    return lambda *arguments, cwd: succeed(program, *arguments, cwd=cwd)
 
 
 @pytest.fixture(scope="session")
-def powers(snarkjs, tmp_path_factory):
-    """Powers of tau for up to 2^10 constraints."""
-    place = tmp_path_factory.mktemp("powers")
-    snarkjs("powersoftau", "new", "bn128", 10, "0.ptau", cwd=place)
-    snarkjs("powersoftau", "contribute", "0.ptau", "1.ptau", "-e=some text", cwd=place)
-    snarkjs("powersoftau", "prepare", "phase2", "1.ptau", "2.ptau", cwd=place)
-    return place / "2.ptau"
+def powers():
+    return powers_of_tau()
 
 
 @pytest.fixture

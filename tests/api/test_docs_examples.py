@@ -15,11 +15,11 @@ from harness import modules, tasks, zk
 from harness.browser import Page, start_browser
 from harness.expect import ok
 from harness.models import Job, model
-from harness.packages import CACHE, installed, succeed
+from harness.packages import succeed
 from harness.programs import Daemon, NodeAgent
+from harness.snarkjs import powers_of_tau
 from harness.wait import eventually
 
-SNARKJS = ["snarkjs@0.7.6"]
 TIMEOUT = 180
 
 READ_PAGE = """
@@ -145,26 +145,14 @@ def assert_none(findings):
 
 
 @pytest.fixture(scope="module")
-def powers_of_tau():
-    """Powers of tau for 2^10 constraints. The ceremony is slow, so the cache keeps its result."""
-    place = installed(CACHE / "snarkjs", SNARKJS,
-                      ["npm", "install", "--silent", "--prefix", ".", *SNARKJS])
-    ceremony = [place / "node_modules" / ".bin" / "snarkjs", "powersoftau"]
-    return installed(CACHE / "docs-powers-of-tau", SNARKJS,
-                     [*ceremony, "new", "bn128", "10", "0.ptau"],
-                     [*ceremony, "contribute", "0.ptau", "1.ptau", "-e=some text"],
-                     [*ceremony, "prepare", "phase2", "1.ptau", "final.ptau"]) / "final.ptau"
-
-
-@pytest.fixture(scope="module")
-def files(programs, powers_of_tau, tmp_path_factory):
+def files(programs, tmp_path_factory):
     """The files that notes on the page may name, as circom, snarkjs and vcp wrote them."""
     place = tmp_path_factory.mktemp("score")
     (place / "score.wasm").write_bytes(
         (programs.bin_dir.parent / "examples" / "score.wasm").read_bytes())
     for arguments in (
             ["compile", "score.wasm", "--function", "score", "--private", "1,2", "-o", "score"],
-            ["setup", "score.r1cs", "first.zkey", "--ptau", powers_of_tau],
+            ["setup", "score.r1cs", "first.zkey", "--ptau", powers_of_tau()],
             ["contribute", "first.zkey", "score.zkey"],
             ["export-key", "score.zkey", "score.key.json"]):
         succeed(programs.path("vcp"), "circuits", *arguments, cwd=place,

@@ -8,27 +8,18 @@ import pytest
 
 from harness import models
 from harness.interpreters import javascript_interpreter, python_interpreter
-from harness.packages import CACHE, installed, succeed
+from harness.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
+from harness.snarkjs import powers_of_tau, snarkjs_program
 from manual import contents
 from manual.pages import ROOT
 from manual.reader import FILES, Reader
 
-SNARKJS = ["snarkjs@0.7.6"]
-WHEELS = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.28.1", "cryptography==50.0.2",
-          "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0", "scikit-learn==1.9.1",
-          "scipy==1.17.1"]
+WHEELS = [*FOR_THE_PACKAGE, "scikit-learn==1.9.1", "scipy==1.17.1"]
 
 
 @pytest.fixture
 def reader(programs, start_daemon, start_node, tmp_path):
     return Reader(programs, start_daemon(), start_node, tmp_path)
-
-
-def give_snarkjs(reader):
-    place = installed(CACHE / "snarkjs", SNARKJS,
-                      ["npm", "install", "--silent", "--prefix", ".", *SNARKJS])
-    reader.add_to_path(place / "node_modules/.bin")
-    return place / "node_modules/.bin/snarkjs"
 
 
 def give_wheels(reader):
@@ -103,19 +94,15 @@ def test_federated_learning(reader, start_node):
 
 
 def test_proving(reader):
-    give_snarkjs(reader)
+    reader.add_to_path(snarkjs_program().parent)
     reader.has_circuit()
     reader.has("input.json", '{"a": 3, "b": 11}')
     reader.follow("docs/proving.md")
 
 
 def test_circuits(reader):
-    snarkjs = give_snarkjs(reader)
-    ceremony = installed(CACHE / "powers-of-tau", [*SNARKJS, "2^10"],
-                         [snarkjs, "powersoftau", "new", "bn128", 10, "0.ptau"],
-                         [snarkjs, "powersoftau", "contribute", "0.ptau", "1.ptau", "-e=test"],
-                         [snarkjs, "powersoftau", "prepare", "phase2", "1.ptau", "2.ptau"])
-    reader.has("powers.ptau", ceremony / "2.ptau")
+    reader.add_to_path(snarkjs_program().parent)
+    reader.has("powers.ptau", powers_of_tau())
     reader.follow("docs/circuits.md")
 
 

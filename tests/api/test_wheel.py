@@ -10,12 +10,11 @@ from pathlib import Path
 import pytest
 
 from harness import modules
-from harness.packages import CACHE, installed, locked, run, succeed
+from harness.packages import CACHE, FOR_THE_PACKAGE, installed, locked, run, succeed
 
 ROOT = Path(__file__).parent.parent.parent
 SESSION = Path(__file__).parent / "clients" / "installed_package.py"
-NEEDED = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.28.1", "cryptography==50.0.2",
-          "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0", "flwr==1.42.0"]
+NEEDED = [*FOR_THE_PACKAGE, "flwr==1.42.0"]
 
 
 @pytest.fixture(scope="session")

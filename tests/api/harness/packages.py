@@ -13,6 +13,10 @@ import pytest
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ambient-vcp"
 
+# Builds and runs the Python package, with its extra for federated learning.
+FOR_THE_PACKAGE = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.28.1", "cryptography==50.0.2",
+                   "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0"]
+
 
 def run(*command, cwd=None, timeout=1000, env=None):
     return subprocess.run([str(part) for part in command], cwd=cwd, capture_output=True, text=True,
