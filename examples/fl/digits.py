@@ -114,9 +114,11 @@ def run_node(options, token, directory, client, pixels, labels):
 
 def train_on_nodes(job, options, parts):
     with tempfile.TemporaryDirectory() as directory:
-        token = os.path.join(directory, "token")
-        with open(token, "w", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
-            file.write(os.environ["VCP_TOKEN"])
+        token = os.environ.get("VCP_TOKEN_FILE")
+        if "VCP_TOKEN" in os.environ:
+            token = os.path.join(directory, "token")
+            with open(token, "w", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
+                file.write(os.environ["VCP_TOKEN"])
         nodes = [run_node(options, token, directory, client, *part)
                  for client, part in enumerate(parts)]
         while job.info()["state"] == "running":
