@@ -72,13 +72,15 @@ class Terminal(Shell):
 
     def will_edit(self, command):
         """Makes the editor run a command on its file "$1", in place of a person who types."""
-        self.machine.write("/usr/bin/editor", f"#!/bin/sh\n{command}\n")
+        # The file is the last argument: newer versions of systemctl pass a line number first.
+        self.machine.write("/usr/bin/editor", f"#!/bin/sh\nshift $(($# - 1))\n{command}\n")
         self.machine.run("sudo chmod +x /usr/bin/editor")
 
     def edit_unit(self, unit, text):
         self.will_edit(f'printf %s {shlex.quote(text)} >"$1"')
         # systemctl edits only on a terminal, which `script` provides.
         self.run(f"script -qec '{quoted(OPERATIONS, f'sudo systemctl edit {unit}')}' /dev/null")
+        assert text.strip() in self.machine.run(f"systemctl cat {unit}")
 
     def add_settings(self, text):
         self.machine.run(f"sudo tee -a {SETTINGS}", stdin=text.encode())
@@ -345,14 +347,15 @@ def test_both_services_are_rated_as_the_page_says(terminal):
     report = shell.run(quoted(OPERATIONS, "systemd-analyze security"))
 
     ratings = [float(rating) for rating in re.findall(r"Overall exposure level .*: (\S+)", report)]
-    assert ratings == pytest.approx([shown, shown], abs=0.25)  # Versions of systemd differ a little.
+    assert ratings == pytest.approx([shown, shown], abs=0.25)  # systemd versions differ a little.
 
 
 @examples(POSTGRESQL, "Set up", "Moving a mesh")
 def test_a_mesh_moves_into_postgresql_and_back(blocks, working_coordinator, terminal, certificate):
     create_database, move_in, settings, replace_directory, retry_drop_in, move_out = blocks
     first, second = working_coordinator, terminal("vcp-b")
-    link((first.machine, "vcp-a.example.org db.example.org"), (second.machine, "vcp-b.example.org"))
+    link((first.machine, "vcp-a.example.org db.example.org"),
+         (second.machine, "vcp-b.example.org"))
     second.install_coordinator()
     second.add_settings("local_slots = 1\n")
     for shell in (first, second):

@@ -50,7 +50,8 @@ class Mesh:
     def install(self, debs):
         self.machine.run("sudo rm -rf debs")
         self.machine.copy(debs, "debs")
-        self.machine.run(f"{APT} install ./debs/*.deb")
+        # Until the next release, the build has the same version as the last one.
+        self.machine.run(f"{APT} install --reinstall ./debs/*.deb")
         self.settle()
 
     def settle(self):
@@ -183,6 +184,7 @@ def test_an_upgrade_keeps_the_mesh_and_runs_the_new_programs(machine, old_debs, 
     kept = ("sudo sha256sum /etc/vcp/{vcpd.toml,vcp-node.toml,node.token} "
             "/var/lib/vcpd/{admin.token,log.key} /var/lib/vcp-node/node.token")
     digests = machine.run(kept)
+    old_pids = mesh.states("MainPID")
 
     mesh.install(debs)
 
@@ -190,6 +192,7 @@ def test_an_upgrade_keeps_the_mesh_and_runs_the_new_programs(machine, old_debs, 
     assert mesh.states("UnitFileState") == ["enabled"] * 2
     assert mesh.states("NeedDaemonReload") == ["no"] * 2
     for unit, pid in zip(UNITS, mesh.states("MainPID"), strict=True):
+        assert pid not in old_pids, f"{unit} was not restarted"
         # The link of a process whose program has been replaced ends in "(deleted)".
         assert machine.run(f"sudo readlink /proc/{pid}/exe") == f"/usr/bin/{unit}"
     assert machine.run(kept) == digests

@@ -20,7 +20,7 @@ from pathlib import Path
 import pytest
 
 from .packages import CACHE
-from .wait import eventually
+from .wait import Deadline, eventually
 
 HERE = Path(__file__).resolve().parent
 USER = "ann"  # An ordinary user, who may use sudo.
@@ -144,7 +144,12 @@ class Machine:
                               capture_output=True, timeout=TIMEOUT_SEC, check=False).returncode == 0
 
     def wait_until(self, script):
-        eventually(lambda: self.succeeds(script), f"{self.name}: {script}", TIMEOUT_SEC, 0.2)
+        """Repeats shell commands until they succeed."""
+        try:
+            eventually(lambda: self.succeeds(script), f"{self.name}: {script}", TIMEOUT_SEC, 0.2)
+        except Deadline:
+            self.run(script)  # The last attempt reports what the commands print.
+            raise
 
     def write(self, path, content):
         """Writes a file as root, which everyone can read if it is new."""
