@@ -319,8 +319,9 @@ void add_set_submit(CLI::App& sets, Commands& commands) {
   CLI::App* run_app =
       sets.add_subcommand("submit", "Run a program with many parameters, described by a TOML file");
   auto arguments = std::make_shared<SweepArguments>();
+  // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
   run_app
-      ->add_option("file", arguments->file, "the description; these options can also be set in it")
+      ->add_option("sweep", arguments->file, "the description; these options can also be set in it")
       ->type_name("FILE")
       ->required();
   run_app
