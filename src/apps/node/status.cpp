@@ -16,6 +16,7 @@
 #include "activity.hpp"
 #include "cli/fields.hpp"
 #include "cli/table.hpp"
+#include "cli/terminal.hpp"
 #include "data_dir.hpp"
 #include "recorder.hpp"
 #include "vcp/base/plain_text.hpp"
