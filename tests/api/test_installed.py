@@ -98,7 +98,7 @@ def test_every_installed_header_stands_alone(prefix, tmp_path):
 
 
 def test_a_project_fetches_the_libraries(tmp_path):
-    """It is only configured, with just what the libraries need; compiling is the same work."""
+    """Compiles one library and the project's own file, which needs the libraries' settings."""
     build = tmp_path / "build"
     run("cmake", "-S", ROOT / "tests/consumer", "-B", build, "-G", "Ninja", f"-DFETCH={ROOT}")
-    run("cmake", "--build", build, "--target", "vcp_log")
+    run("cmake", "--build", build, "--target", "vcp_log", "CMakeFiles/consumer.dir/main.cpp.o")
