@@ -3,7 +3,16 @@ cmake_minimum_required(VERSION 3.25)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   set(CMAKE_USER_MAKE_RULES_OVERRIDE "${CMAKE_SOURCE_DIR}/cmake/DefaultFlags.cmake")
 endif()
-project(ambient-vcp VERSION 0.2.0 LANGUAGES C CXX)
+if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_CURRENT_BINARY_DIR)
+  message(FATAL_ERROR "Build in a folder of its own: remove CMakeCache.txt and CMakeFiles here, "
+                      "then run `cmake -B build`.")
+endif()
+
+# The version stands in the Python package, which must also build when its folder is copied alone.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS clients/python/pyproject.toml)
+file(STRINGS clients/python/pyproject.toml version_line REGEX "^version = ")
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" release "${version_line}")
+project(ambient-vcp VERSION ${release} LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 

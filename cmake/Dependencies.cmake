@@ -18,6 +18,8 @@ find_package(prometheus-cpp REQUIRED CONFIG)
 pkg_check_modules(TOMLPLUSPLUS REQUIRED IMPORTED_TARGET tomlplusplus)
 pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
+message(STATUS "Using Boost ${Boost_VERSION} from ${Boost_DIR}")
+message(STATUS "Using RocksDB ${ROCKSDB_VERSION} from ${ROCKSDB_LIBDIR}")
 
 # Stops the configuration if a dependency is missing, and names the option that does without it.
 function(_vcp_require found what option)

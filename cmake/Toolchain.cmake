@@ -13,6 +13,10 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Debug, Release, RelWithDebInfo or MinSizeRel" FORCE)
     message(STATUS "No build type was given, so it is ${CMAKE_BUILD_TYPE}")
   endif()
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" _type)
+  if(_type AND NOT _type STREQUAL "NONE" AND NOT CMAKE_CXX_FLAGS_${_type})
+    message(WARNING "The build type ${CMAKE_BUILD_TYPE} is unknown, so nothing will be optimised.")
+  endif()
 endif()
 
 # Objects are the same in whatever folder they were built, so that a second checkout finds what the
@@ -33,6 +37,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # for uninitialised.
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-mismatched-new-delete>
                       -Wno-maybe-uninitialized)
+  # At -O3 it also sees overlapping copies in std::string that are not there.
+  add_compile_options($<$<CONFIG:Release>:-Wno-restrict>)
   # GCC collects its garbage from 128 MiB on, which takes a tenth of its time and frees little.
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()

@@ -59,6 +59,11 @@ def test_a_missing_optional_library_is_reported_with_its_option(tmp_path):
     assert "-DVCP_WITH_POSTGRESQL=OFF" in done.stderr
 
 
+def test_a_misspelt_build_type_gets_a_warning(tmp_path):
+    done = configure(tmp_path, "-DBUILD_TESTING=OFF", "-DCMAKE_BUILD_TYPE=Relase")
+    assert "build type Relase is unknown" in done.stderr
+
+
 def test_installation_follows_the_chosen_directories(tmp_path):
     flags_of_the_server(tmp_path, "-DBUILD_TESTING=OFF", "-DCMAKE_INSTALL_LIBDIR=lib64",
                         "-DCMAKE_INSTALL_BINDIR=programs", "-DCMAKE_INSTALL_INCLUDEDIR=headers")

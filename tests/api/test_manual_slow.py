@@ -67,8 +67,8 @@ def test_python(reader):
     reader.has_programs("fit")
     reader.has("fit.py", FILES / "fit.py")
 
-    # The repository to install from. The package takes its version from CMakeLists.txt.
-    for arguments in (["init"], ["add", "clients", "CMakeLists.txt"], ["commit", "-m", "Begin"]):
+    # The repository to install from.
+    for arguments in (["init"], ["add", "clients"], ["commit", "-m", "Begin"]):
         succeed("git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org", *arguments,
                 cwd=reader.checkout, env=reader.env)
     reader.replacements["/srv/ambient-vcp"] = reader.checkout

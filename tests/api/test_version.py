@@ -4,7 +4,6 @@
 test_wheel.py checks it in packages that were built and installed.
 """
 
-import re
 import tomllib
 from pathlib import Path
 
@@ -16,11 +15,7 @@ PACKAGE = ROOT / "clients" / "python"
 
 @pytest.fixture
 def version():
-    """The version of the Python package, found as its build backend finds it."""
-    settings = tomllib.loads((PACKAGE / "pyproject.toml").read_text())
-    assert "version" in settings["project"]["dynamic"]
-    source = settings["tool"]["hatch"]["version"]
-    return re.search(source["pattern"], (PACKAGE / source["path"]).read_text())["version"]
+    return tomllib.loads((PACKAGE / "pyproject.toml").read_text())["project"]["version"]
 
 
 @pytest.mark.parametrize("program", ["vcpd", "vcp-node", "vcp"])
