@@ -22,7 +22,12 @@ bool is_allowed_skip(const std::string& message) {
 
 std::string skip_message(const testing::TestResult& result) {
   for (int i = 0; i < result.total_part_count(); ++i) {
-    if (result.GetTestPartResult(i).skipped()) return result.GetTestPartResult(i).message();
+    const testing::TestPartResult& part = result.GetTestPartResult(i);
+    if (!part.skipped()) continue;
+    std::string message = part.message();
+    // Newer versions of GoogleTest append a line break.
+    while (message.ends_with('\n')) message.pop_back();
+    return message;
   }
   return {};
 }
