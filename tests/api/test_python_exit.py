@@ -210,7 +210,7 @@ INTERRUPTED = {
     "waiting for an answer": """
         answers = Mesh().map(PROGRAM, THREE)
         for answer in answers:
-            print("ready")
+            threading.Timer(0.2, os.write, [1, b"ready\\n"]).start()
     """,
     "async": """
         async def main():

@@ -42,23 +42,33 @@ class Loop:
     def run(self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Runs a coroutine and returns its result. If this thread is interrupted, cancels the
         coroutine and waits until it has ended."""
-        ended: concurrent.futures.Future[T] = concurrent.futures.Future()
-        running: list[asyncio.Task[T]] = []
-
-        def start() -> None:
-            running.append(self._loop.create_task(coroutine))
-            running[0].add_done_callback(lambda task: pass_on(task, ended))
-
         try:
             self.check_can_wait()
         except (MeshError, RuntimeError):
             coroutine.close()
             raise
-        self._call_soon(start)
+        return self._run(lambda: coroutine)
+
+    def _run(self, create: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        ended: concurrent.futures.Future[T] = concurrent.futures.Future()
+        running: list[asyncio.Task[T]] = []
+
+        def start() -> None:
+            running.append(self._loop.create_task(create()))
+            running[0].add_done_callback(lambda task: pass_on(task, ended))
+
+        def cancel() -> None:
+            if running:
+                running[0].cancel()
+            else:  # The interruption came before `start` was scheduled.
+                ended.set_exception(asyncio.CancelledError())
+
+        self.check_can_wait()
         try:
+            self._call_soon(start)
             self._wait_for(ended)
         except BaseException:
-            self._call_soon(lambda: running[0].cancel())
+            self._call_soon(cancel)
             self._wait_for(ended)
             raise
         if self._stopping and (not ended.done() or ended.cancelled()):
@@ -75,7 +85,7 @@ class Loop:
                 return None
 
         try:
-            while (group := self.run(next_group())) is not None:
+            while (group := self._run(next_group)) is not None:
                 yield from group
         finally:
             self.clean_up(stream.aclose)
