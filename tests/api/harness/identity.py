@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a server proves by who it is."""
 
-import subprocess
+from datetime import UTC, datetime, timedelta
+from ipaddress import ip_address
 
-
-def openssl(*arguments):
-    subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True)
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 
 
 class Identity:
@@ -15,13 +16,23 @@ class Identity:
         directory.mkdir()
         self.certificate = directory / "certificate.pem"
         self.key = directory / "key.pem"
-        request = directory / "request.pem"
-        extensions = directory / "extensions"
-        extensions.write_text("subjectAltName=IP:127.0.0.1\n")
-        openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
-                "-subj", "/CN=a coordinator", "-keyout", self.key, "-out", request)
-        openssl("x509", "-req", "-in", request, "-signkey", self.key, "-days", days,
-                "-extfile", extensions, "-out", self.certificate)
+        key = ec.generate_private_key(ec.SECP256R1())
+        name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "a coordinator")])
+        # The openssl command of Debian 13 refuses to make a certificate that has expired.
+        now = datetime.now(UTC)
+        certificate = (
+            x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(),
+                                    now - timedelta(days=2), now + timedelta(days=days))
+            .add_extension(x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))]),
+                           critical=False)
+            .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()),
+                           critical=False)
+            .sign(key, hashes.SHA256()))
+        self.certificate.write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
+        self.key.touch(mode=0o600)
+        self.key.write_bytes(key.private_bytes(serialization.Encoding.PEM,
+                                               serialization.PrivateFormat.PKCS8,
+                                               serialization.NoEncryption()))
 
     def replace_with(self, other):
         self.certificate.write_bytes(other.certificate.read_bytes())
