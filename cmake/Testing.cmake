@@ -6,6 +6,12 @@ add_custom_target(long_tests)
 add_custom_target(benchmarks)
 add_custom_target(fuzz_targets)
 
+# This limit only ends a program that hangs, so it has to suit a machine that is eight times slower.
+set(VCP_UNIT_TIMEOUT 1800)
+if(VCP_SANITIZE)
+  set(VCP_UNIT_TIMEOUT 7200)
+endif()
+
 # vcp_test_program(NAME [LONG] SOURCES file... LINKS library...): the GoogleTest program test_NAME, as
 # one ctest entry. A LONG one is built only for `scripts/test --long`, and is no part of a plain ctest.
 function(vcp_test_program name)
@@ -18,7 +24,7 @@ function(vcp_test_program name)
   else()
     add_dependencies(unit_tests test_${name})
     add_test(NAME unit.${name} COMMAND test_${name} --gtest_brief=1)
-    set_tests_properties(unit.${name} PROPERTIES TIMEOUT 1800 LABELS unit)
+    set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
   endif()
 endfunction()
 

@@ -19,5 +19,5 @@ target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/store" "${CMAKE_
 target_link_libraries(sim PRIVATE vcp::coordinator CLI11::CLI11 spdlog::spdlog)
 add_test(NAME sim.seeds COMMAND sim --seeds 200)
 add_test(NAME sim.replays COMMAND sim --seeds 10 --twice)
-set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS unit TIMEOUT 1800)
+set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})
 add_dependencies(unit_tests sim)
