@@ -26,6 +26,16 @@ sources() {
     while read -r file; do [ ! -f "$root/$file" ] || printf '%s\n' "$file"; done
 }
 
+# install_once DIRECTORY COMMAND...: has the command fill a directory of the cache, unless that was
+# done before. The marker is written last, so that an interrupted installation starts over; the lock
+# is for checkouts that share the cache.
+install_once() (
+  mkdir -p "$cache"
+  exec 9>"$1.lock"
+  flock 9
+  [ -e "$1/installed" ] || { rm -rf "$1" && "${@:2}" && touch "$1/installed"; }
+)
+
 # has_go_for DIRECTORY: whether Go is as recent as the go.mod there asks for.
 has_go_for() {
   command -v go >/dev/null || die 'go is missing: run scripts/install-dependencies'
