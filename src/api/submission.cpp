@@ -96,7 +96,10 @@ void check_output_folder(Fields& fields, const TaskSpec& spec,
 
 /// A run of several segments always keeps files.
 void check_segments(Fields& fields, const Sources& sources, TaskSpec& spec) {
-  if (!spec.segments) return;
+  if (!spec.segments) {
+    if (spec.keep_state) fields.fail("keep_state", "needs segments");
+    return;
+  }
   constexpr std::uint64_t kUsualStateBytes = std::uint64_t{1} << 30;
   if (spec.limits.files_bytes == 0) spec.limits.files_bytes = kUsualStateBytes;
   if (sources.set)
@@ -149,8 +152,22 @@ void check_bind(Fields& fields, const mesh::ProofDemand& demand) {
   }
 }
 
-void check_verification(Fields& fields, const TaskSpec& spec) {
-  const mesh::Verification& asked = spec.verification;
+/// A referee is called by a disagreement, so every run must be compared with another one.
+void check_referee(Fields& fields, mesh::Verification& asked) {
+  const std::string pointer = fields.pointer("verification");
+  const auto adaptive = fields.value("verification")->find("adaptive");
+  if (adaptive && adaptive->as_bool() == true) {
+    fields.errors().add(json::pointer(pointer, "adaptive"), "cannot be true with a referee");
+  }
+  if (asked.agree < 2) {
+    fields.errors().add(json::pointer(pointer, "agree"), "must be at least 2 with a referee");
+  }
+  asked.adaptive = false;
+}
+
+void check_verification(Fields& fields, TaskSpec& spec) {
+  mesh::Verification& asked = spec.verification;
+  if (asked.referee) check_referee(fields, asked);
   if (asked.agree > asked.max_replicas) {
     fields.errors().add(
         json::pointer(fields.pointer("verification"), "agree"),

@@ -35,7 +35,7 @@ namespace vcp::coordinator {
 
 /// The version of all records that this release writes. It rises by one with the first field that
 /// is added after a release.
-inline constexpr std::uint8_t kRecordVersion = 4;
+inline constexpr std::uint8_t kRecordVersion = 5;
 
 /// The greatest value of an enumeration that may stand in a record.
 template <class E>

@@ -53,11 +53,17 @@ void describe(Visitor& visit, Is<mesh::TaskResult> auto& r) {
         r.execution_time_ms, r.proof);
   visit(r.written, {.since = 3});
   visit(r.segment, {.since = 4});
+  visit(r.log_cut, {.since = 5});
 }
 
 template <class Visitor>
 void describe(Visitor& visit, Is<mesh::Answer> auto& r) {
   visit(r.lease, r.outcome, r.detail, r.result, r.judgement);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<mesh::OwnRun> auto& r) {
+  visit(r.rank, r.outcome, r.result);
 }
 
 template <class Visitor>
@@ -75,6 +81,8 @@ void describe(Visitor& visit, Is<mesh::Task> auto& r) {
   visit(r.cut_off, {.since = 2});
   visit(r.reused, {.since = 2});
   visit(r.next, {.since = 4});
+  visit(r.own_runs, {.since = 5});
+  visit(r.recounted, {.since = 5});
 }
 
 template <class Visitor>

@@ -3,6 +3,7 @@ vcp_module(
   log
   SOURCES canonical_json.cpp
           checkpoint.cpp
+          cosignature.cpp
           key.cpp
           merkle.cpp
           monitor.cpp

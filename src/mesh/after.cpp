@@ -79,7 +79,7 @@ void Core::State::begin(HeldTask& held) {
   }
 }
 
-TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files) {
+TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage) {
   State& state = *state_;
   state.go_to(now);
   HeldTask* const held = state.find(id);
@@ -88,6 +88,7 @@ TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files) {
     auto spec = std::make_shared<TaskSpec>(*held->record->spec);
     spec->files = std::move(files);
     spec->borrowed.reset();
+    spec->lineage = std::move(lineage);
     state.use_content(*held->owner, *spec);
     state.unuse_content(*held->owner, *held->record->spec);
     state.edit(*held).spec = std::move(spec);

@@ -37,7 +37,7 @@ constexpr Names<16> kOutcomes{"ok",
                               "refuted",
                               "proof_invalid"};
 constexpr Names<5> kVerificationModes{"none", "quorum", "recheck", "auto", "proof"};
-constexpr Names<3> kJudgements{"open", "accepted", "disputed"};
+constexpr Names<4> kJudgements{"open", "accepted", "disputed", "inconclusive"};
 constexpr Names<10> kWaitReasons{"nothing",        "result",     "verification", "back_off",
                                  "eligible_nodes", "free_slots", "quota",        "reservation",
                                  "turn",           "other_tasks"};

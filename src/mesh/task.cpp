@@ -65,6 +65,11 @@ const Answer* Task::believed(std::uint32_t rank) const {
   return found == answers.end() ? nullptr : &*found;
 }
 
+const OwnRun* Task::own_run(std::uint32_t rank) const {
+  const auto found = std::ranges::find(*own_runs, rank, &OwnRun::rank);
+  return found == own_runs->end() ? nullptr : &*found;
+}
+
 bool TaskResult::gave_same(const TaskResult& other) const {
   const bool same_files = written && other.written ? written->sha256 == other.written->sha256
                                                    : !written && !other.written;

@@ -93,7 +93,8 @@ void keep_log(Task& task, const TaskResult& run) {
                                                     .log_truncated = run.log_truncated,
                                                     .exit_code = run.exit_code,
                                                     .gas_used = run.gas_used,
-                                                    .execution_time_ms = run.execution_time_ms});
+                                                    .execution_time_ms = run.execution_time_ms,
+                                                    .log_cut = run.log_cut});
 }
 
 }  // namespace

@@ -185,7 +185,12 @@ struct Verdict {
   std::vector<Refusal> refused;                 ///< answers that do not hold
   std::string undecided = {};                   ///< why the coordinator cannot say, if it cannot
   std::shared_ptr<const TaskResult> assembled;  ///< of a gang
+  std::vector<OwnRun> runs = {};                ///< of the ranks in `ranks_to_run`
+  std::vector<Epoch> same_engine = {};  ///< answers of nodes that declare the coordinator's engine
 };
+
+/// The ranks of a task in verification that the coordinator has to run itself.
+[[nodiscard]] std::vector<std::uint32_t> ranks_to_run(const Task& task);
 
 /// A record that changed, and whether the store must hear of it: renewals, telemetry and the like
 /// stay in memory.
@@ -309,8 +314,8 @@ class Core {
   void verified(Time now, const TaskId& id, const Verdict& verdict);
 
   /// Puts a task in line that comes after others, now that they have ended. If it borrows files,
-  /// these are all it has now. Null if it has ended itself.
-  [[nodiscard]] TaskPtr begin(Time now, const TaskId& id, TaskFiles files);
+  /// these are all it has now, and `lineage` says whose they are. Null if it has ended itself.
+  [[nodiscard]] TaskPtr begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage = {});
 
   /// Completes a task that has not run yet with the answer of an equal one.
   TaskPtr answer(Time now, const TaskId& id, const Task& equal, Reused reused);

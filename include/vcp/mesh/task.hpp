@@ -54,6 +54,12 @@ enum class Outcome : std::uint8_t {
 /// Whether another node would end the same way, so that a retry is for nothing.
 [[nodiscard]] bool is_deterministic(Outcome outcome);
 
+/// Whether the run met a limit that engines reach at different points: the size of a stack frame
+/// and the gas of an instruction are each engine's own.
+[[nodiscard]] constexpr bool depends_on_engine(Outcome outcome) {
+  return outcome == Outcome::stack_overflow || outcome == Outcome::out_of_gas;
+}
+
 /// The right of one node to run one rank of a task, fenced by its epoch. The deadline is the
 /// core's own: it moves with every renewal and is not part of the record.
 struct Lease {
@@ -113,6 +119,7 @@ struct TaskResult {
   std::optional<Evidence> proof = {};
   Rare<WrittenFiles> written = {};  ///< there if the task keeps files, be it none
   Rare<Segment> segment = {};       ///< where it ended, if the task is one
+  Rare<protocol::LogCut> log_cut = {};
 
   /// Whether the other run gave the same bytes and exit code.
   [[nodiscard]] bool gave_same(const TaskResult& other) const;
@@ -124,7 +131,12 @@ struct TaskResult {
 };
 
 /// What the coordinator thinks of an answer.
-enum class Judgement : std::uint8_t { open, accepted, disputed };
+enum class Judgement : std::uint8_t {
+  open,
+  accepted,
+  disputed,      ///< It is wrong, and counts against its node.
+  inconclusive,  ///< It was not confirmed, but an honest node could have given it.
+};
 
 [[nodiscard]] std::span<const std::string_view> names_of(Judgement);
 [[nodiscard]] std::string_view to_string(Judgement judgement);
@@ -137,9 +149,23 @@ struct Answer {
   std::shared_ptr<const TaskResult> result;
   Judgement judgement = Judgement::open;
 
+  /// Whether it is accepted or may still be.
+  [[nodiscard]] bool stands() const { return judgement <= Judgement::accepted; }
+
   friend bool operator==(const Answer& a, const Answer& b) {
     return a.lease == b.lease && a.outcome == b.outcome && a.detail == b.detail &&
            a.judgement == b.judgement && *a.result == *b.result;
+  }
+};
+
+/// What came of the coordinator's own run of a rank. The result has hashes, but no bytes.
+struct OwnRun {
+  std::uint32_t rank = 0;
+  Outcome outcome = Outcome::ok;
+  std::shared_ptr<const TaskResult> result;
+
+  friend bool operator==(const OwnRun& a, const OwnRun& b) {
+    return a.rank == b.rank && a.outcome == b.outcome && *a.result == *b.result;
   }
 };
 
@@ -169,6 +195,7 @@ struct Task {
   Rare<Plan> plan;                              ///< of `automatic`, once its first node is known
   bool recheck = false;                         ///< in verification: it is to be run again
   bool rechecked = false;                       ///< it was, and the same came out
+  bool recounted = false;                       ///< its gas is the count of that run
   std::optional<Outcome> reason;                ///< why it failed
   std::shared_ptr<const TaskResult> assembled;  ///< of a gang: its ranks' answers as one
   std::string detail;
@@ -180,6 +207,8 @@ struct Task {
   Rare<Reused> reused;
   Rare<TaskId> next;               ///< the segment that continues this one, and has its files
   std::optional<double> progress;  ///< of the run under way, 0 to 1; not durable
+  /// Kept until the task ends, so that no node can make the coordinator run a rank twice.
+  Usual<std::vector<OwnRun>> own_runs;
 
   std::uint64_t commit = 0;  ///< the commit that wrote it
 
@@ -193,6 +222,9 @@ struct Task {
 
   /// As `accepted`, or the one that is to be checked still.
   [[nodiscard]] const Answer* believed(std::uint32_t rank) const;
+
+  /// The coordinator's own run of a rank, or null.
+  [[nodiscard]] const OwnRun* own_run(std::uint32_t rank) const;
 
   /// What it gave: of one rank its accepted answer, of a gang what was assembled. Null if nothing.
   [[nodiscard]] const TaskResult* result() const;

@@ -105,6 +105,7 @@ struct Verification {
   double max_wrong = 1e-4;         ///< automatic: the chance of a wrong answer that is put up with
   Rare<ProofDemand> proof = {};    ///< proof: of what
   bool distinct_owners = false;    ///< quorum, automatic: no two answers from nodes of one owner
+  bool referee = false;            ///< quorum: the coordinator's own run settles a disagreement
 
   friend bool operator==(const Verification&, const Verification&) = default;
 };
@@ -144,6 +145,12 @@ void describe(Visitor& visit, Is<Verification> auto& r) {
                             .since = 2,
                             .empty = Empty::left_out,
                             .when = r.mode == quorum || r.mode == automatic});
+  visit(r.referee, {.name = "referee",
+                    .help = "quorum: if any two nodes disagree, the coordinator runs the task "
+                            "itself and votes do not count. Such a quorum is not adaptive.",
+                    .since = 5,
+                    .empty = Empty::left_out,
+                    .when = r.mode == quorum});
 }
 
 /// A way to verify an answer, as `automatic` chooses one.
@@ -366,6 +373,33 @@ void describe(Visitor& visit, Is<Segment> auto& r) {
   visit(r.clock_ns, r.progress);
 }
 
+/// An earlier task that a task's result depends on.
+struct Link {
+  TaskId task;
+  std::optional<Digest> receipt = {};  ///< A task that failed can leave files, but has no receipt.
+
+  friend bool operator==(const Link&, const Link&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Link> auto& r) {
+  visit(r.task, r.receipt);
+}
+
+/// The earlier tasks that a receipt names.
+struct Lineage {
+  std::optional<Link> previous = {};  ///< the segment before this one
+  std::vector<Link> sources = {};     ///< the tasks whose files it reads, in the order of their ids
+  std::uint64_t sources_omitted = 0;  ///< further ones, beyond the limit on that list
+
+  friend bool operator==(const Lineage&, const Lineage&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Lineage> auto& r) {
+  visit(r.previous, r.sources, r.sources_omitted);
+}
+
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
 /// What has to end before a task may run.
@@ -384,7 +418,7 @@ void describe(Visitor& visit, Is<After> auto& r) {
 /// Receipts have no greater numbers (RFC 8785).
 inline constexpr std::uint64_t kMaxSeed = (std::uint64_t{1} << 53) - 1;
 
-/// What was submitted. Never changes, but for `borrowed`.
+/// What was submitted. Never changes, but for `borrowed` and `lineage`.
 struct TaskSpec {
   TaskType type = TaskType::wasm_execution;
   std::uint8_t priority = 5;
@@ -413,6 +447,8 @@ struct TaskSpec {
   std::optional<std::uint64_t> seed = {};      ///< see randomness()
   std::optional<std::uint32_t> segments = {};  ///< that its run may have, if it is a segment
   Rare<Segment> segment = {};                  ///< where that starts
+  bool keep_state = false;  ///< A segment keeps its state after the next one has taken it over.
+  Usual<Lineage> lineage = {};
 
   /// Whether some of its arguments, or its input, are for its nodes alone.
   [[nodiscard]] bool is_private() const {
@@ -547,6 +583,13 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
                      .shown = true,
                      .when = runs_module});
   visit(r.segment, {.since = 4});
+  visit(r.keep_state, {.name = "keep_state",
+                       .help = "With `segments`: keep the state of every segment for as long as "
+                               "the segment is kept, so that each can be replayed.",
+                       .since = 5,
+                       .shown = true,
+                       .when = runs_module});
+  visit(r.lineage, {.since = 5});
 }
 
 }  // namespace vcp::mesh

@@ -253,6 +253,26 @@ void describe(Visitor& visit, Is<WrittenFile> auto& r) {
   visit(r.size, {.name = "size", .greatest = kMaxCount, .required = true});
 }
 
+/// Where the middle of a log that was too long is missing.
+struct LogCut {
+  std::uint32_t offset = 0;  ///< bytes of the log that come before the cut
+  std::uint64_t omitted_bytes = 0;
+
+  friend bool operator==(const LogCut&, const LogCut&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<LogCut> auto& r) {
+  visit(r.offset, {.name = "offset",
+                   .help = "How many bytes of `log`, in UTF-8, come before the cut.",
+                   .greatest = 4 << 20,
+                   .required = true});
+  visit(r.omitted_bytes, {.name = "omitted_bytes",
+                          .help = "How many bytes are missing there.",
+                          .greatest = kMaxCount,
+                          .required = true});
+}
+
 /// The result of a lease. Whose it is, task_id and node_id, may stand in the path instead.
 struct Report {
   std::string task_id = {};
@@ -262,7 +282,7 @@ struct Report {
   bool unfit = false;       ///< handed back, and this node can never run it
   std::string detail = {};  ///< a sentence; empty if ok
   std::string output = {};
-  std::string log = {};  ///< standard error, cut to 64 KiB
+  std::string log = {};  ///< standard error: at most 64 KiB, from its start and its end
   bool log_truncated = false;
   std::int32_t exit_code = 0;
   std::uint64_t gas_used = 0;
@@ -272,6 +292,7 @@ struct Report {
   std::optional<std::uint64_t> clock_ns = {};  ///< if the lease has one
   std::vector<WrittenFile> files = {};         ///< in the order of their paths
   ByteSource file_bytes = {};  ///< theirs, one after another: not in the message, but behind it
+  std::optional<LogCut> log_cut = {};
 };
 
 template <class Visitor>
@@ -293,8 +314,12 @@ void describe(Visitor& visit, Is<Report> auto& r) {
                            "required with `ok`, unless there are `public_signals`.",
                    .text = Text::base64,
                    .empty = Empty::written});
-  visit(r.log, {.name = "log", .help = "Standard error; cut at 64 KiB.", .greatest = 4 << 20});
+  visit(r.log, {.name = "log",
+                .help = "Standard error: at most 64 KiB, from its start and its end.",
+                .greatest = 4 << 20});
   visit(r.log_truncated, {.name = "log_truncated"});
+  visit(r.log_cut,
+        {.name = "log_cut", .help = "With `log_truncated`: where the middle is missing."});
   visit(r.exit_code, {.name = "exit_code"});
   visit(r.gas_used, {.name = "gas_used", .greatest = kMaxCount});
   visit(r.execution_time, {.name = "execution_time_ms", .greatest = kMaxCount});

@@ -25,7 +25,7 @@ struct CallLimits {
   std::uint64_t gas = 10'000'000'000;  ///< at most 2^62
   std::uint64_t memory_bytes = std::uint64_t{256} << 20;
   std::size_t output_bytes = std::size_t{1} << 20;  ///< output of exactly this size is allowed
-  std::size_t log_bytes = std::size_t{64} << 10;    ///< standard error is truncated to this size
+  std::size_t log_bytes = std::size_t{64} << 10;    ///< kept of standard error: its start and end
   std::chrono::milliseconds time{60'000};           ///< wall-clock time
 };
 
@@ -78,6 +78,8 @@ struct Outcome {
   std::shared_ptr<const OutputFiles> files;  ///< set if `output` is, with an output directory
   std::string log;                           ///< standard error
   bool log_truncated = false;
+  std::size_t log_cut_at = 0;     ///< If truncated, the bytes of `log` before the missing middle.
+  std::uint64_t log_omitted = 0;  ///< The size of that middle.
   std::int32_t exit_code = 0;
   std::uint64_t gas_used = 0;  ///< never more than the limit
   std::uint64_t clock_ns = 0;  ///< where the program's clock ended
