@@ -1,0 +1,398 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The altered cases, each with the result that the rules demand."""
+
+from collections.abc import Iterator
+from typing import Any
+
+from bases import BASES, GIVEN, NONE, REFEREED, WRITTEN, answer, content, file, link, run, task_id
+from patches import Patch, find, leaves, member, patched
+from signing import LOG, LOG_KEY, WITNESS_KEY, Json, Key, base64, digest, evidence_for
+
+Expected = str | Json  # the name of the failure, or how the result differs from the base's
+PASSES: Json = {}
+UNKNOWN = {"weakest": "unknown"}
+UNCHECKED = {"weakest": "unchecked"}
+RECEIPT = "/evidence/receipt"
+ALWAYS_REPORTED = (
+    "args argv env exit_code file_contents files function input limits module_id output "
+    "output_files seed size task_id verification"
+).split()
+
+# Altering these asks for less, or concerns the size of a part, which no receipt records.
+HARMLESS = {
+    "/asked/reuse",
+    "/asked/verification/adaptive",
+    "/asked/verification/distinct_owners",
+    "/received/parts/*/output/size",
+    "/received/parts/*/output_text/size",
+}
+
+# What follows if the coordinator signs a receipt in which one member has another value.
+SIGNED: dict[str, list[tuple[Expected, str]]] = {
+    "quorum": [
+        ("answers", "answers/0/epoch answers/0/gas_used answers/0/node_id"),
+        ("receipt", "answers/0/exit_code answers/0/files_sha256 answers/0/output_sha256"),
+        ("receipt", "answers/0/rank answers/0/status exit_code size"),
+        ("receipt", "output/sha256 output_files/sha256"),
+        ("verification", "answers/0/judgement verification/adaptive verification/agree"),
+        ("verification", "verification/distinct_owners verification/max_replicas"),
+        ("verification", "verification/mode"),
+        (UNCHECKED, "verification/accepted_adaptively"),
+        (PASSES, "completed_at created_at engine salt version"),
+        ("args", "args"),
+        ("argv", "argv/0"),
+        ("env", "env/K"),
+        ("files", "files/sha256 files/size"),
+        ("function", "function"),
+        ("gas_used", "gas_used"),
+        ("input", "input/sha256 input/size"),
+        ("limits", "limits/files_bytes limits/gas limits/memory_mb limits/output_bytes"),
+        ("module_id", "module_id"),
+        ("output", "output/size"),
+        ("output_files", "output_files/size"),
+        ("owner", "owner"),
+        ("seed", "seed"),
+        ("task_id", "task_id"),
+        ("task_type", "task_type"),
+    ],
+    "gang": [
+        ("verification", "verification/rechecked verification/probability"),
+        ("parts", "answers/1/output_sha256"),
+        ("output", "output/sha256"),
+        ("exit_code", "exit_code"),
+        ("receipt", "answers/1/judgement"),
+    ],
+    "private": [
+        ("commitment", "commitment"),
+        ("verification", "verification/circuit_id verification/constraints_sha256"),
+        ("verification", "verification/proving_key_sha256"),
+        ("proof_id", "verification/proof_id"),
+        ("receipt", "version verification/mode"),
+    ],
+    "bound": [("verification", "verification/bind/0")],
+    "automatic": [
+        ("verification", "verification/max_wrong verification/plan/agree"),
+        ("verification", "verification/plan/distinct_owners"),
+        (PASSES, "verification/estimated_wrong verification/plan/adaptive"),
+        (PASSES, "verification/plan/max_replicas"),
+        (UNCHECKED, "verification/plan/accepted_adaptively verification/plan/mode"),
+        ({"weakest": "quorum"}, "verification/plan/referee"),
+        ({"weakest": "rechecked"}, "verification/plan/rechecked"),
+    ],
+    "automatic_recheck": [
+        (PASSES, "verification/plan/probability"),
+        (UNCHECKED, "verification/plan/rechecked"),
+    ],
+    "refereed": [("verification", "verification/referee verification/rechecked")],
+    "adaptive": [("verification", "verification/accepted_adaptively verification/adaptive")],
+    "reused": [(PASSES, "reused/receipt_id reused/task_id"), ("seed", "seed")],
+    "run": [
+        (PASSES, "clock_ns"),
+        ("chain", "previous/receipt_id seed module_id args input/sha256 limits/gas owner"),
+        ({**UNKNOWN, "not_compared": ["files", "seed", "task_id"]}, "previous/task_id"),
+    ],
+    "chain": [("chain", "sources/0/receipt_id"), (UNKNOWN, "sources/1/task_id")],
+}
+
+
+def other(value: Any) -> Any:
+    if isinstance(value, bool):
+        return not value
+    if isinstance(value, int):
+        return value + 1
+    return digest(value) if value.startswith("sha256:") else value + "x"
+
+
+def vector(name: str, base: str, expected: Expected, patch: Patch) -> Json:
+    expect = {"fails": expected} if isinstance(expected, str) else expected
+    return {"name": name, "base": base, "patch": patch, "expect": expect}
+
+
+def signed(name: str, base: str, expected: Expected, patch: Patch, *more: list[Any]) -> Json:
+    """Applies `patch` to the receipt and signs it again, then applies `more` to the case."""
+    checkpoint = evidence_for(patched(find(BASES[base], RECEIPT), patch))["checkpoint"]
+    steps = [[RECEIPT + pointer, *value] for pointer, *value in patch]
+    steps += [["/evidence/checkpoint", checkpoint], *more]
+    return vector(f"signed {name}", base, expected, steps)
+
+
+def receipt_members() -> Iterator[Json]:
+    seen = set()
+    for base, case in BASES.items():
+        for pointer in leaves(find(case, RECEIPT)):
+            if member(pointer) not in seen:
+                seen.add(member(pointer))
+                patch = [[RECEIPT + pointer, other(find(case, RECEIPT + pointer))]]
+                yield vector(f"unsigned {pointer}", base, "evidence", patch)
+    patch = [[RECEIPT + "/sources_omitted", 1]]
+    yield vector("unsigned /sources_omitted", "chain", "evidence", patch)
+    yield vector("unsigned removal", "quorum", "evidence", [[RECEIPT + "/files"]])
+    yield vector("unsigned fraction", "quorum", "evidence", [[RECEIPT + "/gas_used", 100.5]])
+    for base, rows in SIGNED.items():
+        for expected, paths in rows:
+            for path in paths.split():
+                value = other(find(BASES[base], f"{RECEIPT}/{path}"))
+                yield signed(f"/{path}", base, expected, [[f"/{path}", value]])
+
+
+def signed_changes() -> Iterator[Json]:
+    rounded = '[9007199254740992, "a \\" b"]'
+    one: Patch = [["/verification/agree", 1], ["/verification/accepted_adaptively", False]]
+    for name in "args argv env files function input limits module_id seed verification".split():
+        yield signed(f"without {name}", "quorum", name, [[f"/{name}"]])
+    for name in ("answers", "output", "size", "version"):
+        yield signed(f"without {name}", "quorum", "receipt", [[f"/{name}"]])
+    yield signed("with an unknown member", "quorum", PASSES, [["/later", 1]])
+    yield signed("with one more variable", "quorum", "env", [["/env/LD", "1"]])
+    yield signed("with a rounded argument", "quorum", "args", [["/args", rounded]])
+    yield signed("with false for its exit code", "gang", "exit_code", [["/exit_code", False]])
+    yield signed("as a private call", "quorum", "receipt", [["/commitment", "1"], ["/args"]])
+    yield signed("as reused", "quorum", "reuse", [["/reused", link(find(BASES["gang"], RECEIPT))]])
+    yield signed("as a segment", "quorum", "segments", [["/clock_ns", 0]])
+    yield signed("with files", "release_0_1_0", "files", [["/files", content("x")]])
+    yield signed("with a seed", "release_0_1_0", "seed", [["/seed", 0]])
+    yield signed("reused without a seed", "reused", PASSES, [["/seed"]])
+    yield signed("with one node twice", "automatic", "verification", [["/answers/1", answer(1)]])
+    yield signed("with a lower agree", "automatic", PASSES, [["/verification/plan/agree", 1]])
+    yield signed("with a quorum of one", "adaptive", "verification", one)
+    yield signed(
+        "with a quorum of one, as asked", "adaptive", PASSES, one, ["/asked/verification/agree", 1]
+    )
+    yield signed("less often", "gang", "verification", [["/verification/probability", "0.5"]])
+    yield signed(
+        "with more risk", "automatic", "verification", [["/verification/max_wrong", "0.1"]]
+    )
+    yield signed("unverified", "gang", "verification", [["/verification", NONE]])
+    for judgement, expected in {"disputed": "verification", "inconclusive": PASSES}.items():
+        answers = [answer(1), answer(2), answer(3, "41\n", judgement=judgement)]
+        yield signed(
+            f"{judgement} beside a referee", "automatic", expected, [["/answers", answers]]
+        )
+    answers = [answer(n, part, rank=n // 2) for n, part in enumerate(["4", "4", "2\n", "2\n"])]
+    patch = [["/answers", answers], ["/verification", {**REFEREED, "rechecked": True}]]
+    asked = ["/asked/verification", {"mode": "quorum", "referee": True}]
+    yield signed("as a refereed gang", "gang", {"weakest": "refereed"}, patch, asked)
+
+
+def evidence() -> Iterator[Json]:
+    whole = BASES["quorum"]["evidence"]
+    proof, note = whole["inclusion_proof"], whole["checkpoint"]
+    text = note.partition("\n\n")[0] + "\n"
+    stranger, renamed = Key(LOG.name, LOG_KEY, "stranger"), Key("other.test", LOG_KEY)
+    changes = {
+        "leaf_index": [0, 2, 3, 5, -1, "1", True],
+        "tree_size": [2, 4, "3"],
+        "inclusion_proof": [proof[:1], proof[::-1], [*proof, proof[0]], [base64(b"x"), proof[1]]],
+        "checkpoint": [
+            "nonsense",
+            text + "\n",
+            note[:-1],
+            note.replace("\n3\n", "\n4\n"),
+            note + "nonsense\n",
+            note + LOG.sign("another text\n"),
+            f"{text}\n{stranger.sign(text)}",
+            BASES["gang"]["evidence"]["checkpoint"],
+        ],
+        "receipt": [[], None],
+    }
+    for name, values in changes.items():
+        yield vector(f"evidence without {name}", "quorum", "evidence", [[f"/evidence/{name}"]])
+        for i, value in enumerate(values):
+            yield vector(
+                f"evidence {name} {i}", "quorum", "evidence", [[f"/evidence/{name}", value]]
+            )
+    yield vector("evidence under another key", "quorum", "evidence", [["/keys", stranger.verifier]])
+    patch = [["/keys", renamed.verifier], ["/evidence/checkpoint", f"{text}\n{renamed.sign(text)}"]]
+    yield vector("evidence of another origin", "quorum", "evidence", patch)
+    patch = [["/keys", f"{stranger.verifier}\n{LOG.verifier}\n"]]
+    yield vector("evidence during a key rotation", "quorum", PASSES, patch)
+    patch = [["/evidence/checkpoint", note + stranger.sign("another text\n")]]
+    yield vector("evidence with an unknown signature", "quorum", PASSES, patch)
+    patch = [["/evidence", BASES["release_0_1_0"]["evidence"]]]
+    yield vector("evidence of another task with the same output", "adaptive", "task_id", patch)
+    patch = [["/evidence", BASES["release_0_2_0"]["evidence"]]]
+    yield vector("evidence of an old segment of another task", "adaptive", "task_id", patch)
+
+
+def witnesses() -> Iterator[Json]:
+    note = BASES["quorum"]["evidence"]["checkpoint"]
+    text = note.partition("\n\n")[0] + "\n"
+    a, b, c = (Key(f"{name}.test", WITNESS_KEY) for name in "abc")
+    alias, second = Key("alias.test", WITNESS_KEY, a.name), Key(a.name, WITNESS_KEY, "second")
+    log = Key("poser.test", WITNESS_KEY, LOG.name)
+    by_a, by_b = a.cosign(text), b.cosign(text)
+    fails = "witnesses"
+    rows: list[tuple[str, list[Key], int | None, str, Expected]] = [
+        ("2 of 3", [a, b, c], 2, by_a + by_b, PASSES),
+        ("all by default", [a, b], None, by_b + by_a, PASSES),
+        ("not all by default", [a, b, c], None, by_a + by_b, fails),
+        ("1 where 2 are needed", [a, b, c], 2, by_a, fails),
+        ("none", [a], 1, "", fails),
+        ("more than are listed", [a], 2, by_a + by_b, fails),
+        ("none listed", [], 1, by_a, fails),
+        ("not asked for", [], None, a.cosign("another text\n"), PASSES),
+        ("signing twice", [a, b], 2, by_a + a.cosign(text, 1), fails),
+        ("listed twice", [a, a], 2, by_a, fails),
+        ("listed twice, all by default", [a, a], None, by_a, PASSES),
+        ("one key with two names", [a, alias], 2, by_a + alias.cosign(text), fails),
+        ("one name with two keys", [a, second], 2, by_a + second.cosign(text), fails),
+        ("with a wrong key", [a], 1, second.cosign(text), fails),
+        ("of another checkpoint", [a], 1, a.cosign("another text\n"), fails),
+        ("with another time", [a], 1, a.cosign(text, claimed_time=5), fails),
+        ("with a time out of range", [a], 1, a.cosign(text, 2**63), fails),
+        ("with a plain signature", [a], 1, a.sign(text), fails),
+        ("one bad among enough", [a, b, c], 2, by_a + by_b + c.cosign("another text\n"), fails),
+        ("the log's own key", [log], 1, log.cosign(text), fails),
+        ("the log's own key, all by default", [a, log], None, by_a + log.cosign(text), fails),
+    ]
+    for name, keys, required, lines, expected in rows:
+        listed = "".join(key.verifier + "\n" for key in keys)
+        patch = [["/witnesses", listed], ["/required", required]]
+        patch += [["/evidence/checkpoint", note + lines]]
+        yield vector(f"witnesses {name}", "quorum", expected, patch)
+    patch = [["/witnesses", a.verifier], ["/evidence/checkpoint", f"{text}\n{by_a}"]]
+    yield vector("witnesses without the log's signature", "quorum", "evidence", patch)
+
+
+def asked_and_received() -> Iterator[Json]:
+    """Alters every member in turn. The failure has the name of the member."""
+    seen = set(HARMLESS)
+    for base in ("quorum", "gang", "private", "bound"):
+        for side in ("asked", "received"):
+            for pointer in leaves(BASES[base][side], f"/{side}"):
+                name = pointer.split("/")[2]
+                if name in BASES[base]["expect"]["not_compared"] or member(pointer) in seen:
+                    continue
+                seen.add(member(pointer))
+                patch = [[pointer, other(find(BASES[base], pointer))]]
+                yield vector(f"{side} {pointer}", base, name, patch)
+
+
+def requests() -> Iterator[Json]:
+    asked = BASES["quorum"]["asked"]
+    rows: list[tuple[str, str, Expected, str, Any]] = [
+        ("reuse allowed", "quorum", PASSES, "reuse", True),
+        ("no reuse", "reused", "seed", "reuse", False),
+        ("less than was done", "quorum", PASSES, "verification", {"mode": "quorum", "agree": 1}),
+        ("a referee", "quorum", "verification", "verification/referee", True),
+        ("no adaptive quorum", "adaptive", "verification", "verification/adaptive", False),
+        ("distinct owners", "adaptive", "verification", "verification/distinct_owners", True),
+        ("a recheck", "release_0_1_0", "verification", "verification/mode", "recheck"),
+        ("rare rechecks", "gang", PASSES, "verification/probability", 0.5),
+        ("less risk", "automatic", "verification", "verification/max_wrong", 0.00001),
+        ("any binding", "bound", PASSES, "verification/bind", []),
+        ("other spacing", "quorum", PASSES, "args", ' [9007199254740993,\n"a \\" b"]'),
+        ("other spacing in a string", "quorum", "args", "args", '[9007199254740993,"a \\"b"]'),
+        ("the entry point", "quorum", "function", "function", None),
+        ("the entry point as empty text", "gang", PASSES, "function", ""),
+        ("no seed", "quorum", "seed", "seed", None),
+        ("a seed", "gang", "seed", "seed", 0),
+        ("no files", "quorum", "files", "files", []),
+        ("files", "gang", "files", "files", GIVEN),
+        ("room for files", "gang", "limits", "limits/files_bytes", 1),
+        ("no room for files", "gang", PASSES, "limits/files_bytes", 0),
+        ("a commitment", "quorum", "commitment", "commitment", "1234"),
+        ("no private arguments", "private", "commitment", "commitment", None),
+        ("requirements", "gang", {"not_compared": ["requirements"]}, "requirements", {"gpu": 1}),
+    ]
+    for name, base, expected, path, value in rows:
+        yield vector(f"asked {name}", base, expected, [[f"/asked/{path}", value]])
+    patch: Patch = [["/asked/reuse", False], ["/asked/seed", 0]]
+    yield vector("asked no reuse, with its seed", "reused", "reuse", patch)
+    expected = {"not_compared": ["args", "commitment", "gas_used", "input"]}
+    yield vector("asked without the commitment", "private", expected, [["/asked/commitment"]])
+    patch = [["/asked", {}], ["/received", {}]]
+    yield vector("asked and received nothing", "quorum", {"not_compared": ALWAYS_REPORTED}, patch)
+    patch = [["/asked", {}], ["/reported", asked]]
+    yield vector("reported only", "quorum", {"not_compared": sorted(asked)}, patch)
+    yield vector("reported as asked", "quorum", PASSES, [["/reported", asked]])
+    for name in ("task_id", "module_id", "seed"):
+        patch = [[f"/reported/{name}", other(asked[name])]]
+        yield vector(f"reported another {name}", "quorum", name, patch)
+
+
+def results() -> Iterator[Json]:
+    own = link(find(BASES["quorum"], RECEIPT))["receipt_id"]
+    parts, extra = BASES["gang"]["received"]["parts"], file("extra", "")
+    unread = {"not_compared": ["file_contents"]}
+    rows: list[tuple[str, str, Expected, str, Any]] = [
+        ("its id", "quorum", PASSES, "receipt_id", own),
+        ("another id", "quorum", "receipt_id", "receipt_id", other(own)),
+        ("a log", "quorum", {"not_compared": ["log"]}, "log", True),
+        ("one more file", "quorum", "output_files", "output_files", [*WRITTEN, extra]),
+        ("one file less", "quorum", "output_files", "output_files", WRITTEN[:1]),
+        ("one file twice", "quorum", "output_files", "output_files", [*WRITTEN, WRITTEN[1]]),
+        ("files where none are kept", "gang", "output_files", "output_files", [extra]),
+        ("an unlisted file", "quorum", "file_contents", "file_contents", [*WRITTEN, extra]),
+        ("some contents", "quorum", unread, "file_contents", WRITTEN[:1]),
+        ("one content twice", "quorum", unread, "file_contents", WRITTEN[:1] * 2),
+        ("swapped parts", "gang", "parts", "parts", parts[::-1]),
+        ("too few parts", "gang", "parts", "parts", parts[:1]),
+        ("parts of one rank", "quorum", "parts", "parts", [{"output": content("42\n")}]),
+        ("a proof", "quorum", "proof_id", "proof_id", digest("proof")),
+        ("too few answers", "quorum", "answers", "answers", []),
+    ]
+    for name, base, expected, path, value in rows:
+        yield vector(f"received {name}", base, expected, [[f"/received/{path}", value]])
+    expected = {"not_compared": ["file_contents", "output_files"]}
+    yield vector(
+        "received contents without a list", "quorum", expected, [["/received/output_files"]]
+    )
+
+
+def chains() -> Iterator[Json]:
+    no_start = {**UNKNOWN, "not_compared": ["files", "seed", "task_id"]}
+    first, root, left = (f"/linked/{task_id(number)}" for number in (11, 14, 15))
+    wrong = BASES["gang"]["evidence"]
+    rows: list[tuple[str, str, Expected, Patch]] = [
+        ("first segment gone", "run", no_start, [[first]]),
+        ("at its bound", "run", PASSES, [["/max_links", 2]]),
+        ("beyond its bound", "run", {**no_start, "bounded": True}, [["/max_links", 1]]),
+        ("of another run", "run", "task_id", [["/asked/task_id", task_id(99)]]),
+        ("asked by a later segment", "run", PASSES, [["/asked/task_id", task_id(12)]]),
+        ("asked without segments", "run", "task_id", [["/asked/segments", False]]),
+        ("with another first seed", "run", "seed", [["/asked/seed", 8]]),
+        ("with any first seed", "run", PASSES, [["/asked/seed", None]]),
+        ("with other first files", "run", "files", [["/asked/files", []]]),
+        ("reported by its last segment", "run", PASSES, [["/reported/task_id", task_id(13)]]),
+        ("with an altered segment", "run", "chain", [[first + "/receipt/gas_used", 1]]),
+        ("with a nonsense checkpoint", "chain", "chain", [[root + "/checkpoint", "nonsense"]]),
+        ("with a wrong leaf", "chain", "chain", [[root + "/leaf_index", 0]]),
+        ("with another task's receipt", "chain", "chain", [[left, wrong]]),
+        ("with a source gone", "chain", UNKNOWN, [[root]]),
+        ("that visits a source once", "chain", PASSES, [["/max_links", 3]]),
+        ("with too many sources", "chain", {**UNKNOWN, "bounded": True}, [["/max_links", 2]]),
+        ("without an asked source", "chain", "sources", [["/asked/sources", [task_id(14)]]]),
+        ("with unasked sources", "chain", "sources", [["/asked/sources", None]]),
+        ("with any sources", "chain", PASSES, [["/asked/sources", []]]),
+        ("of 0.2.0", "gang", {**UNKNOWN, "not_compared": ["sources"]}, [["/asked/sources", []]]),
+    ]
+    for name, base, expected, patch in rows:
+        yield vector(f"chain {name}", base, expected, patch)
+    yield signed("/sources_omitted", "chain", UNKNOWN, [["/sources_omitted", 1]])
+    omitted = {**UNKNOWN, "not_compared": ["sources"]}
+    asked = ["/asked/sources", [task_id(99)]]
+    yield signed("omitting an asked source", "chain", omitted, [["/sources_omitted", 1]], asked)
+    yield signed("with a failed source", "chain", UNKNOWN, [["/sources/1/receipt_id", None]])
+    yield signed("with a malformed source", "chain", "chain", [["/sources/1", 5]])
+    yield signed("with a clock that runs back", "run", "chain", [["/clock_ns", 4]])
+    yield signed("without its predecessor", "run", no_start, [["/previous"]])
+    yield signed("as a first segment with a clock", "run", no_start, [["/previous", None]])
+    old_first = [["/files"], ["/task_id", task_id(11)]]
+    known = {"weakest": "rechecked", "not_compared": []}
+    yield signed("as a first segment of 0.2.0", "release_0_2_0", known, old_first)
+    alias = find(BASES["chain"], left)
+    patch = [["/sources/0/task_id", task_id(99)]]
+    yield signed("naming another task", "chain", "chain", patch, [f"/linked/{task_id(99)}", alias])
+    ended = run(exit_code=0)
+    patch = [["/evidence", ended["evidence"]], ["/linked", ended["linked"]]]
+    yield vector("chain after a segment that ended the run", "run", "chain", patch)
+
+
+def all_vectors() -> Iterator[Json]:
+    for base in BASES:
+        yield vector("unaltered", base, PASSES, [])
+    for group in (receipt_members, signed_changes, evidence, witnesses):
+        yield from group()
+    for group in (asked_and_received, requests, results, chains):
+        yield from group()
