@@ -123,6 +123,21 @@ struct Metrics::State {
                           .Help("Receipts in the published log")
                           .Register(registry)
                           .Add({});
+  Family<Gauge>& witness_up =
+      BuildGauge()
+          .Name("vcp_witness_up")
+          .Help("Whether the witness cosigned the last checkpoint that it was sent")
+          .Register(registry);
+  Family<Gauge>& witness_alarm =
+      BuildGauge()
+          .Name("vcp_witness_alarm")
+          .Help("Whether the witness has reported a larger or different tree since the start")
+          .Register(registry);
+  Family<Gauge>& witness_leaves =
+      BuildGauge()
+          .Name("vcp_witness_cosigned_leaves")
+          .Help("Receipts in the last checkpoint that the witness cosigned")
+          .Register(registry);
   Gauge& event_streams = BuildGauge()
                              .Name("vcp_event_streams")
                              .Help("Clients following events")
@@ -229,7 +244,8 @@ coordinator::Observer Metrics::observer() {
 }
 
 std::string Metrics::render(coordinator::Coordinator& coordinator,
-                            const coordinator::FlJobs& fl_jobs, std::size_t connections) const {
+                            const coordinator::FlJobs& fl_jobs, std::size_t connections,
+                            std::span<const WitnessStatus> witnesses) const {
   const coordinator::Statistics now = coordinator.statistics();
   const auto set = [](Family<Gauge>& family, const char* label, std::string_view value,
                       double number) { family.Add({{label, std::string(value)}}).Set(number); };
@@ -258,6 +274,12 @@ std::string Metrics::render(coordinator::Coordinator& coordinator,
     carry(state_->trust.Add({{"event", event}}), static_cast<double>(count));
   }
   state_->log_leaves.Set(static_cast<double>(coordinator.receipts().published()->tree.size()));
+  for (const WitnessStatus& witness : witnesses) {
+    set(state_->witness_up, "witness", witness.name, witness.up ? 1 : 0);
+    set(state_->witness_alarm, "witness", witness.name, witness.alarm ? 1 : 0);
+    set(state_->witness_leaves, "witness", witness.name,
+        static_cast<double>(witness.cosigned_leaves));
+  }
   const coordinator::EventLog& events = coordinator.views().events;
   state_->event_streams.Set(static_cast<double>(events.subscriptions()));
   carry(state_->dropped_event_streams, static_cast<double>(events.dropped_readers()));

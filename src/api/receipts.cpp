@@ -30,9 +30,28 @@ const ReceiptLog::Ended* find_ended(State& api, const Request& request) {
   return nullptr;
 }
 
+/// Reads `?witnessed=`. Other parameters alone are ignored, such as those that defeat caches.
+Result<bool> wants_witnessed(const Request& request) {
+  if (!request.query.contains("witnessed")) return false;
+  const auto query = Query::parse(request, {"witnessed"});
+  if (!query) return std::unexpected(query.error());
+  const std::string_view value = query->find("witnessed").value_or("false");
+  if (value != "true" && value != "false") return fail_field("?witnessed", "must be true or false");
+  return value == "true";
+}
+
+/// Returns the best cosigned checkpoint with at least that many leaves, or else `newest`.
+Witnessing::Checkpoint cosigned_or(State& api, std::uint64_t leaves,
+                                   const Witnessing::Checkpoint& newest) {
+  const Witnessing::Checkpoint cosigned = api.services.witnessing.most_cosigned(leaves);
+  return cosigned ? cosigned : newest;
+}
+
 }  // namespace
 
 Async<Handled> get_receipt(State& api, Request& request) {
+  const Result<bool> witnessed = wants_witnessed(request);
+  if (!witnessed) co_return std::unexpected(witnessed.error());
   const auto task = find_task(api, request);
   if (!task) co_return std::unexpected(task.error());
   if ((*task)->status != mesh::TaskStatus::completed) {
@@ -50,14 +69,19 @@ Async<Handled> get_receipt(State& api, Request& request) {
   if ((*issued)->leaf_index >= published->tree.size()) {
     co_return fail(Code::unavailable, "no checkpoint covers the receipt yet: try again soon");
   }
-  auto evidence = log.with_evidence(**issued, *published);
+  const std::uint64_t leaves = *witnessed ? (*issued)->leaf_index + 1 : published->tree.size();
+  auto evidence = log.with_evidence(**issued, *cosigned_or(api, leaves, published));
   if (!evidence) co_return std::unexpected(evidence.error());
   co_return json_response(std::move(*evidence));
 }
 
-Handled get_checkpoint(State& api, Request&) {
+Handled get_checkpoint(State& api, Request& request) {
+  const Result<bool> witnessed = wants_witnessed(request);
+  if (!witnessed) return std::unexpected(witnessed.error());
   const auto published = api.coordinator().receipts().published();
-  return log_response(published->checkpoint, "text/plain; charset=utf-8", kForNow);
+  const auto shown = *witnessed ? api.services.witnessing.latest_agreed()
+                                : cosigned_or(api, published->tree.size(), published);
+  return log_response(shown->checkpoint, "text/plain; charset=utf-8", kForNow);
 }
 
 Handled get_log_key(State& api, Request&) {

@@ -242,6 +242,7 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .summary = "The receipt of a completed task, with proof that it is in the log",
        .detail = "Waits up to a second for a checkpoint that covers the receipt, and returns 503 "
                  "if none appears. 409 if the task has not completed.",
+       .query = {"witnessed"},
        .response_schema = "Receipt"},
       {.method = Method::get,
        .pattern = "/api/v1/tasks/{id}/explain",

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
+#include <vector>
 
 #include "answers.hpp"
 #include "handlers.hpp"
@@ -13,6 +14,17 @@ namespace vcp::api {
 using coordinator::History;
 using http::Request;
 using http::Response;
+
+template <class Visitor>
+void describe(Visitor& visit, const WitnessStatus& r) {
+  visit(r.name, {.name = "name"});
+  visit(r.up, {.name = "up", .help = "Whether it cosigned the last checkpoint that it was sent."});
+  visit(r.alarm,
+        {.name = "alarm",
+         .help = "Whether it has reported a larger or different tree since the server started."});
+  visit(r.cosigned_leaves,
+        {.name = "cosigned_leaves", .help = "The size of the last tree that it cosigned."});
+}
 
 namespace {
 
@@ -32,6 +44,7 @@ void describe(Visitor& visit, const ProbeAnswer& r) {
 
 struct HealthAnswer {
   Time now = {};
+  std::vector<WitnessStatus> witnesses = {};
 };
 
 template <class Visitor>
@@ -39,6 +52,9 @@ void describe(Visitor& visit, const HealthAnswer& r) {
   visit(std::string_view("healthy"), {.name = "status"});
   visit(kVersion, {.name = "version", .example = R"("0.1.0")"});
   visit(r.now, {.name = "timestamp"});
+  visit(r.witnesses, {.name = "witnesses",
+                      .help = "The witnesses of the transparency log, if it has any.",
+                      .empty = Empty::left_out});
 }
 
 /// Who the caller is to the server.
@@ -105,7 +121,9 @@ Handled get_readiness(State& api, Request&) {
   return respond(ProbeAnswer{.status = "ready"});
 }
 
-Handled get_health(State& api, Request&) { return respond(HealthAnswer{.now = api.now()}); }
+Handled get_health(State& api, Request&) {
+  return respond(HealthAnswer{.now = api.now(), .witnesses = api.services.witnessing.status()});
+}
 
 Handled get_metrics(State& api, Request& request) {
   std::string text = api.services.metrics();

@@ -16,6 +16,7 @@
 #include "daemon/recheck.hpp"
 #include "daemon/settings.hpp"
 #include "daemon/standby.hpp"
+#include "daemon/witnesses.hpp"
 #include "vcp/api/api.hpp"
 #include "vcp/api/metrics.hpp"
 #include "vcp/base/config.hpp"
@@ -67,6 +68,7 @@ struct Configuration {
   const daemon_::Settings& settings;
   vcp::http::ServerOptions server;
   vcp::coordinator::Options coordinator;
+  const daemon_::WitnessOptions& witnesses;
   const vcp::wasm::CompilerProgram& compiler_program;
 };
 
@@ -128,9 +130,15 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
                                                  data_dir / "backup");
   if (!backups) return std::unexpected(backups.error());
 
+  const auto witnesses =
+      daemon_::Witnesses::start(configuration.witnesses, (*coordinator)->receipts(),
+                                [lead] { return lead == nullptr || lead->holds(); });
+  if (!witnesses) return std::unexpected(witnesses.error());
+
   daemon_::Lifecycle lifecycle(io, **coordinator);
   const auto render_metrics = [&] {
-    std::string text = metrics.render(**coordinator, **fl_jobs, lifecycle.connections());
+    std::string text =
+        metrics.render(**coordinator, **fl_jobs, lifecycle.connections(), (*witnesses)->status());
     if (shared) text += daemon_::lead_metrics(true, shared->position());
     return text;
   };
@@ -142,6 +150,7 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
                      .limits = limits,
                      .metrics = render_metrics,
                      .draining = [&] { return lifecycle.draining(); },
+                     .witnessing = (*witnesses)->services(),
                      .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId)
                                                           : std::string()});
   auto authenticate =
@@ -166,6 +175,7 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
 
   return lifecycle.serve({.server = **server,
                           .local_agent = local_node ? &local_node->agent() : nullptr,
+                          .witnesses = **witnesses,
                           .admin_token_file = data_dir / "admin.token",
                           .io_threads = daemon_::io_threads(settings),
                           .drain_timeout = std::chrono::milliseconds(settings.drain_timeout_ms),
@@ -239,6 +249,8 @@ int main(int argc, char** argv) {
   if (!server_options) return report(server_options.error(), 2);
   const auto options = daemon_::coordinator_options(settings);
   if (!options) return report(options.error(), 2);
+  const auto witnesses = daemon_::witness_options(settings);
+  if (!witnesses) return report(witnesses.error(), 2);
   if (settings.check_config) {
     const Result<> usable =
         server_options->tls ? vcp::http::check_tls(*server_options->tls) : Result<>();
@@ -261,6 +273,7 @@ int main(int argc, char** argv) {
   const auto result = run({.settings = settings,
                            .server = *server_options,
                            .coordinator = *options,
+                           .witnesses = *witnesses,
                            .compiler_program = compiler_program});
   return result ? 0 : report(result.error(), 1);
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "vcp/api/witnessing.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/coordinator/backup.hpp"
 #include "vcp/coordinator/coordinator.hpp"
@@ -38,6 +39,7 @@ struct Services {
   Limits limits;
   std::function<std::string()> metrics;  ///< in Prometheus text format
   std::function<bool()> draining;
+  Witnessing witnessing;
   std::string own_node =
       {};  ///< the id of the node that this process is itself; empty if it is none
 };

@@ -3,8 +3,10 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 
+#include "vcp/api/witnessing.hpp"
 #include "vcp/coordinator/coordinator.hpp"
 #include "vcp/coordinator/fl_jobs.hpp"
 #include "vcp/http/server.hpp"
@@ -25,8 +27,8 @@ class Metrics {
 
   /// All metrics in text format, including current values from `coordinator` and the server.
   [[nodiscard]] std::string render(coordinator::Coordinator& coordinator,
-                                   const coordinator::FlJobs& fl_jobs,
-                                   std::size_t connections) const;
+                                   const coordinator::FlJobs& fl_jobs, std::size_t connections,
+                                   std::span<const WitnessStatus> witnesses) const;
 
  private:
   struct State;

@@ -42,6 +42,15 @@ std::string summary(const coordinator::Statistics& now) {
          " completed";
 }
 
+/// Returns the start of the status line: the names of witnesses that have raised an alarm.
+std::string alarm_summary(const Witnesses& witnesses) {
+  std::string text;
+  for (const api::WitnessStatus& witness : witnesses.status()) {
+    if (witness.alarm) text += "ALARM from witness " + witness.name + "; ";
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<> make_data_dir(const fs::path& directory) {
@@ -96,7 +105,9 @@ Async<Result<End>> Lifecycle::live(const Serving& serving) {
   } else {
     local_agent_ended_.set();
   }
-  std::function<std::string()> status = [this] { return summary(coordinator_.statistics()); };
+  std::function<std::string()> status = [this, &serving] {
+    return alarm_summary(serving.witnesses) + summary(coordinator_.statistics());
+  };
   asio::co_spawn(io_, inform_systemd(std::move(status)), rethrow);
   if (serving.lead) asio::co_spawn(io_, watch_lead(*serving.lead), rethrow);
   asio::co_spawn(io_, log_nodes(coordinator_.views().events), rethrow);

@@ -16,6 +16,7 @@
 #include "vcp/http/principal.hpp"
 #include "vcp/http/server.hpp"
 #include "vcp/store/shared.hpp"
+#include "witnesses.hpp"
 
 namespace vcp::daemon {
 
@@ -28,6 +29,7 @@ namespace vcp::daemon {
 struct Serving {
   http::Server& server;
   agent::Agent* local_agent;  ///< null if there is none
+  const Witnesses& witnesses;
   std::filesystem::path admin_token_file;
   std::uint32_t io_threads;
   std::chrono::milliseconds drain_timeout;

@@ -253,6 +253,15 @@ void declare(CLI::App& app, Settings& s) {
   option("--checkpoint-interval-ms", s.checkpoint_interval_ms,
          "time between checkpoints of the log while tasks complete")
       ->check(CLI::Range(1, 1'000));
+  option("--witnesses", s.witnesses,
+         "witnesses that cosign the log's checkpoints, each as 'URL KEY'");
+  option("--witness-interval-ms", s.witness_interval_ms,
+         "time between checkpoints that are sent to witnesses")
+      ->check(CLI::Range(10, 60'000));
+  option("--witness-timeout-ms", s.witness_timeout_ms, "time for a witness to respond")
+      ->check(CLI::Range(100, 600'000));
+  option("--ca-file", s.ca_file,
+         "PEM file of additional authorities to trust when connecting to witnesses");
   option("--allow-withdrawn-receipts", s.allow_withdrawn_receipts,
          "withdrawn zkVM releases whose receipts are still accepted, such as 'risc0 2.0'");
 
@@ -349,6 +358,29 @@ Result<coordinator::Options> coordinator_options(const Settings& settings) {
   options.pool_threads =
       settings.pool_threads > 0 ? settings.pool_threads : std::max(2U, usable_processors());
   options.max_pool_queue = settings.pool_queue;
+  return options;
+}
+
+Result<WitnessOptions> witness_options(const Settings& settings) {
+  if (settings.witnesses.size() > kMaxWitnesses) {
+    return fail(Code::invalid,
+                "witnesses: at most " + std::to_string(kMaxWitnesses) + " are allowed");
+  }
+  WitnessOptions options{.addresses = {},
+                         .ca_file = settings.ca_file,
+                         .interval = std::chrono::milliseconds(settings.witness_interval_ms),
+                         .timeout = std::chrono::milliseconds(settings.witness_timeout_ms)};
+  std::vector<log::WitnessKey> keys;
+  for (const std::string& text : settings.witnesses) {
+    Result<WitnessAddress> address = WitnessAddress::parse(text);
+    if (!address) return fail(Code::invalid, "witnesses: " + address.error().message);
+    keys.push_back(address->key);
+    if (log::count_witnesses(keys) < keys.size()) {
+      return fail(Code::invalid, "witnesses: " + address->key.name +
+                                     " has the same name or key as an earlier one");
+    }
+    options.addresses.push_back(std::move(*address));
+  }
   return options;
 }
 

@@ -10,6 +10,7 @@
 #include "vcp/coordinator/coordinator.hpp"
 #include "vcp/coordinator/fl_jobs.hpp"
 #include "vcp/http/server.hpp"
+#include "witnesses.hpp"
 
 namespace CLI {
 class App;
@@ -77,6 +78,10 @@ struct Settings {
   std::string log_name;  ///< of the log of receipts, at its first start; empty: a random one
   bool new_log_key = false;
   std::uint32_t checkpoint_interval_ms = 100;
+  std::vector<std::string> witnesses;  ///< each as "URL KEY"
+  std::uint32_t witness_interval_ms = 1'000;
+  std::uint32_t witness_timeout_ms = 10'000;
+  std::string ca_file;
   std::vector<std::string> allow_withdrawn_receipts;  ///< releases of zkVMs, as "risc0 2.0"
 
   std::uint32_t local_slots = 0;
@@ -98,6 +103,7 @@ void declare(CLI::App& app, Settings& settings);
 /// What the settings mean together; an error names the one that is wrong.
 [[nodiscard]] Result<http::ServerOptions> server_options(const Settings& settings);
 [[nodiscard]] Result<coordinator::Options> coordinator_options(const Settings& settings);
+[[nodiscard]] Result<WitnessOptions> witness_options(const Settings& settings);
 [[nodiscard]] coordinator::FlOptions fl_options(const Settings& settings);
 [[nodiscard]] api::Limits api_limits(const Settings& settings);
 [[nodiscard]] std::uint32_t io_threads(const Settings& settings);

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "vcp/base/async.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/client/http.hpp"
+#include "vcp/log/cosignature.hpp"
+#include "vcp/log/merkle.hpp"
+
+namespace vcp::daemon {
+
+/// A witness as the operator lists it.
+struct WitnessAddress {
+  client::Url url;  ///< the prefix of /add-checkpoint
+  log::WitnessKey key;
+
+  /// Parses "URL KEY". Fails with a message that says which part is wrong.
+  [[nodiscard]] static Result<WitnessAddress> parse(std::string_view text);
+};
+
+/// A blocking client for one witness, as in C2SP tlog-witness. Not thread-safe.
+class WitnessClient {
+ public:
+  struct Request {
+    std::uint64_t old_size = 0;  ///< of the last tree that the witness is thought to have cosigned
+    std::uint64_t size = 0;
+    log::Proof proof;  ///< of consistency between the two
+    std::string_view checkpoint;
+  };
+
+  /// Either a cosignature, or the size to try again with.
+  struct Answer {
+    std::string cosignature = {};  ///< a verified signature line
+    std::optional<std::uint64_t> old_size = {};
+  };
+
+  /// Does not connect yet. `timeout` limits each request as a whole.
+  [[nodiscard]] static Result<std::unique_ptr<WitnessClient>> open(
+      const WitnessAddress& address, const std::string& ca_file, std::chrono::milliseconds timeout);
+
+  /// Asks the witness to cosign a checkpoint. Fails with `conflict` only if the witness has
+  /// cosigned a different tree of `old_size` leaves. Fails promptly once a stop is requested.
+  [[nodiscard]] Result<Answer> add_checkpoint(const Request& request, const std::stop_token& stop);
+
+ private:
+  WitnessClient(log::WitnessKey key, std::chrono::milliseconds timeout);
+  [[nodiscard]] Result<client::Response> post(std::string_view body, const std::stop_token& stop);
+
+  const log::WitnessKey key_;
+  const std::chrono::milliseconds timeout_;
+  asio::io_context io_{1};
+  std::unique_ptr<client::Http> http_;
+};
+
+}  // namespace vcp::daemon

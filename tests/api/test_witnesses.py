@@ -1,0 +1,364 @@
+# SPDX-License-Identifier: Apache-2.0
+"""vcpd with witnesses that are honest, slow, down or wrong. test_litewitness.py has a real one."""
+
+import itertools
+import json
+import shutil
+import socket
+import subprocess
+import threading
+
+import pytest
+
+from harness.expect import invalid_parameter, ok, status
+from harness.identity import Identity
+from harness.wait import eventually
+from harness.witness import Witness, answers, cosigners, honest, respond
+from harness.witnessed import (
+    checkpoint,
+    complete,
+    log_lines,
+    logged,
+    states,
+    witness_args,
+    witnessed_receipt,
+)
+
+
+@pytest.fixture
+def make_witness(names):
+    made = []
+
+    def make(*arguments, **options):
+        made.append(Witness(names("witness.example/w"), *arguments, **options))
+        return made[-1]
+
+    yield make
+    for witness in made:
+        witness.end()
+
+
+def size_of(note):
+    return int(note.split("\n")[1])
+
+
+def metric(daemon, name, witness):
+    start = f'{name}{{witness="{witness.name}"}} '
+    lines = daemon.admin.get("/metrics").body.decode().splitlines()
+    [value] = [line.removeprefix(start) for line in lines if line.startswith(start)]
+    return float(value)
+
+
+def wait_for_requests(witness, count):
+    goal = witness.requests + count
+    eventually(lambda: witness.requests >= goal, "further requests", 60)
+
+
+def assert_verifies(daemon, receipt):
+    file = daemon.work_dir / "receipt.json"
+    file.write_text(json.dumps(receipt))
+    key = daemon.anonymous.get("/log/key").body.decode().split()[0]
+    done = daemon.programs.run("vcp", "receipts", "verify", file, "--key", key)
+    assert done.returncode == 0, done
+
+
+# --- Cosignatures ---------------------------------------------------------------------------------
+
+def test_witnesses_cosign_the_empty_log_and_every_receipt(start_daemon, make_witness):
+    one, two = make_witness(), make_witness()
+    daemon = start_daemon(args=witness_args(one.setting, two.setting))
+    eventually(lambda: len(cosigners(checkpoint(daemon), one.key, two.key)) == 2, "cosignatures")
+    assert size_of(checkpoint(daemon)) == 0
+
+    for count in (1, 2, 4):
+        receipt = witnessed_receipt(daemon, complete(daemon, count), one.key, two.key)
+    assert_verifies(daemon, receipt)
+    for query in ("", "?witnessed=true"):
+        note = checkpoint(daemon, query)
+        assert size_of(note) == 7 and len(cosigners(note, one.key, two.key)) == 2
+    assert states(daemon) == [{"name": each.name, "up": True, "alarm": False, "cosigned_leaves": 7}
+                              for each in (one, two)]
+    assert metric(daemon, "vcp_witness_cosigned_leaves", one) == 7
+    assert metric(daemon, "vcp_witness_up", one) == 1
+    assert metric(daemon, "vcp_witness_alarm", one) == 0
+
+
+def test_without_witnesses_the_usual_checkpoint_is_served(server):
+    task = complete(server)
+    usual = ok(server.admin.get(f"tasks/{task}/receipt"))
+    assert ok(server.admin.get(f"tasks/{task}/receipt?witnessed=true")) == usual
+    for query in ("?witnessed=true", "?witnessed=false", ""):
+        assert checkpoint(server, query) == usual["checkpoint"]
+    assert "witnesses" not in ok(server.anonymous.get("health"))
+    invalid_parameter(server.admin.get(f"tasks/{task}/receipt?witnessed=1"), "witnessed")
+    invalid_parameter(server.admin.get("/log/checkpoint?witnessed=1"), "witnessed")
+
+
+def test_a_parameter_that_defeats_caches_is_still_ignored(server):
+    assert subprocess.run(["curl", "-fsSk", "--noproxy", "*", f"{server.url}/log/checkpoint?t=1"],
+                          capture_output=True).returncode == 0
+
+
+def test_receipts_are_witnessed_again_after_a_restart_with_a_new_key(start_daemon, make_witness):
+    witness = make_witness()
+    daemon = start_daemon(args=witness_args(witness.setting))
+    task = complete(daemon, 3)
+    witnessed_receipt(daemon, task, witness.key)
+    daemon.kill()
+    assert daemon.programs.run("vcpd", "--data-dir", daemon.data_dir, "--new-log-key").stdout
+    daemon.start()
+    assert witnessed_receipt(daemon, task, witness.key)["checkpoint"].count("\n— ") == 3
+    assert not log_lines(daemon, "does not cosign") and not log_lines(daemon, "ALARM")
+
+
+def test_a_witness_with_a_private_authority_is_trusted_by_ca_file(start_daemon, make_witness,
+                                                                  tmp_path):
+    identity = Identity(tmp_path / "identity")
+    witness = make_witness(identity=identity)
+    daemon = start_daemon(args=witness_args(witness.setting))
+    assert "--ca-file" in logged(daemon, "does not cosign")
+    daemon.args += ["--ca-file", identity.certificate]
+    logged(daemon.restart(), "cosigns the log")
+
+
+def test_an_idle_log_is_sent_again_to_a_witness_that_has_lost_it(start_daemon, make_witness):
+    witness = make_witness()
+    daemon = start_daemon(args=witness_args(witness.setting))
+    witnessed_receipt(daemon, complete(daemon), witness.key)
+    witness.trees.clear()
+    eventually(lambda: witness.trees, "the checkpoint again", 60)
+    assert cosigners(checkpoint(daemon), witness.key)
+
+
+class Gate:
+    """Holds each request to a witness until the test lets it pass."""
+
+    def __init__(self):
+        self.permits = threading.Semaphore(0)
+        self.waiting = threading.Semaphore(0)
+
+    def __call__(self, witness, request, out):
+        self.waiting.release()
+        if self.permits.acquire(timeout=60):
+            honest(witness, request, out)
+
+    def wait(self):
+        assert self.waiting.acquire(timeout=60)
+
+
+def test_slow_witnesses_of_a_busy_log_meet_on_one_checkpoint(start_daemon, make_witness):
+    gates = [Gate(), Gate()]
+    slow = [make_witness(gate) for gate in gates]
+    fast, down = make_witness(), make_witness(answers(503, ""))
+    keys = [each.key for each in (*slow, fast)]
+    daemon = start_daemon(args=witness_args(*(each.setting for each in (*slow, fast, down))))
+    logged(daemon, "does not cosign")
+    for gate in gates:
+        gate.wait()
+
+    # The log grows between any two answers, so the newest checkpoint is never the same for both.
+    tasks, agreed = [], []
+    for gate in gates * 4:
+        tasks.append(complete(daemon))
+        witnessed_receipt(daemon, tasks[-1], fast.key)
+        gate.permits.release()
+        gate.wait()
+        agreed.append(size_of(checkpoint(daemon)))
+    assert agreed == sorted(agreed)
+    assert agreed[-1] > 0 and cosigners(checkpoint(daemon), *keys) == set(keys)
+    receipt = witnessed_receipt(daemon, tasks[0], *keys)
+    assert receipt["tree_size"] < len(tasks)
+    assert_verifies(daemon, receipt)
+
+
+def test_a_receipt_keeps_the_cosignature_of_a_witness_that_went_down(start_daemon, make_witness):
+    one, two = make_witness(), make_witness()
+    daemon = start_daemon(args=witness_args(one.setting, two.setting))
+    early = complete(daemon)
+    witnessed_receipt(daemon, early, one.key, two.key)
+    two.behaviour = answers(500, "")
+    late = complete(daemon, 2)
+    witnessed_receipt(daemon, late, one.key)
+    eventually(lambda: size_of(checkpoint(daemon)) == 3, "the checkpoint goes on")
+    assert_verifies(daemon, witnessed_receipt(daemon, early, one.key, two.key))
+    two.behaviour = honest
+    witnessed_receipt(daemon, late, one.key, two.key)
+
+
+# --- Witnesses that fail --------------------------------------------------------------------------
+
+def silent(witness, request, out):
+    witness.ended.wait(120)
+
+
+def endless(part, pause):
+    def behave(witness, request, out):
+        out.write(b"HTTP/1.0 200 OK\r\n\r\n")
+        for _ in range(6000):
+            out.write(part)
+            if witness.ended.wait(pause):
+                return
+    return behave
+
+
+def signs_another_text(witness, request, out):
+    respond(out, 200, witness.cosign("another.example\n0\nAAAA\n"))
+
+
+def changes_its_size():
+    sizes = itertools.cycle((1, 0))
+    return lambda witness, request, out: respond(out, 409, f"{next(sizes)}\n")
+
+
+FAULTS = {
+    "too much": (endless(b"x" * 4096, 0), "has more than 65536 bytes"),
+    "no HTTP": (lambda witness, request, out: out.write(b"hello\n"), "does not speak HTTP"),
+    "a web page": (answers(200, "<html>"), "not a list of signature lines"),
+    "nothing": (answers(200, ""), "not a list of signature lines"),
+    "another key": (answers(200, "— other AAAAAAAA\n"), "has no cosignature by"),
+    "another text": (signs_another_text, "is invalid"),
+    "unknown log": (answers(404, "unknown log\n"), "this log's name and current key"),
+    "no size": (answers(409, "-1\n"), "it answered 409"),
+    "a size that overflows": (answers(409, "9" * 30 + "\n"), "it answered 409"),
+    "no proof to refuse": (answers(422, ""), "it answered 422"),
+}
+
+
+def test_each_fault_is_logged_once_and_holds_up_nothing(start_daemon, make_witness):
+    good = make_witness()
+    faulty = {make_witness(behaviour): cause for behaviour, cause in FAULTS.values()}
+    daemon = start_daemon(args=witness_args(*(each.setting for each in (good, *faulty))))
+    task = complete(daemon)
+    assert witnessed_receipt(daemon, task, good.key)["checkpoint"].count("\n— ") == 2
+
+    for witness, cause in faulty.items():
+        eventually(lambda witness=witness: witness.requests >= 4, "retries", 60)
+        [line] = log_lines(daemon, f"witness {witness.name} does not cosign")
+        assert cause in line
+        assert metric(daemon, "vcp_witness_up", witness) == 0
+    assert not any(state["alarm"] for state in states(daemon))
+
+    for witness in faulty:
+        witness.behaviour = honest
+    witnessed_receipt(daemon, task, good.key, *(witness.key for witness in faulty))
+    assert len(log_lines(daemon, "cosigns the log")) == 1 + len(faulty)
+
+
+def test_a_witness_that_keeps_changing_its_size_counts_as_failing(start_daemon, make_witness):
+    witness = make_witness()
+    daemon = start_daemon(args=witness_args(witness.setting))
+    witnessed_receipt(daemon, complete(daemon, 2), witness.key)
+    witness.behaviour = changes_its_size()
+    logged(daemon, "another tree size after every request")
+
+
+def test_a_request_has_a_time_limit(start_daemon, make_witness):
+    witnesses = [make_witness(silent), make_witness(endless(b"x", 0.02))]
+    daemon = start_daemon(args=witness_args(*(each.setting for each in witnesses), timeout_ms=200))
+    for witness in witnesses:
+        line = logged(daemon, f"witness {witness.name} does not cosign")
+        assert "within 200 ms" in line or "timed out" in line
+
+
+def test_hanging_witnesses_delay_no_task_and_no_shutdown(start_daemon, make_witness):
+    good, hanging = make_witness(), [make_witness(silent), make_witness(endless(b"x", 0.02))]
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        down = f"http://127.0.0.1:{closed.getsockname()[1]} {make_witness().key}"
+        settings = [down, *(each.setting for each in (good, *hanging))]
+        daemon = start_daemon(args=witness_args(*settings, timeout_ms=600_000))
+        logged(daemon, "cannot reach")
+        eventually(lambda: all(each.requests for each in hanging), "the requests")
+        witnessed_receipt(daemon, complete(daemon), good.key)
+        assert daemon.terminate() == 0
+
+
+# --- Alarms ---------------------------------------------------------------------------------------
+
+def assert_alarm(daemon, witness, cause):
+    line = logged(daemon, f"ALARM from witness {witness.name}")
+    assert " error " in line and cause in line
+    assert metric(daemon, "vcp_witness_alarm", witness) == 1
+    assert states(daemon)[0]["alarm"]
+    status(daemon.anonymous.get("/readyz"), 200)
+
+
+def test_a_log_that_was_rolled_back_raises_an_alarm(start_daemon, make_witness, tmp_path):
+    witness = make_witness()
+    original = start_daemon(args=witness_args(witness.setting))
+    complete(original)
+    original.terminate()
+    shutil.copytree(original.data_dir, tmp_path / "copy")
+    witnessed_receipt(original, complete(original.start(), 2), witness.key)
+    original.kill()
+
+    copy = start_daemon(data_dir=tmp_path / "copy", args=witness_args(witness.setting))
+    assert_alarm(copy, witness, "a larger tree, of 3 leaves")
+    for _ in ("the same size", "a larger size"):
+        complete(copy, 2)
+        assert_alarm(copy.restart(), witness, "a tree of 3 leaves that differs")
+    complete(copy)
+    wait_for_requests(witness, 3)
+    assert len(log_lines(copy, "ALARM")) == 1
+    assert not cosigners(checkpoint(copy), witness.key)
+
+
+def test_an_alarm_outlasts_a_witness_that_goes_down_or_forgets(start_daemon, make_witness):
+    witness = make_witness(answers(409, "5\n"))
+    daemon = start_daemon(args=witness_args(witness.setting))
+    for behaviour, line in ((None, "ALARM"), (answers(500, ""), "does not cosign"),
+                            (honest, "cosigns the log")):
+        witness.behaviour = behaviour or witness.behaviour
+        logged(daemon, line)
+        assert_alarm(daemon, witness, "a larger tree")
+
+
+def test_a_checkpoint_that_somebody_else_passed_on_raises_no_alarm(start_daemon, make_witness):
+    gate = Gate()
+    witness = make_witness(gate)
+    daemon = start_daemon(args=witness_args(witness.setting))
+    gate.wait()
+    task = complete(daemon, 2)
+    note = ok(daemon.admin.get(f"tasks/{task}/receipt"))["checkpoint"]
+    assert witness.add_checkpoint(f"old 0\n\n{note}".encode())[0] == 200
+    witness.behaviour = honest
+    gate.permits.release()
+    witnessed_receipt(daemon, task, witness.key)
+    assert not states(daemon)[0]["alarm"]
+
+
+def test_a_restored_server_raises_no_alarm(start_daemon, make_witness, tmp_path):
+    witness = make_witness()
+    daemon = start_daemon(args=witness_args(witness.setting))
+    task = complete(daemon)
+    backup = daemon.programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
+                                 "backup", tmp_path / "backup.tar")
+    assert backup.returncode == 0, backup
+    witnessed_receipt(daemon, complete(daemon), witness.key)
+    (tmp_path / "restored").mkdir(mode=0o700)
+    subprocess.run(["tar", "-xf", "backup.tar", "-C", "restored"], cwd=tmp_path, check=True)
+    restored = start_daemon(data_dir=tmp_path / "restored", args=witness_args(witness.setting))
+    witnessed_receipt(restored, task, witness.key)
+    assert not states(restored)[0]["alarm"]
+
+
+# --- The setting ----------------------------------------------------------------------------------
+
+def test_a_wrong_setting_is_explained(programs, server, make_witness):
+    witness = make_witness()
+    log_key = server.anonymous.get("/log/key").body.decode().strip()
+    for settings, cause in [([witness.url], "a URL and a verifier key"),
+                            ([f"{witness.key} {witness.url}"], "must begin with http"),
+                            ([f"{witness.url} {log_key}"], "the key of a log"),
+                            ([f"{witness.url} x{witness.key}"], "does not match its name"),
+                            ([witness.setting] * 2, "same name or key"),
+                            ([witness.setting] * 33, "at most 32")]:
+        done = programs.run("vcpd", "--check-config", *witness_args(*settings))
+        assert done.returncode == 2 and cause in done.stderr.decode(), done
+
+
+def test_witnesses_can_be_listed_in_a_variable(start_daemon, make_witness):
+    one, two = make_witness(), make_witness()
+    listed = f"{one.setting}, {two.url}/add-checkpoint {two.key}"
+    daemon = start_daemon(env={"VCP_WITNESSES": listed})
+    eventually(lambda: len(cosigners(checkpoint(daemon), one.key, two.key)) == 2, "cosignatures")
