@@ -75,11 +75,19 @@ Verification quorum(std::uint32_t agree, bool adaptive) {
           .adaptive = adaptive};
 }
 
+Verification refereed(std::uint32_t agree) {
+  Verification verification = quorum(agree, false);
+  verification.referee = true;
+  return verification;
+}
+
 const Policy kPolicies[] = {
     {"none", {}, {}},
     {"quorum 2", quorum(2, false), {}},
     {"quorum 3", quorum(3, false), {}},
     {"quorum 2, adaptive", quorum(2, true), {}},
+    {"refereed 2", refereed(2), {}},
+    {"refereed 3", refereed(3), {}},
     {"recheck 0.1", {.mode = VerificationMode::recheck, .probability = 0.1}, {}},
     {"auto 1e-2", {}, 1e-2},
     {"auto 1e-3", {}, 1e-3},
@@ -112,6 +120,7 @@ class Mesh {
     }
     switch (verification.mode) {
       case VerificationMode::quorum:
+        if (verification.referee) return run_refereed(verification, first);
         return run_quorum(verification, first);
       case VerificationMode::recheck:
         return run_rechecked(verification.probability, first);
@@ -208,6 +217,26 @@ class Mesh {
     const std::uint64_t winner = favourite(answers);
     for (std::size_t i = 0; i < taken.size(); ++i) judge(nodes_[taken[i]], answers[i] == winner);
     accept(winner);
+  }
+
+  /// If the replicas differ, the coordinator's run decides, and further nodes answer until one is
+  /// right.
+  void run_refereed(const Verification& asked, std::size_t first) {
+    std::vector<std::size_t> taken{first};
+    while (taken.size() < asked.agree) taken.push_back(pick(taken));
+    std::vector<std::uint64_t> answers;
+    answers.reserve(asked.max_replicas);
+    for (const std::size_t node : taken)
+      answers.push_back(answer(nodes_[node], liars_among(taken)));
+    const bool unanimous = std::ranges::count(answers, answers[0]) == std::ssize(answers);
+    const std::uint64_t winner = unanimous ? answers[0] : kRight;
+    totals_.rechecks += !unanimous;
+    while (std::ranges::count(answers, winner) == 0 && taken.size() < asked.max_replicas) {
+      taken.push_back(pick(taken));
+      answers.push_back(answer(nodes_[taken.back()], liars_among(taken)));
+    }
+    for (std::size_t i = 0; i < taken.size(); ++i) judge(nodes_[taken[i]], answers[i] == winner);
+    if (std::ranges::count(answers, winner) > 0) accept(winner);
   }
 
   std::size_t liars_among(std::span<const std::size_t> taken) const {

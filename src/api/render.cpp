@@ -156,7 +156,7 @@ std::vector<std::string_view> assigned(const Task& task) {
   std::vector<std::string_view> nodes;
   for (const mesh::Lease& lease : task.leases) nodes.push_back(lease.node.value);
   for (const mesh::Answer& answer : task.answers) {
-    if (answer.judgement != mesh::Judgement::disputed) nodes.push_back(answer.lease.node.value);
+    if (answer.stands()) nodes.push_back(answer.lease.node.value);
   }
   return nodes;
 }

@@ -25,7 +25,7 @@ Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
   auto task = find_task(api, request);
   if (!task) return task;
   if (!(*task)->spec->keeps_files()) return fail(Code::conflict, "the task keeps no files");
-  if ((*task)->next) {
+  if ((*task)->next && !(*task)->spec->keep_state) {
     return fail(Code::conflict, "the next segment has the files: " + (*task)->next->to_string());
   }
   if (!has_output(**task)) {

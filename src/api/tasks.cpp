@@ -315,7 +315,7 @@ Async<Handled> retry_task(State& api, Request& request) {
     co_return fail(Code::conflict, "only its job can repeat a training task");
   }
   if ((*task)->next) {
-    co_return fail(Code::conflict, "the run has continued, so the state of this segment is gone");
+    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
   }
   auto submission = co_await submission_of(api, **task);
   if (!submission) co_return std::unexpected(submission.error());

@@ -2,6 +2,7 @@
 // Tasks whose predecessors have ended. The files that those wrote for a task each become a content
 // of their own, which nodes fetch once however many tasks read it.
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -30,6 +31,9 @@ constexpr std::size_t kPart = 1 << 20;
 /// Tasks of a set that are looked at together.
 constexpr std::size_t kPage = 100;
 
+/// A receipt names at most this many tasks, which keeps it below 2 MB.
+constexpr std::size_t kMaxSources = kMaxTaskFiles;
+
 /// All files of a task, and what keeps those that are new on disk until they are recorded. Small
 /// ones share a content. Blocks on the disk.
 class Borrowing {
@@ -55,6 +59,13 @@ class Borrowing {
 
   [[nodiscard]] const TaskFiles& files() const { return files_; }
 
+  /// The tasks that the files come from, and those that could have left some and did not.
+  [[nodiscard]] mesh::Lineage lineage() const {
+    mesh::Lineage lineage{.sources_omitted = sources_omitted_};
+    for (const auto& [task, receipt] : sources_) lineage.sources.push_back({task, receipt});
+    return lineage;
+  }
+
   /// The contents that the task did not have before.
   [[nodiscard]] std::span<const Payload> fresh() const {
     return std::span(files_.contents).subspan(known_);
@@ -67,11 +78,12 @@ class Borrowing {
                             : tasks_.find({wanted.from.bytes});
     if (!lender) return std::unexpected(lender.error());
     lender_ = *lender;
-    if (lender_ && lender_->next) {
+    if (lender_ && lender_->next && !lender_->spec->keep_state) {
       return fail(Code::not_found, "task " + wanted.from.to_string() +
                                        " was continued; its files are those of the run " +
                                        lender_->spec->set->set.to_string());
     }
+    if (lender_) add_source(*lender_);
     if (wanted.from_path.empty()) return add_all(*lender, wanted.path);
     const TaskFile* const file = *lender ? (*lender)->written_file(wanted.from_path) : nullptr;
     if (file != nullptr) return add_file(**lender, *file, wanted.path);
@@ -85,6 +97,7 @@ class Borrowing {
       if (!page) return std::unexpected(page.error());
       for (const TaskPtr& task : page->tasks) {
         if (task->next) continue;  // the next segment has its files
+        add_source(*task);
         const bool is_run = task->spec->segments.has_value();
         const std::string folder =
             is_run ? wanted.path : wanted.path + "/" + std::to_string(task->spec->set->index);
@@ -93,6 +106,15 @@ class Borrowing {
       next = page->next;
     }
     return {};
+  }
+
+  void add_source(const mesh::Task& lender) {
+    if (sources_.contains(lender.id)) return;
+    if (sources_.size() == kMaxSources) {
+      ++sources_omitted_;
+    } else {
+      sources_[lender.id] = lender.receipt ? std::optional(*lender.receipt) : std::nullopt;
+    }
   }
 
   Result<> add_all(const TaskPtr& lender, const std::string& folder) {
@@ -180,7 +202,9 @@ class Borrowing {
   TaskFiles files_;
   std::size_t known_ = 0;  // contents that the task had already; the next has the small files
   std::vector<Contents::Pin> pins_;
-  TaskPtr lender_;  // the last one
+  TaskPtr lender_;                                   // the last one
+  std::map<TaskId, std::optional<Digest>> sources_;  // with their receipts
+  std::uint64_t sources_omitted_ = 0;
 };
 
 /// Whether no later try can go better.
@@ -208,7 +232,7 @@ void Loop::begin(TaskPtr task, unsigned failures) {
         const auto cancelled = core_.cancel(writer.now, id, done.error().message);
         return static_cast<void>(cancelled);  // or has ended meanwhile
       }
-      const TaskPtr begun = core_.begin(writer.now, id, all->files());
+      const TaskPtr begun = core_.begin(writer.now, id, all->files(), all->lineage());
       if (!begun) return;
       for (const Payload& content : all->fresh()) {
         if (content.content) writer.refer(begun->spec->owner, *content.content, content.size);

@@ -295,7 +295,8 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
                      .outcome = outcome,
                      .detail = cut(std::move(sent.detail), kMaxDetail, detail_cut),
                      .result = {},
-                     .unfit = sent.unfit};
+                     .unfit = sent.unfit,
+                     .over_quota = files && !files->refusal.empty()};
   mesh::TaskResult& result = prepared.report.result;
   result.log_truncated = sent.log_truncated;
   result.log = cut(std::move(sent.log), kMaxLog, result.log_truncated);

@@ -324,6 +324,16 @@ std::string Loop::engine_of(const NodeId& node) const {
   return known ? known->registration.engine : std::string();
 }
 
+namespace {
+
+void name_previous(Task& segment, const mesh::Link& previous) {
+  auto spec = std::make_shared<mesh::TaskSpec>(*segment.spec);
+  spec->lineage = mesh::Lineage{.previous = previous};
+  segment.spec = std::move(spec);
+}
+
+}  // namespace
+
 /// Puts into the batch what the store must hear of.
 void Loop::record(Turn& turn, mesh::Changes& changes) {
   store::Batch& batch = turn.writer.batch;
@@ -341,15 +351,24 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
     if (durable) batch.put(Table::sets, set->id.view(), encode(*set));
   }
   bool any_ended = false;
+  // A segment is made in the turn in which the one before it ends, and comes after it here.
+  std::unordered_map<TaskId, mesh::Link> continued;
   for (const auto& [task, durable] : changes.tasks) {
     if (!durable) continue;
+    if (const auto before = continued.find(task->id); before != continued.end()) {
+      name_previous(*task, before->second);
+    }
+    if (const std::string key = own_run_key(*task); !key.empty()) {
+      batch.put(Table::equal, key, task->id.view());
+    }
     if (is_final(task->status)) {
       if (task->status == mesh::TaskStatus::completed) {
-        const mesh::Answer* answer = task->accepted(0);
+        const mesh::Answer* answer = task->recounted ? nullptr : task->accepted(0);
         const std::string engine = task->reused ? task->reused->engine
                                    : answer     ? engine_of(answer->lease.node)
                                                 : std::string();
         task->receipt = parts_.receipts.issue(batch, *task, engine);
+        if (task->next) continued[*task->next] = {task->id, *task->receipt};
       }
       record_ended(turn, *task);
       any_ended = true;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <functional>
@@ -98,8 +99,8 @@ class Loop {
     TaskId id;
     std::string owner;
     std::vector<std::string> tag_keys;
-    std::string equality;  ///< its key in Table::equal; empty if it cannot be there
-    std::string place;     ///< the key of its place in a set; empty if it has none
+    std::array<std::string, 2> equality;  ///< its keys in Table::equal; empty if it cannot be there
+    std::string place;                    ///< the key of its place in a set; empty if it has none
     std::vector<Digest> contents;
     std::optional<Digest> proof;
   };

@@ -21,6 +21,20 @@ BoundRun run_of(const mesh::Task& task, std::string_view output) {
           .output = output};
 }
 
+/// Whether the results of a call are spelled as the sandbox writes them. A proof is of the numbers
+/// alone, but the receipt and the submitter go by the bytes.
+bool is_spelled_plainly(std::string_view output) {
+  json::Document document;
+  const auto results = document.parse(output);
+  if (!results) return false;
+  std::string plain;
+  json::Writer writer(plain);
+  writer.begin_array();
+  for (const json::Item& item : *results) writer.number(item.value.as_int64().value_or(0));
+  writer.end_array();
+  return plain == output;
+}
+
 /// Why signals are not those of the call that the task is, with that output.
 Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output,
                              std::span<const zk::Fr> signals, const ProofCheck& check) {
@@ -36,8 +50,13 @@ Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output
   if (!call) return std::unexpected(call.error());
   const auto expected = call->public_signals(zk::Fr::from_decimal(demand.call->commitment), output);
   if (!expected) return Flaw(expected.error().message);
-  if (std::ranges::equal(*expected, signals)) return Flaw();
-  return Flaw("the proof is of other arguments or results");
+  if (!std::ranges::equal(*expected, signals)) {
+    return Flaw("the proof is of other arguments or results");
+  }
+  if (!record->function->takes_bytes && !is_spelled_plainly(output)) {
+    return Flaw("the output is not written as the sandbox writes the proved results");
+  }
+  return Flaw();
 }
 
 }  // namespace
@@ -45,6 +64,9 @@ Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output
 Result<Flaw> find_flaw(const mesh::Task& task, const mesh::TaskResult& answer,
                        const ProofCheck& check) {
   if (!answer.proof) return Flaw("the result has no proof");
+  if (answer.exit_code != 0) {
+    return Flaw("a proved run exits with 0, not with " + std::to_string(answer.exit_code));
+  }
   const mesh::ProofDemand& demand = *task.spec->verification.proof;
   const auto circuit = check.proofs.load(demand.circuit);
   if (!circuit) return std::unexpected(circuit.error());

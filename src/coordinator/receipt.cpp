@@ -27,7 +27,10 @@ std::uint64_t version_of(const Task& task) {
   if (spec.is_private()) return 3;
   const auto& proof = spec.verification.proof;
   const bool proved = proof && proof->call;
-  return task.reused || spec.files || spec.keeps_files() || spec.randomness() || proved ? 2 : 1;
+  return !spec.lineage.is_usual() || task.reused || spec.files || spec.keeps_files() ||
+                 spec.randomness() || proved
+             ? 2
+             : 1;
 }
 
 void write_content(json::Writer& writer, const Digest& digest, std::uint64_t size) {
@@ -64,7 +67,7 @@ void write_answers(json::Writer& writer, const Task& task) {
 /// Whether a rank was taken on fewer equal answers than a quorum asks for otherwise.
 bool accepted_adaptively(const Task& task) {
   const mesh::Verification& asked = task.verification();
-  if (asked.mode != VerificationMode::quorum) return false;
+  if (asked.mode != VerificationMode::quorum || asked.referee) return false;
   std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
   for (const mesh::Answer& answer : task.answers) {
     if (answer.judgement == mesh::Judgement::accepted) ++votes[answer.lease.rank];
@@ -102,6 +105,7 @@ void write_verification(json::Writer& writer, const Task& task) {
   if (held.mode == VerificationMode::recheck) {
     writer.member("probability", to_text(held.probability)).member("rechecked", task.rechecked);
   }
+  if (held.referee) writer.member("rechecked", task.rechecked).member("referee", true);
   if (held.proof) writer.member("proof_id", task.evidence()->id.text());
   if (held.proof && held.proof->call && held.proof->files) {
     writer.member("proving_key_sha256", held.proof->files->proving_key.text());
@@ -119,6 +123,24 @@ void write_asked(json::Writer& writer, const Task& task) {
       .key("plan");
   write_verification(writer, task);
   writer.end_object();
+}
+
+void write_link(json::Writer& writer, const mesh::Link& link) {
+  writer.begin_object().key("receipt_id");
+  if (link.receipt) {
+    writer.string(link.receipt->to_string());
+  } else {
+    writer.null();
+  }
+  writer.member("task_id", link.task.text()).end_object();
+}
+
+void write_sources(json::Writer& writer, const mesh::Lineage& lineage) {
+  if (lineage.sources.empty()) return;
+  writer.key("sources").begin_array();
+  for (const mesh::Link& source : lineage.sources) write_link(writer, source);
+  writer.end_array();
+  if (lineage.sources_omitted > 0) writer.member("sources_omitted", lineage.sources_omitted);
 }
 
 /// The environment as an object, whose names are not in order yet.
@@ -182,6 +204,10 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
     write_content(writer, result.written->sha256, result.written->files.size());
   }
   writer.member("owner", spec.owner);
+  if (const auto& previous = spec.lineage->previous) {
+    writer.key("previous");
+    write_link(writer, *previous);
+  }
   if (task.reused) {
     writer.key("reused")
         .begin_object()
@@ -192,8 +218,9 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   writer.member("salt", to_hex(salt));
   const auto seed = task.reused ? task.reused->seed : spec.randomness();
   if (seed) writer.member("seed", *seed);
-  writer.member("size", spec.requirements.min_nodes)
-      .member("task_id", task.id.text())
+  writer.member("size", spec.requirements.min_nodes);
+  write_sources(writer, *spec.lineage);
+  writer.member("task_id", task.id.text())
       .member("task_type", to_string(spec.type))
       .key("verification");
   write_asked(writer, task);

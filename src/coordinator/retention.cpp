@@ -66,7 +66,7 @@ struct Loop::Sweep {
       found.push_back({.id = task->id,
                        .owner = task->spec->owner,
                        .tag_keys = tag_keys(*task),
-                       .equality = equality_key(*task->spec),
+                       .equality = {equality_key(*task->spec), own_run_key(*task)},
                        .place = task->spec->set ? place_key(*task->spec->set) : std::string(),
                        .contents = contents_of(*task),
                        .proof = proof ? std::optional(proof->id) : std::nullopt});
@@ -138,9 +138,11 @@ void Loop::forget_sets(const Sweep& sweep) {
 
 /// Its answer is not given to others any more, unless that of another task is.
 void Loop::forget_equal(store::Batch& batch, const Ended& task) const {
-  if (task.equality.empty()) return;
-  const auto known = backend_.get(Table::equal, task.equality);
-  if (known && *known && **known == task.id.view()) batch.erase(Table::equal, task.equality);
+  for (const std::string& key : task.equality) {
+    if (key.empty()) continue;
+    const auto known = backend_.get(Table::equal, key);
+    if (known && *known && **known == task.id.view()) batch.erase(Table::equal, key);
+  }
 }
 
 void Loop::forget(Turn& turn, const Sweep& sweep) {

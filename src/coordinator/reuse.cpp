@@ -25,7 +25,8 @@ bool is_as_sure(const mesh::Verification& had, const mesh::Verification& wanted)
   if (had.mode != wanted.mode || had.distinct_owners < wanted.distinct_owners) return false;
   switch (wanted.mode) {
     case VerificationMode::quorum:
-      return had.agree >= wanted.agree && had.adaptive <= wanted.adaptive;
+      return had.agree >= wanted.agree && had.adaptive <= wanted.adaptive &&
+             had.referee >= wanted.referee;
     case VerificationMode::recheck:
       return had.probability >= wanted.probability;
     case VerificationMode::automatic:
@@ -53,9 +54,10 @@ std::string lasting_record(const TaskSpec& essence) {
                                                : encode_record<2>(essence);
 }
 
-}  // namespace
+/// No task is shared in the mode `proof`, so its keys are free for the coordinator's own runs.
+constexpr VerificationMode kOwnRuns = VerificationMode::proof;
 
-std::string equality_key(const TaskSpec& spec) {
+std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
   if (!can_be_shared(spec)) return {};
   TaskSpec essence;  // without all that does not change what a run gives
   essence.module = spec.module;
@@ -66,7 +68,7 @@ std::string equality_key(const TaskSpec& spec) {
   essence.input.content = spec.input.content ? *spec.input.content : sha256(spec.input.bytes);
   essence.requirements.min_nodes = spec.requirements.min_nodes;
   essence.limits = spec.limits;
-  essence.verification.mode = spec.verification.mode;
+  essence.verification.mode = mode;
   essence.parameters = spec.parameters;
   essence.seed = spec.seed;  // without one, any randomness will do
   if (spec.files) {
@@ -79,6 +81,95 @@ std::string equality_key(const TaskSpec& spec) {
   return owned_key(spec.owner, sha256(lasting_record(essence)).view());
 }
 
+/// The task that is noted under a key, or null.
+Result<mesh::TaskPtr> task_at(const store::Backend& backend, const TaskStore& tasks,
+                              const std::string& key) {
+  const auto known = backend.get(Table::equal, key);
+  if (!known) return std::unexpected(known.error());
+  TaskId id;
+  if (!*known || (*known)->size() != id.bytes.size()) return nullptr;
+  std::ranges::copy(**known, id.bytes.begin());
+  return tasks.find(id);
+}
+
+/// The node that gave an answer. Null if it was removed since, even if another has taken its name.
+mesh::NodePtr author(const mesh::Core& core, const mesh::Answer& answer) {
+  mesh::NodePtr node = core.find_node(answer.lease.node);
+  return node && node->registered_at <= answer.lease.granted_at ? node : nullptr;
+}
+
+/// The constraints that the submitter stated, without those that follow from the task.
+Usual<mesh::Constraints> stated_constraints(const TaskSpec& spec) {
+  mesh::Constraints stated = *spec.requirements.constraints;
+  stated.features.clear();
+  return stated;
+}
+
+/// Whether the accepted answers come from nodes that `wanted` could have gone to.
+bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const mesh::Core& core) {
+  const Usual<mesh::Constraints> allowed = stated_constraints(wanted);
+  if (allowed.is_usual() || (!task.reused && stated_constraints(*task.spec) == allowed))
+    return true;
+  return std::ranges::all_of(task.answers, [&](const mesh::Answer& answer) {
+    if (answer.judgement != mesh::Judgement::accepted) return true;
+    const mesh::NodePtr node = author(core, answer);
+    return node && mesh::meets(*node, allowed);
+  });
+}
+
+/// Whether the result rests on the word of a node that was caught lying. A node that is gone took
+/// its record with it, and being removed is what happens to liars.
+bool rests_on_a_liar(const mesh::Task& task, const mesh::Core& core) {
+  return !task.rechecked && std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
+    if (answer.judgement != mesh::Judgement::accepted) return false;
+    const mesh::NodePtr node = author(core, answer);
+    return !node || node->disputed > 0;
+  });
+}
+
+std::optional<std::uint64_t> seed_of(const mesh::Task& task) {
+  return task.reused ? task.reused->seed : task.spec->randomness();
+}
+
+/// Whether the coordinator's run for `checked` gave another result than `answer` of `task`.
+bool refutes(const mesh::Task& checked, const mesh::Task& task, const mesh::Answer& answer) {
+  // With other random numbers, both may be right. Then only an earlier result gives way, so that
+  // the task does not run again for ever.
+  const bool same_seed = seed_of(task) && seed_of(task) == seed_of(checked);
+  if (!same_seed && checked.updated_at < answer.lease.granted_at) return false;
+  if (const mesh::OwnRun* own = checked.own_run(answer.lease.rank)) {
+    return !mesh::depends_on_engine(own->outcome) &&
+           (own->outcome != answer.outcome || !own->result->gave_same(*answer.result));
+  }
+  const mesh::Answer* right = checked.rechecked ? checked.accepted(answer.lease.rank) : nullptr;
+  return right != nullptr && !right->result->gave_same(*answer.result);
+}
+
+/// Whether the coordinator has run an equal task itself, with another result.
+Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
+                        const mesh::Task& task) {
+  if (task.rechecked) return false;
+  // Release 0.2.0 noted rechecked tasks only under their own modes.
+  for (const auto mode : {kOwnRuns, VerificationMode::recheck, VerificationMode::automatic}) {
+    const auto checked = task_at(backend, tasks, key_in_mode(*task.spec, mode));
+    if (!checked) return std::unexpected(checked.error());
+    const auto falls = [&](const mesh::Answer& answer) {
+      return answer.judgement == mesh::Judgement::accepted && refutes(**checked, task, answer);
+    };
+    if (*checked && std::ranges::any_of(task.answers, falls)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string equality_key(const TaskSpec& spec) { return key_in_mode(spec, spec.verification.mode); }
+
+std::string own_run_key(const mesh::Task& task) {
+  const bool ran = !task.own_runs->empty() || (task.rechecked && !task.reused);
+  return ran ? key_in_mode(*task.spec, kOwnRuns) : std::string();
+}
+
 std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task) {
   std::vector<const mesh::Payload*> all;
   for (const mesh::Answer& answer : task.answers) {
@@ -89,21 +180,20 @@ std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task) {
 }
 
 Result<std::optional<Equal>> find_equal(const store::Backend& backend, const TaskStore& tasks,
-                                        const TaskSpec& spec) {
+                                        const mesh::Core& core, const TaskSpec& spec) {
   const std::string key = equality_key(spec);
   if (key.empty()) return std::nullopt;
-  const auto known = backend.get(Table::equal, key);
-  if (!known) return std::unexpected(known.error());
-  TaskId id;
-  if (!*known || (*known)->size() != id.bytes.size()) return std::nullopt;
-  std::ranges::copy(**known, id.bytes.begin());
-  const auto task = tasks.find(id);
+  const auto task = task_at(backend, tasks, key);
   if (!task) return std::unexpected(task.error());
-  if (!*task || !(*task)->receipt || !is_as_sure((*task)->spec->verification, spec.verification)) {
+  if (!*task || !(*task)->receipt || !is_as_sure((*task)->spec->verification, spec.verification) ||
+      !ran_where_allowed(**task, spec, core) || rests_on_a_liar(**task, core)) {
     return std::nullopt;
   }
+  const auto refuted = is_refuted(backend, tasks, **task);
+  if (!refuted) return std::unexpected(refuted.error());
+  if (*refuted) return std::nullopt;
   if ((*task)->reused) return Equal{.task = *task, .reused = *(*task)->reused};
-  const auto receipt = backend.get(Table::receipts, id.view());
+  const auto receipt = backend.get(Table::receipts, (*task)->id.view());
   if (!receipt) return std::unexpected(receipt.error());
   if (!*receipt || (*receipt)->size() < sizeof(std::uint64_t)) return std::nullopt;
   return Equal{.task = *task, .reused = to_reused(**task, **receipt)};

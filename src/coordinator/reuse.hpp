@@ -16,6 +16,10 @@ namespace vcp::coordinator {
 /// which names the task, or of a training.
 [[nodiscard]] std::string equality_key(const mesh::TaskSpec& spec);
 
+/// The key of Table::equal under which a task is noted that the coordinator has run itself, to
+/// refute other results with. Empty for any other task.
+[[nodiscard]] std::string own_run_key(const mesh::Task& task);
+
 /// Everything that a task was answered with that may be a file.
 [[nodiscard]] std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task);
 
@@ -25,9 +29,12 @@ struct Equal {
   mesh::Reused reused;
 };
 
-/// One that completed for the same owner, and was verified at least as well as this one asks for.
+/// One that completed for the same owner, was verified at least as well as this one asks for, ran
+/// on nodes that this one allows, and has not been put in doubt since. All but the first is checked
+/// here and is no part of the key, so the keys of earlier releases stay valid.
 [[nodiscard]] Result<std::optional<Equal>> find_equal(const store::Backend& backend,
                                                       const TaskStore& tasks,
+                                                      const mesh::Core& core,
                                                       const mesh::TaskSpec& spec);
 
 }  // namespace vcp::coordinator

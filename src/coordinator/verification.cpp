@@ -16,7 +16,6 @@
 
 namespace vcp::coordinator {
 
-using mesh::Judgement;
 using mesh::Task;
 using mesh::TaskResult;
 using mesh::Verdict;
@@ -26,7 +25,8 @@ namespace {
 /// A run that the coordinator could not repeat so often, over about six minutes, it will not: the
 /// module or its memory is too much for this machine.
 constexpr unsigned kMaxFailedReruns = 12;
-constexpr unsigned kMaxDoublings = 6;  // of the wait in between
+constexpr unsigned kMaxTimedOutReruns = 2;  // Each of these costs the task's whole time limit.
+constexpr unsigned kMaxDoublings = 6;       // of the wait in between
 
 /// A verdict, and what keeps an assembled output on disk until it is recorded.
 struct Verified {
@@ -34,76 +34,23 @@ struct Verified {
   std::optional<Contents::Pin> pin;
 };
 
-/// The first file that is not the same, as in "another out.csv"; one of the lists may have more.
-std::string first_difference(const mesh::TaskFiles& found, const mesh::TaskFiles& claimed) {
-  const auto alike = [](const mesh::TaskFile& a, const mesh::TaskFile& b) {
-    return a.path == b.path && a.sha256 == b.sha256;
-  };
-  const auto [here, there] = std::ranges::mismatch(found.list, claimed.list, alike);
-  if (there == claimed.list.end()) return here->path + " too";
-  if (here == found.list.end()) return "no " + there->path;
-  return here->path == there->path ? "another " + here->path
-                                   : here->path + " where " + there->path + " was claimed";
-}
-
-/// In what the two runs differ; nothing if they are the same to the last byte and, where both count
-/// it alike, unit of gas.
-std::optional<std::string> difference(const mesh::Answer& claimed, const mesh::Report& found,
-                                      bool same_engine) {
-  if (claimed.outcome != found.outcome) {
-    return "it ended with " + std::string(to_string(found.outcome)) + ", not with " +
-           std::string(to_string(claimed.outcome));
-  }
-  if (claimed.result->output_sha256 != found.result.output_sha256) {
-    return "its output is " + found.result.output_sha256.to_string() + ", not " +
-           claimed.result->output_sha256.to_string();
-  }
-  if (claimed.result->written && found.result.written &&
-      claimed.result->written->sha256 != found.result.written->sha256) {
-    return "it wrote " +
-           first_difference(found.result.written->files, claimed.result->written->files);
-  }
-  if (claimed.result->segment && found.result.segment &&
-      claimed.result->segment->clock_ns != found.result.segment->clock_ns) {
-    return "the program's clock came to " + std::to_string(found.result.segment->clock_ns) +
-           " ns, not to " + std::to_string(claimed.result->segment->clock_ns);
-  }
-  if (claimed.result->exit_code != found.result.exit_code) {
-    return "it exited with " + std::to_string(found.result.exit_code) + ", not with " +
-           std::to_string(claimed.result->exit_code);
-  }
-  if (same_engine && claimed.result->gas_used != found.result.gas_used) {
-    return "it used " + std::to_string(found.result.gas_used) + " gas, not " +
-           std::to_string(claimed.result->gas_used);
-  }
-  return std::nullopt;
-}
-
-/// Whether what the claim says depends on generated code or on speed, and so on the machine.
-bool depends_on_machine(const mesh::Answer& claimed) {
-  return claimed.outcome == mesh::Outcome::stack_overflow;
-}
-
-/// How a task is run again, and of whose answers gas is compared: those of nodes that have the
-/// sandbox of this process. Another one, such as that of a node which is to be upgraded yet, may
-/// count it otherwise and be right.
+/// How the coordinator runs a task itself.
 struct Reruns {
   const Rerun& run;
   std::stop_token stop;
-  std::vector<Epoch> same_engine;
+  std::vector<Epoch> same_engine;  ///< see Verdict
 };
 
 Result<> run_again(const Task& task, const Reruns& reruns, Verdict& verdict) {
-  for (const mesh::Answer& answer : task.answers) {
-    if (answer.judgement != Judgement::open || depends_on_machine(answer)) continue;
-    const auto found = reruns.run(task, answer.lease.rank, reruns.stop);
+  for (const std::uint32_t rank : mesh::ranks_to_run(task)) {
+    auto found = reruns.run(task, rank, reruns.stop);
     if (!found) return std::unexpected(found.error());
-    const bool alike =
-        std::ranges::find(reruns.same_engine, answer.lease.epoch) != reruns.same_engine.end();
-    if (auto differs = difference(answer, *found, alike)) {
-      verdict.refused.push_back({.epoch = answer.lease.epoch, .detail = std::move(*differs)});
-    }
+    verdict.runs.push_back(
+        {.rank = rank,
+         .outcome = found->outcome,
+         .result = std::make_shared<const TaskResult>(std::move(found->result))});
   }
+  verdict.same_engine = reruns.same_engine;
   return {};
 }
 
@@ -123,7 +70,8 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
 /// Whether the coordinator will not come to run the task again. What else a verification may fail
 /// for is a matter of its disk, which somebody will mend.
 bool gives_up(const Task& task, const Error& failure, unsigned failures) {
-  return task.recheck && (failure.code == Code::too_large || failures >= kMaxFailedReruns);
+  const unsigned most = failure.code == Code::timed_out ? kMaxTimedOutReruns : kMaxFailedReruns;
+  return task.recheck && (failure.code == Code::too_large || failures >= most);
 }
 
 /// The answers to all ranks as one: their outputs in the order of ranks, gas and logs added up.
@@ -163,16 +111,9 @@ Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
 
 Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const ProofCheck& proofs,
                Verified& verified) {
+  if (task.recheck) return run_again(task, reruns, verified.verdict);
   if (task.spec->verification.mode == mesh::VerificationMode::proof) {
     return verify_proof(task, proofs, verified.verdict);
-  }
-  if (task.recheck) {
-    if (const Result<> done = run_again(task, reruns, verified.verdict); !done) return done;
-  }
-  const bool ran_well = std::ranges::all_of(
-      task.answers, [](const mesh::Answer& answer) { return answer.outcome == mesh::Outcome::ok; });
-  if (task.spec->requirements.min_nodes == 1 || !verified.verdict.refused.empty() || !ran_well) {
-    return {};
   }
   return assemble(task, contents, verified);
 }
@@ -187,7 +128,7 @@ void Loop::verify(TaskPtr task, unsigned failures) {
       reruns.same_engine.push_back(answer.lease.epoch);
     }
   }
-  Pool& pool = task->recheck ? parts_.pools.reruns : parts_.pools.quick;
+  Pool& pool = mesh::ranks_to_run(*task).empty() ? parts_.pools.quick : parts_.pools.reruns;
   pool.post([this, reruns = std::move(reruns), task = std::move(task), failures] {
     auto verified = std::make_unique<Verified>();
     const ProofCheck proofs{.files = parts_.contents.files(),
@@ -203,12 +144,13 @@ void Loop::verify(TaskPtr task, unsigned failures) {
         }
         return again_later(failures + 1, [this, task, failures] { verify(task, failures + 1); });
       }
-      spdlog::warn("cannot run task {} again, so it fails: {}", task->id.to_string(), why);
-      verified->verdict = {
-          .refused = {},
-          .undecided = "the coordinator cannot run it again to check the answer (" + why +
-                       "); a quorum needs no run of its own",
-          .assembled = {}};
+      spdlog::warn("cannot run task {} again, and gives up: {}", task->id.to_string(), why);
+      verified->verdict = {};
+      verified->verdict.undecided =
+          "the coordinator cannot run it again to check the answer (" + why + ")";
+      if (task->verification().mode != mesh::VerificationMode::proof) {
+        verified->verdict.undecided += "; a quorum without a referee needs no run of its own";
+      }
     }
     enqueue([this, id = task->id, verified = std::move(verified)](Result<Turn*> turn) {
       if (turn) apply_verdict(**turn, id, verified->verdict);

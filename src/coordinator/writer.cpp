@@ -149,7 +149,7 @@ struct Writer::KnownAnswer {
 };
 
 Result<std::optional<Writer::KnownAnswer>> Writer::find_answer(const mesh::TaskSpec& spec) {
-  auto equal = coordinator::find_equal(views.store, views.tasks, spec);
+  auto equal = coordinator::find_equal(views.store, views.tasks, core, spec);
   if (!equal) return std::unexpected(equal.error());
   if (!*equal) return std::nullopt;
   KnownAnswer known{.equal = std::move(**equal)};

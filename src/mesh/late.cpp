@@ -4,7 +4,7 @@
 // a run may take.
 #include <algorithm>
 
-#include "quorum.hpp"
+#include "comparison.hpp"
 #include "state.hpp"
 
 namespace vcp::mesh {
@@ -27,7 +27,10 @@ void Core::State::expect_late(const Task& task, const Answer& winner) {
     if (lost.outcome != Outcome::node_lost || answered) continue;
     if (late_runs.size() >= kMaxLateRuns) return;
     LateRunKey key{task.id, lost.node};
-    late_runs.insert_or_assign(key, LateRun{.epoch = lost.epoch, .winner = model, .until = until});
+    late_runs.insert_or_assign(key, LateRun{.epoch = lost.epoch,
+                                            .winner = model,
+                                            .gas_limit = task.spec->limits.gas,
+                                            .until = until});
     late_run_ends.set(until, std::move(key));
   }
 }
@@ -40,14 +43,15 @@ void Core::note_late(Time now, const Report& report) {
       !is_deterministic(report.outcome)) {
     return;
   }
-  const Answer late{.lease = run->second.winner->lease,
-                    .outcome = report.outcome,
-                    .detail = {},
-                    .result = std::make_shared<const TaskResult>(report.result)};
-  if (same(late, *run->second.winner)) {
-    state.note_counted(report.node, true);
+  Answer late{.lease = {.node = report.node, .epoch = report.epoch, .granted_at = {}},
+              .outcome = report.outcome,
+              .detail = {},
+              .result = std::make_shared<const TaskResult>(report.result)};
+  const Answer& winner = *run->second.winner;
+  if (same(late, winner)) {
+    state.accept(late, true);
   } else {
-    state.note_dispute(report.node);
+    state.reject(late, !engines_may_differ(late, winner, run->second.gas_limit));
   }
   state.late_run_ends.drop(run->second.until, run->first);
   state.late_runs.erase(run);

@@ -90,7 +90,7 @@ void Core::State::note_hand_back(HeldNode& node) {
     return;
   }
   const Time from = node.record->resting ? node.rests_until : now;
-  rest(node, std::min(from + kRest, now + kLongestRest));
+  rest(node, std::max(from, std::min(from + kRest, now + kLongestRest)));
 }
 
 /// The node gets no new work until then, or work again.
@@ -100,6 +100,13 @@ void Core::State::rest(HeldNode& node, std::optional<Time> until) {
   if (!until) return;
   node.rests_until = *until;
   rests.set(*until, node.handle);
+}
+
+/// Adds to the time in which the node gets no new work.
+void Core::State::rest_longer(const NodeId& id, Duration time) {
+  HeldNode* const node = find(id);
+  if (node == nullptr || time <= Duration::zero()) return;
+  rest(*node, (node->record->resting ? node->rests_until : now) + time);
 }
 
 /// Its answer counts; `confirmed` by others, or by running it again.

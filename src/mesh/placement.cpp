@@ -155,11 +155,9 @@ bool Core::State::trusts(const Task& task, const Node& node) {
 /// Of `automatic`: how an answer of this node will be verified. A gang, whose ranks run at the same
 /// time, is rechecked, as often as the worst of its nodes makes necessary.
 void Core::State::plan(Task& task, const Node& node) {
-  const auto counts_still = [](const Answer& each) {
-    return each.judgement != Judgement::disputed;
-  };
   if (task.spec->verification.mode != VerificationMode::automatic) return;
-  if (task.leases.empty() && std::ranges::none_of(task.answers, counts_still)) task.plan.reset();
+  if (!task.own_runs->empty()) return;  // All further answers are compared with those runs.
+  if (task.leases.empty() && std::ranges::none_of(task.answers, &Answer::stands)) task.plan.reset();
   const bool gang = task.spec->requirements.min_nodes > 1;
   if (task.plan && !gang) return;
   const auto all = static_cast<double>(counts.all_nodes());

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "comparison.hpp"
+
 namespace vcp::mesh {
 namespace {
 
@@ -14,7 +16,7 @@ std::uint32_t live_runs(const Task& task, std::uint32_t rank) {
 }
 
 bool counts(const Answer& answer, std::uint32_t rank) {
-  return answer.lease.rank == rank && answer.judgement != Judgement::disputed;
+  return answer.lease.rank == rank && answer.stands();
 }
 
 Tally first_answer(const Task& task, std::uint32_t rank) {
@@ -45,13 +47,16 @@ Favourite favourite(const Task& task, std::uint32_t rank) {
   return best;
 }
 
-/// Of an adaptive quorum: one run by a node that has proved itself is all there is so far.
+/// Of an adaptive quorum: one run by a node that has proved itself is all there is so far. A claim
+/// that can never be held against its node is not taken on trust.
 bool lone_trusted_run(const Task& task, std::uint32_t rank, std::size_t answers,
                       std::uint32_t live) {
   const auto trusted = [rank](const Lease& lease) { return lease.rank == rank && lease.trusted; };
   if (answers + live != 1) return false;
-  return live == 1 ? std::ranges::any_of(task.leases, trusted)
-                   : std::ranges::any_of(task.answers, trusted, &Answer::lease);
+  if (live == 1) return std::ranges::any_of(task.leases, trusted);
+  return std::ranges::any_of(task.answers, [&](const Answer& answer) {
+    return trusted(answer.lease) && !depends_on_engine(answer.outcome);
+  });
 }
 
 /// Of a training: answers that are there count, whatever they say; runs that failed left none.
@@ -73,7 +78,8 @@ Tally quorum(const Task& task, std::uint32_t rank) {
   const Favourite best = favourite(task, rank);
   Tally result;
   const bool accepted = best.answer && best.answer->judgement == Judgement::accepted;
-  if (accepted || best.votes >= asked.agree) {
+  result.contested = asked.referee && !accepted && best.votes < answers;
+  if (accepted || result.contested || best.votes >= asked.agree) {
     result.winner = best.answer;
     return result;
   }
@@ -98,8 +104,9 @@ Tally quorum(const Task& task, std::uint32_t rank) {
 
 Tally tally(const Task& task, std::uint32_t rank) {
   if (task.spec->training) return cohort(task);
-  return task.verification().mode == VerificationMode::quorum ? quorum(task, rank)
-                                                              : first_answer(task, rank);
+  // Once the coordinator knows the result, one answer that equals it is enough.
+  const bool votes = task.verification().mode == VerificationMode::quorum && !task.own_run(rank);
+  return votes ? quorum(task, rank) : first_answer(task, rank);
 }
 
 std::optional<std::uint32_t> wanting_rank(const Task& task) {
@@ -112,10 +119,17 @@ std::optional<std::uint32_t> wanting_rank(const Task& task) {
 bool all_ranks_answered(const Task& task) {
   const bool compared = task.verification().mode == VerificationMode::quorum;
   std::vector<bool> answered(task.spec->requirements.min_nodes);
+  std::vector<bool> known(answered.size());
+  for (const OwnRun& run : *task.own_runs) known[run.rank] = true;
+  std::vector<const Answer*> first(task.verification().referee ? answered.size() : 0);
   for (const Answer& answer : task.answers) {
-    const bool believed = compared ? answer.judgement == Judgement::accepted
-                                   : answer.judgement != Judgement::disputed;
-    if (believed) answered[answer.lease.rank] = true;
+    if (!answer.stands()) continue;
+    const std::uint32_t rank = answer.lease.rank;
+    if (!first.empty() && !first[rank]) first[rank] = &answer;
+    const bool contested = !first.empty() && !same(answer, *first[rank]);
+    if (!compared || known[rank] || contested || answer.judgement == Judgement::accepted) {
+      answered[rank] = true;
+    }
   }
   return std::ranges::find(answered, false) == answered.end();
 }
@@ -126,8 +140,9 @@ std::uint32_t width(const TaskSpec& spec) {
   return compared ? ranks * spec.verification.agree : ranks;
 }
 
-bool same(const Answer& a, const Answer& b) {
-  return a.outcome == b.outcome && a.result->gave_same(*b.result);
+bool is_inconclusive(const Task& task) {
+  return std::ranges::find(task.answers, Judgement::inconclusive, &Answer::judgement) !=
+         task.answers.end();
 }
 
 double spot_check_probability(std::uint32_t valid_in_a_row, std::uint32_t trusted_after) {

@@ -13,6 +13,7 @@ struct Tally {
   const Answer* winner = nullptr;  ///< believed, as far as comparing goes
   std::uint32_t wanted = 0;        ///< runs to be started beside those that are under way
   bool hopeless = false;           ///< no further run that is allowed could make enough agree
+  bool contested = false;  ///< The answers differ and a referee decides; `winner` is any of them.
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
 
@@ -26,9 +27,8 @@ struct Tally {
 /// planned to be compared, so what was asked is enough to tell.
 [[nodiscard]] std::uint32_t width(const TaskSpec& spec);
 
-/// Whether two runs gave the same, but for gas, which nodes could tell differently and be right: it
-/// is compared where the coordinator ran it itself.
-[[nodiscard]] bool same(const Answer& a, const Answer& b);
+/// Whether an answer could be neither confirmed nor refuted.
+[[nodiscard]] bool is_inconclusive(const Task& task);
 
 /// How often an answer of a node that has proved itself is compared all the same. Falls with the
 /// results in a row that others confirmed (BOINC's adaptive replication), but never to nothing.

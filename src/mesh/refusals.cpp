@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tasks that nodes hand back. One that a node can never run does not come to it again until it
-// registers anew; one that no node can run ends after a while, with what they said.
+// registers anew; one that no node can run ends after a while, with what they said. So does one
+// whose answers were inconclusive, when no node is left to ask.
 #include <algorithm>
 
+#include "quorum.hpp"
 #include "state.hpp"
 
 namespace vcp::mesh {
@@ -14,6 +16,12 @@ constexpr Duration kHopelessPatience{60'000};
 bool refuses(const Task& task, const NodeId& node) {
   return task.refusals &&
          std::ranges::find(*task.refusals, node, &Attempt::node) != task.refusals->end();
+}
+
+bool has_fallen(const Task& task, const NodeId& node) {
+  return std::ranges::any_of(task.answers, [&node](const Answer& answer) {
+    return answer.lease.node == node && !answer.stands();
+  });
 }
 
 }  // namespace
@@ -46,10 +54,18 @@ void Core::State::end_hopeless() {
     const Task& task = *held.record;
     const auto could = std::ranges::count_if(by_handle, [&](const HeldNode* node) {
       return node && has_memory(*node->record, *task.spec) && !refuses(task, node->record->id()) &&
+             !has_fallen(task, node->record->id()) &&
              meets(*node->record, task.spec->requirements.constraints);
     });
-    if (task.status != TaskStatus::pending || could >= task.spec->requirements.min_nodes) {
+    if (task.status != TaskStatus::pending ||
+        could >= (is_inconclusive(task) ? width(*task.spec) : task.spec->requirements.min_nodes)) {
       hopeless.set(now + kHopelessPatience, *id);
+      continue;
+    }
+    if (is_inconclusive(task)) {
+      fail_task(held, Outcome::no_agreement,
+                "no answer could be confirmed, and no other node can run it" +
+                    (task.failures.empty() ? "" : ": " + task.failures.back().detail));
       continue;
     }
     const Attempt last = task.refusals->back();
@@ -68,8 +84,10 @@ void Core::State::forget_refusals(const NodeId& node) {
     std::erase_if(refusals, [&node](const Attempt& each) { return each.node == node; });
     if (refusals.empty()) {
       edit(held).refusals.reset();
-      hopeless.drop(id);
-      refused.erase(id);
+      if (!is_inconclusive(*held.record)) {
+        hopeless.drop(id);
+        refused.erase(id);
+      }
     } else {
       edit(held).refusals = std::move(refusals);
     }

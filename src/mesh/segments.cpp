@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs that last longer than a task may. A run is a set of tasks, its segments, each of which
-// continues from the state that the one before it left. Only the newest has the state.
+// continues from the state that the one before it left. Only the newest has the state, unless the
+// submitter asks to keep it.
 #include <algorithm>
 
 #include "state.hpp"
@@ -54,6 +55,7 @@ TaskSpec next_segment(const Task& ended) {
   next.files = with_state(next.files, result.written->files);
   next.set = SetPlace{.set = next.set->set};
   next.after = Usual<After>();
+  next.lineage = Lineage{.previous = Link{.task = ended.id}};  // Its receipt is not issued yet.
   return next;
 }
 
@@ -112,7 +114,7 @@ std::vector<TaskPtr> Core::continue_runs(Time now) {
     state.wait_in_line(begun);
     Task& task = state.edit(ended);
     task.next = begun.record->id;
-    state.drop_state(task);
+    if (!task.spec->keep_state) state.drop_state(task);
     segments.push_back(begun.record);
   }
   return segments;

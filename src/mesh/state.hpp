@@ -143,7 +143,8 @@ using LateRunKey = std::pair<TaskId, NodeId>;
 struct LateRun {
   Epoch epoch{};
   std::shared_ptr<const Answer> winner;  ///< what they agreed on
-  Time until;                            ///< then nothing is expected of it any more
+  std::uint64_t gas_limit = 0;
+  Time until;  ///< then nothing is expected of it any more
 };
 
 struct OpenPoll {
@@ -197,7 +198,7 @@ struct Core::State {
   Reminders<TaskId> avoidances;           ///< will go to nodes then that failed them
   Reminders<TaskId> gang_ages;            ///< will have nodes reserved then
   Reminders<TaskId> hopeless;             ///< will end then unless there is a node that can run it
-  std::set<TaskId> refused;               ///< have refusals
+  std::set<TaskId> refused;               ///< have refusals, or inconclusive answers
   Agenda<Epoch> lease_ends;
   Agenda<Handle> silences;  ///< when a node will have been silent for too long
   Agenda<Handle> rests;     ///< when a node that rests is given work again
@@ -252,13 +253,24 @@ struct Core::State {
   void cancel(HeldTask& held, std::string why);
   void place_again(HeldTask& held, Time not_before);
   void fail_attempt(HeldTask& held, const Lease& lease, Outcome outcome, std::string detail);
+  static void keep_log(Task& task, const TaskResult& run);
+  [[nodiscard]] bool retries_spent(const Task& task) const;
+  [[nodiscard]] Time back_off(const Task& task);
+
+  // Answers (answers.cpp).
   void take_answer(HeldTask& held, const Lease& lease, const Report& report);
   void settle(HeldTask& held, std::uint32_t rank);
   void judge(HeldTask& held, const Answer& winner);
+  void accept(Answer& answer, bool confirmed);
+  void reject(Answer& answer, bool is_wrong);
+  [[nodiscard]] bool needs_own_run(const Task& task);
   void conclude(HeldTask& held);
+  [[nodiscard]] std::optional<Attempt> compare(Task& task, Answer& answer, const OwnRun& own,
+                                               bool same_engine);
+  [[nodiscard]] std::vector<Attempt> compare_with_own_runs(Task& task, const Verdict& verdict);
+  [[nodiscard]] std::vector<Attempt> apply_proof_check(Task& task, const Verdict& verdict);
+  void try_elsewhere(HeldTask& held, const std::vector<Attempt>& fallen);
   void finish(HeldTask& held);
-  [[nodiscard]] bool retries_spent(const Task& task) const;
-  [[nodiscard]] Time back_off(const Task& task);
 
   // Sets (sets.cpp).
   Set& edit(HeldSet& held, bool durable);
@@ -313,6 +325,7 @@ struct Core::State {
   void note_error(const NodeId& id);
   void note_hand_back(HeldNode& node);
   void rest(HeldNode& node, std::optional<Time> until);
+  void rest_longer(const NodeId& id, Duration time);
   void place_all_again(HeldNode& node);
   void answer(std::map<PollId, OpenPoll>::iterator poll);
   void answer_polls_of(HeldNode& node);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks: submission, answers and what they are worth, failures, ends.
+// Tasks: submission, waiting, failures, ends.
 #include <algorithm>
 #include <cmath>
 
@@ -21,13 +21,13 @@ void sort_once(std::vector<T>& values) {
 }
 
 /// Nodes that must not run the task again: each answer of a quorum or a training comes from another
-/// node, and whoever was refuted, or cannot run it or train, is not asked again.
+/// node, and whoever was not confirmed, or cannot run it or train, is not asked again.
 std::vector<NodeId> barred_nodes(const Task& task) {
   std::vector<NodeId> nodes;
   const auto& training = task.spec->training;
   const bool each_once = training || task.verification().mode == VerificationMode::quorum;
   for (const Answer& answer : task.answers) {
-    if (each_once || answer.judgement == Judgement::disputed) nodes.push_back(answer.lease.node);
+    if (each_once || !answer.stands()) nodes.push_back(answer.lease.node);
   }
   if (each_once) {
     for (const Lease& lease : task.leases) nodes.push_back(lease.node);
@@ -54,23 +54,7 @@ std::vector<NodeId> tried_nodes(const Task& task) {
 
 /// Whether nothing runs and nothing that was answered holds: all of it is to be placed.
 bool starts_anew(const Task& task) {
-  return task.leases.empty() && std::ranges::all_of(task.answers, [](const Answer& answer) {
-           return answer.judgement == Judgement::disputed;
-         });
-}
-
-/// Whether the coordinator checks an answer by itself before it counts, rather than take it or
-/// compare it with others.
-bool checked_alone(VerificationMode mode) {
-  return mode == VerificationMode::recheck || mode == VerificationMode::proof;
-}
-
-/// Whether all that is left is to verify the answer's proof. That a run failed cannot be proved.
-bool awaits_proof(const Task& task) {
-  return task.spec->verification.mode == VerificationMode::proof &&
-         std::ranges::any_of(task.answers, [](const Answer& answer) {
-           return answer.judgement == Judgement::open && answer.outcome == Outcome::ok;
-         });
+  return task.leases.empty() && std::ranges::none_of(task.answers, &Answer::stands);
 }
 
 /// Runs that it takes if all goes well.
@@ -78,13 +62,11 @@ std::uint32_t runs(const TaskSpec& spec) {
   return spec.training ? spec.training->clients : width(spec);
 }
 
-bool failed_for_good(const Answer& answer) {
-  return answer.judgement == Judgement::accepted && answer.outcome != Outcome::ok;
-}
+}  // namespace
 
 /// Keeps what a run wrote before it ended without an answer: it may be all that tells why. Not of a
 /// training, which may write down what it reads.
-void keep_log(Task& task, const TaskResult& run) {
+void Core::State::keep_log(Task& task, const TaskResult& run) {
   if (run.log.empty() || task.spec->training) return;
   task.cut_off =
       std::make_shared<const TaskResult>(TaskResult{.output = {},
@@ -96,8 +78,6 @@ void keep_log(Task& task, const TaskResult& run) {
                                                     .execution_time_ms = run.execution_time_ms,
                                                     .log_cut = run.log_cut});
 }
-
-}  // namespace
 
 // --- Bookkeeping
 
@@ -230,7 +210,7 @@ void Core::State::place_again(HeldTask& held, Time not_before) {
   if (is_gang(task)) {
     end_leases(held);
     std::erase_if(task.answers, [&](const Answer& answer) {
-      if (answer.judgement == Judgement::disputed) return false;
+      if (!answer.stands()) return false;
       for (const Payload* payload : answer.result->payloads()) {
         dropped_contents.emplace_back(task.spec->owner, *payload->content);
       }
@@ -313,146 +293,6 @@ void Core::State::cancel(HeldTask& held, std::string why) {
   task.reason = Outcome::cancelled;
   task.detail = std::move(why);
   end_task(held, TaskStatus::cancelled);
-}
-
-// --- Answers
-
-void Core::State::take_answer(HeldTask& held, const Lease& lease, const Report& report) {
-  edit(held).answers.push_back({.lease = lease,
-                                .outcome = report.outcome,
-                                .detail = report.detail,
-                                .result = std::make_shared<const TaskResult>(report.result)});
-  settle(held, lease.rank);
-}
-
-/// Decides what the answers to a rank are worth, now that there is one more.
-void Core::State::settle(HeldTask& held, std::uint32_t rank) {
-  Task& task = edit(held);
-  const Tally now_known = tally(task, rank);
-  if (now_known.hopeless) {
-    for (const Answer& answer : task.answers) {
-      task.failures.push_back({answer.lease.node, answer.lease.epoch, answer.outcome,
-                               "answered " + answer.result->output_sha256.to_string()});
-    }
-    return fail_task(held, Outcome::no_agreement,
-                     std::to_string(task.answers.size()) + " nodes answered, but no " +
-                         std::to_string(task.verification().agree) + " of them agreed");
-  }
-  if (!now_known.winner) {
-    leave_line(held);
-    set_status(held, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
-    return wait_in_line(held);
-  }
-  if (!checked_alone(task.verification().mode)) judge(held, *now_known.winner);
-  const bool ran_well = now_known.winner->outcome == Outcome::ok;
-  if (!ran_well || all_ranks_answered(task)) return conclude(held);
-  if (task.leases.empty()) set_status(held, TaskStatus::pending);
-}
-
-/// Accepts an answer and all that equal it; who gave another one was wrong.
-void Core::State::judge(HeldTask& held, const Answer& winner) {
-  Task& task = edit(held);
-  const bool compared = task.verification().mode == VerificationMode::quorum;
-  const std::uint32_t rank = winner.lease.rank;
-  const Answer model = winner;
-  const auto votes = std::ranges::count_if(task.answers, [&](const Answer& each) {
-    return each.lease.rank == rank && same(each, model);
-  });
-  for (Answer& answer : task.answers) {
-    if (answer.lease.rank != rank || answer.judgement != Judgement::open) continue;
-    const bool agrees = !compared || same(answer, model);
-    answer.judgement = agrees ? Judgement::accepted : Judgement::disputed;
-    if (answer.judgement == Judgement::accepted) {
-      if (compared && votes == 1) ++counts.trust.accepted_adaptively;
-      note_counted(answer.lease.node, compared && votes > 1);
-    } else {
-      note_dispute(answer.lease.node);
-    }
-  }
-  if (compared && votes > 1) expect_late(task, model);
-  end_leases(held, rank);
-}
-
-/// Every rank is answered, or one of them failed for good: checks what is to be checked, and ends
-/// the task.
-void Core::State::conclude(HeldTask& held) {
-  Task& task = edit(held);
-  const Verification& asked = task.verification();
-  if (asked.mode == VerificationMode::recheck && !task.recheck) {
-    // Another node may give again what was refuted.
-    const bool refuted = std::ranges::any_of(
-        task.answers, [](const Answer& answer) { return answer.judgement == Judgement::disputed; });
-    task.recheck = refuted || random.uniform() < asked.probability;
-  }
-  const bool to_check = task.recheck || awaits_proof(task);
-  if (!to_check) {
-    for (Answer& answer : task.answers) {
-      if (answer.judgement != Judgement::open) continue;
-      answer.judgement = Judgement::accepted;
-      note_counted(answer.lease.node, false);
-    }
-  }
-  const bool failed = std::ranges::any_of(task.answers, failed_for_good);
-  const bool to_assemble = is_gang(task) && !task.assembled;
-  if (failed || (!to_check && !to_assemble)) return finish(held);
-  leave_line(held);
-  end_leases(held);
-  // A task may wait for another replica, with nothing running, when its last answer decides it.
-  if (task.status == TaskStatus::pending) set_status(held, TaskStatus::running);
-  set_status(held, TaskStatus::verifying);
-  to_verify.push_back(task.id);
-}
-
-void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
-  State& state = *state_;
-  state.go_to(now);
-  HeldTask* held = state.find(id);
-  if (!held || held->record->status != TaskStatus::verifying) return;
-  if (!verdict.undecided.empty()) {  // what was to be checked first is not taken on trust
-    return state.fail_task(*held, Outcome::no_agreement, verdict.undecided);
-  }
-  Task& task = state.edit(*held);
-  const bool rechecked = std::exchange(task.recheck, false);
-  if (rechecked) ++state.counts.trust.rechecked;
-  for (const Verdict::Refusal& refusal : verdict.refused) {
-    const auto answer = std::ranges::find(task.answers, refusal.epoch,
-                                          [](const Answer& each) { return each.lease.epoch; });
-    if (answer == task.answers.end()) continue;
-    answer->judgement = Judgement::disputed;
-    state.note_dispute(answer->lease.node);
-    task.failures.push_back({answer->lease.node, refusal.epoch, refusal.reason, refusal.detail});
-  }
-  if (!verdict.refused.empty()) {
-    if (state.retries_spent(task)) {
-      return state.fail_task(*held, verdict.refused.back().reason, verdict.refused.back().detail);
-    }
-    return state.place_again(*held, state.back_off(task));
-  }
-  for (Answer& answer : task.answers) {
-    if (answer.judgement != Judgement::open) continue;
-    answer.judgement = Judgement::accepted;
-    state.note_counted(answer.lease.node, true);
-  }
-  task.rechecked = rechecked;
-  task.assembled = verdict.assembled;
-  state.finish(*held);
-}
-
-/// Ends the task as its accepted answers say. If others ended it in time, who did not was at fault.
-void Core::State::finish(HeldTask& held) {
-  Task& task = edit(held);
-  const auto failed = std::ranges::find_if(task.answers, failed_for_good);
-  if (failed == task.answers.end()) {
-    for (const Attempt& attempt : task.failures) {
-      if (attempt.outcome == Outcome::timeout) note_failure(attempt.node);
-    }
-    if (task.wants_next()) unfinished.push_back(task.id);
-    return end_task(held, TaskStatus::completed);
-  }
-  const Answer cause = *failed;
-  if (is_gang(task)) keep_log(task, *cause.result);
-  task.failures.push_back({cause.lease.node, cause.lease.epoch, cause.outcome, cause.detail});
-  fail_task(held, cause.outcome, cause.detail);
 }
 
 // --- Commands
@@ -563,13 +403,15 @@ Result<TaskPtr> Core::report(Time now, const Report& report) {
     state.take_back(*held, report);
   } else if (is_deterministic(report.outcome)) {
     state.note_answer(node, trial);
-    if (task.spec->training && report.outcome != Outcome::ok) {
+    // The owner's quota is no claim of the node, so it must not be compared with other runs.
+    const bool no_answer = report.over_quota && task.verification().mode != VerificationMode::none;
+    if (no_answer || (task.spec->training && report.outcome != Outcome::ok)) {
       state.fail_attempt(*held, ended, report.outcome, report.detail);
     } else {
       state.take_answer(*held, ended, report);
     }
   } else {
-    keep_log(task, report.result);
+    State::keep_log(task, report.result);
     state.fail_attempt(*held, ended, report.outcome, report.detail);
   }
   return held->record;

@@ -2,6 +2,7 @@
 #include "trust.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <numeric>
 
@@ -59,6 +60,19 @@ Plan adaptive_plan(const Plan& full, double first, double checked) {
   return plan;
 }
 
+/// The quorum with a referee: its result is wrong only if all replicas are, and each disagreement
+/// costs a run of the coordinator.
+Plan refereed_plan(const Plan& voting, double first, double other, const PlanTerms& terms) {
+  const double agree = voting.verification.agree;
+  const double all_wrong = first * std::pow(other, agree - 1);
+  const double all_right = (1 - first) * std::pow(1 - other, agree - 1);
+  Plan plan{.verification = voting.verification,
+            .wrong = all_wrong + std::pow(terms.coalition, agree),
+            .cost = agree + (1 - all_right - all_wrong) * terms.recheck_cost.value_or(0)};
+  plan.verification.referee = true;
+  return plan;
+}
+
 /// A recheck just as often as it takes. Of what is found wrong another node gives a new answer, so
 /// that of the accepted ones the share (1 - c) e / (1 - c e) is wrong, with c for the probability
 /// of the check and e for that of an error.
@@ -111,6 +125,7 @@ std::optional<Plan> choose_plan(const TrackRecord& first, const Crowd& others,
   if (terms.recheck_cost) consider(recheck_plan(error, *terms.recheck_cost, max_wrong));
   for (std::uint32_t agree = 2; agree <= kMaxAgree && agree <= others.nodes + 1; ++agree) {
     const Plan full = quorum_plan(agree, error, others, terms.coalition);
+    if (terms.recheck_cost) consider(refereed_plan(full, error, others.error_rate, terms));
     consider(full);
     if (first.confirmed >= terms.trusted_after) {
       const double checked = spot_check_probability(first.confirmed, terms.trusted_after);

@@ -205,6 +205,7 @@ def test_only_the_proof_of_this_call_counts(client, prover, call, prove):
 
     lies = {"another argument": (b"[13]", {"arguments": [3, 40, 7]}),
             "another result": (b"[11]", {}),
+            "another spelling": (b"[ 1.0e1 ]", {}),
             "another salt": (b"[10]", {"salt": "5"})}
     for what, (output, signals) in lies.items():
         task = prover.submit(client, **call(3, 41, 7))

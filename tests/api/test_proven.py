@@ -160,11 +160,23 @@ def test_without_retries_a_bad_proof_fails_the_task(client, team, demand):
     assert info["proof_id"] is None
 
 
-def test_a_trap_cannot_be_proved_and_is_final(client, team, demand):
-    task = submit(client, team, demand)
+def test_a_trap_is_final_if_the_coordinator_has_it_too(client, team, demand):
+    module = tasks.upload(client, modules.trapping())
+    wanted = tasks.requirements(labels=team[0].body["labels"])
+    task = tasks.submit(client, module, verification=demand, requirements=wanted)
     node, lease = gather(team)
     ok(node.result(lease, status="trap"))
     assert ended(client, task)["failure"]["reason"] == "trap"
+
+
+def test_a_failure_of_a_nodes_own_prover_is_not_believed_or_blamed(client, team, server, demand):
+    task = submit(client, team, demand)
+    node, lease = gather(team)
+    ok(node.result(lease, status="trap"))
+    other, lease = gather(team)
+    ok(other.result(lease, OUTPUT, **EVIDENCE))
+    assert ended(client, task)["status"] == "completed"
+    assert other is not node and disputed(server, node) == 0
 
 
 def test_a_proof_that_was_not_asked_for_is_refused(client, team):

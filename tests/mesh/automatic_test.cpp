@@ -37,7 +37,7 @@ class Automatic : public testing::Test {
       for (const Offer& offer : ask_all()) {
         static_cast<void>(mesh_.report(offer, Outcome::ok, "x"));
       }
-      mesh_.core().verified(mesh_.now(), task->id, {});
+      mesh_.run_again(task, Outcome::ok, "x");
     }
     return mesh_.task(task);
   }
@@ -67,22 +67,22 @@ TEST_F(Automatic, StrangersAreCheckedMoreThanNodesThatHaveProvedThemselves) {
   EXPECT_LT(complete(automatic(1e-2))->plan->cost, at_first);
 }
 
-TEST_F(Automatic, ARefutedAnswerIsPlannedAnew) {
+TEST_F(Automatic, AfterARefutedAnswerTheNextIsComparedWithTheSameRun) {
   const TaskPtr task = mesh_.submit(automatic(1e-9));
   const auto offers = ask_all();
   ASSERT_EQ(offers.size(), 1U);
   ASSERT_EQ(mesh_.task(task)->plan->verification.mode, VerificationMode::recheck);
   ASSERT_TRUE(mesh_.report(offers[0], Outcome::ok, "a lie").has_value());
   ASSERT_EQ(mesh_.task(task)->status, TaskStatus::verifying);
-  Verdict refuted;
-  refuted.refused.push_back({.epoch = offers[0].lease.epoch, .detail = "other bytes"});
-  mesh_.core().verified(mesh_.now(), task->id, refuted);
+  mesh_.run_again(task, Outcome::ok, "truth");
   mesh_.pass(Duration(5'000));
   const auto again = ask_all();
   ASSERT_EQ(again.size(), 1U);
   EXPECT_NE(again[0].lease.node, offers[0].lease.node);
-  const auto record = track_record(*mesh_.node(again[0].lease.node.value));
-  EXPECT_EQ(mesh_.task(task)->plan, choose_plan(record, {}, {.recheck_cost = 1}, 1e-9));
+  ASSERT_TRUE(mesh_.report(again[0], Outcome::ok, "a lie").has_value());
+  EXPECT_TRUE(ranks_to_run(*mesh_.task(task)).empty());
+  mesh_.run_again(task, Outcome::ok, "truth");
+  EXPECT_EQ(mesh_.task(task)->answers.at(1).judgement, Judgement::disputed);
 }
 
 TEST_F(Automatic, GangsAreRechecked) {

@@ -103,6 +103,20 @@ class Mesh {
     return reported;
   }
 
+  /// The coordinator's own runs of a task in verification end like this.
+  void run_again(const TaskPtr& task, Outcome outcome, const std::string& output = "",
+                 std::uint64_t took_ms = 0) {
+    const auto result = std::make_shared<TaskResult>();
+    result->output_sha256 = sha256(output);
+    result->execution_time_ms = took_ms;
+    Verdict verdict;
+    for (const std::uint32_t rank : ranks_to_run(*this->task(task))) {
+      verdict.runs.push_back({.rank = rank, .outcome = outcome, .result = result});
+    }
+    core_.verified(now_, task->id, verdict);
+    turn();
+  }
+
   /// The node hands it back, and can never run it.
   void refuse(const Offer& offer, const std::string& why) {
     Report report;

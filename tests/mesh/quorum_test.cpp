@@ -294,17 +294,14 @@ TEST(Recheck, AnAnswerThatIsRefutedDisputesItsNodeAndTheTaskGoesElsewhere) {
   const Offer offer = mesh.lease("liar").at(0);
   ASSERT_TRUE(mesh.report(offer, Outcome::ok, "lie").has_value());
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::verifying);
-  Verdict refuted;
-  refuted.refused.push_back({.epoch = offer.lease.epoch, .detail = "other bytes"});
-  mesh.core().verified(mesh.now(), task->id, refuted);
-  mesh.turn();
+  mesh.run_again(task, Outcome::ok, "truth");
   EXPECT_EQ(mesh.node("liar")->disputed, 1U);
   mesh.pass(Duration(10'000));
   EXPECT_TRUE(mesh.lease("liar").empty());
   const Offer second = mesh.lease("honest").at(0);
   ASSERT_TRUE(mesh.report(second, Outcome::ok, "truth").has_value());
-  mesh.core().verified(mesh.now(), task->id, {});
-  mesh.turn();
+  EXPECT_TRUE(ranks_to_run(*mesh.task(task)).empty()) << "the first run is remembered";
+  mesh.run_again(task, Outcome::ok, "truth");
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::completed);
   EXPECT_EQ(mesh.task(task)->result()->output.bytes, "truth");
 }
@@ -323,10 +320,7 @@ TEST(Recheck, IsAlwaysDoneOnceAnAnswerWasRefutedSoThatItDoesNotComeAgain) {
     ASSERT_TRUE(mesh.report(first, Outcome::ok, "lie").has_value());
     if (mesh.task(task)->status != TaskStatus::verifying) continue;
     ++refuted;
-    Verdict verdict;
-    verdict.refused.push_back({.epoch = first.lease.epoch, .detail = "other bytes"});
-    mesh.core().verified(mesh.now(), task->id, verdict);
-    mesh.turn();
+    mesh.run_again(task, Outcome::ok, "truth");
     for (const std::string node : {"liar", "accomplice"}) {
       ASSERT_TRUE(mesh.beat(node).has_value());
     }
@@ -382,13 +376,31 @@ TEST(Proof, ThatIsInvalidDisputesItsNodeAndTheTaskGoesElsewhere) {
   EXPECT_EQ(mesh.lease("honest").size(), 1U);
 }
 
-TEST(Proof, IsNotAskedForWhereTheRunFailed) {
+TEST(Proof, GivesWayToARunOfTheCoordinatorWhereTheNodeSaysThatItFailed) {
   Mesh mesh;
   mesh.add_node("n");
   const TaskPtr task = mesh.submit(proven_spec());
   ASSERT_TRUE(mesh.report(mesh.lease("n").at(0), Outcome::trap).has_value());
+  EXPECT_EQ(mesh.task(task)->status, TaskStatus::verifying);
+  mesh.run_again(task, Outcome::trap);
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::failed);
   EXPECT_EQ(mesh.task(task)->reason, Outcome::trap);
+}
+
+TEST(Proof, IsAskedOfAnotherNodeWhereTheCoordinatorCannotCheckAFailure) {
+  Mesh mesh;
+  mesh.add_node("n");
+  mesh.add_node("other");
+  const TaskPtr task = mesh.submit(proven_spec());
+  ASSERT_TRUE(mesh.report(mesh.lease("n").at(0), Outcome::trap).has_value());
+  Verdict verdict;
+  verdict.undecided = "there is no key";
+  mesh.core().verified(mesh.now(), task->id, verdict);
+  mesh.pass(Duration(10'000));
+  EXPECT_EQ(mesh.task(task)->answers.at(0).judgement, Judgement::inconclusive);
+  EXPECT_EQ(mesh.node("n")->disputed, 0U);
+  EXPECT_TRUE(mesh.lease("n").empty());
+  EXPECT_EQ(mesh.lease("other").size(), 1U);
 }
 
 TEST(Proof, IsVerifiedAfterARestartToo) {

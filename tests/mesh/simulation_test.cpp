@@ -245,14 +245,12 @@ class World {
     const TaskPtr task = verifying_.back();
     verifying_.pop_back();
     Verdict verdict;
-    for (const Answer& answer : task->answers) {
-      const bool lie =
-          answer.outcome == Outcome::ok && answer.result->output_sha256 != sha256("truth");
-      if (task->recheck && answer.judgement == Judgement::open && lie) {
-        verdict.refused.push_back({.epoch = answer.lease.epoch, .detail = "a lie"});
-      }
+    const auto truth = std::make_shared<TaskResult>();
+    truth->output_sha256 = sha256("truth");
+    for (const std::uint32_t rank : ranks_to_run(*task)) {
+      verdict.runs.push_back({.rank = rank, .outcome = Outcome::ok, .result = truth});
     }
-    if (verdict.refused.empty() && task->spec->requirements.min_nodes > 1) {
+    if (!task->recheck && task->spec->requirements.min_nodes > 1) {
       verdict.assembled = std::make_shared<const TaskResult>();
     }
     core_->verified(now_, task->id, verdict);

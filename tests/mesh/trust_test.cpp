@@ -120,6 +120,16 @@ TEST(Plan, WeighsTheCoordinatorsTimeAgainstTheNodes) {
             VerificationMode::quorum);
 }
 
+TEST(Plan, IsARefereedQuorumWhereVotesAreNotSureEnoughAndARecheckIsDearer) {
+  const auto plan = choose_plan(kStranger, kStrangers, kRecheck, 0.003);
+  ASSERT_TRUE(plan);
+  EXPECT_TRUE(plan->verification.referee);
+  EXPECT_FALSE(plan->verification.adaptive);
+  EXPECT_EQ(plan->verification.agree, 2U);
+  EXPECT_NEAR(plan->wrong, 0.05 * 0.05, 1e-9);
+  EXPECT_NEAR(plan->cost, 2 + 2 * (2 * 0.05 * 0.95), 1e-9);
+}
+
 TEST(Plan, NeedsMoreInAgreementAgainstALargerCoalition) {
   const auto agree = [](double coalition) {
     const PlanTerms terms{.recheck_cost = std::nullopt, .coalition = coalition};

@@ -14,6 +14,7 @@ add_executable(
   sim.cpp
   single_site.cpp
   submitter.cpp
+  trust_promises.cpp
   world.cpp)
 target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/store" "${CMAKE_SOURCE_DIR}/tests")
 target_link_libraries(sim PRIVATE vcp::coordinator CLI11::CLI11 spdlog::spdlog)

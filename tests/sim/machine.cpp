@@ -2,6 +2,7 @@
 #include "machine.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "program.hpp"
 
@@ -21,6 +22,8 @@ constexpr Duration kPatience{5'000};
 constexpr Duration kPollWait{10'000};
 constexpr Duration kBeat{3'000};
 constexpr int kTries = 5;
+constexpr std::array kFailures{Outcome::trap, Outcome::out_of_gas, Outcome::out_of_memory,
+                               Outcome::output_too_large, Outcome::module_invalid};
 
 }  // namespace
 
@@ -157,13 +160,15 @@ void Machine::finish(Epoch epoch) {
 }
 
 mesh::Report Machine::answer(const Offer& offer) {
-  mesh::Report report = run_program(*offer.task, offer.lease.rank);
+  const auto run = character_.small_stack ? run_with_small_stack : run_program;
+  mesh::Report report = run(*offer.task, offer.lease.rank);
   if (stage_.chance(character_.fails)) {
     constexpr std::array kFaults{Outcome::node_error, Outcome::handed_back, Outcome::timeout};
     report = with_output(std::move(report), "");
     report.outcome = kFaults[stage_.random.below(kFaults.size())];
   } else if (stage_.chance(character_.how_often)) {
-    report.outcome = Outcome::ok;
+    const mesh::Report honest = report;
+    report = successful_run(*offer.task, offer.lease.rank);
     const std::string of_task = offer.task->spec->input.bytes + std::to_string(offer.lease.rank);
     switch (character_.lies) {
       case Character::Lies::never:
@@ -176,6 +181,19 @@ mesh::Report Machine::answer(const Offer& offer) {
         break;
       case Character::Lies::in_league:
         report = with_output(std::move(report), "league lie on " + of_task);
+        break;
+      case Character::Lies::of_failures:
+        report = failed_with(honest, kFailures[stage_.random.below(kFailures.size())]);
+        break;
+      case Character::Lies::of_overflows:
+        report = failed_with(honest, Outcome::stack_overflow);
+        break;
+      case Character::Lies::of_exit_codes:
+        report.result.exit_code = 9;
+        break;
+      case Character::Lies::of_gas:
+        report = honest;
+        report.result.gas_used += 1'000;
         break;
     }
   }

@@ -22,25 +22,45 @@ void end_segment(const mesh::TaskSpec& spec, mesh::Report& report) {
 
 }  // namespace
 
-mesh::Report run_program(const mesh::Task& task, std::uint32_t rank) {
-  const std::string input = task.spec->input.bytes + "/" + std::to_string(rank);
+mesh::Report successful_run(const mesh::Task& task, std::uint32_t rank) {
   mesh::Report report;
   report.task = task.id;
   report.rank = rank;
+  if (task.spec->segments) end_segment(*task.spec, report);
+  return with_output(std::move(report),
+                     "truth of " + task.spec->input.bytes + "/" + std::to_string(rank));
+}
+
+mesh::Report run_program(const mesh::Task& task, std::uint32_t rank) {
+  mesh::Report report = successful_run(task, rank);
   // Few programs fail, and then each of their ranks does.
   switch (sha256(task.spec->input.bytes).bytes[0] % 16) {
     case 0:
-      report.outcome = mesh::Outcome::trap;
-      return with_output(std::move(report), "");
+      return failed_with(report, mesh::Outcome::trap);
     case 1:
       report.outcome = mesh::Outcome::exit_code;
       report.result.exit_code = 1;
-      break;
+      return report;
+    case 2:
+      return failed_with(report, mesh::Outcome::stack_overflow);
     default:
-      report.outcome = mesh::Outcome::ok;
-      if (task.spec->segments) end_segment(*task.spec, report);
+      return report;
   }
-  return with_output(std::move(report), "truth of " + input);
+}
+
+bool is_deep(const mesh::Task& task) { return sha256(task.spec->input.bytes).bytes[0] % 16 == 3; }
+
+mesh::Report run_with_small_stack(const mesh::Task& task, std::uint32_t rank) {
+  const mesh::Report run = run_program(task, rank);
+  return is_deep(task) ? failed_with(run, mesh::Outcome::stack_overflow) : run;
+}
+
+mesh::Report failed_with(const mesh::Report& run, mesh::Outcome outcome) {
+  mesh::Report report;
+  report.task = run.task;
+  report.rank = run.rank;
+  report.outcome = outcome;
+  return with_output(std::move(report), "");
 }
 
 mesh::Report with_output(mesh::Report report, std::string output) {

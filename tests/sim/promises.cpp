@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "program.hpp"
+#include "trust_promises.hpp"
 #include "vcp/coordinator/records.hpp"
 #include "vcp/log/tree.hpp"
 
@@ -11,7 +11,6 @@ namespace vcp::sim {
 
 using coordinator::decode_task;
 using mesh::Answer;
-using mesh::Judgement;
 using mesh::Lease;
 using mesh::Node;
 using mesh::Task;
@@ -244,7 +243,7 @@ void Promises::check_gang(const Task& task) {
   };
   std::ranges::for_each(task.leases, count);
   for (const Answer& answer : task.answers) {
-    if (answer.judgement != Judgement::disputed) count(answer.lease);
+    if (answer.stands()) count(answer.lease);
   }
   require(ranks.size() == task.spec->requirements.min_nodes, task, ": a gang is not whole");
   std::set<NodeId> nodes;
@@ -306,6 +305,7 @@ void Promises::check_end(const Task& task) {
   require(task.leases.empty(), task, " ended with live leases");
   require((task.status == TaskStatus::completed) != task.reason.has_value(), task,
           " ended without a reason, or completed with one");
+  if (const auto broken = broken_trust(task, liars_)) require(false, task, ": ", *broken);
   if (task.status != TaskStatus::completed) return;
   for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
     check_accepted(task, rank);
@@ -313,32 +313,11 @@ void Promises::check_end(const Task& task) {
   require(is_gang(task) == (task.assembled != nullptr), task, " was not put together");
 }
 
-/// The answer is one that was accepted, and by what the task asked for.
+/// The result is an answer that was accepted.
 void Promises::check_accepted(const Task& task, std::uint32_t rank) {
   const Answer* accepted = task.accepted(rank);
   require(accepted != nullptr, task, " completed without an accepted answer");
   if (accepted == nullptr) return;
-  std::set<NodeId> agree;
-  for (const Answer& answer : task.answers) {
-    const bool equal = answer.result->output_sha256 == accepted->result->output_sha256 &&
-                       answer.result->exit_code == accepted->result->exit_code &&
-                       answer.outcome == accepted->outcome;
-    if (answer.lease.rank != rank) continue;
-    require(equal == (answer.judgement == Judgement::accepted), task,
-            ": an answer is judged otherwise than its equals");
-    if (equal) agree.insert(answer.lease.node);
-  }
-  const mesh::Verification& asked = task.verification();
-  const bool truth =
-      accepted->result->output_sha256 == run_program(task, rank).result.output_sha256;
-  if (asked.mode == VerificationMode::quorum) {
-    const bool trusted = asked.adaptive && accepted->lease.trusted && agree.size() == 1;
-    require(agree.size() >= asked.agree || trusted, task,
-            " completed on fewer equal answers than asked for");
-  }
-  if (asked.mode == VerificationMode::recheck && asked.probability == 1) {
-    require(truth, task, ": a lie passed the recheck");
-  }
   if (!is_gang(task)) {
     require(task.result() == accepted->result.get(), task, " shows another answer");
   }
@@ -440,6 +419,8 @@ void Promises::check_segment(const Task& task) {
   const TaskPtr next = stored(*task.next);
   require(next && next->spec->set->index == task.spec->set->index + 1, task,
           " is continued by another task");
+  const mesh::Link link{.task = task.id, .receipt = *task.receipt};
+  require(next && next->spec->lineage->previous == link, task, " is not named by its next segment");
 }
 
 void Promises::check_records() {
@@ -543,7 +524,7 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   const bool compared = task.verification().mode == VerificationMode::quorum;
   for (const Answer& answer : task.answers) {
     if (answer.lease.node != id) continue;
-    if (compared || answer.judgement == Judgement::disputed) return false;
+    if (compared || !answer.stands()) return false;
   }
   if (schedule_.now() > task.not_before + settings_.prefer_other_node) return true;
   return task.handed_back_by != id &&

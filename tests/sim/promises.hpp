@@ -67,6 +67,7 @@ class Promises {
 
   /// From now on owners with tasks that any node could run must get their shares.
   void expect_fairness() { fair_ = true; }
+  void note_liar(const NodeId& node) { liars_.insert(node); }
 
   /// Of everything that happened so far: equal for equal runs.
   [[nodiscard]] std::uint64_t fingerprint() const { return fingerprint_; }
@@ -144,6 +145,7 @@ class Promises {
   std::map<TaskId, Time> waits_since_;  ///< beside nodes that could run it
 
   bool fair_ = false;
+  std::set<NodeId> liars_;
   std::map<std::string, double> shares_;  ///< while all that compete have something pending
   bool comparing_ = false;
 };

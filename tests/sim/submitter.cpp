@@ -82,7 +82,8 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.verification.mode = VerificationMode::quorum;
     spec.verification.agree = 2 + static_cast<std::uint32_t>(random.below(2));
     spec.verification.max_replicas = spec.verification.agree + 2;
-    spec.verification.adaptive = random.below(2) == 0;
+    spec.verification.referee = random.below(3) == 0;
+    spec.verification.adaptive = !spec.verification.referee && random.below(2) == 0;
   } else if (stage_.chance(tastes_.automatic)) {
     spec.verification.mode = VerificationMode::automatic;
     spec.verification.max_wrong = random.below(2) == 0 ? 0.1 : 1e-4;
@@ -99,6 +100,7 @@ TaskSpec Submitter::make_spec(std::string key) const {
   if (tastes_.runs > 0 && !spec.set && spec.requirements.min_nodes == 1 &&
       stage_.chance(tastes_.runs)) {
     spec.segments = 3;
+    spec.keep_state = random.below(2) == 0;
     spec.limits.files_bytes = 1'000;
   }
   return spec;

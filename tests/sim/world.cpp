@@ -67,9 +67,12 @@ coordinator::Options make_options(const mesh::Settings& settings, Random& random
   options.mesh = settings;
   options.keep_ended_in_memory = 10;  // most of those that ended are read from the disk
   options.stepped = true;
-  options.rerun = [](const mesh::Task& task, std::uint32_t rank,
-                     const std::stop_token& /*stop*/) -> Result<mesh::Report> {
-    return run_program(task, rank);
+  const auto run = random.below(2) == 0 ? run_with_small_stack : run_program;
+  options.rerun = [run](const mesh::Task& task, std::uint32_t rank,
+                        const std::stop_token& /*stop*/) -> Result<mesh::Report> {
+    mesh::Report report = run(task, rank);
+    report.result.execution_time_ms = 100;
+    return report;
   };
   return options;
 }
@@ -152,11 +155,14 @@ class World {
     node.safety_policy.max_consecutive_errors = 5;
     Character character;
     if (!scenario_.fair) {
-      constexpr std::array kLies{Character::Lies::never, Character::Lies::never,
-                                 Character::Lies::always_so, Character::Lies::at_random,
-                                 Character::Lies::in_league};
+      using enum Character::Lies;
+      constexpr std::array kLies{never,       never,        never,         never,
+                                 always_so,   at_random,    in_league,     in_league,
+                                 of_failures, of_overflows, of_exit_codes, of_gas};
       character.lies = kLies[random_.below(kLies.size())];
       character.how_often = character.lies == Character::Lies::never ? 0 : random_.uniform();
+      character.small_stack = random_.below(4) == 0;
+      if (random_.below(2) == 0) node.engine = "another engine";
       character.forges = random_.below(3) == 0;
       character.overheats = random_.below(4) == 0;
     } else {
@@ -165,6 +171,7 @@ class World {
     character.fails = random_.below(3) == 0 ? 0.2 * random_.uniform() : 0.01;
     character.dawdles = random_.below(3) == 0 ? 0.2 * random_.uniform() : 0;
     character.silent = random_.below(3) == 0 ? 0.5 * random_.uniform() : 0;
+    if (character.lies != Character::Lies::never) promises_.note_liar(node.id);
     machines_.push_back(std::make_unique<Machine>(stage_, std::move(node), character));
     machines_.back()->switch_on();
   }

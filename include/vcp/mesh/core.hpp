@@ -82,7 +82,8 @@ struct Report {
   Outcome outcome = Outcome::ok;
   std::string detail;
   TaskResult result;
-  bool unfit = false;  ///< handed back, and this node can never run it
+  bool unfit = false;       ///< handed back, and this node can never run it
+  bool over_quota = false;  ///< `output_too_large` only because the owner has no room for its files
 };
 
 struct LeaseName {

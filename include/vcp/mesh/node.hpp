@@ -78,7 +78,7 @@ struct Node {
   bool draining = false;   ///< no new work, because an administrator said so
   bool safe_mode = false;  ///< no new work but one trial, because its breaker tripped
   bool trial = false;      ///< in safe mode: the next task is the trial
-  bool resting = false;    ///< no new work for a while: it hands back too much of it
+  bool resting = false;    ///< no new work for a while: it hands back too much, or wasted a run
 
   std::uint32_t leases = 0;
   std::uint64_t reserved_mb = 0;  ///< memory that its leases may take, each by itself

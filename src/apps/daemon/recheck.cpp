@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "recheck.hpp"
 
+#include <chrono>
+
 #include "local_node.hpp"
 #include "vcp/agent/wasm_execute.hpp"
 #include "vcp/coordinator/handover.hpp"
@@ -10,6 +12,15 @@ namespace vcp::daemon {
 namespace {
 
 constexpr std::uint64_t kCompiledBytes = std::uint64_t{512} << 20;
+
+/// A proof gets no more memory here than a program can ask for.
+constexpr std::uint64_t kMaxProofMb = 4'096;
+
+/// Why a run that did not end by itself gave no result. `too_large` if it never will.
+Code code_of(const agent::Report& ran) {
+  if (ran.unfit) return Code::too_large;
+  return ran.status == agent::Status::timeout ? Code::timed_out : Code::unavailable;
+}
 
 }  // namespace
 
@@ -23,20 +34,28 @@ Result<std::unique_ptr<Recheck>> Recheck::create(wasm::Compiler compiler,
   auto engine = wasm::Engine::create();
   if (!engine) return std::unexpected(engine.error());
   std::unique_ptr<Recheck> made(new Recheck(std::move(*engine), files));
-  auto modules = wasm::ModuleCache::open(made->engine_, std::move(compiler),
-                                         {.directory = directory,
-                                          .disk_bytes = kCompiledBytes,
-                                          .shape = {.module_bytes = module_bytes}});
+  const wasm::CacheOptions compiled{.directory = directory,
+                                    .disk_bytes = kCompiledBytes,
+                                    .shape = {.module_bytes = module_bytes}};
+  auto modules = wasm::ModuleCache::open(made->engine_, compiler, compiled);
   if (!modules) return std::unexpected(modules.error());
   made->modules_ = std::make_unique<wasm::ModuleCache>(std::move(*modules));
   made->execute_ = agent::wasm_execute(made->engine_, *made->modules_, directory);
+  auto proofs = agent::Proofs::open(
+      made->engine_, std::move(compiler),
+      {.compiled = compiled, .checked_keys = directory.parent_path() / "checked-zkeys"},
+      made->random_);
+  if (!proofs) return std::unexpected(proofs.error());
+  made->proofs_ = std::move(*proofs);
+  made->execute_and_prove_ = made->proofs_->after(made->execute_);
   return made;
 }
 
-Result<mesh::Report> Recheck::run(const mesh::Task& task, std::uint32_t rank,
-                                  const std::stop_token& stop) const {
+Result<agent::Report> Recheck::execute(const mesh::Task& task, std::uint32_t rank,
+                                       const std::stop_token& stop) const {
   const mesh::TaskSpec& spec = *task.spec;
-  const auto module = files_.read(spec.module);
+  const bool has_module = spec.type != mesh::TaskType::zk_proof;
+  const auto module = has_module ? files_.read(spec.module) : Result<std::string>();
   if (!module) return std::unexpected(module.error());
   auto input =
       spec.input.content ? files_.read(*spec.input.content) : Result<std::string>(spec.input.bytes);
@@ -55,15 +74,39 @@ Result<mesh::Report> Recheck::run(const mesh::Task& task, std::uint32_t rank,
     contents.push_back(file->bytes());
     mapped.push_back(std::move(*file));
   }
-  const agent::Report ran = execute_({.lease = lease,
-                                      .module = *module,
-                                      .input = *input,
-                                      .files = agent::files_of(lease, contents),
-                                      .stop = stop});
-  const auto outcome = coordinator::outcome_of(spec, ran);
-  if (!mesh::is_deterministic(outcome)) {
-    return fail(ran.unfit ? Code::too_large : Code::unavailable, ran.detail);
+  agent::Job job{.lease = lease,
+                 .module = *module,
+                 .input = *input,
+                 .files = agent::files_of(lease, contents),
+                 .stop = stop};
+  const auto& demand = spec.verification.proof;
+  if (!demand) return execute_(job);
+  if (!demand->files || demand->files->memory_mb > kMaxProofMb) {
+    // A failure of the program can still be confirmed, but not one of the prover.
+    agent::Report ran = has_module ? execute_(job) : agent::Report{.status = agent::Status::ok};
+    if (ran.status != agent::Status::ok) return ran;
+    return fail(Code::too_large, demand->files ? "the proof needs more than 4 GiB of memory"
+                                               : "the circuit has no files to make a proof with");
   }
+  const auto generator = files_.read(demand->files->witness_generator);
+  if (!generator) return std::unexpected(generator.error());
+  auto key = zk::MappedFile::open(files_.path(demand->files->proving_key));
+  if (!key) return std::unexpected(key.error());
+  const auto kept = std::make_shared<const zk::MappedFile>(std::move(*key));
+  job.witness_generator = *generator;
+  job.proving_key = {.bytes = kept->bytes(), .owner = kept};
+  return execute_and_prove_(job);
+}
+
+Result<mesh::Report> Recheck::run(const mesh::Task& task, std::uint32_t rank,
+                                  const std::stop_token& stop) const {
+  const mesh::TaskSpec& spec = *task.spec;
+  const auto start = std::chrono::steady_clock::now();
+  const auto executed = execute(task, rank, stop);
+  if (!executed) return std::unexpected(executed.error());
+  const agent::Report& ran = *executed;
+  const auto outcome = coordinator::outcome_of(spec, ran);
+  if (!mesh::is_deterministic(outcome)) return fail(code_of(ran), ran.detail);
   mesh::Report report;
   report.task = task.id;
   report.rank = rank;
@@ -73,6 +116,10 @@ Result<mesh::Report> Recheck::run(const mesh::Task& task, std::uint32_t rank,
   report.result.output.size = ran.output.size();
   report.result.exit_code = ran.exit_code;
   report.result.gas_used = ran.gas_used;
+  // This includes compiling, which a node that causes the run makes the coordinator spend too.
+  const auto took = std::chrono::steady_clock::now() - start;
+  report.result.execution_time_ms =
+      static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());
   const bool ended = outcome == mesh::Outcome::ok || outcome == mesh::Outcome::exit_code;
   if (ended && spec.keeps_files()) {
     const auto files = agent::hashed_files(ran);

@@ -6,6 +6,8 @@
 #include <stop_token>
 
 #include "vcp/agent/execute.hpp"
+#include "vcp/agent/prove.hpp"
+#include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/coordinator/coordinator.hpp"
 #include "vcp/store/content.hpp"
@@ -15,8 +17,8 @@
 
 namespace vcp::daemon {
 
-/// Runs tasks again in this process, as the verification mode `recheck` asks, with the sandbox that
-/// nodes use. Any thread.
+/// Runs tasks again in this process, exactly as a node would: for a recheck, as a referee, or to
+/// see whether a proof really cannot be made. Any thread.
 class Recheck {
  public:
   /// `directory` holds its compiled modules, each of at most `module_bytes`; `files` must outlive
@@ -34,10 +36,16 @@ class Recheck {
  private:
   Recheck(wasm::Engine engine, const store::ContentStore& files);
 
+  [[nodiscard]] Result<agent::Report> execute(const mesh::Task& task, std::uint32_t rank,
+                                              const std::stop_token& stop) const;
+
   wasm::Engine engine_;
   const store::ContentStore& files_;
+  SystemRandom random_;
   std::unique_ptr<wasm::ModuleCache> modules_;
+  std::unique_ptr<agent::Proofs> proofs_;
   agent::Execute execute_;
+  agent::Execute execute_and_prove_;
 };
 
 }  // namespace vcp::daemon

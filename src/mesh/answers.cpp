@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the answers of nodes are worth. No answer is accepted, and no node gains trust, without the
+// check that the task asks for. docs/trust.md states the rules.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "comparison.hpp"
+#include "quorum.hpp"
+#include "state.hpp"
+#include "vcp/base/check.hpp"
+
+namespace vcp::mesh {
+namespace {
+
+/// A node that causes a run of the coordinator in vain gets no work for this many times as long.
+constexpr std::int64_t kRestPerWastedRun = 4;
+
+bool is_undecided(const Answer& answer) { return answer.judgement == Judgement::open; }
+
+bool failed_for_good(const Answer& answer) {
+  return answer.judgement == Judgement::accepted && answer.outcome != Outcome::ok;
+}
+
+bool has_failed_for_good(const Task& task) {
+  return std::ranges::any_of(task.answers, failed_for_good);
+}
+
+/// Whether the nodes' answers alone decide a rank, rather than a check by the coordinator.
+bool decided_by_nodes(const Task& task, std::uint32_t rank, const Tally& standing) {
+  const VerificationMode mode = task.verification().mode;
+  return mode != VerificationMode::recheck && mode != VerificationMode::proof &&
+         !standing.contested && task.own_run(rank) == nullptr;
+}
+
+/// Whether the coordinator runs the task in any case, so that no node can be said to cause that.
+bool is_always_rechecked(const Verification& asked) {
+  return asked.mode == VerificationMode::recheck && asked.probability >= 1;
+}
+
+bool all_ranks_accepted(const Task& task) {
+  std::vector<bool> accepted(task.spec->requirements.min_nodes);
+  for (const Answer& answer : task.answers) {
+    if (answer.judgement == Judgement::accepted) accepted[answer.lease.rank] = true;
+  }
+  return std::ranges::find(accepted, false) == accepted.end();
+}
+
+/// Whether a rank of a refereed quorum has used up its replicas without a confirmed answer.
+bool replicas_spent(const Task& task) {
+  std::vector<std::uint32_t> fallen(task.spec->requirements.min_nodes);
+  for (const Answer& answer : task.answers) {
+    if (!answer.stands()) ++fallen[answer.lease.rank];
+  }
+  return std::ranges::max(fallen) >= task.verification().max_replicas;
+}
+
+}  // namespace
+
+std::vector<std::uint32_t> ranks_to_run(const Task& task) {
+  std::vector<std::uint32_t> ranks;
+  for (const Answer& answer : task.answers) {
+    const std::uint32_t rank = answer.lease.rank;
+    if (!task.recheck || !is_undecided(answer) || task.own_run(rank) != nullptr) continue;
+    if (std::ranges::find(ranks, rank) == ranks.end()) ranks.push_back(rank);
+  }
+  return ranks;
+}
+
+// --- Comparing answers with each other
+
+void Core::State::take_answer(HeldTask& held, const Lease& lease, const Report& report) {
+  edit(held).answers.push_back({.lease = lease,
+                                .outcome = report.outcome,
+                                .detail = report.detail,
+                                .result = std::make_shared<const TaskResult>(report.result)});
+  settle(held, lease.rank);
+}
+
+/// Decides what the answers to a rank are worth, now that there is one more.
+void Core::State::settle(HeldTask& held, std::uint32_t rank) {
+  Task& task = edit(held);
+  const Tally now_known = tally(task, rank);
+  if (now_known.hopeless) {
+    for (const Answer& answer : task.answers) {
+      task.failures.push_back({answer.lease.node, answer.lease.epoch, answer.outcome,
+                               "answered " + answer.result->output_sha256.to_string()});
+    }
+    return fail_task(held, Outcome::no_agreement,
+                     std::to_string(task.answers.size()) + " nodes answered, but no " +
+                         std::to_string(task.verification().agree) + " of them agreed");
+  }
+  if (!now_known.winner) {
+    leave_line(held);
+    set_status(held, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+    return wait_in_line(held);
+  }
+  const bool fails = now_known.winner->outcome != Outcome::ok && !now_known.contested;
+  if (decided_by_nodes(task, rank, now_known)) judge(held, *now_known.winner);
+  end_leases(held, rank);
+  if (fails || all_ranks_answered(task)) return conclude(held);
+  if (task.leases.empty()) set_status(held, TaskStatus::pending);
+}
+
+/// Accepts an answer and all that equal it, and judges those that differ.
+void Core::State::judge(HeldTask& held, const Answer& winner) {
+  Task& task = edit(held);
+  const bool compared = task.verification().mode == VerificationMode::quorum;
+  const std::uint32_t rank = winner.lease.rank;
+  const Answer model = winner;
+  const auto votes = std::ranges::count_if(task.answers, [&](const Answer& each) {
+    return each.lease.rank == rank && same(each, model);
+  });
+  for (Answer& answer : task.answers) {
+    if (answer.lease.rank != rank || !is_undecided(answer)) continue;
+    if (!compared || same(answer, model)) {
+      if (compared && votes == 1) ++counts.trust.accepted_adaptively;
+      accept(answer, compared && votes > 1);
+    } else {
+      reject(answer, !engines_may_differ(answer, model, task.spec->limits.gas));
+    }
+  }
+  // With a referee, votes never decide that a node was wrong.
+  if (compared && votes > 1 && !task.verification().referee) expect_late(task, model);
+}
+
+/// An outcome that depends on the engine earns no trust, because a false claim of it costs none.
+void Core::State::accept(Answer& answer, bool confirmed) {
+  answer.judgement = Judgement::accepted;
+  note_counted(answer.lease.node, confirmed && !depends_on_engine(answer.outcome));
+}
+
+void Core::State::reject(Answer& answer, bool is_wrong) {
+  answer.judgement = is_wrong ? Judgement::disputed : Judgement::inconclusive;
+  if (is_wrong) note_dispute(answer.lease.node);
+}
+
+// --- Checks by the coordinator
+
+/// Whether the open answers are to be compared with a run of the coordinator.
+bool Core::State::needs_own_run(const Task& task) {
+  const Verification& asked = task.verification();
+  const auto any_open = [&task](auto has) {
+    return std::ranges::any_of(task.answers, [&](const Answer& answer) {
+      return is_undecided(answer) && has(answer.outcome);
+    });
+  };
+  switch (asked.mode) {
+    case VerificationMode::quorum:  // What the nodes agree on is accepted by now.
+      return std::ranges::any_of(task.answers, is_undecided);
+    case VerificationMode::proof:  // A failure cannot be proved.
+      return any_open([](Outcome outcome) { return outcome != Outcome::ok; });
+    case VerificationMode::recheck:
+      // Another node may give again what was refuted. And spot checks do not deter a claim that
+      // can never be held against its node.
+      return !std::ranges::all_of(task.answers, &Answer::stands) ||
+             (asked.probability > 0 && any_open(depends_on_engine)) ||
+             random.uniform() < asked.probability;
+    default:
+      return false;
+  }
+}
+
+/// Every rank is answered, or one of them has failed. Has the answers checked, or ends the task.
+void Core::State::conclude(HeldTask& held) {
+  Task& task = edit(held);
+  if (has_failed_for_good(task)) return finish(held);
+  task.recheck = needs_own_run(task);
+  if (!task.recheck && task.verification().mode != VerificationMode::proof) {
+    for (Answer& answer : task.answers) {
+      if (is_undecided(answer)) accept(answer, false);
+    }
+    if (has_failed_for_good(task) || task.spec->requirements.min_nodes == 1) return finish(held);
+  }
+  leave_line(held);
+  end_leases(held);
+  // A task may wait for another replica, with nothing running, when its last answer decides it.
+  if (task.status == TaskStatus::pending) set_status(held, TaskStatus::running);
+  set_status(held, TaskStatus::verifying);
+  to_verify.push_back(task.id);
+}
+
+/// Judges an answer by the coordinator's run of its rank. Returns why it falls, if it does.
+std::optional<Attempt> Core::State::compare(Task& task, Answer& answer, const OwnRun& own,
+                                            bool same_engine) {
+  std::optional<std::string> differs = difference(answer, own);
+  const std::uint64_t gas = own.result->gas_used;
+  // Where a limit stops a run depends on the engine, and the gas of a proof is not that of a run.
+  const bool other_gas = answer.result->gas_used != gas && !depends_on_engine(own.outcome) &&
+                         task.verification().mode != VerificationMode::proof;
+  if (!differs && other_gas && same_engine) {
+    differs =
+        "it used " + std::to_string(gas) + " gas, not " + std::to_string(answer.result->gas_used);
+  }
+  if (!differs) {
+    // A count that cannot be checked is replaced, so declaring another engine gains nothing.
+    if (other_gas) {
+      auto result = std::make_shared<TaskResult>(*answer.result);
+      result->gas_used = gas;
+      answer.result = std::move(result);
+      task.recounted = true;
+    }
+    accept(answer, !other_gas);
+    return std::nullopt;
+  }
+  const bool is_wrong = !engines_may_differ(answer, own, task.spec->limits.gas);
+  reject(answer, is_wrong);
+  if (is_wrong) return Attempt{answer.lease.node, answer.lease.epoch, Outcome::refuted, *differs};
+  return Attempt{answer.lease.node, answer.lease.epoch, Outcome::no_agreement,
+                 "on the coordinator " + *differs + "; engines reach this limit differently"};
+}
+
+/// Judges all open answers by the coordinator's runs. Returns why those fall that do.
+std::vector<Attempt> Core::State::compare_with_own_runs(Task& task, const Verdict& verdict) {
+  std::vector<OwnRun> runs = *task.own_runs;
+  runs.insert(runs.end(), verdict.runs.begin(), verdict.runs.end());
+  task.own_runs = std::move(runs);
+  if (!verdict.runs.empty()) ++counts.trust.rechecked;
+  std::vector<Attempt> fallen;
+  for (Answer& answer : task.answers) {
+    if (!is_undecided(answer)) continue;
+    const OwnRun* const own = task.own_run(answer.lease.rank);
+    VCP_CHECK(own != nullptr);
+    const bool same_engine =
+        std::ranges::find(verdict.same_engine, answer.lease.epoch) != verdict.same_engine.end();
+    auto why = compare(task, answer, *own, same_engine);
+    if (!why) continue;
+    fallen.push_back(std::move(*why));
+    const bool ran_now =
+        std::ranges::find(verdict.runs, own->rank, &OwnRun::rank) != verdict.runs.end();
+    if (ran_now && !is_always_rechecked(task.verification()) && !depends_on_engine(own->outcome)) {
+      const Duration wasted(static_cast<Duration::rep>(own->result->execution_time_ms));
+      rest_longer(answer.lease.node, wasted * kRestPerWastedRun);
+    }
+  }
+  return fallen;
+}
+
+/// Judges the open answer of a proved task. Returns why it falls, if it does.
+std::vector<Attempt> Core::State::apply_proof_check(Task& task, const Verdict& verdict) {
+  std::vector<Attempt> fallen;
+  for (Answer& answer : task.answers) {
+    if (!is_undecided(answer)) continue;
+    const Lease& lease = answer.lease;
+    const auto refusal = std::ranges::find(verdict.refused, lease.epoch, &Verdict::Refusal::epoch);
+    if (refusal != verdict.refused.end()) {
+      reject(answer, true);
+      fallen.push_back({lease.node, lease.epoch, refusal->reason, refusal->detail});
+    } else if (!verdict.undecided.empty()) {
+      reject(answer, false);
+      fallen.push_back({lease.node, lease.epoch, Outcome::no_agreement,
+                        "the node says " + std::string(to_string(answer.outcome)) + " (" +
+                            answer.detail + "), and " + verdict.undecided});
+    } else {
+      accept(answer, true);
+    }
+  }
+  return fallen;
+}
+
+/// The answers to a rank have all fallen, so the task goes to other nodes, within its limits.
+void Core::State::try_elsewhere(HeldTask& held, const std::vector<Attempt>& fallen) {
+  Task& task = edit(held);
+  VCP_CHECK(!fallen.empty());
+  task.failures.insert(task.failures.end(), fallen.begin(), fallen.end());
+  const Attempt& last = fallen.back();
+  if (task.verification().referee ? replicas_spent(task) : retries_spent(task)) {
+    return fail_task(held, task.verification().referee ? Outcome::no_agreement : last.outcome,
+                     last.detail);
+  }
+  place_again(held, back_off(task));
+  if (!is_final(task.status) && is_inconclusive(task)) wait_for_others(task.id);
+}
+
+void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
+  State& state = *state_;
+  state.go_to(now);
+  HeldTask* held = state.find(id);
+  if (!held || held->record->status != TaskStatus::verifying) return;
+  const bool proved = held->record->verification().mode == VerificationMode::proof;
+  // A proof can still come from another node. Any other check needs the coordinator's run.
+  if (!verdict.undecided.empty() && !proved) {
+    return state.fail_task(*held, Outcome::no_agreement, verdict.undecided);
+  }
+  Task& task = state.edit(*held);
+  const bool ran = std::exchange(task.recheck, false) && verdict.undecided.empty();
+  std::vector<Attempt> fallen;
+  if (ran) {
+    fallen = state.compare_with_own_runs(task, verdict);
+  } else if (proved) {
+    fallen = state.apply_proof_check(task, verdict);
+  }
+  const bool failed = has_failed_for_good(task);
+  if (!failed && !all_ranks_accepted(task)) return state.try_elsewhere(*held, fallen);
+  const std::uint32_t ranks = task.spec->requirements.min_nodes;
+  if (ran) task.rechecked = failed || task.own_runs->size() == ranks;
+  task.assembled = verdict.assembled;
+  // The ranks of a gang are put together in a second step, now that it is known which answers hold.
+  if (!failed && ranks > 1 && ran) return state.to_verify.push_back(task.id);
+  state.finish(*held);
+}
+
+/// Ends the task as its accepted answers say. If others ended it in time, who did not was at fault.
+void Core::State::finish(HeldTask& held) {
+  Task& task = edit(held);
+  const auto failed = std::ranges::find_if(task.answers, failed_for_good);
+  if (failed == task.answers.end()) {
+    for (const Attempt& attempt : task.failures) {
+      if (attempt.outcome == Outcome::timeout) note_failure(attempt.node);
+    }
+    if (task.wants_next()) unfinished.push_back(task.id);
+    if (task.rechecked) task.own_runs = {};  // The accepted answers say the same.
+    return end_task(held, TaskStatus::completed);
+  }
+  const Answer cause = *failed;
+  if (task.spec->requirements.min_nodes > 1) keep_log(task, *cause.result);
+  task.failures.push_back({cause.lease.node, cause.lease.epoch, cause.outcome, cause.detail});
+  fail_task(held, cause.outcome, cause.detail);
+}
+
+}  // namespace vcp::mesh

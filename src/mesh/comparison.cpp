@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "comparison.hpp"
+
+#include <algorithm>
+
+namespace vcp::mesh {
+namespace {
+
+/// Whether `stopped` ended at a limit that `other` may have stayed within. The depth of a stack is
+/// not reported, but gas is: no two engines count it differently by a factor of two.
+bool met_own_limit(Ending stopped, Ending other, std::uint64_t gas_limit) {
+  return stopped.outcome == Outcome::stack_overflow ||
+         (stopped.outcome == Outcome::out_of_gas && other.result.gas_used > gas_limit / 2);
+}
+
+/// The first file that is not the same, as in "another out.csv". One of the lists may be longer.
+std::string first_difference(const TaskFiles& found, const TaskFiles& claimed) {
+  const auto alike = [](const TaskFile& a, const TaskFile& b) {
+    return a.path == b.path && a.sha256 == b.sha256;
+  };
+  const auto [here, there] = std::ranges::mismatch(found.list, claimed.list, alike);
+  if (here == found.list.end()) {
+    return there == claimed.list.end() ? "files of other sizes" : "no " + there->path;
+  }
+  if (there == claimed.list.end()) return here->path + " too";
+  return here->path == there->path ? "another " + here->path
+                                   : here->path + " where " + there->path + " was claimed";
+}
+
+}  // namespace
+
+bool same(Ending a, Ending b) { return a.outcome == b.outcome && a.result.gave_same(b.result); }
+
+bool engines_may_differ(Ending a, Ending b, std::uint64_t gas_limit) {
+  return a.outcome != b.outcome &&
+         (met_own_limit(a, b, gas_limit) || met_own_limit(b, a, gas_limit));
+}
+
+std::optional<std::string> difference(Ending claimed, Ending found) {
+  if (same(claimed, found)) return std::nullopt;
+  const TaskResult& there = claimed.result;
+  const TaskResult& here = found.result;
+  if (claimed.outcome != found.outcome) {
+    return "it ended with " + std::string(to_string(found.outcome)) + ", not with " +
+           std::string(to_string(claimed.outcome));
+  }
+  if (there.output_sha256 != here.output_sha256) {
+    return "its output is " + here.output_sha256.to_string() + ", not " +
+           there.output_sha256.to_string();
+  }
+  if (there.written && here.written && there.written->sha256 != here.written->sha256) {
+    return "it wrote " + first_difference(here.written->files, there.written->files);
+  }
+  if (there.segment && here.segment && there.segment->clock_ns != here.segment->clock_ns) {
+    return "the program's clock came to " + std::to_string(here.segment->clock_ns) +
+           " ns, not to " + std::to_string(there.segment->clock_ns);
+  }
+  if (there.exit_code != here.exit_code) {
+    return "it exited with " + std::to_string(here.exit_code) + ", not with " +
+           std::to_string(there.exit_code);
+  }
+  return "its result is a different one";
+}
+
+}  // namespace vcp::mesh

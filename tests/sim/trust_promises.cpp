@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "trust_promises.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "program.hpp"
+
+namespace vcp::sim {
+namespace {
+
+using Broken = std::optional<std::string>;
+
+bool says(const mesh::Answer& answer, mesh::Outcome outcome, const mesh::TaskResult& result) {
+  return answer.outcome == outcome && answer.result->output_sha256 == result.output_sha256 &&
+         answer.result->exit_code == result.exit_code;
+}
+
+/// Whether some honest engine gives this answer.
+bool is_true(const mesh::Task& task, const mesh::Answer& answer) {
+  const mesh::Report usual = run_program(task, answer.lease.rank);
+  const mesh::Report small = run_with_small_stack(task, answer.lease.rank);
+  return says(answer, usual.outcome, usual.result) || says(answer, small.outcome, small.result);
+}
+
+/// The answers to the rank of `accepted` that were accepted too, and the others.
+struct Sides {
+  std::set<NodeId> for_it;
+  std::vector<const mesh::Answer*> against;
+};
+
+Sides sides_of(const mesh::Task& task, const mesh::Answer& accepted) {
+  Sides sides;
+  for (const mesh::Answer& answer : task.answers) {
+    if (answer.lease.rank != accepted.lease.rank) continue;
+    if (answer.judgement == mesh::Judgement::accepted) {
+      sides.for_it.insert(answer.lease.node);
+    } else {
+      sides.against.push_back(&answer);
+    }
+  }
+  return sides;
+}
+
+Broken check_quorum(const mesh::Task& task, const mesh::Answer& accepted) {
+  const mesh::Verification& asked = task.verification();
+  const Sides sides = sides_of(task, accepted);
+  const bool enough = sides.for_it.size() >= asked.agree;
+  if (asked.referee) {
+    if (is_true(task, accepted) || (enough && sides.against.empty())) return std::nullopt;
+    return "a refereed result is wrong, though not all of its replicas gave it";
+  }
+  const bool trusted = asked.adaptive && accepted.lease.trusted && sides.against.empty() &&
+                       accepted.outcome != mesh::Outcome::stack_overflow;
+  if (enough || trusted) return std::nullopt;
+  return "an answer was accepted with fewer equal ones than asked for";
+}
+
+Broken check_acceptance(const mesh::Task& task, const mesh::Answer& accepted) {
+  const mesh::Verification& asked = task.verification();
+  if (!says(*task.accepted(accepted.lease.rank), accepted.outcome, *accepted.result)) {
+    return "different answers were accepted";
+  }
+  if (asked.mode == mesh::VerificationMode::quorum) return check_quorum(task, accepted);
+  if (asked.mode != mesh::VerificationMode::recheck) return std::nullopt;
+  const bool always = asked.probability == 1 || task.rechecked;
+  if (always && accepted.result->gas_used != 0 && !mesh::depends_on_engine(accepted.outcome)) {
+    return "a false count of gas passed the recheck";
+  }
+  if ((always || accepted.outcome == mesh::Outcome::stack_overflow) && !is_true(task, accepted)) {
+    return "a lie passed the recheck";
+  }
+  return std::nullopt;
+}
+
+/// Liars can outvote an honest node, but the coordinator never blames one, whatever its engine.
+Broken check_blame(const mesh::Task& task, const mesh::Answer& disputed,
+                   const std::set<NodeId>& liars) {
+  const mesh::Verification& asked = task.verification();
+  const bool by_votes = asked.mode == mesh::VerificationMode::quorum && !asked.referee;
+  if (by_votes || liars.contains(disputed.lease.node)) return std::nullopt;
+  return "the honest node " + disputed.lease.node.value + " was blamed";
+}
+
+}  // namespace
+
+std::optional<std::string> broken_trust(const mesh::Task& task, const std::set<NodeId>& liars) {
+  if (task.own_runs->size() > task.spec->requirements.min_nodes) {
+    return "the coordinator ran a rank twice";
+  }
+  for (const mesh::Answer& answer : task.answers) {
+    Broken broken;
+    if (answer.judgement == mesh::Judgement::accepted) broken = check_acceptance(task, answer);
+    if (answer.judgement == mesh::Judgement::disputed) broken = check_blame(task, answer, liars);
+    if (broken) return broken;
+  }
+  return std::nullopt;
+}
+
+}  // namespace vcp::sim
