@@ -105,6 +105,14 @@ constexpr std::array kQueryParameters{
               R"({"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"})"},
     Parameter{"replace", "", "Whether the module gets the name even if another one has it.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
+    Parameter{"witnessed", "Tasks",
+              "Whether to use the checkpoint with the most cosignatures that covers the receipt, "
+              "instead of the latest. Does not wait for witnesses, so there may be none yet.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
+    Parameter{
+        "witnessed", "Log",
+        "Whether to return the latest checkpoint that all responding witnesses have cosigned.",
+        R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"name", "", "Only tasks with this name.", R"({"type":"string","minLength":1})"},
     Parameter{"tag", "", "Only tasks with this tag, as KEY=VALUE. Repeat it to require several.",
               R"({"type":"array","items":{"type":"string","pattern":"^[^=]+="}})"},

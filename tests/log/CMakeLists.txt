@@ -3,6 +3,7 @@ vcp_test(
   log
   canonical_json_test.cpp
   checkpoint_test.cpp
+  cosignature_test.cpp
   merkle_test.cpp
   monitor_test.cpp
   note_test.cpp

@@ -4,7 +4,7 @@
 # test_manual.py
 QUICK = ["README.md", "examples/README.md", "docs/groth16.md", "docs/page.md", "docs/placement.md",
          "docs/proof-formats.md", "docs/rest.md", "docs/security.md", "docs/transparency-log.md",
-         "docs/trust.md"]
+         "docs/trust.md", "docs/witnesses.md"]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["clients/python/README.md", "docs/circuits.md", "docs/cli.md", "docs/federated-learning.md",
