@@ -14,6 +14,7 @@ vcp_module(
           json_parser.cpp
           json_value.cpp
           json_writer.cpp
+          kept_log.cpp
           output.cpp
           plain_text.cpp
           random.cpp
@@ -23,6 +24,7 @@ vcp_module(
           tar.cpp
           text.cpp
           time.cpp
+          utf8_text.cpp
   PUBLIC Boost::headers Threads::Threads
   PRIVATE OpenSSL::Crypto PkgConfig::SODIUM
   INSTALLS hash.hpp random.hpp result.hpp signature.hpp)

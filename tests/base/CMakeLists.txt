@@ -14,6 +14,7 @@ vcp_test(
   json_property_test.cpp
   json_reader_test.cpp
   json_writer_test.cpp
+  kept_log_test.cpp
   plain_text_test.cpp
   random_test.cpp
   result_test.cpp
@@ -21,5 +22,6 @@ vcp_test(
   signature_test.cpp
   tar_test.cpp
   text_test.cpp
-  time_test.cpp)
+  time_test.cpp
+  utf8_text_test.cpp)
 target_link_libraries(test_base PRIVATE vcp::config CLI11::CLI11 nlohmann_json::nlohmann_json)

@@ -17,6 +17,7 @@ vcp_fuzz(fl_job fl_job.cpp LINKS vcp::api)
 vcp_fuzz(circuit_manifest circuit_manifest.cpp LINKS vcp::circuit)
 vcp_fuzz(node_messages node_messages.cpp LINKS vcp::protocol)
 vcp_fuzz(tar tar.cpp LINKS vcp::base)
+vcp_fuzz(kept_log kept_log.cpp LINKS vcp::base)
 vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/apps/cli/csv.cpp" LINKS vcp::base)
 
 if(TARGET fuzz_http)
