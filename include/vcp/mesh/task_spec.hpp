@@ -59,6 +59,7 @@ struct ProvedCall {
   std::string commitment = {};
   std::string private_args = {};  ///< as TaskSpec::args, which has null for the private ones
   Digest r1cs = {};               ///< the constraints that the owner says the circuit has
+  bool salt_is_given = false;     ///< the submitter chose the salt, so a retry keeps it
 
   [[nodiscard]] bool is_private() const { return !commitment.empty(); }
 
@@ -68,6 +69,7 @@ struct ProvedCall {
 template <class Visitor>
 void describe(Visitor& visit, Is<ProvedCall> auto& r) {
   visit(r.signals, r.input_bytes, r.commitment, r.private_args, r.r1cs);
+  visit(r.salt_is_given, {.since = 5});
 }
 
 /// What an answer is to be proved by: a proof under this circuit, tied to the task by `bind`, or by
