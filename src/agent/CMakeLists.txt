@@ -15,6 +15,7 @@ vcp_module(
           look_ahead.cpp
           machine.cpp
           prove.cpp
+          report_log.cpp
           reporter.cpp
           schedule.cpp
           sensors.cpp

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "identity.hpp"
+#include "report_log.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
@@ -151,18 +152,19 @@ class HttpLink::Impl {
     co_return read(answer, wire::parse_leases);
   }
 
+  /// Coordinators up to release 0.2.0 refuse a result with `log_cut`, so it is sent again without.
   Async<Result<std::vector<Settlement>>> report(std::span<const Report> reports) {
-    if (reports.size() == 1 && !reports.front().files.empty()) {
-      co_return co_await report_files(reports.front());
+    auto settlements = co_await post_reports(reports);
+    if (!settlements) co_return settlements;
+    for (std::size_t i = 0; i < std::min(reports.size(), settlements->size()); ++i) {
+      Settlement& settlement = (*settlements)[i];
+      if (settlement != Settlement::refused || !reports[i].log_cut) continue;
+      const Report plain = without_log_cut(reports[i]);
+      const std::span<const Report> alone(&plain, 1);
+      const auto again = co_await post_reports(alone);
+      settlement = again ? again->front() : Settlement::deferred;
     }
-    if (reports.size() == 1) co_return co_await report_one(reports.front());
-    const std::string body = wire::results_body(node_id_, reports);
-    Request request{.verb = Verb::post,
-                    .target = node_path() + "/results",
-                    .body = body,
-                    .content_type = kNdjson};
-    const auto answer = co_await calls_.call(std::move(request));
-    co_return read(answer, wire::parse_settlements);
+    co_return settlements;
   }
 
   Async<Result<std::vector<FollowedLog>>> share_logs(std::vector<LogPart> parts,
@@ -277,6 +279,20 @@ class HttpLink::Impl {
                     .content_type = kJson,
                     .timeout = kHeartbeatTimeout};
     co_return co_await calls_.call(std::move(request));
+  }
+
+  Async<Result<std::vector<Settlement>>> post_reports(std::span<const Report> reports) {
+    if (reports.size() == 1 && !reports.front().files.empty()) {
+      co_return co_await report_files(reports.front());
+    }
+    if (reports.size() == 1) co_return co_await report_one(reports.front());
+    const std::string body = wire::results_body(node_id_, reports);
+    Request request{.verb = Verb::post,
+                    .target = node_path() + "/results",
+                    .body = body,
+                    .content_type = kNdjson};
+    const auto answer = co_await calls_.call(std::move(request));
+    co_return read(answer, wire::parse_settlements);
   }
 
   Async<Result<std::vector<Settlement>>> report_one(const Report& report) {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "vcp/base/utf8_text.hpp"
+
 namespace vcp::agent {
 
 namespace {
@@ -349,15 +351,14 @@ std::vector<LogPart> Ledger::logs(std::span<const FollowedLog> followed) const {
   for (const FollowedLog& log : followed) {
     const auto found = held_.find(log.epoch);
     if (found == held_.end() || found->second->lease.task_id != log.task_id) continue;
-    std::string text = found->second->log.after(log.from, room);
-    if (text.empty()) continue;
-    const std::size_t size = text.size();
-    room -= size;
+    const std::string bytes = found->second->log.after(log.from, room);
+    if (bytes.empty()) continue;
+    room -= bytes.size();
     parts.push_back({.task_id = log.task_id,
                      .epoch = log.epoch,
                      .from = log.from,
-                     .size = size,
-                     .text = std::move(text)});
+                     .size = bytes.size(),
+                     .text = valid_utf8(bytes)});
   }
   return parts;
 }

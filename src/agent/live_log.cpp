@@ -1,24 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "live_log.hpp"
 
-#include <bit>
+#include "vcp/base/kept_log.hpp"
+#include "vcp/base/utf8_text.hpp"
 
 namespace vcp::agent {
-
-namespace {
-
-/// The bytes without an incomplete character at their end, whose rest may still come.
-std::string_view whole_characters(std::string_view bytes) {
-  for (std::size_t back = 1; back <= 3 && back <= bytes.size(); ++back) {
-    const auto byte = static_cast<unsigned char>(bytes[bytes.size() - back]);
-    const auto length = static_cast<std::size_t>(std::countl_one(byte));
-    if (length == 1) continue;  // a later byte of the character
-    return length > back ? bytes.substr(0, bytes.size() - back) : bytes;
-  }
-  return bytes;
-}
-
-}  // namespace
 
 bool LiveLog::append(std::string_view part) {
   const std::scoped_lock lock(mutex_);
@@ -34,8 +20,10 @@ bool LiveLog::empty() const {
 
 std::string LiveLog::after(std::uint64_t from, std::size_t max) const {
   const std::scoped_lock lock(mutex_);
-  if (from >= text_.size()) return {};
-  return std::string(whole_characters(std::string_view(text_).substr(from, max)));
+  // Followers get only what the result's log is sure to begin with, wherever it will be cut.
+  const std::string_view start = utf8_prefix(text_, kKeptLogBytes / 2);
+  if (from >= start.size()) return {};
+  return std::string(without_partial_end(start.substr(from, max)));
 }
 
 }  // namespace vcp::agent

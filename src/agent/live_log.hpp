@@ -9,7 +9,7 @@
 
 namespace vcp::agent {
 
-/// What a program has written to standard error so far. Thread-safe.
+/// The start of what a running program writes to standard error. Thread-safe.
 class LiveLog {
  public:
   /// Returns whether this is the first part.

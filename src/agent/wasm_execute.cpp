@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "report_log.hpp"
+
 namespace vcp::agent {
 
 namespace {
@@ -159,11 +161,12 @@ Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
         .status = status_of(outcome.status),
         .detail = std::move(outcome.detail),
         .output = std::move(outcome.output),
-        .log = std::move(outcome.log),
-        .log_truncated = outcome.log_truncated,
         .exit_code = outcome.exit_code,
         .gas_used = outcome.gas_used,
         .execution_time = std::chrono::ceil<std::chrono::milliseconds>(outcome.execution_time)};
+    set_log(report, {.text = std::move(outcome.log),
+                     .cut_at = outcome.log_cut_at,
+                     .omitted = outcome.log_omitted});
     if (job.lease.clock_ns) report.clock_ns = std::min(outcome.clock_ns, protocol::kMaxClockNs);
     if (outcome.files) add_files(std::move(outcome.files), report);
     return report;

@@ -31,8 +31,16 @@ void describe(Visitor& visit, const RunAnswer& r) {
         {.name = "output_text", .help = "The output, if it is UTF-8.", .empty = Empty::left_out});
   visit(run.output_sha256, {.name = "output_sha256"});
   visit(r.output ? &run.log : nullptr,
-        {.name = "log", .help = "The first 64 KiB of standard error.", .empty = Empty::left_out});
-  visit(run.log_truncated, {.name = "log_truncated"});
+        {.name = "log",
+         .help = "Standard error. Of more than 64 KiB, the start and the end.",
+         .empty = Empty::left_out});
+  visit(run.log_truncated,
+        {.name = "log_truncated",
+         .help = "Whether a part of the log is missing: at `log_cut`, or without one at the end."});
+  visit(r.output && run.log_cut ? &*run.log_cut : nullptr,
+        {.name = "log_cut",
+         .help = "Where the middle of `log` is missing. Older nodes keep only the start.",
+         .empty = Empty::left_out});
   visit(run.exit_code, {.name = "exit_code"});
   visit(run.gas_used, {.name = "gas_used"});
   visit(run.execution_time_ms, {.name = "execution_time_ms"});
@@ -237,10 +245,10 @@ std::vector<Schema> task_answer_schemas() {
   const RunAnswer run{.result = answer.result.get()};
   return {{"TaskInfo", answer_schema("", TaskAnswer{.task = task})},
           {"TaskResult",
-           answer_schema(
-               "Lists omit `output`, `output_text`, `log` and `files`. A failed task can have a "
-               "result too, for its `log`; only `exit_code` failures keep the output.",
-               ResultAnswer{.whole = run})},
+           answer_schema("Lists omit `output`, `output_text`, `log`, `log_cut` and `files`. A "
+                         "failed task can have a "
+                         "result too, for its `log`; only `exit_code` failures keep the output.",
+                         ResultAnswer{.whole = run})},
           {"TaskFile", answer_schema("", mesh::TaskFile{})},
           {"TaskPart", answer_schema("", PartAnswer{.run = run})},
           {"TaskAnswer", answer_schema("", NodesAnswer{&answer})},

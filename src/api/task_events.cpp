@@ -82,7 +82,10 @@ class TaskStream {
     const Task& task = **found;
     if (is_final(task.status)) co_return co_await finish(task);
     const std::string more = follower_->read(task, position());
-    if (!more.empty()) co_return co_await send_log(more);
+    if (!more.empty()) {
+      const std::string event = log_event(more);
+      co_return co_await send(event);
+    }
     if (SteadyClock::now() >= until_) co_return false;
     const auto due = last_sent_ + kKeepAlive;
     if (SteadyClock::now() >= due) {
@@ -99,35 +102,57 @@ class TaskStream {
     if (!durable) co_return co_await drop(durable.error().message);
     const Task shown = visible(task);
     const mesh::TaskResult* const run = shown.last_run();
-    const std::string log = run ? run->log : std::string();
-    // What was sent may have come from a node whose result does not count.
-    const bool continues =
-        log.size() >= position() && log.compare(begin_, sent_.size(), sent_) == 0;
-    if (!continues) {
-      begin_ = 0;
-      sent_.clear();
-    }
-    if (!continues || log.size() > position()) {
-      const std::string rest = log.substr(position());
-      const bool sent = co_await send_log(rest);
-      if (!sent) co_return false;
-    }
+    const mesh::TaskResult none{};
+    std::string text = rest_of_log(run ? *run : none);
     std::string data;
-    json::Writer(data).begin_object().member("status", to_string(task.status)).end_object();
-    std::string text;
+    json::Writer writer(data);
+    writer.begin_object().member("status", to_string(task.status));
+    if (run && run->log_truncated && !run->log.empty()) writer.member("log_truncated", true);
+    writer.end_object();
     append_block(text, "end", data);
     const bool sent = co_await send(text);
     static_cast<void>(sent);
     co_return false;
   }
 
-  Async<bool> send_log(const std::string& part) {
+  /// Whether the client has a beginning of the final log. What it got may have come from a run
+  /// that does not count.
+  [[nodiscard]] bool continues_in(const mesh::TaskResult& run) const {
+    const std::string& log = run.log;
+    if (position() > log.size() || log.compare(begin_, sent_.size(), sent_) != 0) return false;
+    // The end behind a cut is sent in one event. A client that has only some bytes beyond the cut
+    // got them while the program ran, so they are from the omitted middle.
+    return !run.log_cut || position() <= run.log_cut->offset || begin_ == log.size();
+  }
+
+  /// Returns the events that complete the client's log.
+  std::string rest_of_log(const mesh::TaskResult& run) {
+    const bool starts_over = !continues_in(run);
+    if (starts_over) {
+      begin_ = 0;
+      sent_.clear();
+    }
+    const std::string_view log = run.log;
+    const std::size_t cut = run.log_cut ? run.log_cut->offset : log.size();
+    std::string events;
+    if (starts_over || position() < cut) events = log_event(log.substr(0, cut).substr(position()));
+    if (run.log_cut && position() == cut) {
+      events += log_event(log.substr(cut), run.log_cut->omitted_bytes);
+    }
+    return events;
+  }
+
+  /// Returns the event for the next part of the log, before which `omitted` bytes are missing.
+  std::string log_event(std::string_view part, std::uint64_t omitted = 0) {
     std::string data;
-    json::Writer(data).begin_object().member("from", position()).member("text", part).end_object();
+    json::Writer writer(data);
+    writer.begin_object().member("from", position()).member("text", part);
+    if (omitted > 0) writer.member("omitted_bytes", omitted);
+    writer.end_object();
     sent_ += part;
     std::string text = "id: " + std::to_string(position()) + "\n";
     append_block(text, "log", data);
-    co_return co_await send(text);
+    return text;
   }
 
   /// Ends the stream with the reason, if the client still takes it.

@@ -67,7 +67,8 @@ std::string_view without_partial_end(std::string_view bytes) {
   for (std::size_t back = 1; back <= std::min(kMaxContinuationBytes, bytes.size()); ++back) {
     const std::size_t length = leading_ones(bytes[bytes.size() - back]);
     if (length == 1) continue;
-    return length > back ? bytes.substr(0, bytes.size() - back) : bytes;
+    const bool is_partial = length > back && length <= kMaxContinuationBytes + 1;
+    return is_partial ? bytes.substr(0, bytes.size() - back) : bytes;
   }
   return bytes;
 }

@@ -5,8 +5,10 @@
 
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/kept_log.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/plain_text.hpp"
+#include "vcp/base/utf8_text.hpp"
 #include "vcp/log/canonical_json.hpp"
 
 namespace vcp::coordinator {
@@ -37,17 +39,40 @@ void read_from_disk(const store::ContentStore& files, const mesh::Offer& offer,
 
 constexpr std::size_t kMaxDetail = 4'096;
 constexpr std::size_t kMaxProgress = 128;
-constexpr std::size_t kMaxLog = 64 * 1024;
 constexpr std::size_t kMaxProof = 16 * 1024;
 constexpr std::size_t kMaxSignals = 512 * 1024;
 
-/// Texts of a node are cut rather than refused: its result counts all the same.
-std::string cut(std::string text, std::size_t most, bool& was_cut) {
-  if (text.size() <= most) return text;
-  was_cut = true;
-  text.resize(most);
-  while (!text.empty() && !is_utf8(text)) text.pop_back();
-  return text;
+/// Shortens a node's detail instead of refusing it, because its result counts all the same.
+std::string shortened_detail(std::string detail) {
+  if (detail.size() <= kMaxDetail) return detail;
+  return with_cut_shown(as_text({.text = std::move(detail)}, kMaxDetail), kMaxDetail);
+}
+
+/// Whether a node's cut omits something, and lies between two characters of its log.
+bool is_cut_of(std::string_view log, const protocol::LogCut& cut) {
+  if (cut.omitted_bytes == 0 || cut.offset > log.size()) return false;
+  const std::string_view end = log.substr(cut.offset);
+  return without_partial_start(end).size() == end.size();
+}
+
+/// Moves a node's log into the result, as valid UTF-8 of at most 64 KiB.
+void take_log(protocol::Report& sent, mesh::TaskResult& result) {
+  result.log_truncated = sent.log_truncated || (sent.log_cut && sent.log_cut->omitted_bytes > 0);
+  KeptLog log{.text = std::move(sent.log)};
+  if (sent.log_cut && is_cut_of(log.text, *sent.log_cut)) {
+    log.cut_at = sent.log_cut->offset;
+    log.omitted = sent.log_cut->omitted_bytes;
+  } else if (result.log_truncated) {
+    // The end may be missing, as it is from older nodes. A `log_cut` would claim that it is there.
+    result.log = valid_utf8(utf8_prefix(log.text, kKeptLogBytes));
+    return;
+  }
+  log = as_text(std::move(log));
+  result.log = std::move(log.text);
+  if (log.omitted == 0) return;
+  result.log_truncated = true;
+  result.log_cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(log.cut_at),
+                                    .omitted_bytes = std::min(log.omitted, protocol::kMaxCount)};
 }
 
 /// The first line of the file in which a program may say how far it is.
@@ -66,6 +91,7 @@ Async<std::string> read_progress(Coordinator& coordinator, const mesh::TaskFiles
   } else {
     text = content.bytes.substr(file->offset, size);
   }
+  if (size < file->size) text.resize(without_partial_end(text).size());
   text.resize(std::min(text.find_first_of("\r\n"), text.size()));
   co_return plain_text(text);
 }
@@ -286,20 +312,18 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   const mesh::TaskSpec& spec = *(*task)->spec;
   const Outcome outcome = outcome_of(spec, sent);
 
-  bool detail_cut = false;
   PreparedReport prepared;
   prepared.report = {.task = *id,
                      .node = std::move(node),
                      .epoch = sent.epoch,
                      .rank = sent.rank,
                      .outcome = outcome,
-                     .detail = cut(std::move(sent.detail), kMaxDetail, detail_cut),
+                     .detail = shortened_detail(std::move(sent.detail)),
                      .result = {},
                      .unfit = sent.unfit,
                      .over_quota = files && !files->refusal.empty()};
   mesh::TaskResult& result = prepared.report.result;
-  result.log_truncated = sent.log_truncated;
-  result.log = cut(std::move(sent.log), kMaxLog, result.log_truncated);
+  take_log(sent, result);
   result.exit_code = sent.exit_code;
   // How far a program went tells much about what it was given.
   result.gas_used = spec.is_private() ? 0 : sent.gas_used;

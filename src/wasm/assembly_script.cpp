@@ -19,7 +19,7 @@ constexpr std::string_view kModule = "env";
 constexpr std::string_view kName = "abort";
 constexpr std::size_t kParameters = 4;
 
-/// Of a text that is longer the beginning is shown.
+/// A longer text is shown up to here, followed by an ellipsis.
 constexpr std::uint32_t kMostCharacters = 1'000;
 
 void append_utf8(std::string& out, char32_t c) {
@@ -38,6 +38,8 @@ void append_utf8(std::string& out, char32_t c) {
   put(0x80 | (c & 0x3f));
 }
 
+bool is_high_surrogate(char32_t unit) { return unit >= 0xd800 && unit < 0xdc00; }
+
 /// A string of the program: UTF-16, its length in bytes before it. Empty if it is not in memory.
 std::string read_string(const Call& call, std::uint32_t pointer) {
   constexpr std::uint32_t kLengthBytes = 4;
@@ -50,11 +52,13 @@ std::string read_string(const Call& call, std::uint32_t pointer) {
   const std::uint8_t* source = call.memory_at(pointer, units.size() * 2);
   if (source == nullptr) return {};
   if (!units.empty()) std::memcpy(units.data(), source, units.size() * 2);
+  const bool is_cut = units.size() < bytes / 2;
+  if (is_cut && is_high_surrogate(units.back())) units.pop_back();
   std::string text;
   for (std::size_t i = 0; i < units.size(); ++i) {
     char32_t c = units[i];
-    const bool paired = c >= 0xd800 && c < 0xdc00 && i + 1 < units.size() &&
-                        units[i + 1] >= 0xdc00 && units[i + 1] < 0xe000;
+    const bool paired = is_high_surrogate(c) && i + 1 < units.size() && units[i + 1] >= 0xdc00 &&
+                        units[i + 1] < 0xe000;
     if (paired) {
       c = 0x10000 + ((c - 0xd800) << 10) + (units[++i] - 0xdc00);
     } else if (c >= 0xd800 && c < 0xe000) {
@@ -62,7 +66,7 @@ std::string read_string(const Call& call, std::uint32_t pointer) {
     }
     append_utf8(text, c);
   }
-  return text;
+  return is_cut ? text + "…" : text;
 }
 
 wasm_trap_t* abort(void*, wasmtime_caller_t* caller, wasmtime_val_raw_t* values,

@@ -27,6 +27,7 @@ wasmtime_error_t* on_epoch(wasmtime_context_t*, void* data, std::uint64_t* ticks
 Call::Call(const Invocation& call)
     : invocation(call),
       wasi(call.seed),
+      log(call.limits.log_bytes),
       gas_limit_(std::min(call.limits.gas, kMaxGas)),
       deadline_(Clock::now() + call.limits.time) {
   memory.limit_bytes = call.limits.memory_bytes;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "linear_memory.hpp"
+#include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/invocation.hpp"
 #include "wasi_state.hpp"
 #include "wasmtime_api.hpp"
@@ -51,8 +52,7 @@ class Call {
   MemoryUse memory;
   WasiState wasi;
   std::string output;
-  std::string log;
-  bool log_truncated = false;
+  LogBuffer log;
 
   [[nodiscard]] const std::optional<Status>& stop_status() const { return stop_status_; }
   [[nodiscard]] std::string& stop_detail() { return stop_detail_; }

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "descriptor.hpp"
+#include "vcp/base/kept_log.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -38,10 +39,10 @@ bool write_all(int fd, std::string_view bytes) {
   return lseek(fd, 0, SEEK_SET) == 0;
 }
 
-std::string read_file(int fd, std::size_t limit) {
+std::string read_file(int fd) {
   struct stat status{};
   if (fstat(fd, &status) != 0) return {};
-  std::string bytes(std::min(static_cast<std::size_t>(status.st_size), limit), '\0');
+  std::string bytes(static_cast<std::size_t>(status.st_size), '\0');
   std::size_t done = 0;
   while (done < bytes.size()) {
     const ssize_t count =
@@ -52,6 +53,13 @@ std::string read_file(int fd, std::size_t limit) {
   }
   bytes.resize(done);
   return bytes;
+}
+
+/// Keeps the end of a long message too, because Wasmtime names the cause last.
+std::string read_message(int fd) {
+  LogBuffer message(kMessageBytes);
+  message.append(read_file(fd));
+  return with_cut_shown(std::move(message).take());
 }
 
 std::vector<char*> pointers(const std::vector<std::string>& strings) {
@@ -143,8 +151,8 @@ Result<ChildResult> run_child(const std::string& program, const std::vector<std:
   }
   result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   result.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
-  result.output = read_file(output.get(), SIZE_MAX);
-  result.message = read_file(message.get(), kMessageBytes);
+  result.output = read_file(output.get());
+  result.message = read_message(message.get());
   return result;
 }
 

@@ -7,6 +7,7 @@
 
 #include "file_tree.hpp"
 #include "trap.hpp"
+#include "vcp/base/kept_log.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -102,8 +103,11 @@ Outcome Run::finish() {
   if (outcome.status == Status::ok || outcome.status == Status::exit_code) {
     outcome.output = std::move(call_.output);
   }
-  outcome.log = std::move(call_.log);
-  outcome.log_truncated = call_.log_truncated;
+  KeptLog log = std::move(call_.log).take();
+  outcome.log = std::move(log.text);
+  outcome.log_truncated = log.omitted > 0;
+  outcome.log_cut_at = log.cut_at;
+  outcome.log_omitted = log.omitted;
   return outcome;
 }
 

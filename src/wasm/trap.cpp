@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "vcp/base/utf8_text.hpp"
+
 namespace vcp::wasm {
 namespace {
 
@@ -42,7 +44,7 @@ std::string describe(const wasm_trap_t& trap) {
   text += fmt::format(" in function {}", wasm_frame_func_index(frame.get()));
   if (const wasm_name_t* name = wasmtime_frame_func_name(frame.get()); name != nullptr) {
     constexpr std::size_t kShown = 200;
-    text += fmt::format(" ({})", std::string_view(name->data, name->size).substr(0, kShown));
+    text += fmt::format(" ({})", utf8_prefix({name->data, name->size}, kShown));
   }
   const std::size_t offset = wasm_frame_module_offset(frame.get());
   constexpr std::size_t kUnknown = SIZE_MAX;

@@ -14,7 +14,7 @@ namespace {
 /// Vectors longer than this are worked on in part, as readv and writev may.
 constexpr uint32_t kMaxVectors = 1'024;
 
-/// Standard output beyond its limit ends the call; the log beyond its limit is cut.
+/// Standard output beyond its limit ends the call; a log beyond its limit loses its middle.
 void append(Call& call, int stream, std::string_view bytes) {
   const CallLimits& limits = call.invocation.limits;
   if (stream == 1) {
@@ -25,11 +25,8 @@ void append(Call& call, int stream, std::string_view bytes) {
     }
     call.output += bytes;
   } else {
-    const std::size_t room = limits.log_bytes - call.log.size();
-    call.log_truncated |= bytes.size() > room;
-    const std::string_view kept = bytes.substr(0, room);
-    call.log += kept;
-    if (call.invocation.on_log && !kept.empty()) call.invocation.on_log(kept);
+    const std::string_view start = call.log.append(bytes);
+    if (call.invocation.on_log && !start.empty()) call.invocation.on_log(start);
   }
 }
 

@@ -223,6 +223,35 @@ TEST_F(HttpLinkTest, HandsInSeveralResultsTogether) {
   EXPECT_THAT(request(0), HasSubstr("Content-Type: application/x-ndjson\r\n"));
 }
 
+Report with_a_cut_log() {
+  return {.task_id = "t",
+          .log = "startend",
+          .log_truncated = true,
+          .log_cut = protocol::LogCut{.offset = 5, .omitted_bytes = 7}};
+}
+
+TEST_F(HttpLinkTest, AnOldCoordinatorGetsTheCutAsALineOfTheLog) {
+  open({api_refusal("422 Unprocessable Content", "invalid"),
+        api_answer("200 OK", R"({"task_id":"t"})")});
+  const std::vector reports{with_a_cut_log()};
+  const auto settled = client::wait_for(io_, link_->report(reports));
+  EXPECT_EQ(settled, std::vector{Settlement::accepted});
+  EXPECT_THAT(request(0), HasSubstr(R"("log_cut":{"offset":5,"omitted_bytes":7})"));
+  EXPECT_THAT(request(1), HasSubstr(R"("log":"start\n[... 7 bytes omitted ...]\nend")"));
+  EXPECT_THAT(request(1), Not(HasSubstr("log_cut")));
+}
+
+TEST_F(HttpLinkTest, OfRefusedResultsOnlyThoseWithACutAreSentAgain) {
+  open({api_answer("200 OK", R"({"index":0,"problem":{"status":422}}
+{"index":1,"problem":{"status":422}})",
+                   "application/x-ndjson"),
+        api_refusal("503 Service Unavailable", "unavailable")});
+  const std::vector reports{Report{}, with_a_cut_log()};
+  const auto settled = client::wait_for(io_, link_->report(reports));
+  EXPECT_EQ(settled, (std::vector{Settlement::refused, Settlement::deferred}));
+  EXPECT_EQ(server_->requests().size(), 2U);
+}
+
 TEST_F(HttpLinkTest, InterruptEndsARequestForLeases) {
   open({""});
   bool ended = false;

@@ -31,6 +31,7 @@ TEST(Utf8Text, AMalformedByteCountsAsItsReplacement) {
 TEST(Utf8Text, OnlyPartsOfCharactersAreRemoved) {
   EXPECT_EQ(without_partial_end("a\xF0\x9F\x98"), "a");
   EXPECT_EQ(without_partial_end("a😀"), "a😀");
+  EXPECT_EQ(without_partial_end("a\xFF"), "a\xFF");
   EXPECT_EQ(without_partial_start("\x9F\x98\x80z"), "z");
   EXPECT_EQ(without_partial_start("😀z"), "😀z");
 }

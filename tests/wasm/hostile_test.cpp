@@ -237,6 +237,7 @@ TEST(Hostile, EndlessStandardErrorIsCutAndRunsOutOfGas) {
   EXPECT_EQ(outcome.status, Status::out_of_gas);
   EXPECT_EQ(outcome.log.size(), std::size_t{64} << 10);
   EXPECT_TRUE(outcome.log_truncated);
+  EXPECT_EQ(outcome.log_cut_at, std::size_t{32} << 10);
 }
 
 TEST(Hostile, LoopOfHostCallsTimesOut) {

@@ -266,6 +266,27 @@ TEST(Wasi, StandardErrorIsTheLog) {
   EXPECT_EQ(outcome.output, "");
 }
 
+TEST(Wasi, ALongLogLosesItsMiddleUnnoticedByTheProgram) {
+  constexpr std::string_view kExitsWithTheCount = R"((module
+    (import "wasi_snapshot_preview1" "fd_write"
+      (func $fd_write (param i32 i32 i32 i32) (result i32)))
+    (import "wasi_snapshot_preview1" "proc_exit" (func $exit (param i32)))
+    (memory (export "memory") 1) (data (i32.const 100) "one two six")
+    (func (export "_start")
+      (i32.store (i32.const 0) (i32.const 100)) (i32.store (i32.const 4) (i32.const 11))
+      (drop (call $fd_write (i32.const 2) (i32.const 0) (i32.const 1) (i32.const 8)))
+      (call $exit (i32.load (i32.const 8))))))";
+  std::string followed;
+  const auto follow = [&followed](std::string_view part) { followed += part; };
+  const Outcome outcome = run(kExitsWithTheCount, {.limits = {.log_bytes = 6}, .on_log = follow});
+  EXPECT_EQ(outcome.log, "onesix");
+  EXPECT_EQ(outcome.log_cut_at, 3U);
+  EXPECT_EQ(outcome.log_omitted, 5U);
+  EXPECT_EQ(followed, "one");
+  EXPECT_EQ(outcome.exit_code, 11);
+  EXPECT_EQ(outcome.gas_used, run(kExitsWithTheCount).gas_used);
+}
+
 TEST(Wasi, OutputOfExactlyTheLimitIsFine) {
   const std::string wat = command("(call $put32 (i32.const 1)) (call $put32 (i32.const 2))");
   EXPECT_EQ(run(wat, {.limits = {.output_bytes = 16}}).status, Status::ok);

@@ -14,6 +14,7 @@
 #include "cli/task_files.hpp"
 #include "vcp/agent/wasm_execute.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/engine.hpp"
 
@@ -83,7 +84,9 @@ Result<> copy_file(const wasm::OutputFiles& files, std::size_t index, const fs::
 
 /// The output to standard output, the files to their folder, the rest to standard error.
 Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder) {
-  std::cerr << outcome.log << std::flush;
+  const KeptLog log{
+      .text = outcome.log, .cut_at = outcome.log_cut_at, .omitted = outcome.log_omitted};
+  std::cerr << with_cut_shown(log) << std::flush;
   if (auto printed = print(outcome.output); !printed) return printed;
   for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
     const Result<> copied = copy_file(*outcome.files, i, folder);

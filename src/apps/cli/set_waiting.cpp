@@ -11,6 +11,7 @@
 #include "cli/fields.hpp"
 #include "cli/progress.hpp"
 #include "cli/set_results.hpp"
+#include "cli/task_log.hpp"
 #include "cli/terminal.hpp"
 #include "cli/waiting.hpp"
 #include "vcp/client/url.hpp"
@@ -51,16 +52,13 @@ std::string state_of_set(const json::Value& set, double done, bool watched) {
   return text;
 }
 
-/// The last line that a task wrote to standard error, which usually says why it failed; empty if
-/// there is none, or it cannot be had.
-std::string last_words(Session& session, const std::string& task) {
+/// Fetches the last line of a task's log; empty if there is none, or the request fails.
+std::string fetch_last_line(Session& session, const std::string& task) {
   const auto answer = session.get("/tasks/" + task);
   if (!answer) return {};
   json::Document document;
   const auto object = read(document, *answer);
-  std::string log = object ? text_at(*object, "result.log") : std::string();
-  log.erase(log.find_last_not_of(" \r\n") + 1);
-  return log.substr(log.rfind('\n') + 1);
+  return object ? last_log_line(*object) : std::string();
 }
 
 /// Names what did not complete.
@@ -73,7 +71,7 @@ Result<> tell_failures(Session& session, const std::string& id, const json::Valu
     if (!parameters.empty()) std::cerr << " (" << harmless(parameters) << ')';
     std::cerr << " failed: " << text_at(task, "failure.reason") << ": "
               << harmless(text_at(task, "failure.detail"));
-    const std::string words = last_words(session, text_at(task, "task_id"));
+    const std::string words = fetch_last_line(session, text_at(task, "task_id"));
     if (!words.empty()) std::cerr << ": " << harmless(words);
     std::cerr << '\n';
     return {};

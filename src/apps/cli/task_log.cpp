@@ -3,6 +3,8 @@
 
 #include <unistd.h>
 
+#include <cstddef>
+#include <cstdint>
 #include <iostream>
 #include <thread>
 
@@ -11,6 +13,7 @@
 #include "cli/progress.hpp"
 #include "cli/terminal.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/utf8_text.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/url.hpp"
 
@@ -25,7 +28,55 @@ constexpr seconds kLongestPause{60};
 constexpr seconds kBeforeNextTry{1};
 constexpr std::chrono::hours kFollowed{24};
 
+constexpr std::string_view kEndIsMissing = "[... the rest of the log is missing ...]";
+
+/// A longer last line is shown by its end.
+constexpr std::size_t kMaxLastLineBytes = 1'000;
+
+/// Reads the log of a task's result. A cut outside the text is ignored.
+KeptLog kept_log_of(const json::Value& task) {
+  KeptLog log{.text = text_at(task, "result.log")};
+  const auto result = task.find("result");
+  const auto cut = result ? result->find("log_cut") : std::nullopt;
+  if (!cut || integer_at(*cut, "offset") > log.text.size()) return log;
+  log.omitted = integer_at(*cut, "omitted_bytes");
+  if (log.omitted > 0) log.cut_at = integer_at(*cut, "offset");
+  return log;
+}
+
+bool is_log_truncated(const json::Value& task) {
+  return text_at(task, "result.log_truncated") == "true";
+}
+
+/// Older nodes keep only the start of a log. A gang has no log of its own, but is marked as
+/// truncated if one of its parts is.
+bool lacks_end(const KeptLog& log, bool truncated) {
+  return truncated && log.omitted == 0 && !log.text.empty();
+}
+
+std::string with_gaps_shown(const KeptLog& log, bool truncated) {
+  std::string shown = with_cut_shown(log);
+  if (!lacks_end(log, truncated)) return shown;
+  if (!shown.ends_with('\n')) shown += '\n';
+  return shown.append(kEndIsMissing).append("\n");
+}
+
 }  // namespace
+
+std::string shown_log(const json::Value& task) {
+  return with_gaps_shown(kept_log_of(task), is_log_truncated(task));
+}
+
+std::string last_log_line(const json::Value& task) {
+  const KeptLog log = kept_log_of(task);
+  if (lacks_end(log, is_log_truncated(task))) return std::string(kEndIsMissing);
+  std::string_view end = std::string_view(log.text).substr(log.cut_at);
+  end = end.substr(0, end.find_last_not_of(" \t\r\n") + 1);
+  // A progress bar ends each of its states with a carriage return.
+  const std::string_view line = end.substr(end.find_last_of("\r\n") + 1);
+  const std::string_view shown = utf8_suffix(line, kMaxLastLineBytes);
+  return (shown.size() < line.size() ? "…" : "") + std::string(shown);
+}
 
 TaskLog::TaskLog(Session& session, const std::string& task)
     : session_(session), target_("/tasks/" + client::percent_encode(task) + "/events?") {}
@@ -48,7 +99,7 @@ Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
       if (!id.empty()) position_ = id;
       has_news = true;
     }
-    return has_news ? show(text_) : Result<>();
+    return has_news ? show(with_gaps_shown(log_, truncated_)) : Result<>();
   };
   const std::string target =
       target_ + "for=" + std::to_string(at_most.count()) + "&from=" + position_;
@@ -62,10 +113,17 @@ Result<> TaskLog::read_event(std::string_view data) {
   const auto event = read(document, data);
   if (!event) return std::unexpected(event.error());
   if (event->find("text")) {
-    if (text_at(*event, "from") == "0") text_.clear();
-    text_ += text_at(*event, "text");
+    if (text_at(*event, "from") == "0") log_ = {};
+    if (const std::uint64_t omitted = integer_at(*event, "omitted_bytes"); omitted > 0) {
+      log_.cut_at = log_.text.size();
+      log_.omitted = omitted;
+    }
+    log_.text += text_at(*event, "text");
   }
-  if (event->find("status")) ended_ = true;
+  if (event->find("status")) {
+    ended_ = true;
+    truncated_ = text_at(*event, "log_truncated") == "true";
+  }
   return {};
 }
 

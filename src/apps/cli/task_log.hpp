@@ -8,9 +8,18 @@
 
 #include "cli/command.hpp"
 #include "cli/session.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/kept_log.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {
+
+/// Returns the log of a task's result, with a line wherever a part of it is missing.
+[[nodiscard]] std::string shown_log(const json::Value& task);
+
+/// Returns the last line of a task's log, which usually says why it failed. If the end of the log
+/// is missing, returns a notice instead, since the last line is then not the program's last.
+[[nodiscard]] std::string last_log_line(const json::Value& task);
 
 /// Reads a task's log while the program writes it.
 class TaskLog {
@@ -18,7 +27,8 @@ class TaskLog {
   /// `session` must outlive it.
   TaskLog(Session& session, const std::string& task);
 
-  /// Gets all of the log so far whenever there is more. An error ends the reading.
+  /// Gets all of the log so far, as shown_log() has it, whenever there is more. An error ends
+  /// the reading.
   using Show = std::function<Result<>(const std::string& log)>;
 
   /// Reads until the task has ended or the time is up. Returns whether it has ended.
@@ -30,7 +40,8 @@ class TaskLog {
   Session& session_;
   std::string target_;
   std::string position_ = "0";  ///< where the log continues
-  std::string text_;
+  KeptLog log_;
+  bool truncated_ = false;
   bool ended_ = false;
 };
 

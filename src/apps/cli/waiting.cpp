@@ -155,7 +155,7 @@ Result<std::string> wait_for_end(Session& session, std::string task, PrintedLog*
     const std::string next = text_at(*object, "next_segment");
     if (next.empty()) return ended;
     if (printed != nullptr) {
-      std::cerr << printed->next(text_at(*object, "result.log")) << std::flush;
+      std::cerr << printed->next(shown_log(*object)) << std::flush;
       *printed = PrintedLog(STDERR_FILENO);
     }
     auto begun = session.get("/tasks/" + next);

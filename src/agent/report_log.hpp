@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "vcp/agent/lease.hpp"
+#include "vcp/base/kept_log.hpp"
+
+namespace vcp::agent {
+
+/// Puts a program's log into its report, as the text that the coordinator will serve.
+void set_log(Report& report, KeptLog log);
+
+/// Returns the report for a coordinator of release 0.2.0 or earlier, which refuses `log_cut`. The
+/// cut becomes a line of the log, so that the end is kept and nobody reads across the gap.
+[[nodiscard]] Report without_log_cut(Report report);
+
+}  // namespace vcp::agent
