@@ -61,8 +61,8 @@ void for_each_task(const store::Backend& disk, Table table,
 
 std::string Promises::word(const Task& task) {
   const mesh::TaskSpec& spec = *task.spec;
-  return "task " + spec.input.bytes + " of " + std::to_string(spec.requirements.min_nodes) +
-         " nodes, " + std::string(to_string(task.verification().mode)) + ", " +
+  return "task " + *spec.name + " of " + std::to_string(spec.requirements.min_nodes) + " nodes, " +
+         std::string(to_string(task.verification().mode)) + ", " +
          std::string(to_string(task.status)) + ", " + std::to_string(task.leases.size()) +
          " leases, " + std::to_string(task.answers.size()) + " answers, " +
          std::to_string(task.failures.size()) + " failures, " + std::to_string(task.started) +
@@ -435,7 +435,7 @@ void Promises::check_records() {
     counted.cancelled += task.status == TaskStatus::cancelled ? 1 : 0;
     const bool continues_another = task.spec->segments && task.spec->set->index > 0;
     if (!continues_another) {
-      require(++keys[task.spec->input.bytes] == 1, "one submission made two tasks");
+      require(++keys[*task.spec->name] == 1, "one submission made two tasks");
     }
     check_segment(task);
     finished.emplace(task.id, task.status);
@@ -472,6 +472,12 @@ void Promises::submitted(const TaskId& id, const std::string& key) {
   require(stored(id) != nullptr, "a submission was acknowledged before it was durable");
   const auto [at, fresh] = acknowledged_.emplace(id, key);
   require(fresh || at->second == key, "two submissions were given one task");
+}
+
+void Promises::reused(const Task& task, const coordinator::Writer& writer) {
+  const auto original = writer.views.tasks.find(task.reused->task);
+  const auto broken = broken_reuse(task, original.value_or(nullptr), writer.core);
+  if (broken) require(false, task, ": ", *broken);
 }
 
 void Promises::refused_by_quota(const std::string& owner) {

@@ -21,15 +21,14 @@ constexpr std::uint64_t kSubmissionsPerSet = 8;
 constexpr std::uint32_t kTasksPerSet = 4;
 constexpr std::size_t kRemembered = 6;
 
-Async<Result<Created>> create(Coordinator& server, const TaskSpec& spec) {
-  const coordinator::Once once{.owner = spec.owner,
-                               .scope = {},
-                               .key = spec.input.bytes,
-                               .request = sha256(spec.input.bytes)};
+Async<Result<Created>> create(Coordinator& server, const TaskSpec& spec, Promises& promises) {
+  const coordinator::Once once{
+      .owner = spec.owner, .scope = {}, .key = *spec.name, .request = sha256(*spec.name)};
   Coordinator::Creation creation{
-      .once = once, .command = [spec](Writer& writer) -> Result<Coordinator::Render> {
+      .once = once, .command = [spec, &promises](Writer& writer) -> Result<Coordinator::Render> {
         const auto task = writer.submit(TaskSpec(spec));
         if (!task) return std::unexpected(task.error());
+        if ((*task)->reused) promises.reused(**task, writer);
         const std::string id = (*task)->id.to_string();
         return [id] { return coordinator::Answer{.status = 201, .body = "", .subject = id}; };
       }};
@@ -58,8 +57,10 @@ TaskSpec Submitter::make_spec(std::string key) const {
   Random& random = stage_.random;
   TaskSpec spec;
   spec.owner = owner_;
-  spec.input.size = key.size();
-  spec.input.bytes = std::move(key);
+  spec.name = key;
+  spec.reuse = stage_.chance(tastes_.repeats);
+  spec.input.bytes = spec.reuse ? "common " + std::to_string(random.below(3)) : std::move(key);
+  spec.input.size = spec.input.bytes.size();
   spec.requirements.max_execution_time_sec = 5 + static_cast<std::uint32_t>(random.below(15));
   spec.max_retries = static_cast<std::uint32_t>(random.below(5));
   if (stage_.chance(tastes_.varied)) {
@@ -92,12 +93,12 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.verification.probability = random.below(2) == 0 ? 1 : 0.5;
   }
   if (set_ && stage_.chance(tastes_.sets)) spec.set = mesh::SetPlace{.set = *set_};
-  if (!earlier_.empty() && stage_.chance(tastes_.successors)) {
+  if (!spec.reuse && !earlier_.empty() && stage_.chance(tastes_.successors)) {
     spec.after = mesh::After{
         .work = {earlier_[random.below(earlier_.size())]},
         .on_failure = random.below(2) == 0 ? mesh::AfterFailure::cancel : mesh::AfterFailure::run};
   }
-  if (tastes_.runs > 0 && !spec.set && spec.requirements.min_nodes == 1 &&
+  if (tastes_.runs > 0 && !spec.reuse && !spec.set && spec.requirements.min_nodes == 1 &&
       stage_.chance(tastes_.runs)) {
     spec.segments = 3;
     spec.keep_state = random.below(2) == 0;
@@ -107,9 +108,10 @@ TaskSpec Submitter::make_spec(std::string key) const {
 }
 
 void Submitter::submit(const TaskSpec& spec, int tries) {
-  const std::string key = spec.input.bytes;
+  const std::string key = *spec.name;
   const Network::Request<Created> request{
-      .operation = [spec](Coordinator& server) { return create(server, spec); },
+      .operation = [this,
+                    spec](Coordinator& server) { return create(server, spec, stage_.promises); },
       .answered =
           [this, key](const Result<Created>& created) {
             if (created) {

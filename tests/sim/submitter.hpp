@@ -22,6 +22,7 @@ struct Tastes {
   double sets = 0;        ///< tasks that belong to one
   double successors = 0;  ///< tasks that come after an earlier task or set
   double runs = 0;        ///< tasks of several segments
+  double repeats = 0;     ///< tasks with one of a few inputs, which accept an earlier result
   Duration pause{2'000};  ///< between two tasks, at most
 };
 

@@ -97,4 +97,21 @@ std::optional<std::string> broken_trust(const mesh::Task& task, const std::set<N
   return std::nullopt;
 }
 
+std::optional<std::string> broken_reuse(const mesh::Task& task, const mesh::TaskPtr& original,
+                                        const mesh::Core& core) {
+  if (original && task.spec->verification.referee && !original->spec->verification.referee) {
+    return "a refereed quorum was given a result that votes decided";
+  }
+  for (const mesh::Answer& answer : task.answers) {
+    const mesh::NodePtr node = core.find_node(answer.lease.node);
+    if (!task.rechecked && (!node || node->disputed > 0)) {
+      return "an unchecked result of a node that was caught or removed was reused";
+    }
+    if (node && !mesh::meets(*node, task.spec->requirements.constraints)) {
+      return "a result of a node that the task rules out was reused";
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace vcp::sim

@@ -43,6 +43,7 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.tastes.cancels = up_to(0.2);
   made.tastes.sets = random.below(2) == 0 ? up_to(1) : 0;
   made.tastes.successors = random.below(2) == 0 ? up_to(0.5) : 0;
+  made.tastes.repeats = random.below(2) == 0 ? up_to(0.7) : 0;
   made.tastes.runs = seed % 3 == 2 ? 0.3 : 0;
   return made;
 }
