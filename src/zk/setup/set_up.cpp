@@ -8,6 +8,7 @@
 #include "ratio.hpp"
 #include "setup/arithmetic.hpp"
 #include "setup/transcript.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/zk/setup.hpp"
 
 namespace vcp::zk {
@@ -46,16 +47,30 @@ Result<> check_secrets(const Ptau& tau) {
   return fail(Code::invalid, "beta is not the same in G1 and G2");
 }
 
-/// The least domain for that many rows that snarkjs takes, and the powers have.
-Result<std::size_t> domain_for(std::size_t rows, const Ptau& tau) {
-  const std::size_t n = std::max(std::bit_ceil(rows), std::size_t{2});
-  if (n > kMaxDomain) return fail(Code::invalid, "the circuit has more than 2^27 constraints");
-  if (n > std::size_t{1} << tau.power) {
-    return fail(Code::invalid,
-                "the circuit needs powers of tau for 2^" + std::to_string(std::countr_zero(n)) +
-                    " constraints, and these are for 2^" + std::to_string(tau.power));
+/// The least domain that snarkjs takes for the constraints and the rows of `add_public_rows`.
+std::size_t domain_for(const R1cs& circuit) {
+  const std::size_t rows = circuit.a.rows() + circuit.public_outputs + circuit.public_inputs + 1;
+  return std::max(std::bit_ceil(rows), std::size_t{2});
+}
+
+/// The power of the smallest file that serves a domain of n; see `vanishing_powers`.
+std::uint32_t least_power(std::size_t n) {
+  return static_cast<std::uint32_t>(std::countr_zero(n <= kHashedAtOnce ? n : 2 * n));
+}
+
+/// Reads powers of tau that suffice for a domain of n. Every error names the size that does, so
+/// that nobody prepares or downloads a file only to learn that it is too small.
+Result<Ptau> read_powers_for(std::size_t n, std::string_view file) {
+  const std::string needs =
+      "the circuit needs powers of tau for 2^" + std::to_string(least_power(n)) + " constraints";
+  auto tau = read_ptau(file);
+  if (!tau) {
+    return fail(tau.error().code, "the powers of tau: " + tau.error().message + "; " + needs);
   }
-  return n;
+  if (tau->power >= least_power(n)) return tau;
+  return fail(Code::invalid,
+              needs + ", and these are for 2^" + std::to_string(tau->power) +
+                  (n > kHashedAtOnce ? " (a circuit this large needs twice its own size)" : ""));
 }
 
 /// Adds a row to A for one and for each public signal, so that no two can stand for each other.
@@ -109,15 +124,12 @@ void add_array(Transcript& transcript, std::string_view points, Point (*read)(By
 }
 
 /// τⁿ⁺ⁱ − τⁱ, which the hash of a circuit has in place of H: for i < n − 1, or for i < n from 2^15
-/// on, as snarkjs reads whole pieces of 2^14. Then a file that ends at 2n has one too few, and
-/// snarkjs hashes what comes after them.
-Result<std::string> vanishing_powers(const SetupArithmetic& arithmetic, std::string_view powers,
-                                     std::size_t n) {
+/// on, as snarkjs reads whole pieces of 2^14. Then a file for n constraints has one too few, and
+/// snarkjs hashes what comes after them, so we need the next larger file.
+std::string vanishing_powers(const SetupArithmetic& arithmetic, std::string_view powers,
+                             std::size_t n) {
   const std::size_t count = n <= kHashedAtOnce ? n - 1 : n;
-  if (powers.size() < (n + count) * kG1Bytes) {
-    return fail(Code::invalid,
-                "a circuit of this size needs powers of tau for twice as many constraints");
-  }
+  VCP_CHECK(powers.size() >= (n + count) * kG1Bytes);
   return arithmetic.differences(powers.substr(n * kG1Bytes, count * kG1Bytes),
                                 powers.substr(0, count * kG1Bytes));
 }
@@ -175,22 +187,26 @@ NewKey make_key(const R1cs& circuit, const Ptau& tau, std::size_t n, std::string
   return {.zkey = to_zkey(key, hash + little_endian(0), kSnarkjsSetupOrder), .hash = hash};
 }
 
-Result<NewKey> set_up(R1cs circuit, const Ptau& tau, unsigned threads, Random& random) {
+Result<NewKey> set_up_circuit(R1cs circuit, std::string_view ptau, unsigned threads,
+                              Random& random) {
   const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;
   if (public_signals > kMaxPublicSignals) {
     return fail(Code::invalid, "the circuit has more than " + std::to_string(kMaxPublicSignals) +
                                    " public signals");
   }
+  const std::size_t n = domain_for(circuit);
+  if (n > kMaxDomain) {
+    return fail(Code::invalid, "the circuit has 2^27 or more constraints and public signals");
+  }
+  const auto tau = read_powers_for(n, ptau);
+  if (!tau) return std::unexpected(tau.error());
   add_public_rows(circuit, public_signals);
-  const auto n = domain_for(circuit.a.rows(), tau);
-  if (!n) return std::unexpected(n.error());
   const auto arithmetic = make_setup_arithmetic();
-  const auto vanishing = vanishing_powers(*arithmetic, tau.powers, *n);
-  if (!vanishing) return std::unexpected(vanishing.error());
-  Result<> good = check_secrets(tau);
-  if (good) good = arithmetic->check(tau, *n, threads, random);
+  const std::string vanishing = vanishing_powers(*arithmetic, tau->powers, n);
+  Result<> good = check_secrets(*tau);
+  if (good) good = arithmetic->check(*tau, n, threads, random);
   if (!good) return fail(good.error().code, "the powers of tau: " + good.error().message);
-  return make_key(circuit, tau, *n, *vanishing, *arithmetic, threads);
+  return make_key(circuit, *tau, n, vanishing, *arithmetic, threads);
 }
 
 }  // namespace
@@ -207,9 +223,7 @@ Result<NewKey> set_up(std::string_view r1cs, std::string_view ptau, unsigned thr
   return with_resources([&]() -> Result<NewKey> {
     auto circuit = read_r1cs(r1cs);
     if (!circuit) return fail(circuit.error().code, "the circuit: " + circuit.error().message);
-    const auto tau = read_ptau(ptau);
-    if (!tau) return fail(tau.error().code, "the powers of tau: " + tau.error().message);
-    return set_up(std::move(*circuit), *tau, threads, random);
+    return set_up_circuit(std::move(*circuit), ptau, threads, random);
   });
 }
 
