@@ -75,15 +75,8 @@ Result<> check_witness_generator(State& api, const Digest& content, Circuit& cir
   const auto binary = api.coordinator().contents().files().read(content);
   if (!binary) return std::unexpected(binary.error());
   const auto info =
-      wasm::inspect(*binary, {.module_bytes = api.services.limits.module_bytes}, circom::imports());
+      circom::inspect_calculator(*binary, {.module_bytes = api.services.limits.module_bytes});
   if (!info) return fail(Code::invalid, info.error().message);
-  for (const std::string_view function : {"getWitness", "setInputSignal", "getRawPrime"}) {
-    if (!info->function(function)) {
-      return fail(Code::invalid,
-                  "it is not a witness generator from circom 2: it does not export " +
-                      std::string(function));
-    }
-  }
   const Result<> valid = api.services.compiler.validate(*binary);
   if (!valid || !circuit.proving_key) return valid;
   const auto prover = open_prover(api, circuit.proving_key->digest);

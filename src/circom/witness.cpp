@@ -98,10 +98,11 @@ class Calculation {
  private:
   std::vector<wasm::HostFunction> host_functions() {
     std::vector<wasm::HostFunction> functions;
-    const std::array<std::function<void(std::span<const std::int32_t>)>, 4> bodies = {
+    const std::array<std::function<void(std::span<const std::int32_t>)>, 5> bodies = {
         [this](auto arguments) { stop(arguments[0]); },
         [this](auto) { append(error_, message() + "\n", kMaxMessageBytes); },
-        [this](auto) { log_message(); }, [this](auto) { log_number(); }};
+        [this](auto) { log_message(); }, [this](auto) { log_number(); },
+        [this](auto arguments) { log_debug(arguments[0]); }};
     std::size_t i = 0;
     for (wasm::Import& import : imports()) {
       functions.push_back({.import = std::move(import), .run = bodies.at(i++)});
@@ -219,6 +220,11 @@ class Calculation {
     if (!imports_function("writeBufferMessage")) log_part("\n", true);  // circom before 2.0.7
   }
 
+  void log_debug(std::int32_t value) {
+    log_part("printDebug: " + std::to_string(value), false);
+    log_part("\n", true);
+  }
+
   [[nodiscard]] bool imports_function(std::string_view name) const {
     return std::ranges::find(info_.imports, name, &wasm::Import::name) != info_.imports.end();
   }
@@ -253,7 +259,27 @@ std::vector<wasm::Import> imports() {
                         .type = {.params = std::move(parameters), .results = {}}};
   };
   return {runtime("exceptionHandler", {wasm::ValueType::i32}), runtime("printErrorMessage", {}),
-          runtime("writeBufferMessage", {}), runtime("showSharedRWMemory", {})};
+          runtime("writeBufferMessage", {}), runtime("showSharedRWMemory", {}),
+          runtime("printDebug", {wasm::ValueType::i32})};  // only circom 2.2.0 imports the last
+}
+
+Result<wasm::ModuleInfo> inspect_calculator(std::string_view binary,
+                                            const wasm::ShapeLimits& limits) {
+  auto info = wasm::inspect(binary, limits, imports());
+  if (!info && wasm::is_binary(binary) && binary.contains("getPRawPrime")) {
+    return fail(
+        Code::invalid,
+        "it is a witness generator from circom 1 (0.5.x): compile the circuit with circom 2");
+  }
+  if (!info) return info;
+  for (const std::string_view function :
+       {"getFieldNumLen32", "getRawPrime", "setInputSignal", "getWitness"}) {
+    if (info->function(function) != nullptr) continue;
+    return fail(Code::invalid, "it is not a witness generator from circom 2: it does not export " +
+                                   std::string(function) +
+                                   ". That of a compiled function is NAME.witness.wasm");
+  }
+  return info;
 }
 
 std::optional<std::uint64_t> witness_values(std::string_view calculator) {

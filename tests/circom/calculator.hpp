@@ -13,13 +13,15 @@ struct Calculator {
   std::string message = "(i32.const 0)";
   std::string witness = R"(\01)";  ///< from its first value on; the second is replaced by the input
   std::string witness_size = "2";
+  std::string more_imports = {};
 
   [[nodiscard]] std::string wat() const {
     return R"((module
       (import "runtime" "exceptionHandler" (func $exception (param i32)))
       (import "runtime" "printErrorMessage" (func $error))
       (import "runtime" "writeBufferMessage" (func $write))
-      (import "runtime" "showSharedRWMemory" (func $show))
+      (import "runtime" "showSharedRWMemory" (func $show)))" +
+           more_imports + R"(
       (memory (export "memory") 1)
       (data (i32.const 100) ")" +
            prime + R"(")

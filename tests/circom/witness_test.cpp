@@ -41,6 +41,20 @@ TEST(WitnessCalculator, LogsNumbersAndText) {
   EXPECT_EQ(run(calculator)->log, "5 5");
 }
 
+TEST(WitnessCalculator, MayImportPrintDebugAsThoseOfCircom220Do) {
+  const Calculator calculator{
+      .set = "(call $debug (i32.const 7))",
+      .more_imports = R"((import "runtime" "printDebug" (func $debug (param i32))))"};
+  EXPECT_TRUE(inspect_calculator(wasm::assemble(calculator.wat())));
+  EXPECT_EQ(run(calculator)->log, "printDebug: 7\n");
+}
+
+TEST(WitnessCalculator, OfCircom1IsRefusedByName) {
+  const std::string binary = wasm::assemble(R"((module (import "env" "memory" (memory 1))
+      (func (export "getPRawPrime") (result i32) (i32.const 0))))");
+  EXPECT_THAT(inspect_calculator(binary).error().message, HasSubstr("circom 1"));
+}
+
 TEST(WitnessCalculator, OverAnotherFieldIsRefused) {
   EXPECT_THAT(refusal(Calculator{.prime = "\\07"}), HasSubstr("another field"));
 }

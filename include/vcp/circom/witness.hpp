@@ -10,6 +10,7 @@
 
 #include "vcp/base/result.hpp"
 #include "vcp/wasm/engine.hpp"
+#include "vcp/wasm/module_info.hpp"
 
 // Computes witnesses with circom 2's own calculators, the `.wasm` from `circom
 // --wasm`, in the sandbox. docs/proving.md describes the inputs and the calls.
@@ -18,6 +19,11 @@ namespace vcp::circom {
 
 /// What a calculator may import. Pass this to `inspect` or its ModuleCache.
 [[nodiscard]] std::vector<wasm::Import> imports();
+
+/// Inspects a calculator without running it. The error says so if the module is another program,
+/// or a calculator of circom 1.
+[[nodiscard]] Result<wasm::ModuleInfo> inspect_calculator(std::string_view binary,
+                                                          const wasm::ShapeLimits& limits = {});
 
 /// How many values a calculator's witnesses have. It must have passed
 /// `inspect`. Nothing if it does not say so in circom 2's way.
