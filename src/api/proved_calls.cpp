@@ -5,6 +5,7 @@
 #include "catalogs.hpp"
 #include "circuits.hpp"
 #include "handlers.hpp"
+#include "vcp/circuit/opening.hpp"
 #include "vcp/coordinator/payload.hpp"
 
 namespace vcp::api {
@@ -16,11 +17,12 @@ using mesh::TaskSpec;
 
 namespace {
 
-/// A secret number that nobody can try.
-zk::Fr random_salt(Random& random) {
-  zk::Fr::Limbs limbs{};
-  random.fill(std::as_writable_bytes(std::span(limbs)));
-  return zk::Fr::reduce(limbs);
+/// The salt among the input signals of a call; nothing if all of its arguments are public.
+std::optional<zk::Fr> salt_of(const mesh::ProvedCall& call) {
+  json::Document document;
+  const auto signals = document.parse(call.signals);
+  const auto salt = signals ? signals->find("salt") : std::nullopt;
+  return salt ? zk::Fr::from_decimal(salt->as_string().value_or("")) : std::nullopt;
 }
 
 /// That the task calls what the circuit is of.
@@ -85,7 +87,7 @@ const ProvedFunction* find_function(const Circuit& circuit, const TaskSpec& spec
 }
 
 bool is_proved_call(State& api, const std::string& owner, const Submission& submission) {
-  if (submission.keeps_private) return true;
+  if (submission.keeps_private || submission.salt) return true;
   const auto& demand = submission.spec.verification.proof;
   const auto circuit = demand ? api.views().circuits.find(owner, demand->circuit) : nullptr;
   return circuit && find_function(*circuit, submission.spec) != nullptr;
@@ -96,8 +98,10 @@ Result<> tie_to_call(State& api, const std::string& owner, Submission& submissio
   mesh::ProofDemand demand = *spec.verification.proof;
   const auto circuit = api.views().circuits.find(owner, demand.circuit);
   const ProvedFunction* const function = circuit ? find_function(*circuit, spec) : nullptr;
-  if (submission.keeps_private && (!function || function->private_arguments.empty())) {
-    return fail_field("/private", "the circuit keeps no argument private");
+  const bool hides = function != nullptr && !function->private_arguments.empty();
+  if (!hides && (submission.keeps_private || submission.salt)) {
+    return fail_field(submission.salt ? "/salt" : "/private",
+                      "the circuit keeps no argument private");
   }
   if (!function) return fail_field("/verification/circuit_id", "there is no such circuit");
   if (const Result<> same = check_program(*function, spec); !same) return same;
@@ -108,8 +112,11 @@ Result<> tie_to_call(State& api, const std::string& owner, Submission& submissio
   const auto call = circuit::Call::read(*function, spec.args, *input);
   if (!call) return std::unexpected(call.error());
 
-  const zk::Fr salt = random_salt(api.coordinator().random());
-  mesh::ProvedCall proved{.signals = call->signals(salt), .r1cs = function->r1cs};
+  const zk::Fr salt =
+      submission.salt ? *submission.salt : circuit::random_salt(api.coordinator().random());
+  mesh::ProvedCall proved{.signals = call->signals(salt),
+                          .r1cs = function->r1cs,
+                          .salt_is_given = submission.salt.has_value()};
   if (function->takes_bytes) proved.input_bytes = function->input_bytes;
   if (const auto commitment = call->commitment(salt)) {
     proved.commitment = commitment->to_decimal();
@@ -127,6 +134,12 @@ TaskSpec without_call(TaskSpec spec) {
   demand.call.reset();
   spec.verification.proof = std::move(demand);
   return spec;
+}
+
+std::optional<zk::Fr> given_salt(const TaskSpec& spec) {
+  if (!spec.is_private()) return std::nullopt;
+  const mesh::ProvedCall& call = *spec.verification.proof->call;
+  return call.salt_is_given ? salt_of(call) : std::nullopt;
 }
 
 void write_function(json::Writer& writer, const ProvedFunction& function) {
@@ -177,13 +190,11 @@ Async<Handled> get_opening(State& api, http::Request& request) {
   const Result<> durable = co_await api.coordinator().durable((*task)->commit);
   if (!durable) co_return std::unexpected(durable.error());
   const mesh::ProvedCall& call = *spec.verification.proof->call;
-  json::Document document;
-  const auto signals = document.parse(call.signals);
-  const auto salt = signals ? signals->find("salt") : std::nullopt;
+  const auto salt = salt_of(call);
   if (!salt) co_return fail(Code::corrupt, "the task's signals have no salt");
   std::string body;
   json::Writer writer(body);
-  writer.begin_object().member("commitment", call.commitment).key("salt").raw(salt->source());
+  writer.begin_object().member("commitment", call.commitment).member("salt", salt->to_decimal());
   writer.key("args").raw(call.private_args.empty() ? "[]" : call.private_args).end_object();
   co_return json_response(std::move(body));
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "state.hpp"
@@ -20,12 +21,15 @@ namespace vcp::api {
                                   const Submission& submission);
 
 /// Checks the call against its circuit, and makes the signals that its nodes prove and the server
-/// expects, with a new salt. Private arguments leave the task's own description. Reads the input:
-/// for the pool.
+/// expects, with the submitter's salt or a new one. Private arguments leave the task's own
+/// description. Reads the input: for the pool.
 [[nodiscard]] Result<> tie_to_call(State& api, const std::string& owner, Submission& submission);
 
 /// What such a task was submitted as; others as they are.
 [[nodiscard]] mesh::TaskSpec without_call(mesh::TaskSpec spec);
+
+/// Returns the salt that the task's submitter chose. A retry keeps it, to have the same commitment.
+[[nodiscard]] std::optional<zk::Fr> given_salt(const mesh::TaskSpec& spec);
 
 void write_function(json::Writer& writer, const circuit::ProvedFunction& function);
 

@@ -4,6 +4,7 @@
 #include "submission.hpp"
 
 #include "path_set.hpp"
+#include "vcp/circuit/opening.hpp"
 #include "vcp/coordinator/binding.hpp"
 #include "vcp/protocol/member_reader.hpp"
 
@@ -188,6 +189,22 @@ void check_verification(Fields& fields, TaskSpec& spec) {
   }
 }
 
+/// Whether the circuit really has private arguments is checked later, by `tie_to_call`.
+void set_privacy(Fields& fields, const Sources& sources, Submission& submission) {
+  const TaskSpec& spec = submission.spec;
+  if (spec.type == TaskType::zk_proof || spec.verification.mode != VerificationMode::proof) {
+    constexpr const char* kNeedsProof = "needs a module whose call is verified in the mode proof";
+    if (sources.keeps_private) fields.fail("private", kNeedsProof);
+    if (sources.salt) fields.fail("salt", kNeedsProof);
+    return;
+  }
+  submission.keeps_private = sources.keeps_private;
+  if (!sources.salt) return;
+  const auto salt = circuit::read_salt(*sources.salt);
+  if (!salt) return fields.fail("salt", salt.error().message);
+  submission.salt = *salt;
+}
+
 void set_place(Fields& fields, const Sources& sources, TaskSpec& spec) {
   if (!sources.set) {
     if (sources.set_index) fields.fail("set_index", "needs set_id");
@@ -223,10 +240,7 @@ void read_task(Fields& fields, Submission& submission) {
   check_files(fields, sources.files);
   check_output_folder(fields, submission.spec, sources.files);
   check_verification(fields, submission.spec);
-  if (sources.keeps_private && (submission.spec.type == TaskType::zk_proof ||
-                                submission.spec.verification.mode != VerificationMode::proof)) {
-    fields.fail("private", "needs a module whose call is verified in the mode proof");
-  }
+  set_privacy(fields, sources, submission);
   set_place(fields, sources, submission.spec);
   set_order(fields, sources, submission.spec);
 
@@ -238,7 +252,6 @@ void read_task(Fields& fields, Submission& submission) {
   submission.wasm_module = std::move(sources.wasm_module);
   submission.input_blob = sources.input_blob;
   submission.files = std::move(sources.files);
-  submission.keeps_private = sources.keeps_private;
 }
 
 }  // namespace

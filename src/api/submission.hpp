@@ -11,6 +11,7 @@
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/mesh/task.hpp"
+#include "vcp/zk/field.hpp"
 
 namespace vcp::api {
 
@@ -52,7 +53,8 @@ struct Submission {
   std::string module = {};                 ///< its name, in place of an id
   std::optional<Digest> input_blob;
   std::vector<GivenFile> files = {};
-  bool keeps_private = false;  ///< to be refused unless some of the arguments stay private
+  bool keeps_private = false;       ///< to be refused unless some of the arguments stay private
+  std::optional<zk::Fr> salt = {};  ///< of the commitment to them; nothing if the server picks it
 };
 
 /// The members of a submission beside those of a task: where its program and its input come from.
@@ -69,6 +71,7 @@ struct Sources {
   mesh::AfterFailure after_failure = mesh::AfterFailure::cancel;
   std::vector<GivenFile> files = {};
   bool keeps_private = false;
+  std::optional<std::string> salt = {};
 };
 
 template <class Visitor>
@@ -106,6 +109,10 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
         {.name = "private",
          .help = "Refuse the task unless a proof keeps arguments private: `verification` in the "
                  "mode `proof`, under a circuit that was compiled with private arguments."});
+  visit(r.salt, {.name = "salt",
+                 .help = "The secret salt of the commitment to the private arguments, to match a "
+                         "commitment made beforehand: a random number from 2^96 to below the order "
+                         "of BN254, in decimal or after `0x`. By default, the server picks one."});
 }
 
 /// Reads a submission. `invalid` with every wrong field.

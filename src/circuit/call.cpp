@@ -6,6 +6,7 @@
 
 #include "vcp/base/json.hpp"
 #include "vcp/circuit/compile.hpp"
+#include "vcp/circuit/opening.hpp"
 
 namespace vcp::circuit {
 namespace {
@@ -124,6 +125,11 @@ Result<std::vector<Fr>> Call::public_signals(const std::optional<Fr>& commitment
     if (!function_->is_private(function_->takes_bytes ? 0 : i)) signals.push_back(numbers_[i]);
   }
   return signals;
+}
+
+std::optional<std::size_t> commitment_signal(const ProvedFunction& function) {
+  if (function.private_arguments.empty()) return std::nullopt;
+  return function.takes_bytes ? pack("", function.output_bytes).size() : function.results.size();
 }
 
 }  // namespace vcp::circuit

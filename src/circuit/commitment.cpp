@@ -6,7 +6,9 @@
 #include <map>
 #include <utility>
 
+#include "vcp/base/encoding.hpp"
 #include "vcp/circuit/compile.hpp"
+#include "vcp/circuit/opening.hpp"
 #include "vcp/zk/poseidon.hpp"
 
 namespace vcp::circuit {
@@ -102,6 +104,38 @@ class Hashing {
 constexpr std::size_t kNumbersInStep = Poseidon::kMostInputs - 1;
 
 }  // namespace
+
+Fr random_salt(Random& random) {
+  Fr::Limbs limbs{};
+  random.fill(std::as_writable_bytes(std::span(limbs)));
+  return Fr::reduce(limbs);
+}
+
+Result<Fr> read_field_element(std::string_view text) {
+  constexpr std::size_t kHexDigits = 64;
+  std::optional<Fr> number;
+  if (!text.starts_with("0x")) {
+    number = Fr::from_decimal(text);
+  } else if (const auto digits = text.substr(2); !digits.empty() && digits.size() <= kHexDigits) {
+    const auto bytes = from_hex(std::string(kHexDigits - digits.size(), '0').append(digits));
+    if (bytes) number = Fr::from_be(*bytes);
+  }
+  if (number) return *number;
+  return fail(Code::invalid,
+              "must be a number below the order of BN254 (any 31 bytes are), in decimal without "
+              "sign or leading zeros, or in hexadecimal after 0x");
+}
+
+Result<Fr> read_salt(std::string_view text) {
+  auto salt = read_field_element(text);
+  if (!salt) return salt;
+  // One in 2^32 random salts of 128 bits is below the limit.
+  const Fr::Limbs limbs = salt->value();
+  if (limbs[3] != 0 || limbs[2] != 0 || (limbs[1] >> 32U) != 0) return salt;
+  return fail(Code::invalid,
+              "must be a random number of at least 2^96, or the private arguments can be guessed "
+              "from their commitment; vcp proofs commit makes one");
+}
 
 Fr commitment(const Fr& salt, std::span<const Fr> numbers) {
   Fr hash = salt;

@@ -4,6 +4,7 @@
 #include "cli/command.hpp"
 #include "cli/compile.hpp"
 #include "cli/fields.hpp"
+#include "cli/file_kinds.hpp"
 #include "cli/files.hpp"
 #include "cli/print.hpp"
 #include "cli/setup.hpp"
@@ -51,6 +52,13 @@ Result<> give_file(Session& session, const std::string& id, std::string_view kin
 }
 
 Result<Exit> add(Session& session, const CircuitArguments& arguments) {
+  const FileArguments files{
+      .inputs = {{"KEY", arguments.key, FileKind::verification_key},
+                 {"--proving-key", arguments.proving_key, FileKind::zkey},
+                 {"--witness-generator", arguments.witness_generator, FileKind::wasm},
+                 {"--manifest", arguments.manifest, FileKind::manifest}}};
+  // Before anything is sent: a witness or a salt in the wrong place must not reach the server.
+  if (const Result<> good = files.check_inputs(); !good) return std::unexpected(good.error());
   const auto circuit = upload_key(session, arguments.key);
   if (!circuit) return std::unexpected(circuit.error());
   json::Document document;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <iostream>
 #include <memory>
+#include <optional>
 
 #include "cli/command.hpp"
+#include "cli/commitments.hpp"
 #include "cli/fields.hpp"
+#include "cli/file_kinds.hpp"
 #include "cli/files.hpp"
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
@@ -24,6 +27,8 @@ struct ProofArguments {
   std::string statement;
   std::string batch;
   std::vector<std::string> allowed;
+  std::optional<std::string> commitment;
+  std::string manifest;
   bool json = false;
 };
 
@@ -76,29 +81,69 @@ Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
   return tell(text, all);
 }
 
+using SharedVerifiers = std::shared_ptr<const zk::ReceiptVerifiers>;
+
+Result<Exit> verify_many(const ProofArguments& arguments, std::string_view key,
+                         const SharedVerifiers& verifiers) {
+  const auto proofs = read_file(arguments.batch, kMaxFileBytes);
+  if (!proofs) return std::unexpected(proofs.error());
+  SystemRandom random;
+  const auto outcomes = zk::verify_batch_file(key, *proofs, verifiers, random);
+  if (!outcomes) return std::unexpected(outcomes.error());
+  return print_outcomes(*outcomes, arguments.json);
+}
+
+Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
+                        const SharedVerifiers& verifiers) {
+  std::optional<ExpectedCommitment> expected;
+  if (arguments.commitment) {
+    auto given = ExpectedCommitment::read(*arguments.commitment, arguments.manifest);
+    if (!given) return std::unexpected(given.error());
+    expected = std::move(*given);
+  }
+  const auto proof = read_file(arguments.proof, kMaxFileBytes);
+  if (!proof) return std::unexpected(proof.error());
+  const auto statement = read_file(arguments.statement, kMaxFileBytes);
+  if (!statement) return std::unexpected(statement.error());
+  auto outcome =
+      zk::verify_files({.key = key, .proof = *proof, .statement = *statement}, verifiers);
+  if (!outcome || !outcome->valid) {
+    // A seal and a journal cannot be told apart by their looks, so try the other order. It is not
+    // accepted: the caller would go on to read the public signals from the wrong file.
+    const auto swapped =
+        zk::verify_files({.key = key, .proof = *statement, .statement = *proof}, verifiers);
+    if (swapped && swapped->valid) {
+      return fail(Code::invalid, "PROOF and PUBLIC are swapped: " + arguments.statement +
+                                     " is the proof, and goes before " + arguments.proof);
+    }
+  }
+  if (!outcome) return std::unexpected(outcome.error());
+  if (outcome->valid && expected) {
+    outcome->reason = expected->find_flaw(*statement);
+    outcome->valid = outcome->reason.empty();
+  }
+  return print_outcome(*outcome, arguments.json);
+}
+
 Result<Exit> verify_proof(const ProofArguments& arguments) {
   const bool batch = !arguments.batch.empty();
   if (batch != arguments.proof.empty() || batch != arguments.statement.empty()) {
     return usage_error("give KEY PROOF PUBLIC, or KEY --batch FILE");
   }
-  auto verifiers = zk::ReceiptVerifiers::make(arguments.allowed);
+  const auto verifiers = zk::ReceiptVerifiers::make(arguments.allowed);
   if (!verifiers) return usage_error(verifiers.error().message);
-  const auto key = read_file(arguments.key, kMaxFileBytes);
-  if (!key) return unreadable(key.error());
-  if (batch) {
-    const auto proofs = read_file(arguments.batch, kMaxFileBytes);
-    if (!proofs) return unreadable(proofs.error());
-    SystemRandom random;
-    const auto outcomes = zk::verify_batch_file(*key, *proofs, *verifiers, random);
-    return outcomes ? print_outcomes(*outcomes, arguments.json) : unreadable(outcomes.error());
-  }
-  const auto proof = read_file(arguments.proof, kMaxFileBytes);
-  if (!proof) return unreadable(proof.error());
-  const auto statement = read_file(arguments.statement, kMaxFileBytes);
-  if (!statement) return unreadable(statement.error());
-  const auto outcome =
-      zk::verify_files({.key = *key, .proof = *proof, .statement = *statement}, *verifiers);
-  return outcome ? print_outcome(*outcome, arguments.json) : unreadable(outcome.error());
+  const FileArguments files{.inputs = {{"KEY", arguments.key, FileKind::verification_key},
+                                       {"PROOF", arguments.proof, FileKind::proof},
+                                       {"PUBLIC", arguments.statement, FileKind::public_signals},
+                                       {"--batch", arguments.batch, FileKind::batch},
+                                       {"--manifest", arguments.manifest, FileKind::manifest}}};
+  const auto verdict = files.run([&]() -> Result<Exit> {
+    const auto key = read_file(arguments.key, kMaxFileBytes);
+    if (!key) return std::unexpected(key.error());
+    return batch ? verify_many(arguments, *key, *verifiers)
+                 : verify_one(arguments, *key, *verifiers);
+  });
+  return verdict ? *verdict : unreadable(verdict.error());
 }
 
 struct GetArguments {
@@ -134,6 +179,13 @@ Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
   return save(session, "/tasks/" + arguments.task + "/output", arguments.statement);
 }
 
+Result<Exit> run_get_proof(Session& session, const GetArguments& arguments) {
+  const FileArguments files{
+      .outputs = {{"--proof", arguments.proof, FileKind::proof},
+                  {"--public", arguments.statement, FileKind::public_signals}}};
+  return files.run([&session, &arguments] { return get_proof(session, arguments); });
+}
+
 void add_get(CLI::App& group, Commands& commands) {
   CLI::App* verb = group.add_subcommand("get", "Print the proof with which a task was accepted");
   auto arguments = std::make_shared<GetArguments>();
@@ -142,7 +194,7 @@ void add_get(CLI::App& group, Commands& commands) {
       ->type_name("FILE");
   verb->add_option("--public", arguments->statement, "write what it proves to this file instead")
       ->type_name("FILE");
-  commands.push_back({verb, [arguments](Session& s) { return get_proof(s, *arguments); }});
+  commands.push_back({verb, [arguments](Session& s) { return run_get_proof(s, *arguments); }});
 }
 
 }  // namespace
@@ -160,12 +212,22 @@ void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& 
   verify->add_option("PROOF", arguments->proof, "the proof, or the seal of a receipt");
   verify->add_option("PUBLIC", arguments->statement,
                      "its public signals, journal or public values");
-  verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key");
+  CLI::Option* const batch =
+      verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key");
+  CLI::Option* const commitment =
+      add_text(*verify, "--commitment", arguments->commitment,
+               "accept only a proof of the private arguments with this commitment");
+  CLI::Option* const manifest =
+      verify->add_option("--manifest", arguments->manifest,
+                         "NAME.json of vcp circuits compile, which says where the commitment is");
+  commitment->needs(manifest)->excludes(batch);
+  manifest->type_name("FILE")->needs(commitment);
   verify->add_option("--allow-withdrawn", arguments->allowed,
                      "accept receipts of a withdrawn release, such as 'risc0 2.0'");
   verify->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({verify, [arguments](Session&) { return verify_proof(*arguments); }});
   add_get(*group, commands);
+  add_commit(*group, commands);
   add_proving(*group, commands, compiler);
 }
 

@@ -2,15 +2,18 @@
 #include "cli/proved_call.hpp"
 
 #include <algorithm>
-#include <cstdint>
+#include <filesystem>
 #include <optional>
+#include <string_view>
+#include <system_error>
 #include <vector>
 
 #include "cli/fields.hpp"
 #include "cli/files.hpp"
-#include "cli/output_file.hpp"
 #include "cli/print.hpp"
+#include "cli/secret_files.hpp"
 #include "cli/waiting.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/circuit/call.hpp"
@@ -24,8 +27,6 @@ namespace vcp::cli {
 namespace {
 
 using zk::Fr;
-
-constexpr std::size_t kMaxManifestBytes = std::size_t{64} << 20;
 
 /// Registers the circuit and gives it the files that the server lacks.
 Result<std::string> register_circuit(Session& session, const std::string& key,
@@ -56,11 +57,16 @@ Result<std::string> register_circuit(Session& session, const std::string& key,
   return described ? id : described;
 }
 
-/// The task once it has completed.
-Result<std::string> run(Session& session, const Submission& submission,
-                        const std::string& module_id, const Input& input) {
-  const auto made =
-      session.post("/tasks", submission_body(submission, module_id, input), "application/json");
+/// Adds the member "salt" to the body of a submission, if there is a salt.
+std::string with_salt(std::string body, const std::optional<Fr>& salt) {
+  VCP_CHECK(body.ends_with('}'));
+  if (salt) body.insert(body.size() - 1, R"(,"salt":)" + json::quote(salt->to_decimal()));
+  return body;
+}
+
+/// Submits a task, and returns it once it has completed.
+Result<std::string> run_proved(Session& session, const std::string& body) {
+  const auto made = session.post("/tasks", body, "application/json");
   if (!made) return made;
   auto ended = wait_for_end(session, *made);
   if (!ended) return ended;
@@ -73,8 +79,8 @@ Result<std::string> run(Session& session, const Submission& submission,
 }
 
 /// What the server hides the private arguments of the task with; zero if there are none.
-Result<Fr> read_salt(Session& session, const circuit::ProvedFunction& function,
-                     const std::string& task_id) {
+Result<Fr> fetch_salt(Session& session, const circuit::ProvedFunction& function,
+                      const std::string& task_id) {
   if (function.private_arguments.empty()) return Fr();
   const auto opening = session.get("/tasks/" + task_id + "/opening");
   if (!opening) return std::unexpected(opening.error());
@@ -107,60 +113,103 @@ Result<> check_proof(const std::string& key, const json::Value& proof,
 
 Result<> save_files(const std::string& name, const std::string& key, const json::Value& proof,
                     const std::string& inputs) {
-  Result<> saved = write_file(name + ".key.json", key, 0666);
-  if (saved) saved = write_file(name + ".proof.json", proof.find("proof")->source(), 0666);
-  if (saved) {
-    saved = write_file(name + ".public.json", proof.find("public_signals")->source(), 0666);
+  return write_keeping_salt(
+      name, {.ending = ".inputs.json", .bytes = inputs},
+      {{.ending = ".key.json", .bytes = key},
+       {.ending = ".proof.json", .bytes = proof.find("proof")->source()},
+       {.ending = ".public.json", .bytes = proof.find("public_signals")->source()}});
+}
+
+/// Refuses a file of the circuit in place of its name, and an input that the results would replace.
+Result<> check_circuit_name(const std::string& name, const std::string& input) {
+  std::error_code ignored;
+  for (const std::string_view ending : {".zkey", ".json", ".r1cs", ".witness.wasm", ".wasm"}) {
+    if (!name.ends_with(ending) || std::filesystem::exists(name + ".json", ignored)) continue;
+    return fail(Code::invalid, "--prove takes the name of the circuit's files without an ending: " +
+                                   name.substr(0, name.size() - ending.size()));
   }
-  return saved ? write_file(name + ".inputs.json", inputs, 0600) : saved;
+  for (const char* const ending : {".inputs.json", ".key.json", ".proof.json", ".public.json"}) {
+    if (!std::filesystem::equivalent(input, name + ending, ignored)) continue;
+    return fail(Code::invalid, "--prove would overwrite the input, " + input + ": rename it");
+  }
+  return {};
+}
+
+/// A call to be proved, and what is needed to check its proof.
+struct CallToProve {
+  const std::string& name;
+  const circuit::ProvedFunction& function;
+  const circuit::Call& call;
+  const std::string& input;
+  const std::string& key;
+  std::optional<Fr> salt;  ///< nothing if the server picks it
+};
+
+/// Checks the proof of a completed task, saves the files, and prints the output.
+Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const json::Value& task) {
+  const auto output = from_base64(text_at(task, "result.output"));
+  if (!output) return fail(Code::malformed, "the server's answer has no good output");
+  const Result<Fr> salt =
+      asked.salt ? *asked.salt : fetch_salt(session, asked.function, text_at(task, "task_id"));
+  if (!salt) return std::unexpected(salt.error());
+  const auto expected = asked.call.public_signals(asked.call.commitment(*salt), *output);
+  if (!expected) return std::unexpected(expected.error());
+
+  const auto answer = session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id")));
+  if (!answer) return std::unexpected(answer.error());
+  json::Document document;
+  const auto proof = read(document, *answer);
+  if (!proof) return std::unexpected(proof.error());
+  if (auto good = check_proof(asked.key, *proof, *expected); !good) {
+    return std::unexpected(good.error());
+  }
+  protocol::ProofOrder order{.signals = asked.call.signals(*salt)};
+  if (asked.function.takes_bytes) order.input_bytes = asked.function.input_bytes;
+  const std::string inputs = protocol::input_signals(order, asked.input);
+  if (auto saved = save_files(asked.name, asked.key, *proof, inputs); !saved) {
+    return std::unexpected(std::move(saved.error()));
+  }
+  return print(asked.function.takes_bytes ? *output : *output + "\n");
 }
 
 }  // namespace
 
 Result<Exit> submit_proved(Session& session, Submission submission, const std::string& module_id,
-                           const Input& input, const std::string& name) {
-  const auto manifest = read_file(name + ".json", kMaxManifestBytes);
+                           const Input& input, const std::string& name, const SaltArguments& salt) {
+  if (auto good = check_circuit_name(name, submission.input); !good) {
+    return std::unexpected(good.error());
+  }
+  const auto manifest = read_manifest_file(name + ".json");
   if (!manifest) return std::unexpected(manifest.error());
-  const auto function = circuit::read_manifest(*manifest);
-  if (!function) return fail(Code::invalid, name + ".json: " + function.error().message);
+  const circuit::ProvedFunction& function = manifest->function;
   if (!input.blob_id.empty()) return fail(Code::invalid, "the input is too long to be proved");
   const std::string bytes = input.bytes.value_or(submission.inputs);
-  const auto call = circuit::Call::read(*function, submission.args, bytes);
+  const auto call = circuit::Call::read(function, submission.args, bytes);
   if (!call) return std::unexpected(call.error());
+  const auto given = read_given_salt(salt, *call);
+  if (!given) return std::unexpected(given.error());
   const auto zkey = read_file(name + ".zkey", kMaxProvingKeyBytes);
   if (!zkey) return std::unexpected(zkey.error());
   const auto key = zk::export_key(*zkey);
-  if (!key) return std::unexpected(key.error());
-  const auto circuit = register_circuit(session, *key, *zkey, *manifest, name);
+  if (!key) return fail(key.error().code, name + ".zkey: " + key.error().message);
+  const auto circuit = register_circuit(session, *key, *zkey, manifest->text, name);
   if (!circuit) return std::unexpected(circuit.error());
 
   submission.proved_under = *circuit;
-  submission.keeps_private = !function->private_arguments.empty();
-  const auto ended = run(session, submission, module_id, input);
+  submission.keeps_private = !function.private_arguments.empty();
+  const auto ended =
+      run_proved(session, with_salt(submission_body(submission, module_id, input), *given));
   if (!ended) return std::unexpected(ended.error());
   json::Document document;
   const auto task = read(document, *ended);
   if (!task) return std::unexpected(task.error());
-  const auto output = from_base64(text_at(*task, "result.output"));
-  if (!output) return fail(Code::malformed, "the server's answer has no good output");
-  const auto salt = read_salt(session, *function, text_at(*task, "task_id"));
-  if (!salt) return std::unexpected(salt.error());
-  const auto expected = call->public_signals(call->commitment(*salt), *output);
-  if (!expected) return std::unexpected(expected.error());
-
-  const auto answer = session.get("/proofs/" + client::percent_encode(text_at(*task, "proof_id")));
-  if (!answer) return std::unexpected(answer.error());
-  json::Document proof_document;
-  const auto proof = read(proof_document, *answer);
-  if (!proof) return std::unexpected(proof.error());
-  if (auto good = check_proof(*key, *proof, *expected); !good) return std::unexpected(good.error());
-  protocol::ProofOrder order{.signals = call->signals(*salt)};
-  if (function->takes_bytes) order.input_bytes = function->input_bytes;
-  const std::string inputs = protocol::input_signals(order, bytes);
-  if (auto saved = save_files(name, *key, *proof, inputs); !saved) {
-    return std::unexpected(std::move(saved.error()));
-  }
-  return print(function->takes_bytes ? *output : *output + "\n");
+  const CallToProve asked{.name = name,
+                          .function = function,
+                          .call = *call,
+                          .input = bytes,
+                          .key = *key,
+                          .salt = *given};
+  return deliver_proved(session, asked, *task);
 }
 
 }  // namespace vcp::cli

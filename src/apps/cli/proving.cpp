@@ -8,8 +8,10 @@
 #include <memory>
 
 #include "cli/cache_directory.hpp"
+#include "cli/file_kinds.hpp"
 #include "cli/files.hpp"
 #include "cli/output_file.hpp"
+#include "cli/secret_files.hpp"
 #include "vcp/base/cgroup.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
@@ -55,6 +57,15 @@ Result<Exit> prove(const ProveArguments& arguments) {
   return Exit::success;
 }
 
+Result<Exit> run_prove(const ProveArguments& arguments) {
+  const FileArguments files{
+      .inputs = {{"ZKEY", arguments.zkey, FileKind::zkey},
+                 {"WTNS", arguments.wtns, FileKind::wtns}},
+      .outputs = {{"--proof", arguments.proof, FileKind::proof},
+                  {"--public", arguments.statement, FileKind::public_signals}}};
+  return files.run([&arguments] { return prove(arguments); });
+}
+
 struct WitnessArguments {
   std::string calculator;
   std::string inputs;
@@ -70,6 +81,9 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load_calculator(
   if (!cache) return std::unexpected(cache.error());
   const auto binary = read_file(path, wasm::ShapeLimits{}.module_bytes);
   if (!binary) return std::unexpected(binary.error());
+  if (const auto info = circom::inspect_calculator(*binary); !info) {
+    return fail(info.error().code, path + ": " + info.error().message);
+  }
   auto engine = wasm::Engine::create();
   if (!engine) return std::unexpected(std::move(engine.error()));
   auto modules =
@@ -91,10 +105,17 @@ Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerPr
   const auto witness = circom::calculate_witness(**calculator, *inputs, limits);
   if (!witness) return std::unexpected(witness.error());
   std::cerr << witness->log;
-  if (auto written = write_file(arguments.wtns, witness->wtns, 0600); !written) {
+  if (auto written = write_secret(arguments.wtns, witness->wtns); !written) {
     return std::unexpected(std::move(written.error()));
   }
   return Exit::success;
+}
+
+Result<Exit> run_witness(const WitnessArguments& arguments, const wasm::CompilerProgram& program) {
+  const FileArguments files{.inputs = {{"CALCULATOR", arguments.calculator, FileKind::wasm},
+                                       {"INPUTS", arguments.inputs, FileKind::inputs}},
+                            .outputs = {{"WTNS", arguments.wtns, FileKind::wtns}}};
+  return files.run([&arguments, &program] { return calculate(arguments, program); });
 }
 
 void add_witness(CLI::App& proofs, Commands& commands, const wasm::CompilerProgram& program) {
@@ -114,7 +135,7 @@ void add_witness(CLI::App& proofs, Commands& commands, const wasm::CompilerProgr
       ->check(CLI::Range(1U, 4096U))
       ->capture_default_str();
   commands.push_back(
-      {verb, [arguments, program](Session&) { return calculate(*arguments, program); }});
+      {verb, [arguments, program](Session&) { return run_witness(*arguments, program); }});
 }
 
 void add_prove(CLI::App& proofs, Commands& commands) {
@@ -129,7 +150,7 @@ void add_prove(CLI::App& proofs, Commands& commands) {
   verb->add_option("--threads", arguments->threads, "most threads to use")
       ->check(CLI::Range(1U, 1024U))
       ->capture_default_str();
-  commands.push_back({verb, [arguments](Session&) { return prove(*arguments); }});
+  commands.push_back({verb, [arguments](Session&) { return run_prove(*arguments); }});
 }
 
 }  // namespace

@@ -2,8 +2,11 @@
 // Keys of circuits made on this machine, in the files of circom and snarkjs.
 #include "cli/setup.hpp"
 
+#include <filesystem>
 #include <memory>
+#include <system_error>
 
+#include "cli/file_kinds.hpp"
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
 #include "vcp/base/cgroup.hpp"
@@ -59,6 +62,28 @@ Result<Exit> export_key(const SetupArguments& arguments) {
   return quietly(write_file(arguments.out, *key, 0666));
 }
 
+Result<Exit> run_set_up(const SetupArguments& arguments) {
+  const FileArguments files{.inputs = {{"R1CS", arguments.in, FileKind::r1cs},
+                                       {"--ptau", arguments.ptau, FileKind::ptau}},
+                            .outputs = {{"ZKEY", arguments.out, FileKind::zkey}}};
+  return files.run([&arguments] { return set_up(arguments); });
+}
+
+Result<Exit> run_contribute(const SetupArguments& arguments) {
+  FileArguments files{.inputs = {{"IN", arguments.in, FileKind::zkey}},
+                      .outputs = {{"OUT", arguments.out, FileKind::zkey}}};
+  // A key may be contributed to in place: the new one has all earlier contributions.
+  std::error_code ignored;
+  if (std::filesystem::equivalent(arguments.in, arguments.out, ignored)) files.outputs.clear();
+  return files.run([&arguments] { return contribute(arguments); });
+}
+
+Result<Exit> run_export_key(const SetupArguments& arguments) {
+  const FileArguments files{.inputs = {{"ZKEY", arguments.in, FileKind::zkey}},
+                            .outputs = {{"JSON", arguments.out, FileKind::verification_key}}};
+  return files.run([&arguments] { return export_key(arguments); });
+}
+
 void add_threads(CLI::App& verb, SetupArguments& arguments) {
   verb.add_option("--threads", arguments.threads, "most threads to use")
       ->check(CLI::Range(1U, 1024U))
@@ -80,7 +105,7 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   setup->add_option("--ptau", arguments->ptau, "snarkjs' powers of tau, prepared for phase 2")
       ->required();
   add_threads(*setup, *arguments);
-  commands.push_back({setup, [arguments](Session&) { return set_up(*arguments); }});
+  commands.push_back({setup, [arguments](Session&) { return run_set_up(*arguments); }});
 
   CLI::App* contribution = circuits.add_subcommand(
       "contribute", "Contribute a secret to a proving key and print the contribution's hash");
@@ -88,13 +113,13 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   contribution->add_option("OUT", arguments->out, "file for the new one")->required();
   contribution->add_option("--name", arguments->name, "name of the contributor, which is public");
   add_threads(*contribution, *arguments);
-  commands.push_back({contribution, [arguments](Session&) { return contribute(*arguments); }});
+  commands.push_back({contribution, [arguments](Session&) { return run_contribute(*arguments); }});
 
   CLI::App* exported = circuits.add_subcommand(
       "export-key", "Write a proving key's verification key, as snarkjs does");
   exported->add_option("ZKEY", arguments->in, "the proving key")->required();
   exported->add_option("JSON", arguments->out, "file for the verification key")->required();
-  commands.push_back({exported, [arguments](Session&) { return export_key(*arguments); }});
+  commands.push_back({exported, [arguments](Session&) { return run_export_key(*arguments); }});
 }
 
 }  // namespace vcp::cli

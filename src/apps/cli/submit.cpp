@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
+#include <optional>
 
 #include "cli/command.hpp"
+#include "cli/commitments.hpp"
 #include "cli/delivery.hpp"
 #include "cli/fields.hpp"
 #include "cli/files.hpp"
@@ -28,8 +30,17 @@ struct SubmitArguments {
   bool wait = false;
   bool no_wait = false;
   bool json = false;
-  std::string prove = {};  ///< the files of a circuit; "" for none
+  std::optional<std::string> prove = {};  ///< the name of a circuit's files
+  SaltArguments salt = {};
 };
+
+/// Says which flag does not go with `--prove`, or without it; empty if all do.
+std::string_view find_proving_conflict(const SubmitArguments& arguments) {
+  if (!arguments.prove) return arguments.salt.are_given() ? "a salt needs --prove NAME" : "";
+  if (arguments.prove->empty()) return "--prove: the name is empty";
+  if (!arguments.submission.files.empty()) return "--file: a proved call has none";
+  return arguments.submission.out_mb ? "--out: a proved call writes no files" : "";
+}
 
 /// Whether standard input is meant for the task, though nobody said so.
 bool takes_standard_input(const Submission& submission) {
@@ -107,9 +118,8 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
     arguments.submission.out_mb = kDefaultOutMb;
   }
   if (auto good = check(arguments.submission); !good) return usage_error(good.error().message);
-  if (!arguments.prove.empty()) {
-    if (!arguments.submission.files.empty()) return usage_error("--file: a proved call has none");
-    if (arguments.submission.out_mb) return usage_error("--out: a proved call writes no files");
+  if (const auto conflict = find_proving_conflict(arguments); !conflict.empty()) {
+    return usage_error(conflict);
   }
   if (!arguments.out.empty()) {
     if (const Result<> made = make_folder(arguments.out); !made) {
@@ -120,9 +130,9 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   if (!program) return std::unexpected(program.error());
   const auto input = read_input(session, arguments.submission, *program);
   if (!input) return std::unexpected(input.error());
-  if (!arguments.prove.empty()) {
+  if (arguments.prove) {
     return submit_proved(session, arguments.submission, program->module_id, *input,
-                         arguments.prove);
+                         *arguments.prove, arguments.salt);
   }
 
   auto files = map_files(arguments.submission.files);
@@ -154,10 +164,11 @@ void add_submit(CLI::App& app, Commands& commands) {
                   ->add_option("--out", arguments->out,
                                "folder for the files that the program writes below /out")
                   ->type_name("FOLDER");
-  auto* prove = submit_app->add_option(
-      "--prove", arguments->prove,
-      "prove the call with NAME.zkey and the files of vcp circuits compile -o NAME");
+  auto* prove =
+      add_text(*submit_app, "--prove", arguments->prove,
+               "prove the call with NAME.zkey and the files of vcp circuits compile -o NAME");
   prove->type_name("NAME")->excludes("--circuit")->excludes("--verify");
+  declare_salt(*submit_app, arguments->salt);
   auto* wait = submit_app->add_flag("--wait", arguments->wait, "wait for the result (the default)");
   submit_app->add_flag("--no-wait", arguments->no_wait, "print the task's id and exit")
       ->excludes(wait)

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/commitments.hpp"
+
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "cli/fields.hpp"
+#include "cli/file_kinds.hpp"
+#include "cli/files.hpp"
+#include "cli/print.hpp"
+#include "cli/secret_files.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/base/text.hpp"
+#include "vcp/circuit/opening.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxManifestBytes = std::size_t{64} << 20;
+constexpr std::size_t kMaxSaltFileBytes = std::size_t{16} << 20;
+
+/// A salt as the user gave it, not yet checked.
+struct SaltText {
+  std::string source;  ///< how errors name it
+  std::string salt;
+  std::string commitment = {};  ///< empty unless its file has one
+};
+
+Result<SaltText> read_salt_file(const std::string& path) {
+  if (path.empty()) return fail(Code::invalid, "--salt-file: the name is empty");
+  const auto text = read_text_file(path, kMaxSaltFileBytes);
+  if (!text) return std::unexpected(text.error());
+  const std::string source = "the salt in " + path;
+  constexpr std::string_view kBlank = " \t\r\n";
+  std::string trimmed = text->substr(0, text->find_last_not_of(kBlank) + 1);
+  trimmed.erase(0, trimmed.find_first_not_of(kBlank));
+  if (!trimmed.starts_with('{')) return SaltText{.source = source, .salt = trimmed};
+  json::Document document;
+  const auto object = document.parse(trimmed);
+  if (!object) return fail(Code::invalid, path + ": " + object.error().message);
+  if (!object->find("salt")) return fail(Code::invalid, path + ": has no member \"salt\"");
+  return SaltText{.source = source,
+                  .salt = text_at(*object, "salt"),
+                  .commitment = text_at(*object, "commitment")};
+}
+
+struct CommitArguments {
+  std::string manifest;
+  std::string args;
+  std::string input;
+  std::string out;
+  SaltArguments salt;
+};
+
+/// Replaces null with 0 for public arguments. They do not enter the commitment, and whoever vouches
+/// for the private ones may not know them.
+std::string fill_public_arguments(const circuit::ProvedFunction& function,
+                                  const std::string& args) {
+  json::Document document;
+  const auto values = document.parse(args);
+  if (!values || !values->is(json::Kind::array)) return args;
+  std::string filled;
+  json::Writer writer(filled);
+  writer.begin_array();
+  std::size_t index = 0;
+  for (const json::Item& item : *values) {
+    const bool is_public = !function.is_private(index++);
+    writer.raw(is_public && item.value.is(json::Kind::null) ? "0" : item.value.source());
+  }
+  writer.end_array();
+  return filled;
+}
+
+Result<circuit::Call> read_committed_call(const circuit::ProvedFunction& function,
+                                          const CommitArguments& arguments) {
+  if (!function.takes_bytes) {
+    if (!arguments.input.empty()) {
+      return fail(Code::invalid, "--input: the circuit's function takes numbers: give --args");
+    }
+    return circuit::Call::read(function, fill_public_arguments(function, arguments.args), "");
+  }
+  if (arguments.input.empty()) {
+    return fail(Code::invalid, "the circuit's function takes bytes: give --input FILE");
+  }
+  const auto bytes = read_file(arguments.input, kMaxInlineInputBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  return circuit::Call::read(function, "", *bytes);
+}
+
+/// Writes the members of GET /tasks/{id}/opening.
+Result<> save_opening(const CommitArguments& arguments, const std::string& commitment,
+                      const zk::Fr& salt) {
+  std::string opening;
+  json::Writer writer(opening);
+  writer.begin_object().member("commitment", commitment).member("salt", salt.to_decimal());
+  writer.key("args").raw(arguments.args.empty() ? "[]" : arguments.args).end_object();
+  opening += '\n';
+  const std::string ending = std::filesystem::path(arguments.out).extension().string();
+  return write_keeping_salt(arguments.out.substr(0, arguments.out.size() - ending.size()),
+                            {.ending = ending, .bytes = opening});
+}
+
+Result<Exit> commit_to_arguments(const CommitArguments& arguments) {
+  if (arguments.out.empty() && !arguments.salt.are_given()) {
+    return usage_error("give --out FILE to keep a new salt, or --salt or --salt-file to use yours");
+  }
+  const auto manifest = read_manifest_file(arguments.manifest);
+  if (!manifest) return std::unexpected(manifest.error());
+  if (manifest->function.private_arguments.empty()) {
+    return fail(Code::invalid, "the circuit has no private arguments: compile it with --private");
+  }
+  const auto call = read_committed_call(manifest->function, arguments);
+  if (!call) return std::unexpected(call.error());
+  const auto given = read_given_salt(arguments.salt, *call);
+  if (!given) return std::unexpected(given.error());
+  SystemRandom random;
+  const zk::Fr salt = given->value_or(circuit::random_salt(random));
+  const std::string commitment = call->commitment(salt).value().to_decimal();
+  const Result<> saved =
+      arguments.out.empty() ? Result<>() : save_opening(arguments, commitment, salt);
+  if (!saved) return std::unexpected(saved.error());
+  return print(commitment + "\n");
+}
+
+FileArguments files_of_commit(const CommitArguments& arguments) {
+  return {.inputs = {{"MANIFEST", arguments.manifest, FileKind::manifest},
+                     {"--input", arguments.input, FileKind::unknown},
+                     {"--salt-file", arguments.salt.file.value_or(""), FileKind::unknown}},
+          .outputs = {{"--out", arguments.out, FileKind::salt}}};
+}
+
+}  // namespace
+
+CLI::Option* add_text(CLI::App& verb, const std::string& name, std::optional<std::string>& value,
+                      const std::string& help) {
+  return verb.add_option_function<std::string>(
+      name, [&value](const std::string& text) { value = text; }, help);
+}
+
+void declare_salt(CLI::App& verb, SaltArguments& arguments) {
+  CLI::Option* const number =
+      add_text(verb, "--salt", arguments.number,
+               "salt of the commitment to the private arguments, in decimal or after 0x; other "
+               "users of this machine can see it, so prefer --salt-file");
+  add_text(verb, "--salt-file", arguments.file,
+           "file with that salt: the number alone, or JSON as vcp proofs commit writes it")
+      ->type_name("FILE")
+      ->excludes(number);
+}
+
+Result<std::optional<zk::Fr>> read_given_salt(const SaltArguments& arguments,
+                                              const circuit::Call& call) {
+  if (!arguments.are_given()) return std::nullopt;
+  const Result<SaltText> text = arguments.file
+                                    ? read_salt_file(*arguments.file)
+                                    : SaltText{.source = "--salt", .salt = *arguments.number};
+  if (!text) return std::unexpected(text.error());
+  const auto salt = circuit::read_salt(text->salt);
+  if (!salt) return fail(Code::invalid, text->source + " " + salt.error().message);
+  const auto commitment = call.commitment(*salt);
+  if (!commitment) {
+    return fail(Code::invalid,
+                text->source + " hides nothing: the circuit has no private arguments");
+  }
+  if (!text->commitment.empty() && circuit::read_field_element(text->commitment) != *commitment) {
+    return fail(Code::invalid, "the commitment in " + arguments.file.value_or("") +
+                                   " is not to these private arguments");
+  }
+  return *salt;
+}
+
+Result<Manifest> read_manifest_file(const std::string& path) {
+  auto text = read_json_file(path, kMaxManifestBytes);
+  if (!text) return std::unexpected(text.error());
+  auto function = circuit::read_manifest(*text);
+  if (!function) return fail(Code::invalid, path + ": " + function.error().message);
+  return Manifest{.text = std::move(*text), .function = std::move(*function)};
+}
+
+Result<ExpectedCommitment> ExpectedCommitment::read(std::string_view number,
+                                                    const std::string& manifest_path) {
+  const auto commitment = circuit::read_field_element(number);
+  if (!commitment) return fail(Code::invalid, "--commitment " + commitment.error().message);
+  const auto manifest = read_manifest_file(manifest_path);
+  if (!manifest) return std::unexpected(manifest.error());
+  const auto index = circuit::commitment_signal(manifest->function);
+  if (!index) {
+    return fail(Code::invalid,
+                manifest_path + ": the circuit has no private arguments, and so no commitment");
+  }
+  ExpectedCommitment expected;
+  expected.commitment_ = commitment->to_decimal();
+  expected.index_ = *index;
+  expected.signals_ = manifest->function.public_signals();
+  return expected;
+}
+
+std::string ExpectedCommitment::find_flaw(std::string_view public_signals) const {
+  std::string converted;
+  json::Document document;
+  const auto signals = document.parse(as_utf8(public_signals, converted));
+  if (!signals || !signals->is(json::Kind::array) || signals->size() != signals_) {
+    return "the proof is of another circuit than the manifest, which has " +
+           std::to_string(signals_) + " public signals";
+  }
+  auto signal = signals->begin();
+  for (std::size_t i = 0; i < index_; ++i) ++signal;
+  const std::string found = (*signal).value.as_string().value_or("");
+  return found == commitment_ ? "" : "the proof is of another commitment, " + found;
+}
+
+void add_commit(CLI::App& proofs, Commands& commands) {
+  CLI::App* verb = proofs.add_subcommand(
+      "commit", "Print the commitment to a function's private arguments, without a server");
+  auto arguments = std::make_shared<CommitArguments>();
+  verb->add_option("MANIFEST", arguments->manifest, "NAME.json of vcp circuits compile")
+      ->required();
+  CLI::Option* const args =
+      verb->add_option("--args", arguments->args,
+                       "JSON array of the function's arguments; public ones may be null")
+          ->type_name("JSON");
+  verb->add_option("--input", arguments->input,
+                   "file with the input of a function of bytes, or - for standard input")
+      ->type_name("FILE")
+      ->excludes(args);
+  declare_salt(*verb, arguments->salt);
+  verb->add_option("-o,--out", arguments->out,
+                   "file for the commitment and its salt, readable only by you; the salt is new "
+                   "unless you give one")
+      ->type_name("FILE");
+  commands.push_back({verb, [arguments](Session&) {
+                        return files_of_commit(*arguments).run([&arguments] {
+                          return commit_to_arguments(*arguments);
+                        });
+                      }});
+}
+
+}  // namespace vcp::cli

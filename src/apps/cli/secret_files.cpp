@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/secret_files.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+
+#include "cli/file_kinds.hpp"
+#include "cli/output_file.hpp"
+#include "vcp/base/text.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMaxSecretBytes = std::size_t{64} << 20;
+
+/// Makes commands that run side by side take turns in the folder of a file, for as long as they
+/// write a few small files. Does nothing on a file system that cannot lock folders.
+class FolderTurn {
+ public:
+  explicit FolderTurn(const fs::path& file)
+      : descriptor_(::open(file.has_parent_path() ? file.parent_path().c_str() : ".",
+                           O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
+    // A script may hold this lock itself while it runs vcp, so the wait has a limit.
+    constexpr int kAttempts = 500;
+    constexpr useconds_t kPauseMicroseconds = 20'000;
+    for (int i = 0; i < kAttempts; ++i) {
+      if (::flock(descriptor_, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
+      ::usleep(kPauseMicroseconds);
+    }
+  }
+  ~FolderTurn() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+  }
+  FolderTurn(const FolderTurn&) = delete;
+  FolderTurn& operator=(const FolderTurn&) = delete;
+
+ private:
+  int descriptor_;
+};
+
+Result<> restrict_to_owner(const std::string& path) {
+  std::error_code error;
+  if (is_regular_argument(path)) {
+    fs::permissions(path, fs::perms::owner_read | fs::perms::owner_write, error);
+  }
+  if (!error) return {};
+  return fail(Code::io, path + " cannot be made readable only by you: " + error.message());
+}
+
+/// Whether writing `bytes` could destroy a salt. A file that cannot be read may have one.
+bool would_lose_salt(const std::string& path, std::string_view bytes) {
+  if (!is_regular_argument(path)) return false;
+  const auto earlier = read_text_file(path, kMaxSecretBytes);
+  return !earlier || (*earlier != bytes && earlier->contains("\"salt\""));
+}
+
+/// Renames the files that exist, the secret first, and returns their new stem.
+Result<std::string> set_aside(const std::string& stem, const std::vector<FileContent>& files) {
+  std::string kept;
+  const auto is_taken = [&kept](const FileContent& file) {
+    std::error_code ignored;
+    return fs::exists(fs::symlink_status(kept + file.ending, ignored));
+  };
+  for (std::size_t number = 1; kept.empty() || std::ranges::any_of(files, is_taken); ++number) {
+    kept = stem + "." + std::to_string(number);
+  }
+  for (const FileContent& file : files) {
+    std::error_code error;
+    if (is_regular_argument(stem + file.ending))
+      fs::rename(stem + file.ending, kept + file.ending, error);
+    if (!error) continue;
+    return fail(Code::io, stem + file.ending + " cannot be renamed to " + kept + file.ending +
+                              ": " + error.message());
+  }
+  return kept;
+}
+
+}  // namespace
+
+Result<> write_secret(const std::string& path, std::string_view bytes) {
+  // write_file() gives the new file the mode of the one that it replaces.
+  const Result<> restricted = restrict_to_owner(path);
+  return restricted ? write_file(path, bytes, 0600) : restricted;
+}
+
+Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
+                            const std::vector<FileContent>& others) {
+  const FolderTurn turn(stem);
+  if (would_lose_salt(stem + secret.ending, secret.bytes)) {
+    std::vector<FileContent> files{secret};
+    files.insert(files.end(), others.begin(), others.end());
+    const auto kept = set_aside(stem, files);
+    if (!kept) return std::unexpected(kept.error());
+    // Somebody else's file keeps the mode that its owner gave it.
+    static_cast<void>(restrict_to_owner(*kept + secret.ending));
+    std::cerr << "vcp: the earlier salt is kept in " << *kept << secret.ending << '\n';
+  }
+  Result<> written = write_secret(stem + secret.ending, secret.bytes);
+  for (const FileContent& file : others) {
+    if (written) written = write_file(stem + file.ending, file.bytes, 0666);
+  }
+  return written;
+}
+
+}  // namespace vcp::cli
