@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "deadline.hpp"
+#include "report_log.hpp"
 #include "vcp/circom/witness.hpp"
 
 namespace vcp::agent {
@@ -115,7 +116,8 @@ Report Proofs::prove(const Job& job, Report report) {
   report.public_signals = on_one_line(zk::to_snarkjs_json(proven->signals));
   if (job.lease.proof_only()) {
     report.output = report.public_signals;
-    report.log = witness->log;
+    set_log(report,
+            {.text = witness->log, .cut_at = witness->log_cut_at, .omitted = witness->log_omitted});
     report.gas_used = witness->gas_used;
   }
   report.execution_time += std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - start);

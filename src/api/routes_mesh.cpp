@@ -231,8 +231,9 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .tag = "Tasks",
        .summary = "What a program writes to standard error, as it writes it",
        .detail = "Server-sent events: `log` with `{from, text}`, the next part and the byte it "
-                 "starts at, and at the end `end` with `{status}`. 429 if too many logs are being "
-                 "followed.",
+                 "starts at, and at the end `end` with `{status}`. Of a long log, the part behind "
+                 "the cut has `omitted_bytes`, and `end` has `log_truncated`. 429 if too many logs "
+                 "are being followed.",
        .query = {"from", "for"}},
       {.method = Method::get,
        .pattern = "/api/v1/tasks/{id}/receipt",

@@ -238,7 +238,8 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
   Submission again{.spec = without_call(*task.spec),
                    .wasm_module = {},
                    .input_blob = {},
-                   .keeps_private = task.spec->is_private()};
+                   .keeps_private = task.spec->is_private(),
+                   .salt = given_salt(*task.spec)};
   const mesh::Payload& input = task.spec->input;
   if (input.content && api.views().blobs.find(task.spec->owner, *input.content)) {
     again.input_blob = *input.content;

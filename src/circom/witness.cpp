@@ -9,6 +9,7 @@
 
 #include "inputs.hpp"
 #include "signal_table.hpp"
+#include "vcp/base/kept_log.hpp"
 #include "vcp/base/text.hpp"
 #include "vcp/wasm/constant.hpp"
 #include "vcp/wasm/session.hpp"
@@ -76,8 +77,8 @@ class Calculation {
   Calculation(const wasm::CompiledModule& module, const wasm::CallLimits& limits,
               const std::stop_token& stop)
       : info_(module.info()),
-        log_bytes_(limits.log_bytes),
         witness_bytes_(limits.output_bytes),
+        log_(limits.log_bytes),
         session_(module, limits, stop, host_functions()) {}
 
   Result<Witness> run(std::string_view inputs, const std::stop_token& stop) {
@@ -173,8 +174,12 @@ class Calculation {
       values.append(value.data(), value.size());
     }
     const wasm::Outcome outcome = session_.finish();
-    return Witness{
-        .wtns = zk::to_wtns(values), .log = std::move(log_), .gas_used = outcome.gas_used};
+    KeptLog log = std::move(log_).take();
+    return Witness{.wtns = zk::to_wtns(values),
+                   .log = std::move(log.text),
+                   .log_cut_at = log.cut_at,
+                   .log_omitted = log.omitted,
+                   .gas_used = outcome.gas_used};
   }
 
   std::unexpected<Error> failure() {
@@ -230,8 +235,9 @@ class Calculation {
   }
 
   void log_part(std::string_view text, bool end_of_line) {
-    if (!end_of_line && !log_.empty() && !log_.ends_with('\n')) append(log_, " ", log_bytes_);
-    append(log_, text, log_bytes_);
+    if (!end_of_line && in_log_line_) log_.append(" ");
+    log_.append(text);
+    if (!text.empty()) in_log_line_ = !text.ends_with('\n');
   }
 
   static void append(std::string& to, std::string_view text, std::size_t limit) {
@@ -239,9 +245,9 @@ class Calculation {
   }
 
   const wasm::ModuleInfo& info_;
-  std::size_t log_bytes_;
   std::size_t witness_bytes_;
-  std::string log_;
+  LogBuffer log_;
+  bool in_log_line_ = false;
   std::string error_;
   bool stopped_ = false;
   std::uint32_t shared_ = 0;

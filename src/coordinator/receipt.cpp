@@ -67,7 +67,7 @@ void write_answers(json::Writer& writer, const Task& task) {
 /// Whether a rank was taken on fewer equal answers than a quorum asks for otherwise.
 bool accepted_adaptively(const Task& task) {
   const mesh::Verification& asked = task.verification();
-  if (asked.mode != VerificationMode::quorum || asked.referee) return false;
+  if (asked.mode != VerificationMode::quorum || asked.referee || task.rechecked) return false;
   std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
   for (const mesh::Answer& answer : task.answers) {
     if (answer.judgement == mesh::Judgement::accepted) ++votes[answer.lease.rank];
@@ -105,7 +105,11 @@ void write_verification(json::Writer& writer, const Task& task) {
   if (held.mode == VerificationMode::recheck) {
     writer.member("probability", to_text(held.probability)).member("rechecked", task.rechecked);
   }
-  if (held.referee) writer.member("rechecked", task.rechecked).member("referee", true);
+  // A quorum without a referee can have reused the result of one with a referee.
+  if (held.referee || (held.mode == VerificationMode::quorum && task.rechecked)) {
+    writer.member("rechecked", task.rechecked);
+  }
+  if (held.referee) writer.member("referee", true);
   if (held.proof) writer.member("proof_id", task.evidence()->id.text());
   if (held.proof && held.proof->call && held.proof->files) {
     writer.member("proving_key_sha256", held.proof->files->proving_key.text());

@@ -74,7 +74,7 @@ bool gives_up(const Task& task, const Error& failure, unsigned failures) {
   return task.recheck && (failure.code == Code::too_large || failures >= most);
 }
 
-/// The answers to all ranks as one: their outputs in the order of ranks, gas and logs added up.
+/// The answers to all ranks as one: their outputs in the order of ranks, and their gas added up.
 Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
   const std::uint32_t ranks = task.spec->requirements.min_nodes;
   auto writer = contents.create();

@@ -70,6 +70,15 @@ TEST(WitnessCalculator, ThatTrapsIsReported) {
   EXPECT_THAT(refusal(Calculator{.set = "unreachable"}), HasSubstr("the calculator trapped"));
 }
 
+TEST(WitnessCalculator, ALongLogLosesItsMiddle) {
+  const Calculator calculator{.set = "(call $show) (call $show) (call $show)"};
+  const auto witness = run(calculator, R"({"a": 5})", {.log_bytes = 2});
+  ASSERT_TRUE(witness) << witness.error().message;
+  EXPECT_EQ(witness->log, "55");
+  EXPECT_EQ(witness->log_cut_at, 1U);
+  EXPECT_EQ(witness->log_omitted, 3U);
+}
+
 TEST(WitnessCalculator, WithAMessageWithoutEndRunsOutOfGas) {
   const Calculator calculator{.set = "(call $error)", .message = "(i32.const 65)"};
   EXPECT_EQ(run(calculator).error().code, Code::too_large);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <stop_token>
@@ -31,7 +32,9 @@ namespace vcp::circom {
 
 struct Witness {
   std::string wtns;  ///< byte for byte as snarkjs writes it
-  std::string log;   ///< the output of log() in the circuit, truncated to its limit
+  std::string log;   ///< the output of log() in the circuit; its start and end if it is too long
+  std::size_t log_cut_at = 0;     ///< The bytes of `log` before the missing middle.
+  std::uint64_t log_omitted = 0;  ///< The size of that middle; 0 if the log is whole.
   std::uint64_t gas_used = 0;
 };
 

@@ -53,7 +53,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   if (as_json) {
     if (auto printed = print(*ended + "\n"); !printed) return printed;
   } else if (has_result) {
-    std::cerr << log.next(text_at(*result, "log")) << std::flush;
+    std::cerr << log.next(shown_log(*task)) << std::flush;
     if (completed || reason == "exit_code") {
       if (const auto written = write_output(session, *task); !written) {
         return fail(written.error().code, written.error().message + "; `vcp tasks output " +

@@ -14,6 +14,7 @@
 #include "cli/secret_files.hpp"
 #include "vcp/base/cgroup.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/kept_log.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/circom/witness.hpp"
 #include "vcp/wasm/cache.hpp"
@@ -104,7 +105,8 @@ Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerPr
                                 .time = std::chrono::seconds(arguments.seconds)};
   const auto witness = circom::calculate_witness(**calculator, *inputs, limits);
   if (!witness) return std::unexpected(witness.error());
-  std::cerr << witness->log;
+  std::cerr << with_cut_shown(
+      {.text = witness->log, .cut_at = witness->log_cut_at, .omitted = witness->log_omitted});
   if (auto written = write_secret(arguments.wtns, witness->wtns); !written) {
     return std::unexpected(std::move(written.error()));
   }
