@@ -3,7 +3,8 @@
 
 from .answers import Answer, Event, NodeInfo, TaskInfo
 from .blocking import Function, Mesh, Sets, Task
-from .errors import ApiError, MeshError, ReceiptError, TaskFailed, Unreachable
+from .checks.check import ReceiptCheck
+from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
 from .mesh import AsyncMesh
 from .receipts import Receipt
@@ -21,8 +22,10 @@ __all__ = [
     "Function",
     "Mesh",
     "MeshError",
+    "MeshWarning",
     "NodeInfo",
     "Receipt",
+    "ReceiptCheck",
     "ReceiptError",
     "SetInfo",
     "Sets",

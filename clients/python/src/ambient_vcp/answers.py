@@ -9,6 +9,10 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
+from .checks.basics import entry
+from .claims import Request
+from .errors import WrongFile, warn
+from .logs import with_cut_shown
 from .receipts import Receipt
 from .tables import Row
 
@@ -25,6 +29,9 @@ class TaskInfo(Row):
     status: str
     nodes: tuple[str, ...]
     data: dict[str, Any] = field(repr=False)
+    # What this client remembers: its request, and the id that it began to wait for.
+    _request: Request | None = field(default=None, repr=False, compare=False)
+    _first_id: str | None = field(default=None, repr=False, compare=False)
 
     @staticmethod
     def read(data: dict[str, Any]) -> TaskInfo:
@@ -57,8 +64,16 @@ class TaskInfo(Row):
 
     @property
     def log(self) -> str:
-        """The program's standard error."""
-        return (self.data.get("result") or {}).get("log") or ""
+        """The program's standard error. Of a long one, only the start and the end are kept."""
+        result = self.data.get("result") or {}
+        if result.get("log") and result.get("log_truncated"):
+            warn("a log was too long and is incomplete; `shown_log` shows where it was cut")
+        return result.get("log") or ""
+
+    @property
+    def shown_log(self) -> str:
+        """The log for people to read, with a line in the place of what was omitted."""
+        return with_cut_shown(self.data.get("result") or {})
 
     def cells(self) -> dict[str, object]:
         return {
@@ -79,6 +94,7 @@ class Answer(Row):
     task: TaskInfo
     _fetch: Callable[[Answer], Receipt] | None = field(default=None, repr=False, compare=False)
     _file: Callable[[Answer, str], Content] | None = field(default=None, repr=False, compare=False)
+    _files_read: dict[str, Any] = field(default_factory=dict, repr=False, compare=False)
 
     @staticmethod
     def read(
@@ -101,6 +117,11 @@ class Answer(Row):
         return self.task.log
 
     @property
+    def shown_log(self) -> str:
+        """The log for people to read, with a line in the place of what was omitted."""
+        return self.task.shown_log
+
+    @property
     def listed_files(self) -> list[dict[str, Any]]:
         """The `path`, `size` and `sha256` of each file that the program left below `/out`."""
         files: list[dict[str, Any]] = self.task.data["result"].get("files", [])
@@ -108,8 +129,8 @@ class Answer(Row):
 
     @property
     def files(self) -> Mapping[str, Content]:
-        """These files by their paths, each fetched when it is read. Of an AsyncMesh, take
-        `await mesh.file(answer, path)`."""
+        """These files by their paths, each fetched and compared with its hash when it is read.
+        With an AsyncMesh, use `await mesh.file(answer, path)`."""
         if self._file is None:
             raise TypeError("this answer is an AsyncMesh's: await mesh.file(answer, path)")
         return _Files(self, self._file)
@@ -121,6 +142,12 @@ class Answer(Row):
         if self._fetch is None:
             raise TypeError("this answer is an AsyncMesh's: await mesh.receipt(answer)")
         return self._fetch(self)
+
+    def _check_file(self, listed: dict[str, Any] | None, found: dict[str, Any]) -> None:
+        """Raises WrongFile unless a file that was read is as listed. Notes it for the receipt."""
+        if listed is None or entry(listed) != found:
+            raise WrongFile(f"{found['path']} did not come as the program left it")
+        self._files_read[found["path"]] = found
 
     def cells(self) -> dict[str, object]:
         return {**self.task.cells(), "answer": self.bytes[:2000].decode(errors="replace")}

@@ -6,13 +6,15 @@ from __future__ import annotations
 import atexit
 import concurrent.futures
 import functools
+import os
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from types import TracebackType
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 
-from .answers import TaskInfo
+from .answers import Answer, TaskInfo
 from .loop import Loop, pass_on
 from .mesh import AsyncMesh
+from .receipts import Receipt
 from .sets import AsyncSets, SetInfo
 from .submission import Program
 from .tables import Table
@@ -159,8 +161,18 @@ class Mesh:
         ca_file: str | None = None,
         log_key: str | None = None,
         python: Program | None = None,
+        witnesses: str | os.PathLike[str] | None = None,
+        required_witnesses: int | None = None,
     ) -> None:
-        self._mesh = AsyncMesh(server, token, ca_file=ca_file, log_key=log_key, python=python)
+        self._mesh = AsyncMesh(
+            server,
+            token,
+            ca_file=ca_file,
+            log_key=log_key,
+            python=python,
+            witnesses=witnesses,
+            required_witnesses=required_witnesses,
+        )
         self._loop = Loop()
         self._mesh.receipt_of = self.receipt
         self._mesh.file_of = self.file
@@ -202,12 +214,17 @@ class Mesh:
     task = _submitting(AsyncMesh.task)
     tasks = _blocking(AsyncMesh.tasks)
     nodes = _blocking(AsyncMesh.nodes)
-    receipt = _blocking(AsyncMesh.receipt)
     file = _blocking(AsyncMesh.file)
     save = _blocking(AsyncMesh.save)
     events = _streaming(AsyncMesh.events)
     log = _streaming(AsyncMesh.log)
     request = _blocking(AsyncMesh.request)
+
+    def receipt(self, /, answer: Answer | Task[Any]) -> Receipt:
+        """The receipt of an answer, or of a task, such as the call of a function. Also fetches the
+        receipts that it rests on, and waits a while for the required witnesses."""
+        own = answer._task if isinstance(answer, Task) else answer
+        return self._loop.run(self._mesh.receipt(own))
 
     @overload
     def function(self, function: Callable[P, T], /) -> Function[P, T]: ...
@@ -219,7 +236,7 @@ class Mesh:
 
     def function(self, function: Any = None, /, *, time_limit: int = 3600, **options: Any) -> Any:
         """A decorator that runs a function on nodes: see Function. `time_limit` and `options`
-        are as for `run`."""
+        are as for `run`. With `exact=True`, results keep their tuples and dictionary keys."""
         if function is None:
             return lambda function: Function(self, function, time_limit, options)
         return Function(self, function, time_limit, options)
@@ -238,6 +255,7 @@ class Function(Generic[P, T]):
     ) -> None:
         self._loop = mesh._loop
         self._function = mesh._mesh.function(time_limit=time_limit, **options)(function)
+        self._function._stand_in = self
         functools.update_wrapper(self, function)
 
     def __call__(self, *args: P.args, **options: P.kwargs) -> T:

@@ -3,12 +3,25 @@
 
 from __future__ import annotations
 
+import warnings
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from .answers import TaskInfo
 
 CLOSED = "the mesh was closed"
+
+_WARNED: dict[Any, Any] = {}
+
+
+class MeshWarning(UserWarning):
+    """Something was read in a way that may not be what was meant."""
+
+
+def warn(message: str) -> None:
+    """Issues a MeshWarning, by default once for each message. It names no line, because most arise
+    in the background thread, far from the user's call."""
+    warnings.warn_explicit(message, MeshWarning, "ambient_vcp", 0, "ambient_vcp", _WARNED)
 
 
 class MeshError(Exception):
@@ -36,14 +49,27 @@ class ApiError(MeshError):
 
 
 class ReceiptError(MeshError):
-    """A receipt is invalid, or belongs to another task or answer."""
+    """A receipt is invalid, or differs from what was asked for or received. `failed` is the name
+    of the step that failed, such as "output_files"."""
+
+    def __init__(self, message: str = "", failed: str | None = None) -> None:
+        super().__init__(message)
+        self.failed = failed
+
+
+class WrongFile(ReceiptError, OSError):
+    """A file that was fetched is not the one that the task's result lists."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, "file_contents")
 
 
 class TaskFailed(MeshError):
     """A task failed.
 
     `reason` is one word, such as "trap". `nodes` are those that ran the task, `log` is the
-    program's standard error, and `task` is the task's final state.
+    program's standard error, and `task` is the task's final state. The message ends with the log,
+    and shows where a long one was cut.
     """
 
     def __init__(self, task: TaskInfo) -> None:
@@ -51,9 +77,9 @@ class TaskFailed(MeshError):
         self.reason = task.reason
         tried = (task.data.get("failure") or {}).get("attempts") or []
         self.nodes = task.nodes or tuple(dict.fromkeys(attempt["node_id"] for attempt in tried))
-        self.log = task.log
+        self.log: str = (task.data.get("result") or {}).get("log") or ""
         where = f" on {', '.join(self.nodes)}" if self.nodes else ""
-        said = f"\n{task.log.rstrip()}" if task.log else ""
+        said = f"\n{task.shown_log.rstrip()}" if self.log else ""
         super().__init__(f"task {task.id} {task.status}{where}: {task.detail or task.reason}{said}")
 
     def __reduce__(self) -> tuple[type[TaskFailed], tuple[TaskInfo]]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Files that programs are given, and where those that they leave go."""
+"""Lists the files that a program is given."""
 
 from __future__ import annotations
 
@@ -8,38 +8,84 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from .submission import Input
+from .arguments import names_a_file
+from .errors import warn
+from .result_folder import RECORD
+from .submission import Input, read_input
 
-# By name, or by where they are here; or as the API has them.
-Files = Mapping[str, Input] | Iterable[str | os.PathLike[str] | dict[str, Any]]
+MAX_FOLDERS = 100_000  # Links can make a small tree arbitrarily large.
+MEMBERS = {"path", "text", "base64", "blob_id", "from", "from_path"}  # of a file in the API
+
+LocalPath = str | os.PathLike[str]
+File = tuple[str, Input] | dict[str, Any]  # by its name and content, or as the API has it
+Files = LocalPath | Mapping[str, Input] | Iterable[LocalPath | File]
 
 
-def listed(files: Files) -> Iterator[tuple[str, Input] | dict[str, Any]]:
-    """Every file with the path at which the program finds it; of a folder all that are in it."""
-    for file in files.items() if isinstance(files, Mapping) else files:
+def listed(files: Files) -> Iterator[File]:
+    """Yields every file with the path at which the program finds it, and all files of folders."""
+    for file in _named(files):
         if isinstance(file, dict):
             yield file
             continue
-        name, given = file if isinstance(file, tuple) else (_name_of(file), Path(file))
-        if not isinstance(given, os.PathLike) or not Path(given).is_dir():
-            yield name, given
+        name, given = file
+        if isinstance(given, os.PathLike) and Path(given).is_dir():
+            for path in _files_in(Path(given)):
+                yield str(PurePosixPath(name, path.relative_to(given).as_posix())), path
             continue
-        for path in sorted(path for path in Path(given).rglob("*") if path.is_file()):
-            yield str(PurePosixPath(name, path.relative_to(given).as_posix())), path
+        if names_a_file(given):
+            warn(f"the file {name} gets the text {given!r}; use Path({given!r}) for that file")
+        yield name, given
 
 
-def _name_of(path: str | os.PathLike[str]) -> str:
-    """A relative path stays what it is; of any other the last name counts."""
+def repeatable(files: Files) -> list[File]:
+    """The same files in a form that can be listed many times, unlike generators and open files."""
+    return [
+        (file[0], read_input(file[1]))
+        if isinstance(file, tuple) and hasattr(file[1], "read")
+        else file
+        for file in _named(files)
+    ]
+
+
+def _named(files: Files) -> Iterator[File]:
+    if isinstance(files, (str, os.PathLike)):
+        files = [files]
+    if isinstance(files, Mapping):
+        if "path" in files and len(files) > 1 and files.keys() <= MEMBERS:
+            warn(f"files names the files {', '.join(files)}; put the API's form into a list")
+        yield from files.items()
+        return
+    for file in files:
+        if file == "":
+            raise ValueError('files has an empty path; write "." for the current folder')
+        yield file if isinstance(file, (dict, tuple)) else (_name_of(file), Path(file))
+
+
+def _name_of(path: LocalPath) -> str:
+    """A relative path keeps its folders. Any other is reduced to its last name."""
     normal = Path(os.path.normpath(path))
     inside = not normal.is_absolute() and normal.parts[:1] != ("..",)
     return normal.as_posix() if inside else Path(os.path.abspath(path)).name
 
 
-def place_in(folder: str | os.PathLike[str], path: str) -> Path:
-    """Where a file that a program left goes. Its folders are made."""
-    parts = path.split("/")
-    if any(part in ("", ".", "..") or os.sep in part for part in parts):
-        raise ValueError(f"{path!r} leaves its folder")
-    place = Path(folder, *parts)
-    place.parent.mkdir(parents=True, exist_ok=True)
-    return place
+def _files_in(top: Path) -> list[Path]:
+    """The files below a folder, also behind links. Warns of everything that it leaves out."""
+    files: list[Path] = []
+    folders = [(top, [top.resolve()])]  # each with the real paths of the folders that led to it
+    for folder, way in folders:
+        for path in folder.iterdir():
+            if path.is_file():
+                if path.name != RECORD:
+                    files.append(path)
+            elif not path.is_dir():
+                what = "neither a file nor a folder" if path.exists() else "a broken link"
+                warn(f"{path} is not sent: it is {what}")
+            elif any(passed.is_relative_to(path.resolve()) for passed in way):
+                warn(f"{path} is not sent: it is a link to a folder that contains it")
+            else:
+                folders.append((path, [*way, path.resolve()]))
+        if len(folders) > MAX_FOLDERS:
+            raise ValueError(f"{top} has more than {MAX_FOLDERS} folders, counting linked ones")
+    if not files:
+        warn(f"{top} is not sent: it has no files")
+    return sorted(files)

@@ -3,30 +3,32 @@
 
 from __future__ import annotations
 
-import builtins
-import dis
+import ast
 import functools
-import inspect
+import re
 import sys
-import textwrap
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
-from types import CodeType, FunctionType, ModuleType
+from types import CodeType, FunctionType
 from typing import Any, Generic, ParamSpec, TypeVar
 
 from . import guest
 from .answers import Answer, TaskInfo
+from .arguments import side_by_side, warn_of_replicates
+from .errors import warn
+from .files import repeatable
+from .function_names import Globals, Usage
+from .function_source import Source, refusal
 from .progress import length
 from .submission import Prepared, submission
 from .waiting import AsyncTask
 from .work import Stream, Work
 
-LOADS = {"LOAD_GLOBAL", "LOAD_NAME", "LOAD_FROM_DICT_OR_GLOBALS"}
-STORES = {"STORE_GLOBAL", "STORE_NAME"}
-
 # What the interpreter is started with.
 ARGUMENTS = ("-c", Path(guest.__file__).read_text(encoding="utf-8"))
+
+# The last line of a log, if the result changed on its way. A node may write anything there.
+CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -38,10 +40,15 @@ class AsyncFunction(Generic[P, T]):
     def __init__(
         self, work: Work, function: Callable[P, T], time_limit: int, options: dict[str, Any]
     ) -> None:
-        self._work = work
-        self._code = Code.of(function)
+        self._source = Source.of(function)
         self._time_limit = time_limit
-        self._options = options
+        self._options = {**options}
+        self._exact = bool(self._options.pop("exact", False))
+        if options.get("files") is not None:
+            self._options["files"] = repeatable(options["files"])
+        self._work = work
+        self._stand_in: object = self
+        _definition(self._source, None)  # Refuses the function early, if possible.
         functools.update_wrapper(self, function)
 
     async def __call__(self, *args: P.args, **options: P.kwargs) -> T:
@@ -49,108 +56,112 @@ class AsyncFunction(Generic[P, T]):
 
     async def submit(self, *args: P.args, **options: P.kwargs) -> AsyncTask[T]:
         """Calls the function without waiting for its result."""
-        module, terms = await self._ready()
-        [task] = await self._work.submit([self._task(module, terms, args, options)], _result)
+        prepare = await self._preparer()
+        [task] = await self._work.submit([prepare(args, options)], self._result)
         return task
 
     def map(self, *each: Iterable[Any], progress: bool | None = None, **same: Any) -> Stream[T]:
         """Calls the function for each item, like the built-in `map`. `same` are keyword
         arguments for all calls."""
+        code = self._source.code
+        if not each:
+            raise TypeError("map needs at least one iterable")
+        parameters = code.co_varnames[len(each) : code.co_argcount + code.co_kwonlyargcount]
+        if progress is not None and "progress" in parameters:
+            warn(f"map takes `progress` for its progress bar, so {code.co_name} does not get it")
 
         async def tasks() -> Iterator[Prepared]:
-            module, terms = await self._ready()
-            return (self._task(module, terms, args, same) for args in zip(*each, strict=False))
+            prepare = await self._preparer()
+            rows = side_by_side({f"iterable {i + 1}": one for i, one in enumerate(each)})
+            return (prepare(args, same) for args in warn_of_replicates(rows, self._options))
 
-        return self._work.answers(tasks, _result, length(each), progress)
+        return self._work.answers(tasks, self._result, length(each), progress)
 
-    async def _ready(self) -> tuple[str, dict[str, Any]]:
-        """The interpreter, and the options of every call."""
-        return await self._work.interpreter(), await self._work.with_files(self._options)
+    async def _preparer(self) -> Callable[[tuple[Any, ...], dict[str, Any]], Prepared]:
+        """Returns what turns arguments into a task. Global names are looked up again, because the
+        rest of the file may have defined them since the decorator ran."""
+        definition = {**_definition(self._source, self._stand_in), "exact": self._exact}
+        name = self._source.function.__name__
+        module = await self._work.interpreter()
+        terms = await self._work.with_files(self._options)
 
-    def _task(
-        self, module: str, terms: dict[str, Any], args: tuple[Any, ...], options: dict[str, Any]
-    ) -> Prepared:
-        body = submission(module, None, ARGUMENTS, self._time_limit, terms)
-        return body, self._code.call(args, options)
+        def prepare(args: tuple[Any, ...], options: dict[str, Any]) -> Prepared:
+            try:
+                call, changes = guest.pack({**definition, "args": [*args], "options": options})
+            except TypeError as error:
+                raise TypeError(f"an argument of {name} cannot travel: {error}") from None
+            for change in changes:
+                warn(f"an argument of {name} contains {change}")
+            return submission(module, None, ARGUMENTS, self._time_limit, terms), call
+
+        return prepare
+
+    def _result(self, task: TaskInfo) -> Any:
+        if changes := CHANGES.search(task.shown_log):
+            hint = "" if self._exact else "; @mesh.function(exact=True) keeps tuples and keys"
+            warn(f"the result of {self._source.function.__name__} contains {changes[1]}{hint}")
+        return guest.unpack(Answer.read(task).bytes)
 
 
-def _result(task: TaskInfo) -> Any:
-    return guest.unpack(Answer.read(task).bytes)
+def _definition(source: Source, stand_in: object | None) -> dict[str, Any]:
+    """Everything that `guest.define` needs."""
+    function = source.function
+    defaults, expressions = _defaults(source)
+    usage = _usage(source.code, tuple(expressions.values()))
+    return {
+        "source": source.text,
+        "file": Path(function.__code__.co_filename).name,  # Its folder is nobody's business.
+        "line": source.line,
+        "name": source.code.co_name,
+        "module": function.__globals__.get("__name__", "__main__"),
+        "flags": source.flags,
+        "optimize": sys.flags.optimize,
+        "defaults": defaults,
+        "expressions": expressions,
+        **vars(Globals.of(function, usage, stand_in)),
+    }
 
 
-@dataclass(frozen=True)
-class Code:
-    """A function's source code, and its imports from the standard library."""
+@functools.lru_cache(maxsize=256)
+def _usage(code: CodeType, expressions: tuple[str, ...]) -> Usage:
+    return Usage.of([code, *(compile(text, "<default>", "eval") for text in expressions)])
 
-    source: str
-    file: str
-    line: int
-    name: str
-    imports: dict[str, tuple[str, str | None]]
 
-    @staticmethod
-    def of(function: Callable[..., Any]) -> Code:
-        """Raises TypeError with the reason if the function cannot be sent."""
-        name = getattr(function, "__name__", repr(function))
-        if not isinstance(function, FunctionType) or name == "<lambda>":
-            raise TypeError(f"{name} cannot travel: only functions made with def can")
-        if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
-            raise TypeError(f"{name} cannot travel: it does not simply return its result")
-        if free := function.__code__.co_freevars:
-            raise TypeError(
-                f"{name} cannot travel: it uses {', '.join(free)} of the function around it; "
-                "pass that as an argument"
+def _defaults(source: Source) -> tuple[dict[str, Any], dict[str, str]]:
+    """Splits the default values into those that are sent, and those that a node has to evaluate
+    again, with their source code."""
+    function, code = source.function, source.function.__code__
+    positional = reversed(code.co_varnames[: code.co_argcount])
+    values = dict(zip(positional, reversed(function.__defaults__ or ()), strict=False))
+    sent, expressions = {}, {}
+    for name, value in {**values, **(function.__kwdefaults__ or {})}.items():
+        if _is_sent_unchanged(value):
+            sent[name] = value
+            continue
+        if name not in source.defaults:
+            raise refusal(function, f"the default of {name} is neither JSON nor bytes")
+        expressions[name] = ast.unparse(source.defaults[name])
+        if not _evaluates_to(value, source.defaults[name], function):
+            warn(
+                f"the default of {name} in {function.__name__} cannot be sent, so a node "
+                f"evaluates {expressions[name]} again and may get another value"
             )
-        try:
-            written, first = inspect.getsourcelines(function)
-        except OSError as error:
-            raise TypeError(f"{name} cannot travel: its source cannot be read") from error
-        lines = textwrap.dedent("".join(written)).splitlines(keepends=True)
-        start = next(i for i, line in enumerate(lines) if line.startswith("def "))
-        source = "".join(lines[start:])
-        code = compile(source, name, "exec", guest.ANNOTATIONS, dont_inherit=True)
-        used = set(_names(code)) - {name}
-        imports = {each: _import_of(name, each, function) for each in sorted(used)}
-        file = Path(function.__code__.co_filename).name  # where it is here is nobody's business
-        return Code(source, file, max(first, 1) + start, name, imports)
-
-    def call(self, args: tuple[Any, ...], options: dict[str, Any]) -> bytes:
-        """The input of a task that calls the function."""
-        try:
-            return guest.pack({**vars(self), "args": args, "options": options})
-        except TypeError as error:
-            raise TypeError(f"an argument of {self.name} cannot travel: {error}") from None
+    return sent, expressions
 
 
-def _names(code: CodeType) -> Iterator[str]:
-    """The global names that the function uses, except built-in ones."""
-    steps = list(dis.get_instructions(code))
-    own = {step.argval for step in steps if step.opname in STORES} | vars(builtins).keys()
-    yield from (
-        step.argval
-        for step in steps
-        if step.opname in LOADS and step.argval not in own and not step.argval.startswith("__")
-    )
-    for part in code.co_consts:
-        if isinstance(part, CodeType):
-            yield from _names(part)
+def _is_sent_unchanged(value: object) -> bool:
+    try:
+        return not guest.pack(value)[1]
+    except TypeError:
+        return False
 
 
-def _import_of(function: str, name: str, of: FunctionType) -> tuple[str, str | None]:
-    """The import statement for a name in the module of the function."""
-    value = of.__globals__.get(name)
-    module, member = getattr(value, "__module__", None), getattr(value, "__name__", None)
-    if isinstance(value, ModuleType):
-        module, member = value.__name__, None
-    elif member is None or getattr(sys.modules.get(str(module)), member, None) is not value:
-        module = None
-    if not isinstance(module, str) or module == of.__module__:
-        raise TypeError(
-            f"{function} cannot travel: it uses {name}, which is defined outside of it; "
-            "pass that as an argument or define it inside"
-        )
-    if module.partition(".")[0] not in sys.stdlib_module_names:
-        raise TypeError(
-            f"{function} cannot travel: it uses {module}, and nodes have the standard library only"
-        )
-    return module, member
+def _evaluates_to(value: object, expression: ast.expr, function: FunctionType) -> bool:
+    """Whether an expression is known to give a value. Calls are not tried: they may have
+    effects."""
+    if any(isinstance(part, ast.Call) for part in ast.walk(expression)):
+        return False
+    try:
+        return bool(eval(ast.unparse(expression), function.__globals__) == value)
+    except Exception:  # It may use local variables that are gone.
+        return False

@@ -16,19 +16,23 @@ from collections.abc import (
 )
 from contextlib import aclosing
 from hashlib import sha256
-from itertools import islice, repeat
+from itertools import islice
 from pathlib import Path
 from types import TracebackType
-from typing import Any, ParamSpec, TypeVar, overload
+from typing import IO, Any, ParamSpec, TypeVar, overload
 from urllib.parse import quote
 
 import httpx
 
 from .answers import Answer, Event, NodeInfo, TaskInfo
-from .files import place_in
+from .arguments import rows, warn_of_replicates
+from .checks.basics import described
 from .functions import AsyncFunction
+from .logs import LiveLog
 from .progress import length
+from .receipt_source import ReceiptSource, read_witnesses
 from .receipts import Receipt
+from .result_folder import ResultFolder, saved_path
 from .sets import AsyncSets
 from .submission import Input, Prepared, Program, submission
 from .tables import Table
@@ -54,6 +58,9 @@ class AsyncMesh:
     `ca_file` or VCP_CA_FILE is a PEM file of certificate authorities to trust in addition to the
     system's. `log_key` or VCP_LOG_KEY is the verifier key of the transparency log. `python` or
     VCP_PYTHON replaces the package's interpreter for functions.
+
+    `witnesses` are the keys of the log's witnesses, one per line, or a file with them. A receipt is
+    then valid only if `required_witnesses` of them, by default all, have cosigned its checkpoint.
     """
 
     def __init__(
@@ -64,11 +71,14 @@ class AsyncMesh:
         ca_file: str | None = None,
         log_key: str | None = None,
         python: Program | None = None,
+        witnesses: str | os.PathLike[str] | None = None,
+        required_witnesses: int | None = None,
     ) -> None:
+        trusted = read_witnesses(witnesses, required_witnesses)
         self._api = Api(server, token, ca_file)
         self._work = Work(self._api, python or os.environ.get("VCP_PYTHON"))
         self.sets = AsyncSets(self, self._work)
-        self._log_key = log_key or os.environ.get("VCP_LOG_KEY")
+        self._receipts = ReceiptSource(self._api, log_key or os.environ.get("VCP_LOG_KEY"), trusted)
         self.receipt_of: Callable[[Answer], Receipt] | None = None
         self.file_of: Callable[[Answer, str], bytes] | None = None
 
@@ -115,7 +125,8 @@ class AsyncMesh:
         the program's arguments or, with `function`, those of the exported function. `input` is
         standard input: bytes, text, a path or an open file. `time_limit` is in seconds. `options`
         are other members of a submission in the REST API; `files` can also be paths of files and
-        folders, or map names to contents. Interrupting this call cancels the task.
+        folders, or map names to contents, and `verify` names a mode of verification, such as
+        "refereed". Interrupting this call cancels the task.
         """
         task = await self.submit(
             program, *args, input=input, function=function, time_limit=time_limit, **options
@@ -149,7 +160,8 @@ class AsyncMesh:
         time_limit: int = 3600,
         **options: Any,
     ) -> list[AsyncTask[Answer]]:
-        """Submits a task for each pair of `args` and `inputs`, in batches."""
+        """Submits a task for each pair of `args` and `inputs`, in batches. An item of `args` is a
+        list of arguments, or a single one."""
         options = await self._work.with_files(options)
         bodies = self._bodies(
             await self.upload(program), args, inputs, function, time_limit, options
@@ -200,7 +212,7 @@ class AsyncMesh:
 
     def function(self, function: Any = None, /, *, time_limit: int = 3600, **options: Any) -> Any:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
-        `run`."""
+        `run`. With `exact=True`, results keep their tuples and dictionary keys."""
         if function is None:
             return lambda function: AsyncFunction(self._work, function, time_limit, options)
         return AsyncFunction(self._work, function, time_limit, options)
@@ -214,11 +226,7 @@ class AsyncMesh:
         time_limit: int,
         options: dict[str, Any],
     ) -> Iterator[Prepared]:
-        if args is None and inputs is None:
-            raise TypeError("needs args, inputs or both")
-        args = repeat(()) if args is None else args
-        inputs = repeat(None) if inputs is None else inputs
-        for each, input in zip(args, inputs, strict=False):
+        for each, input in warn_of_replicates(rows(args, inputs), options):
             yield submission(module, function, each, time_limit, options), input
 
     async def upload(self, /, program: Program) -> str:
@@ -248,39 +256,51 @@ class AsyncMesh:
         """The mesh's nodes, such as `nodes(status="online")`."""
         return Table([NodeInfo.read(item) async for item in self._items("/nodes", filters, limit)])
 
-    async def receipt(self, /, answer: Answer) -> Receipt:
-        """An answer's receipt in the public log."""
-        data = await self.request("GET", f"/tasks/{answer.task.id}/receipt")
-        if self._log_key is None:
-            key = await self.request("GET", "/log/key", base="")
-            self._log_key = key.text
-        return Receipt(data.json(), answer.task.id, answer.bytes, self._log_key)
+    async def receipt(self, /, answer: Answer | AsyncTask[Any]) -> Receipt:
+        """The receipt of an answer, or of a task, such as the call of a function. Also fetches the
+        receipts that it rests on, and waits a while for the required witnesses."""
+        if isinstance(answer, AsyncTask):
+            result = await asyncio.shield(answer)
+            assert answer._completed is not None
+            answer = result if isinstance(result, Answer) else Answer.read(answer._completed)
+        return await self._receipts.receipt(answer)
 
     async def file(self, /, answer: Answer, path: str) -> bytes:
-        """One of the files that the program left below `/out`."""
-        return (await self.request("GET", _path_of(answer, path))).content
+        """One of the files that the program left below `/out`. Raises ReceiptError if it does not
+        have the hash that the answer lists."""
+        content = (await self.request("GET", _path_of(answer, path))).content
+        listed = next((file for file in answer.listed_files if file["path"] == path), None)
+        answer._check_file(listed, {"path": path, **described(content)})
+        return content
 
-    async def save(self, /, answer: Answer, folder: str | os.PathLike[str]) -> list[Path]:
-        """Puts all of these files into a folder, and returns where they are."""
-        places = []
-        for file in answer.listed_files:
-            place = place_in(folder, file["path"])
-            unfinished = place.with_name(place.name + ".part")
-            hashed = sha256()
-            content = await self._api.open("GET", _path_of(answer, file["path"]))
-            try:
-                with unfinished.open("wb") as out:
-                    async for part in content.aiter_bytes():
-                        hashed.update(part)
-                        out.write(part)
-                if f"sha256:{hashed.hexdigest()}" != file["sha256"]:
-                    raise OSError(f"{file['path']} did not come as the program left it")
-                unfinished.replace(place)
-            finally:
-                unfinished.unlink(missing_ok=True)
-                await content.aclose()
-            places.append(place)
-        return places
+    async def save(
+        self, /, answer: Answer, folder: str | os.PathLike[str], *, keep_earlier: bool = False
+    ) -> list[Path]:
+        """Puts all of these files into a folder, and returns where they are.
+
+        Never writes through a link. Unless `keep_earlier` is set, removes the unchanged files that
+        an earlier process recorded saving there, and warns of all others.
+        """
+        results = ResultFolder.at(folder)
+        paths = [saved_path(file["path"]) for file in answer.listed_files]
+        for file, path in zip(answer.listed_files, paths, strict=True):
+            with results.writing(path, file["sha256"]) as out:
+                answer._check_file(file, await self._download(answer, file, out))
+        request = answer.task._request
+        results.finish(paths, request.digests() if request else (), keep_earlier)
+        return [Path(folder, path) for path in paths]
+
+    async def _download(
+        self, answer: Answer, file: dict[str, Any], out: IO[bytes]
+    ) -> dict[str, Any]:
+        """Writes a file to `out`, and describes what came. Stops if that is more than listed."""
+        hashed, size = sha256(), 0
+        async with aclosing(await self._api.open("GET", _path_of(answer, file["path"]))) as content:
+            async for part in content.aiter_bytes():
+                hashed.update(part)
+                if (size := size + out.write(part)) > file["size"]:
+                    break
+        return {"path": file["path"], "sha256": f"sha256:{hashed.hexdigest()}", "size": size}
 
     def events(self, /, *kinds: str, after: int | None = None) -> Stream[Event]:
         """Yields events as they happen, without end. `kinds` are "task", "node" and "round".
@@ -289,12 +309,15 @@ class AsyncMesh:
         return Stream(self._follow("/events", {"types": ",".join(kinds)} if kinds else {}, after))
 
     def log(self, /, task_id: str) -> Stream[str]:
-        """Yields what a task writes to standard error, as it writes it, until it has ended."""
+        """Yields what a task writes to standard error, as it writes it, until it has ended. A
+        line in brackets marks where a long log was cut, or where it starts again."""
 
         async def groups() -> AsyncGenerator[Sequence[str], None]:
+            log = LiveLog()
             async with aclosing(self._follow(f"/tasks/{task_id}/events", {})) as stream:
                 async for events in stream:
-                    yield [event.data["text"] for event in events if event.kind == "log"]
+                    texts = (log.text_of(event.kind, event.data) for event in events)
+                    yield [text for text in texts if text]
                     if any(event.kind == "end" for event in events):
                         return
 

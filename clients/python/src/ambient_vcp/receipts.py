@@ -1,25 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Receipts, and their verification against the public log.
-
-docs/transparency-log.md describes what is checked. Section numbers refer to RFC 9162.
-"""
+"""Receipts, with all that is needed to check them offline."""
 
 from __future__ import annotations
 
-import json
-from base64 import b64decode
-from collections.abc import Sequence
-from dataclasses import dataclass, field
-from hashlib import sha256
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from cryptography.exceptions import InvalidSignature
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
-
-from .errors import ReceiptError
+from . import claims
+from .checks.basics import Json, described, require, step, summary
+from .checks.chains import NEXT_SEGMENT
+from .checks.check import EXPECTED, Claims, ReceiptCheck, check_receipt
+from .checks.evidence import LOG, Witnesses, read_keys
+from .errors import warn
 from .tables import Row
 
-ED25519 = b"\1"
+
+@dataclass(frozen=True)
+class Context:
+    """What the client knows of a task, apart from its receipt."""
+
+    asked: Json = field(default_factory=dict)
+    task: Json | None = None  # the response that the answer was read from
+    files_read: Mapping[str, Json] = field(default_factory=dict)  # grows as the user reads
+    linked: Mapping[str, Json] = field(default_factory=dict)  # evidence by task id
+    witnesses: Witnesses = Witnesses()
+    key_from_server: bool = False
 
 
 @dataclass(frozen=True)
@@ -30,6 +36,7 @@ class Receipt(Row):
     task_id: str
     output: bytes = field(repr=False)
     keys: str = field(repr=False)
+    _context: Context = field(default_factory=Context, repr=False, compare=False)
 
     @property
     def record(self) -> dict[str, Any]:
@@ -39,29 +46,63 @@ class Receipt(Row):
         return record
 
     def verify(self, key: str | None = None) -> None:
-        """Raises ReceiptError unless this receipt belongs to its task and answer, and is in the
-        log.
+        """Like `check`, but returns nothing. Instead, it warns if a part of the request was not
+        compared, or if the result rests on one that is less well verified."""
+        found = self.check(key)
+        # A file that has not been read yet is compared with the checked list when it is read.
+        missing = {*EXPECTED, "commitment"}.intersection(found.not_compared) - {"file_contents"}
+        if missing:
+            warn(f"a receipt is valid, but was not compared in: {', '.join(sorted(missing))}")
+        if found.weakest != found.level:
+            warn(
+                f"the result of task {self.task_id} is {found.level}, but its weakest link is "
+                f"{found.weakest} (task {found.weakest_task})"
+            )
+
+    def check(self, key: str | None = None) -> ReceiptCheck:
+        """Raises ReceiptError unless this receipt is in the log, and matches what was asked for
+        and what was received. Returns the weakest link, and what could not be compared.
 
         `key` is the log's verifier key, or several, one per line. By default, uses the key of the
-        Mesh, or asks the coordinator for it.
+        Mesh, or the one that the coordinator names.
         """
-        try:
-            self._verify(_read_keys(key or self.keys))
-        except (KeyError, TypeError, ValueError) as error:
-            raise ReceiptError(f"the receipt cannot be read: {error!r}") from error
+        context = self._context
+        with step("task_id"):
+            require(self.record["task_id"] == self.task_id, "the receipt is of another task")
+        with step("output"):
+            is_own = self.record["output"] == described(self.output)
+            require(is_own, "the receipt is of another answer")
+        with step("evidence"):
+            keys = read_keys(key or self.keys, LOG)
+            known = self._claims()
+        found = check_receipt(self.data, keys, context.witnesses, context.linked, known)
+        if context.task is not None:
+            self._check_response(context.task)
+        return replace(found, key_from_server=context.key_from_server and not key)
 
-    def _verify(self, keys: dict[tuple[str, bytes], bytes]) -> None:
-        if self.record["task_id"] != self.task_id:
-            raise ReceiptError("the receipt is of another task")
-        if self.record["output"]["sha256"] != f"sha256:{sha256(self.output).hexdigest()}":
-            raise ReceiptError("the receipt is of another answer")
-        entry = sha256(canonical(self.record)).digest()
-        size, root = _open_checkpoint(self.data["checkpoint"], keys)
-        if size != self.data["tree_size"]:
-            raise ReceiptError("the checkpoint is of another size of the log")
-        proof = [b64decode(node, validate=True) for node in self.data["inclusion_proof"]]
-        if root_by_inclusion(entry, self.data["leaf_index"], size, proof) != root:
-            raise ReceiptError("the log does not have this receipt")
+    def _claims(self) -> Claims:
+        task, asked = self._context.task, {"task_id": self.task_id, **self._context.asked}
+        if task is None:
+            return Claims(asked, {}, {"output": described(self.output)})
+        received = {**claims.received(task), "file_contents": [*self._context.files_read.values()]}
+        return Claims(asked, claims.reported(task, self.record), received)
+
+    def _check_response(self, task: Json) -> None:
+        """Checks the rest of the response that users can read, which the shared rules leave out."""
+        record, result = self.record, task["result"]
+        with step("output"):
+            is_equal = result["output_sha256"] == record["output"]["sha256"]
+            require(is_equal, "the receipt differs in output_sha256 from what was received")
+        with step("output_files"):
+            listed = summary(result.get("files", ()))["sha256"]
+            is_equal = result.get("files_sha256", listed) == listed
+            require(is_equal, "the receipt differs in files_sha256 from what was received")
+        with step("exit_code"):
+            goes_on = "clock_ns" in record and record["exit_code"] == NEXT_SEGMENT
+            require(not goes_on, "the answer is that of a segment which did not end its run")
+        with step("answers"):
+            nodes = {answer["node_id"] for answer in record["answers"]}
+            require(nodes.issuperset(task["assigned_nodes"]), "the receipt names other nodes")
 
     def cells(self) -> dict[str, object]:
         return {
@@ -70,68 +111,3 @@ class Receipt(Row):
             "nodes": ", ".join(answer["node_id"] for answer in self.record["answers"]),
             "verification": self.record["verification"]["mode"],
         }
-
-
-def canonical(value: Any) -> bytes:
-    """Canonical JSON (RFC 8785). Receipts contain only integers."""
-    return json.dumps(_sorted(value), ensure_ascii=False, separators=(",", ":")).encode()
-
-
-def _sorted(value: Any) -> Any:
-    if isinstance(value, dict):
-        names = sorted(value, key=lambda name: str(name).encode("utf-16-be"))
-        return {name: _sorted(value[name]) for name in names}
-    return [_sorted(item) for item in value] if isinstance(value, list) else value
-
-
-def root_by_inclusion(entry: bytes, index: int, size: int, proof: Sequence[bytes]) -> bytes | None:
-    """Computes the root from an inclusion proof (2.1.3.2), if its length is right."""
-    if not 0 <= index < size:
-        return None
-    node, at, last = sha256(b"\0" + entry).digest(), index, size - 1
-    for sibling in proof:
-        if last == 0:
-            return None
-        if at % 2 == 1 or at == last:
-            node = sha256(b"\1" + sibling + node).digest()
-            while at % 2 == 0 and at != 0:
-                at, last = at // 2, last // 2
-        else:
-            node = sha256(b"\1" + node + sibling).digest()
-        at, last = at // 2, last // 2
-    return node if last == 0 else None
-
-
-def _open_checkpoint(note: str, keys: dict[tuple[str, bytes], bytes]) -> tuple[int, bytes]:
-    """Returns the size and root of a checkpoint, after verifying its signature."""
-    text, _, signatures = note.partition("\n\n")
-    text += "\n"
-    origin, size, root, *_ = text.split("\n")
-    signed = False
-    for line in signatures.splitlines():
-        dash, name, signature = line.split(" ")
-        content = b64decode(signature, validate=True)
-        key = keys.get((name, content[:4]))
-        if dash != "\u2014" or name != origin or key is None:
-            continue
-        try:
-            Ed25519PublicKey.from_public_bytes(key).verify(content[4:], text.encode())
-        except InvalidSignature as error:
-            raise ReceiptError("the checkpoint's signature does not hold") from error
-        signed = True
-    if not signed:
-        raise ReceiptError("the checkpoint is signed by none of the known keys")
-    return int(size), b64decode(root, validate=True)
-
-
-def _read_keys(text: str) -> dict[tuple[str, bytes], bytes]:
-    """Parses verifier keys, one `name+hash+base64` per line, by name and id."""
-    keys = {}
-    for line in text.split():
-        name, id, encoded = line.split("+", 2)
-        key = b64decode(encoded, validate=True)
-        right = sha256(name.encode() + b"\n" + key).digest()[:4]
-        if key[:1] != ED25519 or right.hex() != id:
-            raise ReceiptError(f"{line} is no verifier key")
-        keys[name, right] = key[1:]
-    return keys

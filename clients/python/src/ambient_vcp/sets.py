@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Any
 
 from . import waiting
 from .answers import TaskInfo
+from .arguments import rows, warn_of_replicates
 from .errors import ApiError, MeshError
-from .submission import Input, Program
+from .submission import Input, Program, submission
 from .tables import Row, Table
 from .transport import once
 from .work import BATCH, Stream, Work
@@ -78,12 +79,13 @@ class AsyncSets:
         """Submits a task for each pair of `args` and `inputs`, as one set. With
         `on_failure="cancel"`, the first failure cancels the other tasks."""
         module = await self._mesh.upload(program)
-        args = None if args is None else list(args)
-        inputs = None if inputs is None else list(inputs)
         options = await self._work.with_files(options)
-        bodies = self._mesh._bodies(module, args, inputs, function, time_limit, options)
-        total = min(len(each) for each in (args, inputs) if each is not None)
-        terms = {"name": name, "tasks": total, "on_failure": on_failure}
+        tasks = list(rows(args, inputs))
+        bodies = (
+            (submission(module, function, each, time_limit, options), input)
+            for each, input in warn_of_replicates(tasks, options)
+        )
+        terms = {"name": name, "tasks": len(tasks), "on_failure": on_failure}
         answer = await self._mesh.request("POST", "/sets", json=terms, headers=once())
         id = answer.json()["set_id"]
         try:
@@ -92,7 +94,7 @@ class AsyncSets:
                 places = ({"set_id": id, "set_index": first + i} for i in range(len(batch)))
                 ready = await self._work.with_inputs(batch)
                 outcomes = await self._work.post(
-                    [{**body, **place} for body, place in zip(ready, places, strict=True)]
+                    [{**body, **place} for (body, _), place in zip(ready, places, strict=True)]
                 )
                 for outcome in outcomes:
                     if "problem" in outcome:

@@ -11,6 +11,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Union
 
+from .arguments import word
+from .errors import warn
+
 Program = Union[str, "os.PathLike[str]", bytes]
 Input = Union[None, bytes, str, "os.PathLike[str]", IO[bytes], IO[str]]
 
@@ -18,6 +21,14 @@ Prepared = tuple[dict[str, Any], Input]  # a submission, and its input apart
 
 DEFAULT_SERVER = "http://127.0.0.1:8080"
 INLINE_BYTES = 64 * 1024  # what is larger becomes a blob
+
+VERIFY: dict[str, dict[str, Any]] = {
+    "none": {"mode": "none"},
+    "quorum": {"mode": "quorum"},
+    "refereed": {"mode": "quorum", "referee": True},
+    "recheck": {"mode": "recheck"},
+    "auto": {"mode": "auto"},
+}
 
 
 def server_and_token(server: str | None, token: str | None) -> tuple[str, str | None]:
@@ -67,8 +78,8 @@ def read_input(given: Input) -> bytes:
     """Returns the bytes for standard input. A string is text, a path is a file."""
     if given is None:
         return b""
-    if isinstance(given, bytes):
-        return given
+    if isinstance(given, (bytes, bytearray)):
+        return bytes(given)
     if isinstance(given, str):
         return given.encode()
     if isinstance(given, os.PathLike):
@@ -90,9 +101,16 @@ def submission(
     options: Mapping[str, Any],
 ) -> dict[str, Any]:
     """The body of a submission. `options` can have any member of the API."""
-    arguments: dict[str, Any] = {"argv": [str(arg) for arg in args]}
-    if function is not None:
-        arguments = {"function": function, "args": list(args)}
+    arguments: dict[str, Any] = {"module_id": module}
+    if function is None:
+        arguments["argv"] = [word(arg) for arg in args]
+    elif any(isinstance(arg, (bytes, bytearray)) for arg in args):
+        raise TypeError(f"the arguments of {function} are numbers; pass bytes as input")
+    else:
+        arguments.update(function=function, args=list(args))
+    for name in arguments.keys() & options.keys():
+        if arguments[name] and arguments[name] != options[name]:
+            raise TypeError(f"{name}= would replace the program or the arguments that are given")
     requirements = {
         "min_nodes": 1,
         "max_execution_time_sec": time_limit,
@@ -100,11 +118,31 @@ def submission(
     }
     return {
         "task_type": "wasm_execution",
-        "module_id": module,
         **arguments,
-        **options,
+        **_members(options),
         "requirements": requirements,
     }
+
+
+def _members(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Translates the options that the API has in another form."""
+    members = {**options}
+    if (mode := members.pop("verify", None)) is not None:
+        if "verification" in members:
+            raise TypeError("give either verify or verification")
+        if not isinstance(mode, str) or mode not in VERIFY:
+            raise ValueError(f"verify is one of {', '.join(VERIFY)}, not {mode!r}")
+        members["verification"] = VERIFY[mode]
+    if type(members.get("salt")) is int:
+        members["salt"] = str(members["salt"])
+    for name in ("argv", "args"):
+        if isinstance(members.get(name), (str, bytes)):
+            raise TypeError(f"{name} is a list of arguments, not one text; put it into a list")
+    if "input" in members:  # Only calls for many tasks have no parameter of this name.
+        if not isinstance(members["input"], str):
+            raise TypeError("for many tasks, pass inputs=[...], with an input for each")
+        warn("input= of many tasks is read as base64; for text, pass inputs=[...]")
+    return members
 
 
 def with_input(body: dict[str, Any], content: bytes) -> dict[str, Any]:

@@ -10,12 +10,14 @@ import re
 import time
 from collections.abc import AsyncGenerator, Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from itertools import chain, islice
 from typing import Any, TypeVar
 
 import httpx
 
 from .answers import Event, TaskInfo
+from .claims import Request
 from .errors import CLOSED, ApiError, MeshError, TaskFailed
 from .transport import Api
 
@@ -44,6 +46,9 @@ class AsyncTask(asyncio.Future[T]):
         self._waiting = waiting
         self._read = read
         self.made_here = False
+        self._first_id = id
+        self._request: Request | None = None
+        self._completed: TaskInfo | None = None
 
     async def info(self) -> TaskInfo:
         """The task's current state."""
@@ -69,8 +74,9 @@ class AsyncTask(asyncio.Future[T]):
         if info.status != "completed":
             self.fail(TaskFailed(info))
         elif not self.done():
+            self._completed = replace(info, _request=self._request, _first_id=self._first_id)
             try:
-                self.set_result(self._read(info))
+                self.set_result(self._read(self._completed))
             except Exception as error:  # what nodes answer may be anything
                 self.fail(error)
 

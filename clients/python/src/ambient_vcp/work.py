@@ -18,6 +18,7 @@ from collections.abc import (
     Iterator,
     Sequence,
 )
+from copy import deepcopy
 from hashlib import sha256
 from itertools import islice
 from pathlib import Path
@@ -25,7 +26,10 @@ from typing import Any, Generic, TypeVar
 
 from . import interpreter, waiting
 from .answers import TaskInfo
-from .errors import ApiError, MeshError
+from .arguments import names_a_file
+from .checks.basics import described, digest
+from .claims import Request
+from .errors import ApiError, MeshError, warn
 from .files import listed
 from .progress import Progress
 from .submission import (
@@ -49,6 +53,8 @@ BYTES = "application/octet-stream"
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")  # of modules
 
 T = TypeVar("T")
+
+Ready = tuple[dict[str, Any], Request]  # a submission as it is sent, and as it is remembered
 
 
 class Stream(AsyncIterator[T], Generic[T]):
@@ -77,6 +83,7 @@ class Work:
         self._api = api
         self._python = python
         self._modules: dict[bytes, asyncio.Future[str]] = {}
+        self._named_by_server: set[str] = set()  # ids of modules whose bytes were not hashed here
 
     async def upload(self, program: Program) -> str:
         """The id of a module, which may be given by its name. Uploads a file, once per client."""
@@ -87,7 +94,11 @@ class Work:
         media_type, content = read_program(program)
 
         async def upload() -> str:
-            return str((await self._upload("/modules", content, media_type))["module_id"])
+            id = str((await self._upload("/modules", content, media_type))["module_id"])
+            if media_type == "application/wasm":
+                return _checked(id, content)
+            self._named_by_server.add(id)
+            return id
 
         return await self._once(sha256(content).digest(), upload)
 
@@ -99,7 +110,9 @@ class Work:
                 raise
             missing = f"there is neither a file nor a module called {name!r}"
             raise FileNotFoundError(missing) from error
-        return str(module.json()["module_id"])
+        id = str(module.json()["module_id"])
+        self._named_by_server.add(id)
+        return id
 
     async def interpreter(self) -> str:
         """The module that runs functions. Uploads it if the coordinator does not have it."""
@@ -133,21 +146,28 @@ class Work:
         return answer.json()
 
     async def _with_input(self, body: dict[str, Any], content: bytes) -> dict[str, Any]:
+        if content and body.keys() & {"input", "inputs", "input_blob"}:
+            raise TypeError("a task has one standard input, but two were given")
         if len(content) <= INLINE_BYTES:
             return with_input(body, content)
         blob = await self._upload("/blobs", content, BYTES)
-        return {**body, "input_blob": blob["blob_id"]}
+        return {**body, "input_blob": _checked(blob["blob_id"], content)}
 
     async def with_files(self, options: dict[str, Any]) -> dict[str, Any]:
         """The options of a submission with its files as the API has them. Large ones are uploaded,
         once for all tasks that read them."""
+        # Receipts are compared with these later, when the user may have changed their own.
+        options = {
+            name: deepcopy(value) if name != "files" and isinstance(value, (dict, list)) else value
+            for name, value in options.items()
+        }
         if options.get("files") is None:
             return options
         free = asyncio.Semaphore(UPLOADS)
 
         async def ready(file: tuple[str, Input] | dict[str, Any]) -> dict[str, Any]:
             if isinstance(file, dict):
-                return file
+                return {**file}
             async with free:
                 path, content = file[0], read_input(file[1])
                 if len(content) <= INLINE_FILE_BYTES:
@@ -159,7 +179,7 @@ class Work:
 
     async def _blob(self, content: bytes) -> str:
         async def upload() -> str:
-            return str((await self._upload("/blobs", content, BYTES))["blob_id"])
+            return _checked((await self._upload("/blobs", content, BYTES))["blob_id"], content)
 
         return await self._once(b"blob" + sha256(content).digest(), upload)
 
@@ -167,28 +187,38 @@ class Work:
         self, batch: list[Prepared], read: Callable[[TaskInfo], T]
     ) -> list[AsyncTask[T]]:
         """Submits tasks in a batch."""
-        bodies = await self.with_inputs(batch)
-        return await self._finish(self._create(bodies, read)) if bodies else []
+        ready = await self.with_inputs(batch)
+        return await self._finish(self._create(ready, read)) if ready else []
 
-    async def with_inputs(self, batch: list[Prepared]) -> list[dict[str, Any]]:
+    async def with_inputs(self, batch: list[Prepared]) -> list[Ready]:
         """Adds inputs to submissions, uploading large ones."""
         free = asyncio.Semaphore(UPLOADS)
 
-        async def ready(body: dict[str, Any], input: Input) -> dict[str, Any]:
+        def request(body: dict[str, Any], content: bytes) -> Request:
+            knows_module = body["module_id"] not in self._named_by_server
+            return Request(body, described(content) if content else None, knows_module)
+
+        async def ready(body: dict[str, Any], input: Input) -> Ready:
             async with free:
-                return await self._with_input(body, read_input(input))
+                content = read_input(input)
+                return await self._with_input(body, content), request(body, content)
 
         if all(input is None for _, input in batch):
-            return [body for body, _ in batch]
+            return [(body, request(body, b"")) for body, _ in batch]
+        if name := next((input for _, input in batch if names_a_file(input)), None):
+            warn(f"the input is the text {name!r}; use Path({name!r}) for that file")
         return list(await asyncio.gather(*(ready(*each) for each in batch)))
 
     async def _create(
-        self, bodies: list[dict[str, Any]], read: Callable[[TaskInfo], T]
+        self, ready: list[Ready], read: Callable[[TaskInfo], T]
     ) -> list[AsyncTask[T]]:
+        tasks = []
         with self.waiting.making() as connection:
-            outcomes = await self.post(bodies)
-            ids = [outcome["task_id"] for outcome in outcomes if "task_id" in outcome]
-            tasks = [self.waiting.add(id, read, connection) for id in ids]
+            outcomes = await self.post([body for body, _ in ready])
+            for outcome, (_, request) in zip(outcomes, ready, strict=False):
+                if "task_id" in outcome:
+                    tasks.append(self.waiting.add(outcome["task_id"], read, connection))
+                    tasks[-1]._request = request
         problems = [outcome["problem"] for outcome in outcomes if "problem" in outcome]
         if problems:
             await self.cancel(tasks)
@@ -204,6 +234,8 @@ class Work:
                 "POST", "/tasks/batch", content=content, headers=headers, timeout=300
             )
             outcomes = [json.loads(line) for line in answer.text.splitlines()]
+            if len(outcomes) != len(bodies) and not any("problem" in each for each in outcomes):
+                raise MeshError(f"{len(bodies)} tasks were sent, but {len(outcomes)} confirmed")
             busy = [each for each in outcomes if each.get("problem", {}).get("status") in BUSY]
             if pause is None or not busy:
                 break
@@ -287,6 +319,13 @@ class Work:
             self.waiting.open_maps.discard(cancel_rest)
             cancel_rest()
             await self.waiting.cancelled()
+
+
+def _checked(id: str, content: bytes) -> str:
+    """Returns the id that the server gave to an upload, which must be its hash."""
+    if id != digest(content):
+        raise MeshError(f"an upload was stored as {id}, which is not its hash")
+    return id
 
 
 def _succeeded(future: asyncio.Future[Any]) -> bool:

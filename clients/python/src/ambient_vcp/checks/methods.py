@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks the answers in a receipt, and judges how they were verified."""
+
+from __future__ import annotations
+
+from .basics import MALFORMED, Json, integer, require, same
+
+LEVELS = ("unknown", "unchecked", "quorum", "refereed", "rechecked", "proof")  # weakest first
+PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha256")
+
+
+def check_consistent(receipt: Json) -> None:
+    """Checks that the result of a receipt is what its accepted answers say."""
+    version = integer(receipt["version"])
+    require(1 <= version <= 3, f"the receipt has version {version}, which this package cannot read")
+    if "commitment" in receipt:
+        require(receipt["verification"]["mode"] == "proof", "the commitment comes without a proof")
+    if receipt.get("task_type") == "federated_learning":
+        return
+    ranks, size = accepted(receipt), integer(receipt["size"])
+    require(
+        len(ranks) == size and max(ranks) < size,
+        "the receipt lacks an accepted answer for each of its ranks",
+    )
+    for answers in ranks.values():
+        result = _result_of(answers[0])
+        if size == 1:
+            files = receipt.get("output_files", {}).get("sha256")
+            result = ("ok", receipt["output"]["sha256"], receipt["exit_code"], files)
+        require(
+            result[0] == "ok" and all(all(map(same, _result_of(a), result)) for a in answers),
+            "an accepted answer differs from the result in the receipt",
+        )
+
+
+def accepted(receipt: Json) -> dict[int, list[Json]]:
+    """The accepted answers by rank."""
+    ranks: dict[int, list[Json]] = {}
+    for answer in receipt["answers"]:
+        if answer["judgement"] == "accepted":
+            ranks.setdefault(integer(answer["rank"]), []).append(answer)
+    return ranks
+
+
+def _result_of(answer: Json) -> tuple[object, ...]:
+    files = answer.get("files_sha256")
+    return answer["status"], answer["output_sha256"], answer["exit_code"], files
+
+
+def is_verified_as(asked: Json, receipt: Json) -> bool:
+    """Whether the receipt is at least as strict as was asked, and its method was carried out."""
+    return _is_as_strict(asked, receipt["verification"]) and _was_carried_out(receipt)
+
+
+def _is_as_strict(asked: Json, held: Json) -> bool:
+    mode = held["mode"]
+    method = held["plan"] if mode == "auto" else held
+    if asked["mode"] != mode:
+        return False
+    if any(asked.get(name) and not _has(method, name) for name in ("referee", "distinct_owners")):
+        return False
+    if mode == "quorum":
+        may_adapt = asked.get("adaptive", True) and not asked.get("referee")
+        return (
+            integer(held["agree"]) >= asked.get("agree", 2)
+            and (may_adapt or held["adaptive"] is False)
+            and ("max_replicas" not in asked or same(asked["max_replicas"], held["max_replicas"]))
+        )
+    if mode == "recheck":
+        return bool(float(held["probability"]) >= asked.get("probability", 1))
+    if mode == "auto":
+        return bool(float(held["max_wrong"]) <= asked.get("max_wrong", 0.0001))
+    return all(asked[name] == held.get(name) for name in PROOF_SETTINGS if asked.get(name))
+
+
+def _was_carried_out(receipt: Json) -> bool:
+    method = _method(receipt)
+    if _has(method, "rechecked"):
+        return True
+    if method["mode"] == "recheck":
+        return float(method["probability"]) < 1
+    if method["mode"] != "quorum":
+        return True
+    if _has(method, "referee") and _has_dispute(receipt):
+        return False
+    adapted = _has(method, "adaptive") and _has(method, "accepted_adaptively")
+    return adapted or _fewest_nodes(receipt) >= integer(method["agree"])
+
+
+def level_of(receipt: Json) -> str:
+    """How well the receipt's own result was verified, as one of LEVELS."""
+    try:
+        return _level_of(receipt)
+    except MALFORMED:
+        return "unchecked"
+
+
+def _level_of(receipt: Json) -> str:
+    if receipt["verification"]["mode"] == "proof":
+        return "proof"
+    method = _method(receipt)
+    is_quorum, rechecked = method["mode"] == "quorum", _has(method, "rechecked")
+    if rechecked and not (is_quorum and receipt["size"] > 1):
+        return "rechecked"
+    if not is_quorum or _has(method, "accepted_adaptively") or _fewest_nodes(receipt) < 2:
+        return "unchecked"
+    settled = rechecked or not _has_dispute(receipt)
+    return "refereed" if _has(method, "referee") and settled else "quorum"
+
+
+def _method(receipt: Json) -> Json:
+    held = receipt["verification"]
+    return dict(held["plan"] if held["mode"] == "auto" else held)
+
+
+def _has(method: Json, flag: str) -> bool:
+    return method.get(flag) is True
+
+
+def _has_dispute(receipt: Json) -> bool:
+    return any(answer["judgement"] == "disputed" for answer in receipt["answers"])
+
+
+def _fewest_nodes(receipt: Json) -> int:
+    ranks = accepted(receipt).values()
+    return min((len({answer["node_id"] for answer in answers}) for answers in ranks), default=0)

@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fetches a receipt together with everything that its check needs."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+from .answers import Answer
+from .checks.basics import MALFORMED, Json, summary
+from .checks.chains import MAX_LINKS, links
+from .checks.evidence import Witnesses, distinct
+from .claims import Request, lent
+from .errors import ApiError, ReceiptError
+from .receipts import Context, Receipt
+from .transport import Api
+
+WITNESS_SECONDS = 30.0  # for which cosignatures are waited for
+GONE = (404, 409)  # A task was deleted, or has nothing of the kind.
+
+
+def read_witnesses(keys: str | os.PathLike[str] | None, required: int | None) -> Witnesses:
+    """Reads the keys of witnesses from text or from a file. Raises ValueError."""
+    is_file = keys is not None and (isinstance(keys, os.PathLike) or os.path.isfile(keys))
+    text = Path(str(keys)).read_text(encoding="utf-8-sig") if is_file else str(keys or "")
+    witnesses = Witnesses.read(text, required)
+    listed = len(distinct(witnesses.keys))
+    if (keys is not None or required is not None) and not 1 <= witnesses.required <= listed:
+        raise ValueError(f"cannot require {witnesses.required} of {listed} witnesses")
+    return witnesses
+
+
+class ReceiptSource:
+    """One client's access to receipts. What it fetches is checked only by `Receipt.check`."""
+
+    def __init__(self, api: Api, log_key: str | None, witnesses: Witnesses) -> None:
+        self._api = api
+        self._log_key = log_key
+        self._key_from_server = not log_key
+        self._witnesses = witnesses
+
+    async def receipt(self, answer: Answer) -> Receipt:
+        task = answer.task
+        evidence = await self._evidence(task.id)
+        if not self._log_key:
+            self._log_key = (await self._api.request("GET", "/log/key", base="")).text
+        linked = await self._linked(evidence)
+        first_id = task._first_id or task.id
+        asked: Json = {"task_id": first_id}
+        if task._request is not None:
+            asked.update(await self._asked(task._request, linked))
+        elif first_id != task.id:
+            asked["segments"] = True
+        context = Context(
+            asked, task.data, answer._files_read, linked, self._witnesses, self._key_from_server
+        )
+        return Receipt(evidence, task.id, answer.bytes, self._log_key, context)
+
+    async def _evidence(self, task_id: str) -> Any:
+        """Asks again, for a limited time, until enough witnesses have cosigned."""
+        query = {"witnessed": "true"} if self._witnesses.required else {}
+        deadline, pause = time.monotonic() + WITNESS_SECONDS, 0.1
+        while True:
+            evidence = await self._api.request("GET", f"/tasks/{task_id}/receipt", params=query)
+            if not self._lacks_witnesses(evidence.json()) or time.monotonic() >= deadline:
+                return evidence.json()
+            await asyncio.sleep(pause)
+            pause = min(2 * pause, 1.0)
+
+    def _lacks_witnesses(self, evidence: Json) -> bool:
+        try:
+            signers = self._witnesses.signers(evidence["checkpoint"], ())
+        except (ReceiptError, *MALFORMED):  # Waiting does not help, and the check will say why.
+            return False
+        return len(signers) < self._witnesses.required
+
+    async def _linked(self, evidence: Json) -> dict[str, Json]:
+        linked: dict[str, Json] = {}
+        with suppress(*MALFORMED):  # The check will stop at the same place, and say why.
+            walk = links(evidence["receipt"], linked)
+            ids = (link["task_id"] for _, link, _ in walk if link["receipt_id"])
+            for id in islice(ids, MAX_LINKS):
+                if (found := await self._get(f"/tasks/{quote(id, safe='')}/receipt")) is not None:
+                    linked[id] = found
+        return linked
+
+    async def _asked(self, request: Request, linked: dict[str, Json]) -> Json:
+        # The hash of a blob fixes its size, so the server may be asked for that.
+        blobs = {id: await self._get(f"/blobs/{id}") for id in request.blobs}
+        sizes = {id: blob["size"] for id, blob in blobs.items() if blob is not None}
+        asked = request.asked(sizes)
+        if not request.borrowed:
+            return asked
+        tasks = {file["from"] for file in request.borrowed}
+        written = {id: await self._written(id, linked.get(id)) for id in tasks}
+        # An id can also be that of a set, whose tasks only the server knows.
+        asked["sources"] = [id for id in tasks if id in linked or await self._get(f"/tasks/{id}")]
+        own = request.own_files(sizes)
+        if own is not None and None not in written.values():
+            borrowed = (lent(file, written[file["from"]] or ()) for file in request.borrowed)
+            asked["files"] = sum(borrowed, own)
+        return asked
+
+    async def _written(self, task_id: str, evidence: Json | None) -> list[Json] | None:
+        """The files that a task wrote, if they can be had and are those of its receipt."""
+        if evidence is None:
+            return None
+        task = await self._get(f"/tasks/{task_id}")
+        with suppress(*MALFORMED):
+            files: list[Json] = (task or {})["result"]["files"]
+            if summary(files) == evidence["receipt"]["output_files"]:
+                return files
+        return None
+
+    async def _get(self, path: str) -> Json | None:
+        try:
+            found: Json = (await self._api.request("GET", path)).json()
+        except ApiError as error:
+            if error.status not in GONE:
+                raise
+            return None
+        return found

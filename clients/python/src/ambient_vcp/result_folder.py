@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Writes the files of results into a folder, by the rules and with the record of `vcp --out`."""
+
+from __future__ import annotations
+
+import functools
+import json
+import os
+import uuid
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager, suppress
+from hashlib import sha256
+from itertools import count
+from pathlib import Path
+from typing import IO
+
+from .errors import warn
+
+RECORD = ".vcp-results"  # a line of JSON for each file that was written: `path` and `sha256`
+MAX_LINE_BYTES = 16 * 1024
+NAMED = 5  # files in a warning
+
+
+class ResultFolder:
+    """A folder of results, as this process knows it. All that one process saves there counts as
+    one run, so that a loop can collect the files of many tasks."""
+
+    def __init__(self, root: Path) -> None:
+        self._root = root
+        self._recorded: dict[str, set[str]] = {}  # the contents that each path was given
+        self._written: set[str] = set()  # by this process
+        self._is_cleaned = False
+        self._has_warned = False
+        self._read_record()
+        self._write_record()
+
+    @staticmethod
+    def at(folder: str | os.PathLike[str]) -> ResultFolder:
+        """The user named the folder itself, so it may be a link."""
+        Path(folder).mkdir(parents=True, exist_ok=True)
+        return _folder_at(Path(folder).resolve())
+
+    @contextmanager
+    def writing(self, path: str, digest: str) -> Iterator[IO[bytes]]:
+        """Opens a file, which appears at its path only if the block ends without an error."""
+        place = self._make_parents(path)
+        unfinished = place.with_name(f".vcp-part-{uuid.uuid4().hex}")
+        try:
+            with unfinished.open("xb") as out:
+                yield out
+            self._make_room(place, path, digest)
+            self._record(path, digest)
+            unfinished.replace(place)
+        finally:
+            unfinished.unlink(missing_ok=True)
+
+    def finish(self, saved: Collection[str], inputs: Collection[str], keep_earlier: bool) -> None:
+        """Removes the unchanged results of earlier runs, unless their hashes are among `inputs`.
+        Then warns, once, of everything but the paths that were just `saved`."""
+        if not keep_earlier and not self._is_cleaned:
+            self._is_cleaned = True
+            self._remove_earlier("", inputs)
+        if not keep_earlier and not self._has_warned and (others := self._leftovers(saved)):
+            self._has_warned = True
+            warn(f"{self._root} also holds files that are not from this task: {_named(others)}")
+
+    def _make_parents(self, path: str) -> Path:
+        names = _names_in(path)
+        for end in range(1, len(names)):
+            folder = self._root.joinpath(*names[:end])
+            if folder.is_symlink():
+                _set_aside(folder, "is a link")
+            elif self._is_unchanged("/".join(names[:end])):
+                folder.unlink()
+            elif folder.exists() and not folder.is_dir():
+                _set_aside(folder, "is not a folder")
+            folder.mkdir(exist_ok=True)
+        return self._root.joinpath(*names)
+
+    def _make_room(self, place: Path, path: str, digest: str) -> None:
+        if place.is_symlink():
+            _set_aside(place, "is a link")
+        elif place.is_dir():
+            # If other files remain, replacing it fails: a program must not move the user's folders.
+            self._remove_earlier(path + "/", ())
+        elif place.exists() and not place.is_file():
+            _set_aside(place, "is not a file")
+        elif place.exists() and (found := _digest_of(place)) != digest:
+            if path not in self._recorded:
+                warn(f"{place} is replaced, although no earlier run recorded writing it")
+            elif found not in self._recorded[path]:
+                _set_aside(place, "was changed after an earlier run wrote it")
+
+    def _remove_earlier(self, prefix: str, inputs: Collection[str]) -> None:
+        removed = [
+            path
+            for path in sorted(self._recorded.keys() - self._written)
+            if path.startswith(prefix)
+            and self._recorded[path].isdisjoint(inputs)
+            and self._is_unchanged(path)
+        ]
+        for path in removed:
+            (self._root / path).unlink()
+            del self._recorded[path]
+            with suppress(OSError):  # It is not empty.
+                for folder in Path(path).parents[:-1]:
+                    (self._root / folder).rmdir()
+        if removed:
+            self._write_record()
+            warn(f"{self._root}: removed results of an earlier run: {_named(removed)}")
+
+    def _is_unchanged(self, path: str) -> bool:
+        """Whether a recorded file is still as it was written, and not behind a link."""
+        place = self._root / path
+        is_plain = path in self._recorded and place.is_file() and place.resolve() == place
+        return is_plain and _digest_of(place) in self._recorded[path]
+
+    def _leftovers(self, saved: Collection[str]) -> list[str]:
+        """A folder without any of the saved files counts as one entry."""
+        folders = {Path(), *(folder for path in saved for folder in Path(path).parents)}
+        known = {Path(RECORD), *folders, *map(Path, saved)}
+        found = (folder / name for folder in folders for name in os.listdir(self._root / folder))
+        return sorted(path.as_posix() for path in found if path not in known)
+
+    def _read_record(self) -> None:
+        record = self._root / RECORD
+        if record.is_symlink() or not record.is_file():
+            return
+        with record.open("rb") as lines:
+            while line := lines.readline(MAX_LINE_BYTES):
+                try:
+                    entry = json.loads(line)
+                    _names_in(entry["path"])
+                    self._recorded.setdefault(entry["path"], set()).add(str(entry["sha256"]))
+                except (AttributeError, KeyError, RecursionError, TypeError, ValueError):
+                    warn(f"{record} is damaged, so some earlier results may stay")
+
+    def _write_record(self) -> None:
+        record = self._root / RECORD
+        if record.is_symlink() or (record.exists() and not record.is_file()):
+            _set_aside(record, "is not a file")
+        record.unlink(missing_ok=True)  # It may be a hard link.
+        if self._recorded:
+            with record.open("xb") as out:
+                for path, digests in self._recorded.items():
+                    out.writelines(_line(path, digest) for digest in sorted(digests))
+
+    def _record(self, path: str, digest: str) -> None:
+        self._recorded.setdefault(path, set()).add(digest)
+        self._written.add(path)
+        record = self._root / RECORD
+        if record.is_symlink() or not record.is_file():
+            self._write_record()
+            return
+        with record.open("ab") as out:
+            out.write(_line(path, digest))
+
+
+@functools.cache
+def _folder_at(root: Path) -> ResultFolder:
+    return ResultFolder(root)
+
+
+def saved_path(path: str) -> str:
+    """Renames what would be taken for a record, so that no program can have files removed."""
+    safe = "/".join(f"{name}.out" if name.lower() == RECORD else name for name in _names_in(path))
+    if safe != path:
+        warn(f"the program's file {path} is saved as {safe}")
+    return safe
+
+
+def _names_in(path: str) -> list[str]:
+    names = path.split("/")
+    if any(name in ("", ".", "..") or "\0" in name or Path(name).name != name for name in names):
+        raise ValueError(f"{path!r} leaves its folder")
+    return names
+
+
+def _set_aside(place: Path, why: str) -> None:
+    endings = (".kept" if copy == 1 else f".kept-{copy}" for copy in count(1))
+    names = (place.with_name(place.name + ending) for ending in endings)
+    free = next(name for name in names if not os.path.lexists(name))
+    place.rename(free)
+    warn(f"{place} {why}, and was renamed to {free.name}")
+
+
+def _digest_of(file: Path) -> str:
+    hashed = sha256()
+    with file.open("rb") as content:
+        while part := content.read(1 << 20):
+            hashed.update(part)
+    return f"sha256:{hashed.hexdigest()}"
+
+
+def _line(path: str, digest: str) -> bytes:
+    return json.dumps({"path": path, "sha256": digest}, separators=(",", ":")).encode() + b"\n"
+
+
+def _named(paths: list[str]) -> str:
+    more = f" and {len(paths) - NAMED} more" if len(paths) > NAMED else ""
+    return ", ".join(paths[:NAMED]) + more
