@@ -154,9 +154,12 @@ void declare(CLI::App& app, Submission& task) {
                  "prove the input with this circuit, instead of running a module")
       ->type_name("CIRCUIT")
       ->excludes(module);
-  add_count(app, "--segments", task.segments,
-            "run it in up to N parts, which keep their state below /state")
-      ->check(CLI::Range(1, 100'000));
+  auto* segments = add_count(app, "--segments", task.segments,
+                             "run it in up to N parts, which keep their state below /state")
+                       ->check(CLI::Range(1, 100'000));
+  app.add_flag("--keep-state", task.keep_state,
+               "keep the state of every part, so that each can be replayed")
+      ->needs(segments);
   declare_options(app, task);
 }
 
@@ -172,7 +175,7 @@ void declare_options(CLI::App& app, Submission& task) {
   };
   add_list("--env", task.env, "K=V, an environment variable for the program; can be repeated");
   app.add_option("--verify", task.verify, "how the result is verified")
-      ->type_name("{none,quorum,recheck,auto}");
+      ->type_name("{none,quorum,refereed,recheck,auto}");
   add_count(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");
   add_count(app, "--output-bytes", task.output_bytes, "limit on the output, in bytes");
@@ -184,7 +187,7 @@ void declare_options(CLI::App& app, Submission& task) {
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
   add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
       ->capture_default_str();
-  app.add_option("--nodes", task.nodes, "run on this many nodes at once")->capture_default_str();
+  add_count(app, "--nodes", task.nodes, "run on this many nodes at once")->capture_default_str();
   app.add_flag("--gpu", task.gpu, "only on nodes with a GPU");
   add_list("--region", task.regions, "only on nodes in this region; can be repeated");
   app.add_option("--node-type", task.node_type, "only on nodes of this type")
@@ -199,8 +202,8 @@ void declare_options(CLI::App& app, Submission& task) {
                  "only on nodes with at least this much memory");
   app.add_option("--strategy", task.strategy, "how nodes are chosen")
       ->type_name("{weighted,round_robin,least_loaded,latency_aware,spread}");
-  app.add_option("--priority", task.priority, "0 to 9; 9 goes first")->check(CLI::Range(0, 9));
-  app.add_option("--max-retries", task.max_retries, "how often to retry the task");
+  add_count(app, "--priority", task.priority, "0 to 9; 9 goes first")->check(CLI::Range(0, 9));
+  add_count(app, "--max-retries", task.max_retries, "how often to retry the task");
   app.add_option("--name", task.name, "a name to find the task by");
   add_list("--tag", task.tags, "K=V, to find the task by; can be repeated");
   add_list("--after", task.after, "wait for this task or set to end first; can be repeated");
@@ -246,6 +249,9 @@ std::string submission_body(const Submission& submission, const std::string& mod
   if (!submission.proved_under.empty()) {
     writer.key("verification").begin_object().member("mode", "proof");
     writer.member("circuit_id", submission.proved_under).end_object();
+  } else if (submission.verify == "refereed") {
+    writer.key("verification").begin_object().member("mode", "quorum");
+    writer.member("referee", true).end_object();
   } else if (!submission.verify.empty()) {
     writer.key("verification").begin_object().member("mode", submission.verify).end_object();
   }
@@ -260,6 +266,7 @@ std::string submission_body(const Submission& submission, const std::string& mod
   write_if(writer, "after_failure", submission.after_failure);
   if (submission.reuse) writer.member("reuse", true);
   write_if(writer, "segments", submission.segments);
+  if (submission.keep_state) writer.member("keep_state", true);
   write_if(writer, "set_id", submission.set_id);
   write_if(writer, "set_index", submission.set_index);
   if (!submission.parameters.empty()) {

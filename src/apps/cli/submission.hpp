@@ -50,6 +50,7 @@ struct Submission {
   std::optional<std::uint64_t> seed = {};
   bool reuse = false;
   std::optional<std::uint32_t> segments = {};
+  bool keep_state = false;
   std::vector<std::string> files = {};       ///< see map_files
   std::vector<std::string> files_from = {};  ///< [NAME=]TASK/PATH, or NAME=ID
   std::optional<std::uint64_t> out_mb = {};  ///< that it may write below /out; none: it has no /out
