@@ -73,6 +73,7 @@ def test_a_folder_of_inputs_becomes_a_folder_of_outputs(vcp, sweep, tmp_path):
     run = vcp("sets", "submit", sweep('input_folder = "data"'), "--out", tmp_path / "out")
     assert run.returncode == 0, run
     written = {path.name: path.read_bytes() for path in (tmp_path / "out").iterdir()}
+    del written[".vcp-results"]
     assert written.pop("index.csv").startswith(b"index,file,status")
     assert written == {f"{i}-{name}": contents[name] for i, name in enumerate(sorted(contents))}
 

@@ -25,7 +25,8 @@ TEST(ReadCsv, ReadsWhatSpreadsheetsSave) {
       "alpha;name\r\n0,5;\"a;\"\"b\"\"\"\r\n;\r\n-1,25;x\r\n");
   ASSERT_TRUE(csv) << csv.error().message;
   EXPECT_EQ(csv->names, (Row{"alpha", "name"}));
-  EXPECT_EQ(csv->rows, (Values{{"0.5", "a;\"b\""}, {"-1.25", "x"}}));
+  EXPECT_EQ(csv->rows, (Values{{"0,5", "a;\"b\""}, {"-1,25", "x"}}));
+  EXPECT_EQ(csv->lines, (std::vector<std::size_t>{2, 4}));
 }
 
 TEST(ReadCsv, ReadsUtf16AndTabs) {
@@ -42,34 +43,6 @@ TEST(ReadCsv, LeavesCommasInQuotesAloneWhereCommasSeparate) {
   EXPECT_EQ(csv->rows, (Values{{"1,5", "2"}}));
 }
 
-TEST(ReadCsv, ReadsNumbersAsPeopleSeeThem) {
-  const auto csv = read_csv("a,b\n\u22120.5,12\u00A0000\n\u2212,10\u00A0m\n");
-  ASSERT_TRUE(csv) << csv.error().message;
-  EXPECT_EQ(csv->rows, (Values{{"-0.5", "12000"}, {"\u2212", "10\u00A0m"}}));
-  EXPECT_EQ(read_csv("a;b\n1\u202F234,5;x\n")->rows, (Values{{"1234.5", "x"}}));
-  EXPECT_EQ(read_csv("a\n0,5\n2\n")->rows, (Values{{"0.5"}, {"2"}}));
-}
-
-TEST(ReadCsv, TakesTextThatBeginsLikeANumber) {
-  const auto csv = read_csv("title\n\"1,001. The nights\"\n");
-  ASSERT_TRUE(csv) << csv.error().message;
-  EXPECT_EQ(csv->rows, (Values{{"1,001. The nights"}}));
-}
-
-TEST(ReadCsv, GuessesNoNumbers) {
-  EXPECT_EQ(refusal("a,b\n\"1,234.5\",2\n"),
-            "line 2: a: write '1,234.5' without separators of thousands");
-  EXPECT_EQ(refusal("a\tb\n12,000\t2\n"),
-            "line 2: a: '12,000' may have a decimal comma or a separator of thousands: write the "
-            "number with a point, or without the comma");
-  // A list, perhaps.
-  const auto csv = read_csv("a,b\n\"64,64\",1\n\"128,256\",2\n");
-  EXPECT_EQ(csv->rows, (Values{{"64,64", "1"}, {"128,256", "2"}}));
-  EXPECT_EQ(
-      csv->doubt,
-      "line 3: a is passed on as '128,256'; if that is one number, write it without the comma");
-}
-
 TEST(ReadCsv, FindsTheTableInItsFile) {
   const Values rows{{"1", "2"}};
   EXPECT_EQ(read_csv("sep=;\r\na;b\r\n1;2\r\n")->rows, rows);
@@ -82,8 +55,6 @@ TEST(ReadCsv, FindsTheTableInItsFile) {
 
 TEST(ReadCsv, NamesTheLineThatIsWrong) {
   EXPECT_EQ(refusal("a,b\n1,2\n\n1\n"), "line 4: has 1 cells, and the first row has 2");
-  EXPECT_EQ(refusal("a;b\n\"x\ny\";1\n1.234,5;2\n"),
-            "line 4: a: write '1.234,5' without separators of thousands");
   EXPECT_EQ(refusal("a,a\n1,2\n"), "line 1: several columns are called 'a'");
   EXPECT_EQ(refusal("a,,b\n1,2,3\n"), "line 1: column 2 has no name");
   EXPECT_EQ(refusal("a\n\"1\n"), "line 2: a quote is not closed");
@@ -98,6 +69,19 @@ TEST(AppendCsv, WritesWhatCanBeReadBack) {
   append_csv(text, {"x,\"y\"", "two\nlines"});
   EXPECT_EQ(text, "a,b\n\"x,\"\"y\"\"\",\"two\nlines\"\n");
   EXPECT_EQ(read_csv(text)->rows, (Values{{"x,\"y\"", "two\nlines"}}));
+}
+
+TEST(EscapeFormula, MarksTextThatBeginsLikeAFormula) {
+  for (const std::string cell : {"=2*21", "+/-", "-", "-inf", "-1+1", "@home", "\tx", "\rx", "  =1",
+                                 "\n=1", "\x01=1", "-1\n-2", "+e5", "\uFF1D1"}) {
+    EXPECT_EQ(escape_formula(cell), "'" + cell);
+  }
+}
+
+TEST(EscapeFormula, LeavesNumbersAndOtherTextAlone) {
+  for (const std::string cell : {"", "-5", "-1.5", "+3e5", "-.5", "-2.E-3", "  -7", "a=b", "é"}) {
+    EXPECT_EQ(escape_formula(cell), cell);
+  }
 }
 
 TEST(Combinations, AreAllOfThemTheLastListFastest) {
@@ -132,6 +116,37 @@ TEST(FillIn, PutsValuesInPlaceOfTheirNames) {
   EXPECT_EQ(fill_in("{", parameters, 0).value(), "{");
   EXPECT_EQ(fill_in("{alhpa}", parameters, 0).error().message,
             "there is no parameter 'alhpa'; there are alpha, Learning rate");
+}
+
+TEST(FillIn, FormatsNumbersAsPythonDoes) {
+  const Parameters parameters{{"d", "-7"}, {"a", "0.125"}, {"n", "1e+06"}, {"x:d", "text"}};
+  EXPECT_EQ(fill_in("{d:03d} {d:4d} {index:04} {n:d} {x:d}", parameters, 12).value(),
+            "-07   -7 0012 1000000 text");
+  EXPECT_EQ(fill_in("{a:.2f} {a:07.3f} {a:.1e} {n:g} {a:.0f}", parameters, 0).value(),
+            "0.12 000.125 1.2e-01 1e+06 0");
+  EXPECT_EQ(fill_in("{a:03d}", parameters, 0).error().message,
+            "{a:03d}: '0.125' is not a whole number");
+  EXPECT_FALSE(fill_in("{dd:03d}", parameters, 0));
+  EXPECT_EQ(fill_in("{d:3} {top:0} {d:{d}}", parameters, 0).value(), "{d:3} {top:0} {d:-7}");
+}
+
+TEST(FillIn, EscapesValuesInStringsOfJson) {
+  const Submission pattern{
+      .module = "m", .inputs = R"({"\"": "{path}", "all": {list}})", .argv = {R"("{path}")"}};
+  const auto task = fill_in(pattern, {{"path", R"(C:\temp)"}, {"list", R"(["a"])"}}, 0);
+  ASSERT_TRUE(task) << task.error().message;
+  EXPECT_EQ(task->inputs, R"({"\"": "C:\\temp", "all": ["a"]})");
+  EXPECT_EQ(task->argv, Row{R"("C:\temp")"});
+}
+
+TEST(FindPlaceholders, WarnsOfTheSyntaxOfOtherTools) {
+  const Parameters parameters{{"d", "7"}};
+  for (const char* text : {"{d:>3}", "{ d }", "{{ d }}", "{{d}}", "${d}", "{d!r}", "{index+1}"}) {
+    EXPECT_EQ(find_placeholders(text, parameters).warnings.size(), 1) << text;
+  }
+  const Placeholders found = find_placeholders(R"({"d": {d:03d}, "e": {"f": {d}}})", parameters);
+  EXPECT_EQ(found.names, (Row{"d", "d"}));
+  EXPECT_EQ(found.warnings, Row{});
 }
 
 }  // namespace

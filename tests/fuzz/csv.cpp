@@ -10,9 +10,12 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/csv_values.hpp"
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  const auto csv = vcp::cli::read_csv({reinterpret_cast<const char*>(data), size});
-  if (!csv) return 0;
+  auto csv = vcp::cli::read_csv({reinterpret_cast<const char*>(data), size});
+  if (!csv || !vcp::cli::read_numbers(*csv)) return 0;
+  static_cast<void>(vcp::cli::find_odd_rows(*csv));
   std::vector<std::string> names;
   for (std::size_t i = 0; i < csv->names.size(); ++i) names.push_back("c" + std::to_string(i));
   std::string text;

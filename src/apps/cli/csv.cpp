@@ -17,7 +17,6 @@ namespace {
 using Cells = std::vector<std::string>;
 
 constexpr std::string_view kBlanks = " \t";
-constexpr std::string_view kDigits = "0123456789";
 
 std::unexpected<Error> wrong(std::size_t line, const std::string& detail) {
   return fail(Code::invalid, "line " + std::to_string(line) + ": " + detail);
@@ -29,13 +28,24 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(kBlanks) + 1 - first);
 }
 
-/// Whether all of it is digits with one comma between them, after a sign perhaps.
-bool has_decimal_comma(std::string_view cell) {
-  if (cell.starts_with('-') || cell.starts_with('+')) cell.remove_prefix(1);
-  const std::size_t comma = cell.find(',');
-  return comma != std::string_view::npos && comma > 0 && comma + 1 < cell.size() &&
-         cell.substr(0, comma).find_first_not_of(kDigits) == std::string_view::npos &&
-         cell.substr(comma + 1).find_first_not_of(kDigits) == std::string_view::npos;
+/// Removes the first character if it is one of `characters`, and returns whether it was.
+bool skip_one_of(std::string_view& text, std::string_view characters) {
+  if (text.empty() || !characters.contains(text.front())) return false;
+  text.remove_prefix(1);
+  return true;
+}
+
+/// Removes leading digits, and returns whether there were any.
+bool skip_digits(std::string_view& text) {
+  const std::size_t count = std::min(text.find_first_not_of("0123456789"), text.size());
+  text.remove_prefix(count);
+  return count > 0;
+}
+
+bool is_exponent_or_empty(std::string_view text) {
+  if (!skip_one_of(text, "eE")) return text.empty();
+  skip_one_of(text, "+-");
+  return skip_digits(text) && text.empty();
 }
 
 /// What separates the cells of a row: the most frequent of these outside quotes, if there is any.
@@ -145,58 +155,6 @@ class Rows {
   std::size_t next_line_;
 };
 
-/// A number as programs read it, without what spreadsheets show people in it: the typographic minus
-/// sign, and blanks between thousands that are no ordinary ones. Other text as it is.
-std::string plain_number(const std::string& cell) {
-  constexpr std::string_view kMinus = "\u2212";
-  constexpr std::array<std::string_view, 3> kThinBlanks{"\u00A0", "\u2009", "\u202F"};
-  std::string number;
-  std::string_view rest = cell;
-  if (rest.starts_with(kMinus)) {
-    number = "-";
-    rest.remove_prefix(kMinus.size());
-  }
-  while (!rest.empty()) {
-    const auto blank = std::ranges::find_if(
-        kThinBlanks, [rest](std::string_view each) { return rest.starts_with(each); });
-    if (blank != kThinBlanks.end()) {
-      rest.remove_prefix(blank->size());
-      const std::size_t digits = std::min(rest.find_first_not_of(kDigits), rest.size());
-      if (number.empty() || !kDigits.contains(number.back()) || digits != 3) return cell;
-    }
-    if (!kDigits.contains(rest.front()) && !std::string_view("+-.,eE").contains(rest.front())) {
-      return cell;
-    }
-    number.push_back(rest.front());
-    rest.remove_prefix(1);
-  }
-  return number.find_first_of(kDigits) == std::string::npos ? cell : number;
-}
-
-/// Such as 12,000 or 1,234.5: commas between thousands, as far as can be seen.
-bool is_grouped(std::string_view cell) {
-  if (cell.starts_with('-') || cell.starts_with('+')) cell.remove_prefix(1);
-  cell = cell.substr(0, cell.find('.'));
-  std::size_t digits = cell.find(',');
-  if (digits == std::string_view::npos || digits == 0 || digits > 3 || cell.front() == '0') {
-    return false;
-  }
-  for (; !cell.empty(); digits = 3) {
-    if (cell.substr(0, digits).find_first_not_of(kDigits) != std::string_view::npos) return false;
-    cell.remove_prefix(std::min(digits, cell.size()));
-    if (cell.empty()) return true;
-    if (cell.front() != ',' || cell.size() < 4) return false;
-    cell.remove_prefix(1);
-  }
-  return false;
-}
-
-/// Such as 1.234,5: whether the point means anything cannot be known.
-bool has_both_marks(std::string_view cell) {
-  return cell.contains('.') && cell.contains(',') &&
-         cell.find_first_not_of("0123456789.,+-") == std::string_view::npos;
-}
-
 /// Gives a row as many cells as there are columns.
 Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
   while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
@@ -219,30 +177,6 @@ Result<> check_names(const Cells& names, std::size_t line) {
     if (std::ranges::count(names, names[i]) > 1) {
       return wrong(line, "several columns are called '" + names[i] + "'");
     }
-  }
-  return {};
-}
-
-/// Makes numbers of what spreadsheets show as such, where that is clear.
-Result<> read_numbers(Cells& cells, Csv& csv, std::size_t line, char separator) {
-  for (std::size_t i = 0; i < cells.size(); ++i) {
-    std::string& cell = cells[i];
-    cell = plain_number(cell);
-    const bool grouped = is_grouped(cell);
-    if (has_both_marks(cell) && (grouped || separator != ',')) {
-      return wrong(line, csv.names[i] + ": write '" + cell + "' without separators of thousands");
-    }
-    // Which of them a tab comes with depends on the country.
-    if (separator == '\t' && grouped) {
-      return wrong(line, csv.names[i] + ": '" + cell +
-                             "' may have a decimal comma or a separator of thousands: write the "
-                             "number with a point, or without the comma");
-    }
-    if (separator == ',' && grouped && csv.doubt.empty()) {
-      csv.doubt = "line " + std::to_string(line) + ": " + csv.names[i] + " is passed on as '" +
-                  cell + "'; if that is one number, write it without the comma";
-    }
-    if (separator != ',' && has_decimal_comma(cell)) std::ranges::replace(cell, ',', '.');
   }
   return {};
 }
@@ -272,9 +206,9 @@ Result<Csv> read_csv(std::string_view bytes) {
     text = converted;
   }
   const std::optional<char> told = take_directive(text);
-  const char separator = told ? *told : separator_of(text);
   Csv csv;
-  for (Rows rows(text, separator, told ? 2 : 1); !rows.done();) {
+  csv.separator = told ? *told : separator_of(text);
+  for (Rows rows(text, csv.separator, told ? 2 : 1); !rows.done();) {
     Result<Cells> cells = rows.next();
     if (!cells) return std::unexpected(cells.error());
     if (is_empty(*cells)) continue;
@@ -287,9 +221,10 @@ Result<Csv> read_csv(std::string_view bytes) {
       csv.names = std::move(*cells);
       continue;
     }
-    Result<> good = fit(*cells, csv, rows.line());
-    if (good) good = read_numbers(*cells, csv, rows.line(), separator);
-    if (!good) return std::unexpected(good.error());
+    if (const Result<> good = fit(*cells, csv, rows.line()); !good) {
+      return std::unexpected(good.error());
+    }
+    csv.lines.push_back(rows.line());
     csv.rows.push_back(std::move(*cells));
   }
   if (csv.rows.empty()) return fail(Code::invalid, "has no rows below the names of the columns");
@@ -309,6 +244,35 @@ void append_csv(std::string& out, const std::vector<std::string>& cells) {
     out.push_back('"');
   }
   out.push_back('\n');
+}
+
+bool is_plain_number(std::string_view text) {
+  skip_one_of(text, "+-");
+  const bool has_whole = skip_digits(text);
+  const bool has_fraction = skip_one_of(text, ".") && skip_digits(text);
+  return (has_whole || has_fraction) && is_exponent_or_empty(text);
+}
+
+bool has_decimal_comma(std::string_view text) {
+  skip_one_of(text, "+-");
+  return skip_digits(text) && skip_one_of(text, ",") && skip_digits(text) &&
+         is_exponent_or_empty(text);
+}
+
+std::string escape_formula(std::string cell) {
+  // East Asian spreadsheets also take the full-width signs.
+  constexpr std::array<std::string_view, 8> kSigns{"=",      "+",      "-",      "@",
+                                                   "\uFF1D", "\uFF0B", "\uFF0D", "\uFF20"};
+  if (is_plain_number(trimmed(cell))) return cell;
+  // Spreadsheets may drop blanks and control characters before they look for a sign.
+  const auto visible = std::ranges::find_if(cell, [](unsigned char c) { return c > ' '; });
+  const std::string_view before(cell.begin(), visible);
+  const std::string_view rest(visible, cell.end());
+  const bool is_formula =
+      before.find_first_of("\t\r") != std::string_view::npos ||
+      std::ranges::any_of(kSigns, [rest](std::string_view sign) { return rest.starts_with(sign); });
+  if (is_formula) cell.insert(0, 1, '\'');
+  return cell;
 }
 
 }  // namespace vcp::cli

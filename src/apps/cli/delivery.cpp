@@ -12,6 +12,7 @@
 #include "cli/result_files.hpp"
 #include "cli/task_log.hpp"
 #include "cli/waiting.hpp"
+#include "cli/warning.hpp"
 #include "vcp/base/encoding.hpp"
 
 namespace vcp::cli {
@@ -36,10 +37,20 @@ Result<Exit> write_output(Session& session, const json::Value& task) {
   return print(*bytes);
 }
 
+Result<> write_results(Session& session, const json::Value& task, ResultFolder& folder) {
+  const bool completed = text_at(task, "status") == "completed";
+  if (!keeps_files(task)) {
+    if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
+    return folder.finish(EarlierResults::keep);
+  }
+  if (Result<> fetched = fetch_files(session, task, folder); !fetched) return fetched;
+  return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
+}
+
 }  // namespace
 
 Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
-                     const std::string& folder) {
+                     const std::string& folder, const std::set<std::string>& inputs) {
   PrintedLog log(STDERR_FILENO);
   const auto ended = wait_for_end(session, std::move(submitted), as_json ? nullptr : &log);
   if (!ended) return std::unexpected(ended.error());
@@ -61,9 +72,12 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
       }
     }
   }
-  if (!folder.empty() && keeps_files(*task)) {
-    if (const Result<> fetched = fetch_files(session, *task, folder); !fetched) {
-      return std::unexpected(fetched.error());
+  if (!folder.empty()) {
+    ResultFolder results(folder, inputs);
+    if (const Result<> written = write_results(session, *task, results); !written) {
+      return fail(written.error().code, written.error().message + "; `vcp tasks files " +
+                                            text_at(*task, "task_id") +
+                                            " -o FOLDER` fetches the files again");
     }
   }
   if (completed) return Exit::success;

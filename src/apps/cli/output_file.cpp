@@ -71,12 +71,7 @@ Result<> OutputFile::open() {
 
 Result<> OutputFile::write(std::string_view bytes) {
   if (auto opened = open(); !opened) return opened;
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor_, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return failed();
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
+  if (!write_fully(descriptor_, bytes)) return failed();
   return {};
 }
 
@@ -92,6 +87,16 @@ Result<> OutputFile::finish() {
   unfinished_.clear();
   tidy_.reset();
   return {};
+}
+
+bool write_fully(int descriptor, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written <= 0) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return true;
 }
 
 Result<> write_file(const std::string& path, std::string_view bytes, mode_t mode) {

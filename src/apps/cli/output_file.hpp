@@ -40,6 +40,9 @@ class OutputFile {
   std::optional<AtSignal> tidy_ = {};  ///< removes that
 };
 
+/// Writes all bytes to an open file. Returns false if that fails, with the reason in `errno`.
+[[nodiscard]] bool write_fully(int descriptor, std::string_view bytes);
+
 /// Gives a file this content.
 [[nodiscard]] Result<> write_file(const std::string& path, std::string_view bytes, mode_t mode);
 

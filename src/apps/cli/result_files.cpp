@@ -2,15 +2,12 @@
 #include "cli/result_files.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <limits>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "cli/fields.hpp"
-#include "cli/output_file.hpp"
-#include "cli/task_files.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/client/url.hpp"
@@ -39,12 +36,12 @@ Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
 /// Takes an archive apart as it comes. The list says which files are in it, in their order.
 class Unpacking {
  public:
-  Unpacking(std::vector<ListedFile> files, std::filesystem::path folder)
-      : files_(std::move(files)), folder_(std::move(folder)) {}
+  Unpacking(std::vector<ListedFile> files, ResultFolder& folder, std::string prefix)
+      : files_(std::move(files)), folder_(folder), prefix_(std::move(prefix)) {}
 
   Result<> take(std::string_view part) {
     while (!part.empty() && !done()) {
-      const Result<> taken = out_ ? take_content(part) : take_header(part);
+      const Result<> taken = in_file_ ? take_content(part) : take_header(part);
       if (!taken) return taken;
     }
     return {};
@@ -73,9 +70,8 @@ class Unpacking {
 
   Result<> begin_file() {
     const ListedFile& file = files_[next_];
-    const auto place = place_of_result(folder_, file.path);
-    if (!place) return std::unexpected(place.error());
-    out_.emplace(place->string());
+    if (Result<> begun = folder_.begin_file(prefix_ + file.path); !begun) return begun;
+    in_file_ = true;
     return file.size == 0 ? end_file() : Result<>();
   }
 
@@ -84,31 +80,39 @@ class Unpacking {
     const std::string_view bytes = part.substr(0, file.size - written_);
     part.remove_prefix(bytes.size());
     written_ += bytes.size();
-    hash_.update(bytes);
-    const Result<> written = out_->write(bytes);
+    const Result<> written = folder_.write(bytes);
     return written && written_ == file.size ? end_file() : written;
   }
 
   Result<> end_file() {
     const ListedFile& file = files_[next_++];
     to_skip_ = tar::padding(std::exchange(written_, 0));
-    if (std::exchange(hash_, Sha256()).finish() != file.sha256) {
-      return fail(Code::corrupt, file.path + " did not come as the task left it");
-    }
-    const Result<> finished = out_->finish();
-    out_.reset();
-    return finished;
+    in_file_ = false;
+    return folder_.end_file(file.sha256);
   }
 
   std::vector<ListedFile> files_;
-  std::filesystem::path folder_;
+  ResultFolder& folder_;
+  std::string prefix_;
   std::size_t next_ = 0;       // the file that comes now
   std::uint64_t to_skip_ = 0;  // before the next header
   std::string header_;         // as much of it as has come
   std::uint64_t written_ = 0;  // of the content
-  Sha256 hash_;
-  std::optional<OutputFile> out_;  // while the content comes
+  bool in_file_ = false;       // while the content comes
 };
+
+Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFolder& folder) {
+  constexpr std::uint64_t kCopiedBytes = std::uint64_t{1} << 20;
+  if (Result<> begun = folder.begin_file(files.path(index)); !begun) return begun;
+  std::string part(std::min(kCopiedBytes, files.size(index)), '\0');
+  for (std::uint64_t offset = 0; offset < files.size(index);) {
+    const auto count = files.read(index, offset, part);
+    if (!count) return std::unexpected(count.error());
+    if (Result<> written = folder.write({part.data(), *count}); !written) return written;
+    offset += *count;
+  }
+  return folder.end_file();
+}
 
 }  // namespace
 
@@ -117,7 +121,8 @@ bool keeps_files(const json::Value& task) {
   return result && result->is(json::Kind::object) && result->find("files_sha256");
 }
 
-Result<> fetch_files(Session& session, const json::Value& task, const std::string& folder) {
+Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& folder,
+                     const std::string& prefix) {
   if (!keeps_files(task)) {
     return fail(Code::invalid, "task " + text_at(task, "task_id") + " has no files: it is " +
                                    text_at(task, "status") +
@@ -126,7 +131,7 @@ Result<> fetch_files(Session& session, const json::Value& task, const std::strin
   auto files = listed_in(task);
   if (!files) return std::unexpected(files.error());
   if (files->empty()) return {};
-  Unpacking unpacking(std::move(*files), folder);
+  Unpacking unpacking(std::move(*files), folder, prefix);
   const std::string target =
       "/tasks/" + client::percent_encode(text_at(task, "task_id")) + "/files.tar";
   const Result<> received = session.download(
@@ -134,6 +139,14 @@ Result<> fetch_files(Session& session, const json::Value& task, const std::strin
       kDownloadPatience, std::numeric_limits<std::uint64_t>::max());
   if (!received) return received;
   return unpacking.done() ? Result<>() : fail(Code::io, "the files did not all come");
+}
+
+Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder) {
+  for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
+    if (Result<> copied = copy_output(*outcome.files, i, folder); !copied) return copied;
+  }
+  const bool worked = outcome.status == wasm::Status::ok;
+  return folder.finish(worked ? EarlierResults::remove : EarlierResults::keep);
 }
 
 }  // namespace vcp::cli

@@ -3,9 +3,11 @@
 
 #include <string>
 
+#include "cli/result_folder.hpp"
 #include "cli/session.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/wasm/invocation.hpp"
 
 namespace vcp::cli {
 
@@ -13,9 +15,12 @@ namespace vcp::cli {
 /// the server shows it, here and below.
 [[nodiscard]] bool keeps_files(const json::Value& task);
 
-/// Puts the files that a task left into a folder, each once it is whole. `invalid` if the task
-/// keeps none.
-[[nodiscard]] Result<> fetch_files(Session& session, const json::Value& task,
-                                   const std::string& folder);
+/// Downloads the files that a task left into a folder, with `prefix` before their paths. Fails with
+/// `invalid` if the task keeps none.
+[[nodiscard]] Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& folder,
+                                   const std::string& prefix = {});
+
+/// Copies the files of a run on this machine into a folder, and finishes it.
+[[nodiscard]] Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder);
 
 }  // namespace vcp::cli

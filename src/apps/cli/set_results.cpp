@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <iterator>
 #include <optional>
-#include <system_error>
 #include <vector>
 
 #include "cli/csv.hpp"
@@ -46,38 +46,57 @@ std::string among_others(std::string output) {
 /// A table of tasks: the index, the parameters, how each ended, and one more column.
 class TaskTable {
  public:
-  explicit TaskTable(std::string last) : last_(std::move(last)) {}
+  TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
 
   void add(const json::Value& task, std::string value) {
-    if (text_.empty()) begin(task);
-    std::vector<std::string> cells{text_at(task, "set_index")};
-    const auto parameters = task.find("parameters");
-    for (const std::string& name : names_) {
-      const auto given = parameters ? parameters->find(name) : std::nullopt;
-      cells.push_back(given ? given->as_string().value_or("") : "");
+    Row row{.head = {text_at(task, "set_index")},
+            .tail = {text_at(task, "status"), text_at(task, "failure.reason"), std::move(value)}};
+    if (const auto parameters = task.find("parameters")) {
+      for (const json::Item& item : *parameters) {
+        const std::size_t column = column_of(item.name);
+        row.head.resize(std::max(row.head.size(), column + 1));
+        row.head[column] = item.value.as_string().value_or("");
+      }
     }
-    cells.push_back(text_at(task, "status"));
-    cells.push_back(text_at(task, "failure.reason"));
-    cells.push_back(std::move(value));
-    append_csv(text_, cells);
+    rows_.push_back(std::move(row));
   }
 
-  [[nodiscard]] const std::string& text() const { return text_; }
+  [[nodiscard]] std::string take_text() {
+    std::string text;
+    append(text, {.head = names_, .tail = {"status", "failure", last_}});
+    for (Row& row : rows_) append(text, std::move(row));
+    rows_.clear();
+    return text;
+  }
 
  private:
-  void begin(const json::Value& task) {
-    if (const auto parameters = task.find("parameters")) {
-      for (const json::Item& item : *parameters) names_.emplace_back(item.name);
+  struct Row {
+    std::vector<std::string> head;  ///< the index and the parameters
+    std::vector<std::string> tail;
+  };
+
+  /// Tasks that were submitted through the API may each have other parameters.
+  std::size_t column_of(std::string_view parameter) {
+    const auto found = std::find(names_.begin() + 1, names_.end(), parameter);
+    const auto column = static_cast<std::size_t>(found - names_.begin());
+    if (column == names_.size()) names_.emplace_back(parameter);
+    return column;
+  }
+
+  void append(std::string& text, Row row) const {
+    std::vector<std::string> cells = std::move(row.head);
+    cells.resize(names_.size());
+    std::ranges::move(row.tail, std::back_inserter(cells));
+    if (!raw_) {
+      for (std::string& cell : cells) cell = escape_formula(std::move(cell));
     }
-    std::vector<std::string> header{"index"};
-    header.insert(header.end(), names_.begin(), names_.end());
-    header.insert(header.end(), {"status", "failure", last_});
-    append_csv(text_, header);
+    append_csv(text, cells);
   }
 
   std::string last_;
-  std::vector<std::string> names_;
-  std::string text_;
+  bool raw_;
+  std::vector<std::string> names_{"index"};
+  std::vector<Row> rows_;
 };
 
 /// "007" or "007-north.csv": in the order of the set, and told apart by the file that it read.
@@ -90,32 +109,43 @@ std::string file_name(const json::Value& task, std::size_t digits) {
   std::string read = std::filesystem::path(file->as_string().value_or("")).filename().string();
   std::ranges::replace_if(read, [](unsigned char c) { return std::iscntrl(c) != 0; }, '_');
   if (read.size() > kMaxFileName) read.erase(0, read.size() - kMaxFileName);
+  while (!is_utf8(read)) read.erase(0, 1);  // the cut may have split a character
   return read.empty() ? name : name + "-" + read;
 }
 
-Result<> write_folder(Session& session, const std::string& set, const std::string& folder,
-                      std::size_t digits) {
-  const std::filesystem::path path(folder);
-  if (const Result<> made = make_folder(folder); !made) return made;
-  TaskTable table("file");
+/// Returns how many digits the last index of a set has.
+Result<std::size_t> index_digits(Session& session, const std::string& set) {
+  const auto answer = session.get("/sets/" + client::percent_encode(set));
+  if (!answer) return std::unexpected(answer.error());
+  json::Document document;
+  const auto object = read(document, *answer);
+  if (!object) return std::unexpected(object.error());
+  return std::to_string(std::max<std::uint64_t>(integer_at(*object, "tasks"), 1) - 1).size();
+}
+
+Result<> write_folder(Session& session, const std::string& set, const SetTarget& target) {
+  const auto digits = index_digits(session, set);
+  if (!digits) return std::unexpected(digits.error());
+  ResultFolder folder(target.folder, target.inputs);
+  TaskTable table("file", target.raw);
   const auto write = [&](const json::Value& task) -> Result<> {
     const auto output = output_of(task);
     if (!output) return std::unexpected(output.error());
-    std::string name = *output ? file_name(task, digits) : "";
+    std::string name = *output ? file_name(task, *digits) : "";
     table.add(task, name);
     if (!*output) return {};
-    if (!keeps_files(task)) return write_file((path / name).string(), **output, kFileMode);
-    const Result<> fetched = fetch_files(session, task, (path / name).string());
+    if (!keeps_files(task)) return folder.write_file(name, **output);
+    const Result<> fetched = fetch_files(session, task, folder, name + "/");
     if (!fetched || (*output)->empty()) return fetched;
-    return write_file((path / name.append(kOutputEnding)).string(), **output, kFileMode);
+    return folder.write_file(name.append(kOutputEnding), **output);
   };
-  const Result<> written = for_each_task(session, set, "", write);
-  if (!written) return written;
-  return write_file((path / "index.csv").string(), table.text(), kFileMode);
+  Result<> written = for_each_task(session, set, "", write);
+  if (written) written = folder.write_file("index.csv", table.take_text());
+  return written ? folder.finish(EarlierResults::remove) : written;
 }
 
-Result<> write_table(Session& session, const std::string& set, const std::string& path) {
-  TaskTable table("output");
+Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
+  TaskTable table("output", target.raw);
   const auto add = [&table](const json::Value& task) -> Result<> {
     auto output = output_of(task);
     if (!output) return std::unexpected(output.error());
@@ -130,8 +160,7 @@ Result<> write_table(Session& session, const std::string& set, const std::string
   };
   const Result<> read = for_each_task(session, set, "", add);
   if (!read) return read;
-  return path == "-" ? write_file("", table.text(), kFileMode)
-                     : write_file(path, table.text(), kFileMode);
+  return write_file(target.csv, table.take_text(), kFileMode);
 }
 
 }  // namespace
@@ -143,6 +172,8 @@ void declare(CLI::App& app, SetTarget& target) {
                  "write the outputs, and the files that the program writes, to this folder")
       ->type_name("FOLDER")
       ->excludes(csv);
+  app.add_flag("--raw", target.raw,
+               "for programs: no apostrophe before cells that spreadsheets take for formulas");
 }
 
 Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
@@ -179,8 +210,7 @@ std::string parameters_of(const json::Value& task) {
 }
 
 Result<> collect(Session& session, const std::string& set, const SetTarget& target) {
-  if (!target.csv.empty()) return write_table(session, set, target.csv);
-  if (target.folder.empty()) {
+  if (target.folder.empty() && target.csv.empty()) {
     return for_each_task(session, set, "completed", [](const json::Value& task) -> Result<> {
       auto output = output_of(task);
       if (!output) return std::unexpected(output.error());
@@ -188,14 +218,11 @@ Result<> collect(Session& session, const std::string& set, const SetTarget& targ
       return printed ? Result<>() : std::unexpected(printed.error());
     });
   }
-  const auto answer = session.get("/sets/" + client::percent_encode(set));
-  if (!answer) return std::unexpected(answer.error());
-  json::Document document;
-  const auto object = read(document, *answer);
-  if (!object) return std::unexpected(object.error());
-  const auto tasks = object->find("tasks");
-  const std::uint64_t last = std::max<std::uint64_t>(tasks ? tasks->as_uint64().value_or(1) : 1, 1);
-  return write_folder(session, set, target.folder, std::to_string(last - 1).size());
+  // A sweep can have both: one from its file, and one from a flag.
+  Result<> written;
+  if (!target.folder.empty()) written = write_folder(session, set, target);
+  if (written && !target.csv.empty()) written = write_table(session, set, target);
+  return written;
 }
 
 }  // namespace vcp::cli

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 
 #include "cli/command.hpp"
@@ -15,6 +16,8 @@ namespace vcp::cli {
 struct SetTarget {
   std::string folder = {};
   std::string csv = {};
+  bool raw = false;  ///< leave cells of tables unchanged, even if they look like formulas
+  std::set<std::string> inputs = {};  ///< files that the set read, which stay in the folder
 };
 
 void declare(CLI::App& app, SetTarget& target);

@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/set_submit.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <iostream>
+#include <iterator>
 #include <map>
 #include <memory>
+#include <set>
 #include <thread>
+#include <utility>
 
 #include "cli/at_signal.hpp"
+#include "cli/count_option.hpp"
 #include "cli/csv.hpp"
+#include "cli/csv_values.hpp"
 #include "cli/fields.hpp"
 #include "cli/files.hpp"
 #include "cli/modules.hpp"
@@ -19,10 +25,12 @@
 #include "cli/set_results.hpp"
 #include "cli/set_waiting.hpp"
 #include "cli/sweep.hpp"
+#include "cli/sweep_checks.hpp"
+#include "cli/sweep_paths.hpp"
 #include "cli/task_files.hpp"
+#include "cli/warning.hpp"
 #include "vcp/base/config.hpp"
 #include "vcp/base/encoding.hpp"
-#include "vcp/base/plain_text.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -46,39 +54,43 @@ struct SweepArguments {
   std::string on_failure;
   std::string table;
   std::string folder;
+  bool reads_folder = false;  ///< whether each task's input is its file in `folder`
   std::uint64_t count = 1;
   SetTarget target;
   bool no_wait = false;
 };
-
-/// A path in the file is one from where the file is, if there is something.
-std::string beside(const std::string& file, const std::string& path) {
-  std::error_code ignored;
-  const fs::path candidate = fs::path(file).parent_path() / path;
-  const bool is_there = !path.empty() && path != "-" && fs::exists(candidate, ignored);
-  return is_there ? candidate.string() : path;
-}
 
 Result<> add_table(Combinations& all, const std::string& path) {
   const auto bytes = read_file(path, kMaxTableBytes);
   if (!bytes) return std::unexpected(bytes.error());
   auto csv = read_csv(*bytes);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
-  if (!csv->doubt.empty()) std::cerr << "vcp: " << plain_text(path + ": " + csv->doubt) << '\n';
+  auto warnings = read_numbers(*csv);
+  if (!warnings) return fail(warnings.error().code, path + ": " + warnings.error().message);
+  std::ranges::move(find_odd_rows(*csv), std::back_inserter(*warnings));
+  for (const std::string& warning : *warnings) print_warning(path + ": " + warning);
   return all.add(std::move(csv->names), std::move(csv->rows));
 }
 
 /// The names of the files in a folder, in order, without hidden ones.
 Result<> add_folder(Combinations& all, const std::string& path) {
   std::vector<std::string> names;
+  std::vector<std::string> others;
   std::error_code error;
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
-    if (name.starts_with('.') || !at->is_regular_file(error)) continue;
+    if (name.starts_with('.')) continue;
+    if (!at->is_regular_file(error)) {
+      others.push_back(name);
+      continue;
+    }
     if (!is_utf8(name)) return fail(Code::invalid, path + ": a file has a name that is not UTF-8");
     names.push_back(name);
   }
   if (error) return fail(Code::io, path + ": " + error.message());
+  if (!others.empty()) {
+    print_warning(path + ": folders and broken links get no task: " + list_names(others));
+  }
   if (names.empty()) return fail(Code::invalid, path + ": there are no files in it");
   std::ranges::sort(names);
   std::vector<std::vector<std::string>> rows;
@@ -172,23 +184,40 @@ Result<Taken> submit_batch(Session& session, const std::string& lines) {
 /// Submits a program with all its parameters.
 class Run {
  public:
-  Run(Session& session, const SweepArguments& arguments, const Combinations& all,
+  Run(Session& session, const SweepArguments& arguments, SweepPaths& paths, const Combinations& all,
       std::uint32_t count)
-      : session_(session), arguments_(arguments), all_(all), count_(count), inputs_(session) {}
+      : session_(session),
+        arguments_(arguments),
+        paths_(paths),
+        all_(all),
+        count_(count),
+        inputs_(session) {}
 
   /// Whether every task can be made at all, before any is.
-  [[nodiscard]] Result<> check() const {
+  [[nodiscard]] Result<> check() {
+    Replicates replicates;
+    bool lacks_input = false;
     for (std::uint32_t index = 0; index < count_; ++index) {
-      const Parameters parameters = all_.at(index);
-      const auto task = fill_in(arguments_.pattern, parameters, index);
+      const auto task = task_at(index);
       if (!task) return refused(index, task.error().message);
+      replicates.add(*task, index);
+      if (task->input.empty() && !arguments_.pattern.input.empty() &&
+          !std::exchange(lacks_input, true)) {
+        print_warning(describe(task->parameters, index) + " has no input: its path is empty");
+      }
+      if (task->input.empty() || task->input == "-") continue;
       std::error_code ignored;
-      if (!task->input.empty() && task->input != "-" && !fs::exists(task->input, ignored)) {
+      if (!fs::exists(task->input, ignored)) {
         return refused(index, task->input + ": there is no such file");
       }
+      if (!arguments_.target.folder.empty()) sources_.insert(task->input);
     }
+    has_twins_ = replicates.warn(all_);
     return {};
   }
+
+  /// Returns the files on this machine that the tasks read, if the results go into a folder.
+  [[nodiscard]] std::set<std::string> take_sources() { return std::move(sources_); }
 
   /// The id of the set.
   Result<std::string> submit() {
@@ -198,8 +227,12 @@ class Run {
     const auto found = read(document, *module);
     if (!found) return std::unexpected(found.error());
     module_id_ = text_at(*found, "module_id");
-    const auto files = map_files(arguments_.pattern.files, fs::path(arguments_.file).parent_path());
+    if (!has_twins_) warn_of_shared_seed(arguments_.pattern, *found, count_, arguments_.count);
+    const auto files = map_files(arguments_.pattern.files, [this](const std::string& path) {
+      return paths_.find("file", path);
+    });
     if (!files) return std::unexpected(files.error());
+    sources_.merge(sources_of(*files, arguments_.table));
     auto sent = send_files(session_, *files, 0);  // once for all tasks
     if (!sent) return std::unexpected(sent.error());
     files_ = std::move(*sent);
@@ -226,6 +259,14 @@ class Run {
   }
 
  private:
+  Result<Submission> task_at(std::uint32_t index) {
+    auto task = fill_in(arguments_.pattern, all_.at(index), index);
+    if (!task) return task;
+    task->input = arguments_.reads_folder ? (fs::path(arguments_.folder) / task->input).string()
+                                          : paths_.find("input", task->input);
+    return task;
+  }
+
   [[nodiscard]] std::unexpected<Error> refused(std::uint32_t index, const std::string& why) const {
     return fail(Code::invalid, describe(all_.at(index), index) + ": " + why);
   }
@@ -249,7 +290,7 @@ class Run {
     std::string lines;
     for (std::uint32_t index = first; index < count_; ++index) {
       if (index - first == kMaxBatch || lines.size() > kMaxBatchBytes) break;
-      auto task = fill_in(arguments_.pattern, all_.at(index), index);
+      auto task = task_at(index);
       if (!task) return std::unexpected(task.error());
       task->set_id = set_;
       const auto input = inputs_.read(task->input);
@@ -269,43 +310,61 @@ class Run {
 
   Session& session_;
   const SweepArguments& arguments_;
+  SweepPaths& paths_;
   const Combinations& all_;
   const std::uint32_t count_;
   Inputs inputs_;
+  std::set<std::string> sources_;
+  bool has_twins_ = false;
   std::vector<SentFile> files_;
   std::string module_id_;
   std::string set_;
 };
 
+/// Resolves the paths that are the same for all tasks.
+void find_paths(SweepArguments& arguments, SweepPaths& paths) {
+  Submission& pattern = arguments.pattern;
+  pattern.module = paths.find_program(pattern.module);
+  arguments.table = paths.find("parameters_file", arguments.table);
+  arguments.folder = paths.find("input_folder", arguments.folder);
+  arguments.reads_folder =
+      !arguments.folder.empty() && pattern.input.empty() && pattern.inputs.empty();
+  if (arguments.reads_folder) pattern.input = "{file}";
+  if (!arguments.no_wait) {
+    paths.check_output("out", arguments.target.folder);
+    paths.check_output("csv", arguments.target.csv);
+  } else if (!arguments.target.folder.empty() || !arguments.target.csv.empty()) {
+    print_warning("with --no-wait nothing is written; `vcp sets output` takes --out and --csv");
+  }
+}
+
 Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
+  SweepPaths paths(app, arguments.file);
   auto parameters = read_settings_file(app, arguments.file, "parameters");
   if (!parameters) return usage_error(parameters.error().message);
-  Submission& pattern = arguments.pattern;
-  if (pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
-  pattern.module = beside(arguments.file, pattern.module);
-  pattern.input = beside(arguments.file, pattern.input);
-  arguments.table = beside(arguments.file, arguments.table);
-  arguments.folder = beside(arguments.file, arguments.folder);
-  if (!arguments.folder.empty() && pattern.input.empty() && pattern.inputs.empty()) {
-    pattern.input = (fs::path(arguments.folder) / "{file}").string();
-  }
+  if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
+  find_paths(arguments, paths);
   const auto all = combine(arguments, std::move(*parameters));
   if (!all) return std::unexpected(all.error());
   const auto count = all->count();
   if (!count) return std::unexpected(count.error());
+  if (const Result<> used = check_parameter_use(app, arguments.pattern, all->at(0)); !used) {
+    return usage_error(arguments.file + ": " + used.error().message);
+  }
 
   if (!arguments.target.folder.empty() && !arguments.no_wait) {
     if (const Result<> made = make_folder(arguments.target.folder); !made) {
       return std::unexpected(made.error());
     }
   }
-  Run run(session, arguments, *all, *count);
+  Run run(session, arguments, paths, *all, *count);
   if (const Result<> good = run.check(); !good) return std::unexpected(good.error());
   const auto set = run.submit();
   if (!set) return std::unexpected(set.error());
   if (arguments.no_wait) return print(*set + "\n");
   const auto exit = wait_for_set(session, *set);
   if (!exit) return exit;
+  arguments.target.inputs = run.take_sources();
   if (const Result<> collected = collect(session, *set, arguments.target); !collected) {
     return fail(collected.error().code,
                 collected.error().message + "; `vcp sets output " + *set + "` writes the outputs");
@@ -338,9 +397,8 @@ void add_set_submit(CLI::App& sets, Commands& commands) {
       ->add_option("--input-folder", arguments->folder,
                    "run the program on each file in this folder")
       ->type_name("FOLDER");
-  run_app
-      ->add_option("--count", arguments->count,
-                   "run each combination of parameters this many times")
+  add_count(*run_app, "--count", arguments->count,
+            "run each combination of parameters this many times")
       ->check(CLI::Range(1, 1'000'000));
   run_app
       ->add_option("--on-failure", arguments->on_failure,

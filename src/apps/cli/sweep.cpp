@@ -2,8 +2,16 @@
 #include "cli/sweep.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+#include <optional>
 #include <string_view>
+
+#include "cli/csv.hpp"
+#include "vcp/base/json.hpp"
 
 namespace vcp::cli {
 
@@ -27,6 +35,168 @@ std::string names_of(const Parameters& parameters) {
   for (const auto& [name, value] : parameters)
     text += (text.empty() ? "; there are " : ", ") + name;
   return text;
+}
+
+const std::string* find_parameter(const Parameters& parameters, std::string_view name) {
+  const auto found = std::ranges::find(
+      parameters, name, [](const auto& each) { return std::string_view(each.first); });
+  return found == parameters.end() ? nullptr : &found->second;
+}
+
+/// A subset of Python's formats: `[0][WIDTH]d`, `0WIDTH`, and `[0][WIDTH][.PRECISION]` with e, f
+/// or g.
+struct NumberFormat {
+  char fill = ' ';
+  std::size_t width = 0;
+  int precision = 6;
+  char type = 'd';
+};
+
+std::optional<NumberFormat> parse_format(std::string_view text) {
+  const auto take_count = [&text] {
+    int count = 0;
+    const char* const end = text.data() + std::min<std::size_t>(text.size(), 2);
+    if (!text.starts_with('-')) {
+      text = std::string_view(std::from_chars(text.data(), end, count).ptr, text.end());
+    }
+    return count;
+  };
+  NumberFormat format;
+  if (text.starts_with('0')) {
+    format.fill = '0';
+    text.remove_prefix(1);
+  }
+  format.width = static_cast<std::size_t>(take_count());
+  // `{n:3}` is an object of JavaScript, not a format.
+  if (text == "d" || (text.empty() && format.fill == '0' && format.width > 0)) return format;
+  if (text.starts_with('.')) {
+    text.remove_prefix(1);
+    if (text.size() < 2) return std::nullopt;
+    format.precision = take_count();
+  }
+  if (text != "e" && text != "f" && text != "g") return std::nullopt;
+  format.type = text.front();
+  return format;
+}
+
+/// Returns nothing unless the value is a number, and for `d` a whole one.
+std::optional<std::string> format_number(const std::string& value, const NumberFormat& format) {
+  if (!is_plain_number(value)) return std::nullopt;
+  // A long double holds every integer of 64 bits.
+  const long double whole = std::strtold(value.c_str(), nullptr);
+  const double real = std::strtod(value.c_str(), nullptr);
+  const bool is_whole = whole == std::trunc(whole) && std::abs(whole) < 0x1p64L;
+  if (format.type == 'd' ? !is_whole : !std::isfinite(real)) return std::nullopt;
+  std::string text;
+  if (format.type == 'd') {
+    text = (whole < 0 ? "-" : "") + std::to_string(static_cast<std::uint64_t>(std::abs(whole)));
+  } else {
+    std::array<char, 512> digits{};  // for up to 309 before the point and 99 after it
+    std::chars_format style = std::chars_format::general;
+    if (format.type == 'e') style = std::chars_format::scientific;
+    if (format.type == 'f') style = std::chars_format::fixed;
+    char* const first = digits.data();
+    text.assign(first,
+                std::to_chars(first, first + digits.size(), real, style, format.precision).ptr);
+  }
+  const std::size_t after_sign = format.fill == '0' && text.starts_with('-') ? 1 : 0;
+  return text.insert(after_sign, format.width - std::min(format.width, text.size()), format.fill);
+}
+
+/// A pair of braces without others between them.
+struct Braces {
+  std::size_t begin = 0;
+  std::size_t end = 0;  ///< after the closing one
+  std::string_view name;
+  std::optional<NumberFormat> format;
+};
+
+std::optional<Braces> next_braces(std::string_view text, std::size_t from,
+                                  const Parameters& parameters) {
+  const std::size_t close = text.find('}', text.find('{', from));
+  if (close == std::string_view::npos) return std::nullopt;
+  const std::size_t open = text.rfind('{', close);
+  Braces braces{.begin = open,
+                .end = close + 1,
+                .name = text.substr(open + 1, close - open - 1),
+                .format = std::nullopt};
+  const std::size_t colon = braces.name.rfind(':');
+  if (colon == std::string_view::npos || find_parameter(parameters, braces.name) != nullptr) {
+    return braces;
+  }
+  braces.format = parse_format(braces.name.substr(colon + 1));
+  if (braces.format) braces.name = braces.name.substr(0, colon);
+  return braces;
+}
+
+bool is_placeholder(std::string_view name, const Parameters& parameters) {
+  return name == kIndex || find_parameter(parameters, name) != nullptr;
+}
+
+/// Returns whether braces that are no placeholder begin like one: `{ day }`, `{day:>3}`, `{day+1}`.
+bool resembles_placeholder(std::string_view content, const Parameters& parameters) {
+  content.remove_prefix(std::min(content.find_first_not_of(' '), content.size()));
+  const auto begins = [content](std::string_view name) {
+    if (!content.starts_with(name)) return false;
+    const std::string_view rest = content.substr(name.size());
+    return rest.empty() || std::string_view(" :!=+*/%[|,").contains(rest.front());
+  };
+  return begins(kIndex) ||
+         std::ranges::any_of(parameters, [&](const auto& each) { return begins(each.first); });
+}
+
+/// Returns whether a string of JSON is open after the text, given whether one was before it.
+bool ends_in_string(std::string_view text, bool in_string) {
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') in_string = !in_string;
+    if (text[i] == '\\') ++i;
+  }
+  return in_string;
+}
+
+Result<std::string> fill_text(std::string_view text, const Parameters& parameters,
+                              std::uint32_t index, bool is_json) {
+  std::string filled;
+  std::size_t copied = 0;
+  bool in_string = false;
+  for (auto braces = next_braces(text, 0, parameters); braces;
+       braces = next_braces(text, braces->end, parameters)) {
+    const std::string name(braces->name);
+    if (!is_placeholder(name, parameters)) {
+      if (!is_name(name)) continue;
+      return fail(Code::invalid, "there is no parameter '" + name + "'" + names_of(parameters));
+    }
+    const std::string value =
+        name == kIndex ? std::to_string(index) : *find_parameter(parameters, name);
+    const auto shown = braces->format ? format_number(value, *braces->format) : value;
+    if (!shown) {
+      return fail(Code::invalid,
+                  std::string(text.substr(braces->begin, braces->end - braces->begin)) + ": '" +
+                      value + "' is not a " + (braces->format->type == 'd' ? "whole " : "") +
+                      "number");
+    }
+    const std::string_view before = text.substr(copied, braces->begin - copied);
+    copied = braces->end;
+    filled += before;
+    in_string = is_json && ends_in_string(before, in_string);
+    if (in_string) {
+      // Otherwise the program would find a tab in C:\temp.
+      const std::string quoted = json::quote(*shown);
+      filled.append(quoted, 1, quoted.size() - 2);
+    } else {
+      filled += *shown;
+    }
+  }
+  return filled.append(text.substr(copied));
+}
+
+std::vector<std::string*> template_members(Submission& submission) {
+  std::vector<std::string*> texts{&submission.input, &submission.inputs, &submission.function,
+                                  &submission.args};
+  for (std::string& argument : submission.argv) texts.push_back(&argument);
+  for (std::string& variable : submission.env) texts.push_back(&variable);
+  for (std::string& file : submission.files_from) texts.push_back(&file);
+  return texts;
 }
 
 }  // namespace
@@ -77,52 +247,53 @@ Parameters Combinations::at(std::uint32_t index) const {
 
 Result<std::string> fill_in(const std::string& text, const Parameters& parameters,
                             std::uint32_t index) {
-  std::string filled;
-  std::string_view rest = text;
-  while (true) {
-    const std::size_t open = rest.find('{');
-    filled.append(rest.substr(0, open));
-    if (open == std::string_view::npos) return filled;
-    rest.remove_prefix(open);
-    const std::size_t end = rest.find_first_of("{}", 1);
-    const bool closed = end != std::string_view::npos && rest[end] == '}';
-    const std::string_view name = closed ? rest.substr(1, end - 1) : std::string_view();
-    const auto known = std::ranges::find(
-        parameters, name, [](const auto& each) { return std::string_view(each.first); });
-    if (closed && known != parameters.end()) {
-      filled.append(known->second);
-    } else if (name == kIndex) {
-      filled.append(std::to_string(index));
-    } else if (is_name(name)) {
-      return fail(Code::invalid,
-                  "there is no parameter '" + std::string(name) + "'" + names_of(parameters));
-    } else {
-      filled.push_back('{');
-      rest.remove_prefix(1);
-      continue;
-    }
-    rest.remove_prefix(end + 1);
-  }
+  return fill_text(text, parameters, index, false);
 }
 
 Result<Submission> fill_in(Submission pattern, const Parameters& parameters, std::uint32_t index) {
-  std::vector<std::string*> texts{&pattern.input, &pattern.inputs, &pattern.function,
-                                  &pattern.args};
-  for (std::string& argument : pattern.argv) texts.push_back(&argument);
-  for (std::string& variable : pattern.env) texts.push_back(&variable);
-  for (std::string& file : pattern.files_from) texts.push_back(&file);
-  for (std::string* text : texts) {
-    Result<std::string> filled = fill_in(*text, parameters, index);
+  for (std::string* text : template_members(pattern)) {
+    const bool is_json = text == &pattern.inputs || text == &pattern.args;
+    Result<std::string> filled = fill_text(*text, parameters, index, is_json);
     if (!filled) return std::unexpected(filled.error());
     *text = std::move(*filled);
   }
   if (const Result<> good = check(pattern); !good) return std::unexpected(good.error());
-  const auto run = std::ranges::find(parameters, kRun,
-                                     [](const auto& each) { return std::string_view(each.first); });
-  if (run != parameters.end()) pattern.seed = pattern.seed.value_or(0) + std::stoull(run->second);
+  if (const std::string* run = find_parameter(parameters, kRun)) {
+    pattern.seed = pattern.seed.value_or(0) + std::stoull(*run);
+  }
   pattern.parameters = parameters;
   pattern.set_index = index;
   return pattern;
+}
+
+std::vector<std::string> templates_of(Submission submission) {
+  std::vector<std::string> texts;
+  for (std::string* text : template_members(submission)) texts.push_back(std::move(*text));
+  return texts;
+}
+
+Placeholders find_placeholders(std::string_view text, const Parameters& parameters) {
+  Placeholders found;
+  for (auto braces = next_braces(text, 0, parameters); braces;
+       braces = next_braces(text, braces->end, parameters)) {
+    const std::string written(text.substr(braces->begin, braces->end - braces->begin));
+    if (!is_placeholder(braces->name, parameters)) {
+      if (!resembles_placeholder(braces->name, parameters)) continue;
+      found.warnings.push_back(written +
+                               " is passed on as it is: a placeholder is written like {name}, "
+                               "{name:03d} or {name:.2f}");
+      continue;
+    }
+    found.names.emplace_back(braces->name);
+    const std::string_view before = text.substr(0, braces->begin);
+    if (before.ends_with('$')) {
+      found.warnings.push_back("$" + written + " keeps its $: the placeholder is " + written);
+    } else if (before.ends_with('{') && text.substr(braces->end).starts_with('}')) {
+      found.warnings.push_back("{" + written + "} keeps its outer braces: the placeholder is " +
+                               written);
+    }
+  }
+  return found;
 }
 
 std::string describe(const Parameters& parameters, std::uint64_t index) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -41,14 +42,26 @@ class Combinations {
   std::uint64_t repeated_ = 1;
 };
 
-/// The text with the value of a parameter in place of its name in braces, and the index in place of
-/// `{index}`. `invalid` if braces hold the name of something else.
+/// Replaces `{name}` by the value of that parameter, and `{index}` by the index. A number can have
+/// a format as in Python: `{day:03d}`, `{alpha:.2f}`. Fails with `invalid` if braces hold the name
+/// of something else, or if a value does not suit its format.
 [[nodiscard]] Result<std::string> fill_in(const std::string& text, const Parameters& parameters,
                                           std::uint32_t index);
 
-/// The same of all that a program is given, checked.
+/// Does the same in all that a program is given, and checks the result.
 [[nodiscard]] Result<Submission> fill_in(Submission pattern, const Parameters& parameters,
                                          std::uint32_t index);
+
+/// Returns the members of a submission in which fill_in() replaces placeholders.
+[[nodiscard]] std::vector<std::string> templates_of(Submission submission);
+
+struct Placeholders {
+  std::vector<std::string> names;     ///< of the parameters that the text uses, and `index`
+  std::vector<std::string> warnings;  ///< about braces that may have been meant otherwise
+};
+
+/// Finds what fill_in() replaces in a text.
+[[nodiscard]] Placeholders find_placeholders(std::string_view text, const Parameters& parameters);
 
 /// "task 7 (alpha=0.1, file=north.csv)".
 [[nodiscard]] std::string describe(const Parameters& parameters, std::uint64_t index);

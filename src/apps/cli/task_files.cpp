@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <system_error>
 
+#include "cli/result_record.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"
 
@@ -40,24 +41,16 @@ struct Named {
   fs::path source;
 };
 
-/// The path from `folder` on, if there is something.
-fs::path in_folder(const fs::path& folder, const fs::path& path) {
-  std::error_code ignored;
-  const fs::path inside = folder / path;
-  return fs::exists(inside, ignored) ? inside : path;
-}
-
 /// Splits `NAME=PATH`, unless there is a file of the whole name.
-Named split(const std::string& argument, const fs::path& folder) {
+Named split(const std::string& argument, const FindPath& find) {
   const std::size_t equals = argument.find('=');
-  const fs::path whole = in_folder(folder, argument);
+  const fs::path whole = find(argument);
   std::error_code ignored;
   if (equals == std::string::npos || fs::exists(whole, ignored)) {
     const fs::path name = default_name(argument);
     return {.path = name == "." ? std::string() : name.string(), .source = whole};
   }
-  return {.path = argument.substr(0, equals),
-          .source = in_folder(folder, argument.substr(equals + 1))};
+  return {.path = argument.substr(0, equals), .source = find(argument.substr(equals + 1))};
 }
 
 Result<> add(Named file, std::vector<LocalFile>& files) {
@@ -76,15 +69,20 @@ Result<> add(Named file, std::vector<LocalFile>& files) {
   return {};
 }
 
-Result<> add_folder(const Named& folder, std::vector<LocalFile>& files) {
+/// Adds the files below a folder. A link to a folder may lead anywhere, so it must be among `all`
+/// that the user named.
+Result<> add_folder(const Named& folder, std::span<const Named> all,
+                    std::vector<LocalFile>& files) {
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(folder.source)) {
-    if (entry.is_directory()) {
-      if (!entry.is_symlink()) continue;
-      return wrong(entry.path(), "is a link to a folder: name that by itself");
-    }
     const fs::path below = entry.path().lexically_relative(folder.source);
-    Result<> added =
-        add({.path = (fs::path(folder.path) / below).string(), .source = entry.path()}, files);
+    const std::string path = (fs::path(folder.path) / below).string();
+    if (entry.is_directory()) {
+      if (!entry.is_symlink() || std::ranges::find(all, path, &Named::path) != all.end()) continue;
+      return wrong(entry.path(), "is a link to a folder: to send that too, add --file " + path +
+                                     "=" + entry.path().string());
+    }
+    if (below.filename() == kResultRecordName) continue;
+    Result<> added = add({.path = path, .source = entry.path()}, files);
     if (!added) return added;
   }
   return {};
@@ -110,13 +108,15 @@ void declare_files(CLI::App& app, std::vector<std::string>& files) {
 }
 
 Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& arguments,
-                                         const fs::path& folder) try {
+                                         const FindPath& find) try {
+  std::vector<Named> all;
+  all.reserve(arguments.size());
+  for (const std::string& argument : arguments) all.push_back(split(argument, find));
   std::vector<LocalFile> files;
-  for (const std::string& argument : arguments) {
-    Named named = split(argument, folder);
+  for (const Named& named : all) {
     if (!fs::exists(named.source)) return wrong(named.source, "is not there");
     Result<> added =
-        fs::is_directory(named.source) ? add_folder(named, files) : add(std::move(named), files);
+        fs::is_directory(named.source) ? add_folder(named, all, files) : add(named, files);
     if (!added) return std::unexpected(std::move(added.error()));
   }
   std::ranges::sort(files, {}, &LocalFile::path);
@@ -134,6 +134,12 @@ std::vector<wasm::InputFile> inputs_of(std::span<const LocalFile> files) {
     inputs.push_back({.path = file.path, .bytes = file.content.bytes()});
   }
   return inputs;
+}
+
+std::set<std::string> sources_of(std::span<const LocalFile> files, const std::string& input) {
+  std::set<std::string> sources{input};
+  for (const LocalFile& file : files) sources.insert(file.source.string());
+  return sources;
 }
 
 Result<std::vector<SentFile>> send_files(Session& session, std::span<const LocalFile> files,

@@ -3,6 +3,8 @@
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
+#include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -25,12 +27,19 @@ struct LocalFile {
   zk::MappedFile content;
 };
 
+/// Returns where a path that the user wrote is on this machine.
+using FindPath = std::function<std::string(const std::string&)>;
+
 /// Every file named, and every one below the folders named, in the order of their paths. A relative
 /// path stays what it is, so that the program finds a file where it would find it if it ran here;
-/// of any other the last name counts. `NAME=` before a path gives it another name. What is not in
-/// `folder` is looked for in the current one.
+/// of any other the last name counts. `NAME=` before a path gives it another name. A link to a
+/// folder that is not named itself is `invalid`.
 [[nodiscard]] Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& arguments,
-                                                       const std::filesystem::path& folder = {});
+                                                       const FindPath& find = std::identity());
+
+/// Returns the paths on this machine of a task's files and of its input.
+[[nodiscard]] std::set<std::string> sources_of(std::span<const LocalFile> files,
+                                               const std::string& input);
 
 /// As the sandbox takes them, while they live.
 [[nodiscard]] std::vector<wasm::InputFile> inputs_of(std::span<const LocalFile> files);

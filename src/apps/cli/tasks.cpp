@@ -95,7 +95,10 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
   json::Document document;
   const auto task = read(document, *answer);
   if (!task) return std::unexpected(task.error());
-  return quietly(fetch_files(session, *task, arguments.file));
+  ResultFolder folder(arguments.file);
+  const Result<> fetched = fetch_files(session, *task, folder);
+  // This is a download and not a run, so it can gather the files of several tasks.
+  return quietly(fetched ? folder.finish(EarlierResults::keep) : fetched);
 }
 
 }  // namespace

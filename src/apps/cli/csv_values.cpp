@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/csv_values.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cmath>
+#include <cstddef>
+#include <cstdlib>
+#include <string_view>
+#include <utility>
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::string_view kDecimalDigits = "0123456789";
+
+/// A number as programs read it, without what spreadsheets show people in it: the typographic minus
+/// sign, and blanks between thousands that are no ordinary ones. Other text as it is.
+std::string plain_number(const std::string& cell) {
+  constexpr std::string_view kMinus = "\u2212";
+  constexpr std::array<std::string_view, 3> kThinBlanks{"\u00A0", "\u2009", "\u202F"};
+  std::string number;
+  std::string_view rest = cell;
+  if (rest.starts_with(kMinus)) {
+    number = "-";
+    rest.remove_prefix(kMinus.size());
+  }
+  while (!rest.empty()) {
+    const auto blank = std::ranges::find_if(
+        kThinBlanks, [rest](std::string_view each) { return rest.starts_with(each); });
+    if (blank != kThinBlanks.end()) {
+      rest.remove_prefix(blank->size());
+      const std::size_t digits = std::min(rest.find_first_not_of(kDecimalDigits), rest.size());
+      if (number.empty() || !kDecimalDigits.contains(number.back()) || digits != 3) return cell;
+    }
+    if (!kDecimalDigits.contains(rest.front()) &&
+        !std::string_view("+-.,eE").contains(rest.front())) {
+      return cell;
+    }
+    number.push_back(rest.front());
+    rest.remove_prefix(1);
+  }
+  return number.find_first_of(kDecimalDigits) == std::string::npos ? cell : number;
+}
+
+/// Such as 12,000 or 1,234.5: commas between thousands, as far as can be seen.
+bool is_grouped(std::string_view cell) {
+  if (cell.starts_with('-') || cell.starts_with('+')) cell.remove_prefix(1);
+  if (cell.find_first_not_of("0123456789,.") != std::string_view::npos) return false;
+  cell = cell.substr(0, cell.find('.'));
+  std::size_t digits = cell.find(',');
+  if (digits == std::string_view::npos || digits == 0 || digits > 3 || cell.front() == '0') {
+    return false;
+  }
+  for (; !cell.empty(); digits = 3) {
+    if (cell.substr(0, digits).find_first_not_of(kDecimalDigits) != std::string_view::npos)
+      return false;
+    cell.remove_prefix(std::min(digits, cell.size()));
+    if (cell.empty()) return true;
+    if (cell.front() != ',' || cell.size() < 4) return false;
+    cell.remove_prefix(1);
+  }
+  return false;
+}
+
+/// Such as 1.234,5: whether the point means anything cannot be known.
+bool has_both_marks(std::string_view cell) {
+  return cell.contains('.') && cell.contains(',') &&
+         cell.find_first_not_of("0123456789.,+-") == std::string_view::npos;
+}
+
+/// Such as 128,64,32, which is no number in any country.
+bool is_number_list(std::string_view cell) {
+  return std::ranges::count(cell, ',') > 1 && !is_grouped(cell) &&
+         cell.find_first_not_of("0123456789,+-") == std::string_view::npos;
+}
+
+/// Such as 12.000: where the comma is the decimal mark, a point separates thousands.
+bool is_grouped_by_points(std::string cell) {
+  if (cell.contains(',')) return false;
+  std::ranges::replace(cell, '.', ',');
+  return is_grouped(cell);
+}
+
+/// Such as 0.5, which shows that the point is the table's decimal mark.
+bool has_decimal_point(const std::string& cell) {
+  return cell.contains('.') && is_plain_number(cell) && !is_grouped_by_points(cell);
+}
+
+/// Such as 64,32, which is as likely a list as a number; unlike 0,25, 1,5 and 12,25E3.
+bool may_be_pair(std::string_view cell) {
+  const std::size_t comma = cell.find(',');
+  return comma > 1 && comma + 2 < cell.size() && cell[comma + 1] != '0' &&
+         cell.find_first_not_of("0123456789,") == std::string_view::npos;
+}
+
+/// Such as 5%, $12, (1.25), 1.25- or 12 000, of which most programs read a part or nothing.
+bool is_formatted_number(std::string cell) {
+  constexpr std::array<std::string_view, 6> kMarks{"%", "$", "\u20AC", "\u00A3", "(", ")"};
+  if (is_plain_number(cell) || has_decimal_comma(cell)) return false;
+  for (const std::string_view mark : kMarks) {
+    if (const std::size_t at = cell.find(mark); at != std::string::npos)
+      cell.erase(at, mark.size());
+  }
+  cell.erase(cell.find_last_not_of(" -") + 1);
+  cell.erase(0, cell.find_first_not_of(' '));
+  if (is_plain_number(cell) || has_decimal_comma(cell)) return true;
+  std::ranges::replace(cell, ',', '.');
+  std::ranges::replace_if(cell, [](char c) { return c == ' ' || c == '\''; }, ',');
+  return is_grouped(cell);
+}
+
+std::string line_of(const Csv& csv, std::size_t row) {
+  return "line " + std::to_string(csv.lines[row]) + ": ";
+}
+
+/// What the other cells tell about a comma in one cell.
+struct CommaEvidence {
+  bool table_has_points = false;
+  bool column_has_lists = false;
+};
+
+/// Says why a cell cannot be read; empty if it can.
+std::string number_flaw(const std::string& cell, char separator) {
+  const bool grouped = is_grouped(cell);
+  if (has_both_marks(cell) && (grouped || separator != ',')) {
+    return "write '" + cell + "' without separators of thousands";
+  }
+  // Which of them a tab comes with depends on the country.
+  if (separator == '\t' && grouped) {
+    return "'" + cell +
+           "' may have a decimal comma or a separator of thousands: write the number with a "
+           "point, or without the comma";
+  }
+  return {};
+}
+
+/// Converts a decimal comma, if the cell has one. Returns what is doubtful about the reading.
+std::string read_number(std::string& cell, const Csv& csv, CommaEvidence evidence) {
+  const bool has_comma = has_decimal_comma(cell);
+  if (has_comma && csv.separator != ',' && !evidence.column_has_lists) {
+    const std::string written = cell;
+    std::ranges::replace(cell, ',', '.');
+    // Semicolons are the separator of those countries that write decimal commas.
+    if (csv.separator == ';' && csv.names.size() > 1 && !evidence.table_has_points) return {};
+    return "'" + written + "' is read as the number " + cell +
+           "; write numbers with a point, and lists in quotes in a table separated by commas";
+  }
+  const auto unchanged = [&cell](std::string_view advice) {
+    return "is passed on as '" + cell + "'; " + std::string(advice);
+  };
+  if (is_grouped(cell)) return unchanged("if that is one number, write it without the comma");
+  if (has_comma && (csv.separator != ',' || !(evidence.column_has_lists || may_be_pair(cell)))) {
+    return unchanged("if that is one number, write it with a point");
+  }
+  if (csv.separator == ';' && !evidence.table_has_points && is_grouped_by_points(cell)) {
+    return unchanged("if the point separates thousands, write the number without it");
+  }
+  if (is_formatted_number(cell)) return unchanged("if that is a number, write it as a plain one");
+  if (cell.size() > 1 && cell.starts_with('"') && cell.ends_with('"')) {
+    return unchanged("if the quotes are not part of it, remove the blank before them");
+  }
+  return {};
+}
+
+/// Returns the first label of a row in lower case, without a colon at its end.
+std::string label_of(const std::vector<std::string>& row) {
+  const auto first = std::ranges::find_if(
+      row, [](const std::string& cell) { return !cell.empty() && !is_plain_number(cell); });
+  if (first == row.end()) return {};
+  std::string label = first->substr(0, first->find_last_not_of(": ") + 1);
+  std::ranges::transform(label, label.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return label;
+}
+
+bool has_totals_label(const Csv& csv, std::size_t row) {
+  constexpr std::array<std::string_view, 17> kTotals{
+      "total", "totals",      "subtotal",       "summe",  "gesamt", "insgesamt",
+      "somme", "gesamtsumme", "gesamtergebnis", "totale", "totaal", "zwischensumme",
+      "suma",  "summa",       "razem",          "Итого",  "合計"};
+  // These are common values of parameters too, so they count only below other rows of numbers.
+  constexpr std::array<std::string_view, 4> kStatistics{"sum", "mean", "average", "mittelwert"};
+  const std::vector<std::string>& cells = csv.rows[row];
+  const std::string label = label_of(cells);
+  if (std::ranges::find(kTotals, label) != kTotals.end()) return true;
+  if (label.starts_with("total ") || label.ends_with(" total")) return true;
+  return row > 1 && row + 1 == csv.rows.size() && std::ranges::any_of(cells, is_plain_number) &&
+         std::ranges::find(kStatistics, label) != kStatistics.end();
+}
+
+/// Returns whether every number in the last row is the sum of the numbers above it.
+bool ends_with_sums(const Csv& csv) {
+  constexpr double kTolerance = 1e-6;
+  const std::vector<std::string>& last = csv.rows.back();
+  // Two rows add up by chance too often, as in 1, 2, 3, unless the third also has a gap.
+  const bool has_gap = std::ranges::any_of(last, &std::string::empty);
+  if (csv.rows.size() < (has_gap ? 3U : 4U)) return false;
+  bool has_sum = false;
+  for (std::size_t column = 0; column < last.size(); ++column) {
+    if (!is_plain_number(last[column])) continue;
+    double sum = 0;
+    for (std::size_t row = 0; row + 1 < csv.rows.size(); ++row) {
+      sum += std::strtod(csv.rows[row][column].c_str(), nullptr);
+    }
+    const double stated = std::strtod(last[column].c_str(), nullptr);
+    if (std::abs(sum - stated) > kTolerance * std::abs(stated)) return false;
+    has_sum = has_sum || stated != 0;
+  }
+  return has_sum;
+}
+
+/// Warns of the first cell that is no number in a column in which most are; empty if there is none.
+std::string find_odd_cell(const Csv& csv, std::size_t column) {
+  std::size_t numbers = 0;
+  std::size_t odd = csv.rows.size();
+  for (std::size_t row = 0; row < csv.rows.size(); ++row) {
+    const std::string& cell = csv.rows[row][column];
+    if (is_plain_number(cell)) {
+      ++numbers;
+    } else if (!has_decimal_comma(cell) && !is_grouped(cell) && !is_number_list(cell) &&
+               !is_formatted_number(cell)) {  // read_numbers() deals with those
+      odd = std::min(odd, row);
+    }
+  }
+  if (odd == csv.rows.size() || 2 * numbers <= csv.rows.size()) return {};
+  return line_of(csv, odd) + csv.names[column] + " is passed on as '" + csv.rows[odd][column] +
+         "', but most of its values are numbers";
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> read_numbers(Csv& csv) {
+  CommaEvidence evidence;
+  for (std::size_t row = 0; row < csv.rows.size(); ++row) {
+    for (std::size_t column = 0; column < csv.names.size(); ++column) {
+      std::string& cell = csv.rows[row][column];
+      cell = plain_number(cell);
+      if (const std::string flaw = number_flaw(cell, csv.separator); !flaw.empty()) {
+        return fail(Code::invalid, line_of(csv, row) + csv.names[column] + ": " + flaw);
+      }
+      evidence.table_has_points = evidence.table_has_points || has_decimal_point(cell);
+    }
+  }
+  std::vector<std::string> warnings;
+  for (std::size_t column = 0; column < csv.names.size(); ++column) {
+    evidence.column_has_lists = std::ranges::any_of(
+        csv.rows, [column](const auto& cells) { return is_number_list(cells[column]); });
+    bool warned = false;
+    for (std::size_t row = 0; row < csv.rows.size(); ++row) {
+      const std::string doubt = read_number(csv.rows[row][column], csv, evidence);
+      if (doubt.empty() || std::exchange(warned, true)) continue;
+      warnings.push_back(line_of(csv, row) + csv.names[column] + " " + doubt);
+    }
+  }
+  return warnings;
+}
+
+std::vector<std::string> find_odd_rows(const Csv& csv) {
+  constexpr std::size_t kMaxOddRows = 10;
+  std::vector<std::string> warnings;
+  for (std::size_t row = 0; row < csv.rows.size() && warnings.size() < kMaxOddRows; ++row) {
+    const bool is_last = row + 1 == csv.rows.size();
+    if (csv.rows[row] == csv.names) {
+      warnings.push_back(line_of(csv, row) +
+                         "repeats the names of the columns, but is run like any other row");
+    } else if (has_totals_label(csv, row) || (is_last && ends_with_sums(csv))) {
+      const std::string& first = csv.rows[row].front();
+      warnings.push_back(line_of(csv, row) + (first.empty() ? "" : "'" + first + "' ") +
+                         "looks like a row of totals, but is run like any other; delete it if it "
+                         "is one");
+    }
+  }
+  for (std::size_t column = 0; column < csv.names.size(); ++column) {
+    if (std::string odd = find_odd_cell(csv, column); !odd.empty()) {
+      warnings.push_back(std::move(odd));
+    }
+  }
+  return warnings;
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A second run into the same folder of `--out`."""
+
+import hashlib
+import json
+import os
+from collections.abc import Callable
+from pathlib import Path
+from subprocess import CompletedProcess
+
+import pytest
+
+from harness import modules
+
+Vcp = Callable[..., CompletedProcess[bytes]]
+Write = Callable[..., str]
+RECORD = ".vcp-results"
+
+pytestmark = pytest.mark.usefixtures("real_node")
+
+
+@pytest.fixture
+def here(vcp: Vcp, tmp_path: Path) -> Write:
+    """Runs vcp in the test's folder, checks its exit status and returns its messages."""
+    def run(*arguments: str, status: int = 0) -> str:
+        done = vcp(*arguments, cwd=tmp_path, env={"XDG_CACHE_HOME": str(tmp_path / "cache")})
+        assert done.returncode == status, done
+        return done.stderr.decode()
+    return run
+
+
+@pytest.fixture
+def write(here: Write, tmp_path: Path) -> Write:
+    """Submits a program that writes files of these names into out/."""
+    def run(*names: str, first: str = "a", command: tuple[str, ...] = ("submit",)) -> str:
+        (tmp_path / "p.wat").write_text(modules.writing(*names, size=1, first=first))
+        return here(*command, "p.wat", "--out", "out")
+    return run
+
+
+@pytest.fixture
+def sweep(here: Write, tmp_path: Path) -> Write:
+    """Runs a set of this many tasks, each of which writes the file x if it may."""
+    def run(count: int, files: bool = False) -> str:
+        (tmp_path / "p.wat").write_text(modules.writing("x", size=1) if files else modules.echo())
+        (tmp_path / "s.toml").write_text(
+            f'program = "p.wat"\ninputs = "{{index}}"\ncount = {count}\n' + "out_mb = 1" * files)
+        return here("sets", "submit", "s.toml", "--out", "out")
+    return run
+
+
+@pytest.fixture
+def out(tmp_path: Path) -> Path:
+    (tmp_path / "out").mkdir()
+    return tmp_path / "out"
+
+
+def names(folder: Path) -> set[str]:
+    return {path.name for path in folder.iterdir()} - {RECORD}
+
+
+def record_line(path: str, content: bytes) -> str:
+    digest = "sha256:" + hashlib.sha256(content).hexdigest()
+    return json.dumps({"path": path, "sha256": digest}) + "\n"
+
+
+@pytest.mark.parametrize("command", ["submit", "run"])
+def test_a_rerun_removes_earlier_results_only(write: Write, out: Path, command: str) -> None:
+    assert write("x", "y", command=(command,)) == ""
+    assert write("x", "y", first="c", command=(command,)) == ""
+    (out / "notes").write_text("mine")
+    told = write("x", first="e", command=(command,))
+    assert names(out) == {"x", "notes"} and (out / "x").read_text() == "e"
+    assert "removed results of an earlier run: 'y'" in told
+    assert "not from this run: 'notes'" in told
+
+
+def test_a_set_may_change_its_size_and_shape(sweep: Write, out: Path) -> None:
+    sweep(11)
+    assert "warning" not in sweep(3)
+    assert names(out) == {"0", "1", "2", "index.csv"}
+    assert "warning" not in sweep(2, files=True)
+    assert names(out) == {"0", "1", "0.stdout", "1.stdout", "index.csv"}
+    assert "warning" not in sweep(1)
+    assert names(out) == {"0", "index.csv"} and (out / "0").read_text() == "0"
+
+
+def test_changed_results_are_kept(write: Write, out: Path) -> None:
+    write("x", "y")
+    (out / "x").write_text("X")
+    (out / "y").write_text("Y")
+    told = write("x", first="c")
+    assert "was changed" in told and "'x.kept', 'y'" in told
+    write("x", "y", first="e")
+    assert {name: (out / name).read_text() for name in names(out)} == {
+        "x": "e", "y": "f", "x.kept": "X", "y.kept": "Y"}
+
+
+def test_an_unrecorded_file_is_replaced_with_a_warning(write: Write, out: Path) -> None:
+    (out / "x").write_text("of an older release")
+    (out / "x").chmod(0o600)
+    assert "no earlier run had recorded: 'x'" in write("x")
+    assert (out / "x").read_text() == "a" and (out / "x").stat().st_mode & 0o777 == 0o600
+
+
+def test_nothing_is_written_through_links(sweep: Write, out: Path, tmp_path: Path) -> None:
+    outside = tmp_path / "outside"
+    outside.mkdir()
+    (outside / "x").write_text("mine")
+    (out / "0").symlink_to(outside)
+    (out / "0.stdout").symlink_to(outside / "missing")
+    (out / "1.stdout").hardlink_to(outside / "x")
+    (out / "1").mkdir()
+    for name in ("1/x", "index.csv", RECORD):
+        (out / name).symlink_to(outside / "x")
+    assert "out/0 is a link" in sweep(2, files=True)
+    assert names(outside) == {"x"} and (outside / "x").read_text() == "mine"
+    assert [(out / name).read_text() for name in ("0/x", "1/x", "0.stdout")] == ["a", "a", "done"]
+
+
+def test_the_folder_itself_may_be_a_link(write: Write, tmp_path: Path) -> None:
+    (tmp_path / "scratch").mkdir()
+    (tmp_path / "out").symlink_to("scratch")
+    assert write("x") == ""
+    assert names(tmp_path / "scratch") == {"x"}
+
+
+def test_a_forged_record_removes_nothing_outside(write: Write, out: Path, tmp_path: Path) -> None:
+    mine = tmp_path / "mine"
+    mine.write_text("mine")
+    (out / "up").symlink_to(tmp_path)
+    (out / "link").symlink_to(mine)
+    os.mkfifo(out / "pipe")
+    paths = ("../mine", str(mine), "up/mine", "link", "pipe", "a/../../mine", "", ".")
+    (out / RECORD).write_text("".join(record_line(path, b"mine") for path in paths) + "[\n")
+    assert "not a valid record" in write("x")
+    assert mine.read_text() == "mine" and names(out) == {"x", "up", "link", "pipe"}
+
+
+def test_a_program_cannot_write_the_record(write: Write, out: Path) -> None:
+    assert f"saved as {RECORD}.out" in write(RECORD)
+    assert json.loads((out / RECORD).read_text())["path"] == RECORD + ".out"
+
+
+def test_a_program_cannot_move_other_folders(here: Write, out: Path, tmp_path: Path) -> None:
+    (out / "src").mkdir()
+    (out / "src" / "main.c").touch()
+    (tmp_path / "p.wat").write_text(modules.writing("src"))
+    assert "Is a directory" in here("submit", "p.wat", "--out", "out", status=1)
+    assert names(out) == {"src"} and names(out / "src") == {"main.c"}
+
+
+@pytest.mark.parametrize("command", ["submit", "run"])
+def test_inputs_of_the_run_stay(write: Write, out: Path, command: str) -> None:
+    write("x")
+    assert "not from this run: 'x'" in write("y", command=(command, "--file", "old=out"))
+    assert names(out) == {"x", "y"}
+
+
+def test_a_failed_run_removes_nothing(write: Write, here: Write, out: Path, tmp_path: Path) -> None:
+    write("x")
+    (tmp_path / "p.wat").write_text(modules.exiting(3))
+    assert "not from this run: 'x'" in here("submit", "p.wat", "--out", "out", status=1)
+    assert names(out) == {"x"}
+
+
+def test_downloads_add_up_and_waiting_replaces(
+        vcp: Vcp, write: Write, here: Write, out: Path, tmp_path: Path) -> None:
+    (tmp_path / "q.wat").write_text(modules.writing("y"))
+    task = json.loads(vcp("submit", tmp_path / "q.wat", "--out-mb", "1", "--json").stdout)
+    write("x")
+    here("tasks", "files", task["task_id"], "-o", "out")
+    assert names(out) == {"x", "y"}
+    here("tasks", "wait", task["task_id"], "--out", "out")
+    assert names(out) == {"y"}
