@@ -166,7 +166,7 @@ Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
 std::string equality_key(const TaskSpec& spec) { return key_in_mode(spec, spec.verification.mode); }
 
 std::string own_run_key(const mesh::Task& task) {
-  const bool ran = !task.own_runs->empty() || (task.rechecked && !task.reused);
+  const bool ran = !task.reused && (task.rechecked || !task.own_runs->empty());
   return ran ? key_in_mode(*task.spec, kOwnRuns) : std::string();
 }
 

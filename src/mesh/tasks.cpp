@@ -372,6 +372,7 @@ void Core::State::take_answers_of(HeldTask& held, const Task& equal, Reused reus
   task.assembled = equal.assembled;
   task.plan = equal.plan;
   task.rechecked = equal.rechecked;
+  task.own_runs = equal.own_runs;
   task.reused = std::move(reused);
   end_task(held, TaskStatus::completed);
 }

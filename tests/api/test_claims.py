@@ -114,6 +114,24 @@ def test_a_referee_overrules_a_majority(client, team):
         "accepted_adaptively": False, "referee": True, "rechecked": True}
 
 
+def test_a_referee_runs_only_the_contested_rank_of_a_gang(client, team):
+    wanted_twice = {**wanted(team), "min_nodes": 2}
+    task = tasks.submit(client, requirements=wanted_twice, verification=REFEREED, inputs="truth")
+    leases = {}
+
+    def all_leased():
+        leases.update((node, lease) for node in team for lease in node.lease())
+        return len(leases) == len(team)
+
+    eventually(all_leased, "the gang starts")
+    for node, lease in leases.items():
+        ok(node.result(lease, b"lie" if node is team[0] else TRUTH))
+    assert output_of(ended(client, task["task_id"])) == TRUTH * 2
+    receipt = ok(client.get(f"tasks/{task['task_id']}/receipt"))["receipt"]
+    assert receipt["verification"]["rechecked"]
+    assert [each["judgement"] for each in receipt["answers"]].count("disputed") == 1
+
+
 def test_votes_do_not_count_once_the_referee_has_run(client, team):
     task = submit(client, team, {**REFEREED, "max_replicas": 4})
     answer(team[0], b"lie")
@@ -126,7 +144,8 @@ def test_votes_do_not_count_once_the_referee_has_run(client, team):
 
 @pytest.mark.parametrize("member, value", [("adaptive", True), ("agree", 1)])
 def test_a_referee_needs_two_answers_to_compare(client, member, value):
-    body = tasks.body(tasks.upload(client, modules.echo()), verification={**REFEREED, member: value})
+    module = tasks.upload(client, modules.echo())
+    body = tasks.body(module, verification={**REFEREED, member: value})
     invalid(client.post("tasks", json=body), f"/verification/{member}")
 
 

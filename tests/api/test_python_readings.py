@@ -171,7 +171,8 @@ def test_a_rerun_removes_only_unchanged_results(mesh, tmp_path):
     for name in ("b", "edited", "notes"):
         (tmp_path / name).write_text("mine")
     with pytest.warns(MeshWarning) as warned:
-        mesh.save(writes(mesh, "a", "b", files=[tmp_path / "input"]), tmp_path)
+        mesh.save(writes(mesh, "a", "b", files=[tmp_path / "input"]), tmp_path,
+                  remove_earlier=True)
     assert contents(tmp_path) == {"a": "aaaaa", "b": "bbbbb", "input": "5",
                                   "b.kept": "mine", "edited": "mine", "notes": "mine"}
     said = "\n".join(str(each.message) for each in warned)
@@ -183,13 +184,14 @@ def test_what_was_saved_is_removed_by_a_later_run(mesh, tmp_path):
     mesh.save(writes(mesh, "a", "b"), tmp_path / "first")
     shutil.copytree(tmp_path / "first", tmp_path / "second")  # This process does not know it.
     with pytest.warns(MeshWarning, match="removed results of an earlier run: b"):
-        mesh.save(writes(mesh, "a"), tmp_path / "second")
+        mesh.save(writes(mesh, "a"), tmp_path / "second", remove_earlier=True)
     assert contents(tmp_path / "second") == {"a": "aaaaa"}
 
 
 def test_results_can_be_collected_in_one_folder(mesh, tmp_path):
     earlier_run(tmp_path / "kept", {"old": "1"})
-    mesh.save(writes(mesh, "a"), tmp_path / "kept", keep_earlier=True)
+    with pytest.warns(MeshWarning, match="not from this task: old"):
+        mesh.save(writes(mesh, "a"), tmp_path / "kept")
     assert contents(tmp_path / "kept").keys() == {"a", "old"}
     mesh.save(writes(mesh, "a"), tmp_path / "loop")
     with pytest.warns(MeshWarning, match="not from this task: a"):
@@ -205,7 +207,7 @@ def test_nothing_is_written_or_removed_through_a_link(mesh, tmp_path):
     for name in ("a", "a.part"):
         (folder / name).symlink_to(outside / "a")
     with pytest.warns(MeshWarning):
-        mesh.save(writes(mesh, "a"), folder)
+        mesh.save(writes(mesh, "a"), folder, remove_earlier=True)
     with pytest.warns(MeshWarning, match="linked is a link, and was renamed to linked.kept"):
         with ambient_vcp.result_folder.ResultFolder.at(folder).writing("linked/a", "") as out:
             out.write(b"new")

@@ -274,12 +274,12 @@ class AsyncMesh:
         return content
 
     async def save(
-        self, /, answer: Answer, folder: str | os.PathLike[str], *, keep_earlier: bool = False
+        self, /, answer: Answer, folder: str | os.PathLike[str], *, remove_earlier: bool = False
     ) -> list[Path]:
         """Puts all of these files into a folder, and returns where they are.
 
-        Never writes through a link. Unless `keep_earlier` is set, removes the unchanged files that
-        an earlier process recorded saving there, and warns of all others.
+        Never writes through a link. Warns of other files in the folder. With `remove_earlier`,
+        first removes the unchanged ones that an earlier process recorded saving there.
         """
         results = ResultFolder.at(folder)
         paths = [saved_path(file["path"]) for file in answer.listed_files]
@@ -287,7 +287,7 @@ class AsyncMesh:
             with results.writing(path, file["sha256"]) as out:
                 answer._check_file(file, await self._download(answer, file, out))
         request = answer.task._request
-        results.finish(paths, request.digests() if request else (), keep_earlier)
+        results.finish(paths, request.digests() if request else (), remove_earlier)
         return [Path(folder, path) for path in paths]
 
     async def _download(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the files of results into a folder, by the rules and with the record of `vcp --out`."""
+"""Writes the files of results into a folder, with the same record as `vcp --out`."""
 
 from __future__ import annotations
 
@@ -54,13 +54,13 @@ class ResultFolder:
         finally:
             unfinished.unlink(missing_ok=True)
 
-    def finish(self, saved: Collection[str], inputs: Collection[str], keep_earlier: bool) -> None:
-        """Removes the unchanged results of earlier runs, unless their hashes are among `inputs`.
-        Then warns, once, of everything but the paths that were just `saved`."""
-        if not keep_earlier and not self._is_cleaned:
+    def finish(self, saved: Collection[str], inputs: Collection[str], remove_earlier: bool) -> None:
+        """If asked to, removes the unchanged results of earlier runs whose hashes are not among
+        `inputs`. Then warns, once, of everything but the paths that were just `saved`."""
+        if remove_earlier and not self._is_cleaned:
             self._is_cleaned = True
             self._remove_earlier("", inputs)
-        if not keep_earlier and not self._has_warned and (others := self._leftovers(saved)):
+        if not self._has_warned and (others := self._leftovers(saved)):
             self._has_warned = True
             warn(f"{self._root} also holds files that are not from this task: {_named(others)}")
 
