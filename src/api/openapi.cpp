@@ -113,6 +113,10 @@ constexpr std::array kQueryParameters{
         "witnessed", "Log",
         "Whether to return the latest checkpoint that all responding witnesses have cosigned.",
         R"({"type":"string","enum":["true","false"],"default":"false"})"},
+    Parameter{"given", "",
+              "Whether to use the files that the task was given, instead of those that it left. "
+              "Those of a segment include the state that it started from; 409 if that is gone.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"name", "", "Only tasks with this name.", R"({"type":"string","minLength":1})"},
     Parameter{"tag", "", "Only tasks with this tag, as KEY=VALUE. Repeat it to require several.",
               R"({"type":"array","items":{"type":"string","pattern":"^[^=]+="}})"},

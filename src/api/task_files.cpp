@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files that tasks leave below /out.
+// The files that tasks leave below /out, and those that they were given.
 #include <algorithm>
 
 #include "answers.hpp"
@@ -36,6 +36,39 @@ Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
 }
 
 const mesh::TaskFiles& files_of(const mesh::Task& task) { return task.result()->written->files; }
+
+/// A task, and either the files that it left or those that it was given.
+struct ChosenFiles {
+  TaskPtr task;
+  const mesh::TaskFiles* files = nullptr;
+};
+
+Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
+  static const mesh::TaskFiles kNoFiles;
+  const auto task = find_task(api, request);
+  if (!task) return std::unexpected(task.error());
+  const mesh::TaskSpec& spec = *(*task)->spec;
+  if (spec.borrowed) return fail(Code::conflict, "the task has not been given all its files");
+  if ((*task)->next && !spec.keep_state && spec.set->index > 0) {
+    return fail(Code::conflict, "the run has continued, so the state of this segment is gone");
+  }
+  return ChosenFiles{.task = *task, .files = spec.files ? &*spec.files : &kNoFiles};
+}
+
+/// Finds the files that `?given=` asks for.
+Result<ChosenFiles> choose_files(State& api, const http::Request& request) {
+  // Other parameters alone are ignored here, such as those that defeat caches.
+  if (request.query.contains("given")) {
+    const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
+    if (!query) return std::unexpected(query.error());
+    const std::string_view given = query->find("given").value_or("false");
+    if (given == "true") return find_given_files(api, request);
+    if (given != "false") return fail_field("?given", "must be true or false");
+  }
+  const auto task = find_task_with_files(api, request);
+  if (!task) return std::unexpected(task.error());
+  return ChosenFiles{.task = *task, .files = &files_of(**task)};
+}
 
 /// An archive that is made as it is sent.
 class Archive {
@@ -107,16 +140,16 @@ class Archive {
 }  // namespace
 
 Async<Handled> list_files(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName});
+  const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
   if (!query) co_return std::unexpected(query.error());
   const auto asked = page_of(*query);
   if (!asked) co_return std::unexpected(asked.error());
-  const auto task = find_task_with_files(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  const Result<> durable = co_await api.coordinator().durable((*task)->commit);
+  const auto chosen = choose_files(api, request);
+  if (!chosen) co_return std::unexpected(chosen.error());
+  const Result<> durable = co_await api.coordinator().durable(chosen->task->commit);
   if (!durable) co_return std::unexpected(durable.error());
 
-  const std::vector<TaskFile>& all = files_of(**task).list;
+  const std::vector<TaskFile>& all = chosen->files->list;
   const auto begin = asked->cursor
                          ? std::ranges::upper_bound(all, *asked->cursor, {}, &TaskFile::path)
                          : all.begin();
@@ -132,18 +165,18 @@ Async<Handled> list_files(State& api, http::Request& request) {
 }
 
 Async<void> get_file(State& api, http::Exchange& exchange) {
-  const auto task = find_task_with_files(api, exchange.request());
-  if (!task) {
-    co_await send_problem(exchange, task.error());
+  const auto chosen = choose_files(api, exchange.request());
+  if (!chosen) {
+    co_await send_problem(exchange, chosen.error());
     co_return;
   }
-  const mesh::TaskFiles& files = files_of(**task);
+  const mesh::TaskFiles& files = *chosen->files;
   const TaskFile* const file = files.find(exchange.request().param("path"));
   if (file == nullptr) {
     co_await send_problem(exchange, not_found("file").error());
     co_return;
   }
-  if (const Result<> durable = co_await api.coordinator().durable((*task)->commit); !durable) {
+  if (const Result<> durable = co_await api.coordinator().durable(chosen->task->commit); !durable) {
     co_await send_problem(exchange, durable.error());
     co_return;
   }

@@ -215,6 +215,9 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   if (const auto& previous = spec.lineage->previous) {
     writer.key("previous");
     write_link(writer, *previous);
+  } else if (spec.segment && spec.set && spec.set->index == 0) {
+    // Tells a first segment from a later one of release 0.2.0, which names no predecessor either.
+    writer.member("previous", nullptr);
   }
   if (task.reused) {
     writer.key("reused")

@@ -33,7 +33,8 @@ constexpr std::string_view kOrigin = "vcp.example/log";
 constexpr std::uint64_t kSizes[] = {1, 2, 3, 255, 256, 257, 300, 5000, 65'536, 70'000};
 constexpr std::uint64_t kReceiptLeaf = 42;
 constexpr std::string_view kReceipt =
-    R"({"exit_code":0,"salt":"00112233445566778899aabbccddeeff","task_id":"t42","version":1})";
+    R"({"answers":[{"exit_code":0,"judgement":"accepted","rank":0,"status":"ok"}],"exit_code":0,)"
+    R"("salt":"00112233445566778899aabbccddeeff","size":1,"task_id":"t42","version":1})";
 
 void write(const std::filesystem::path& file, std::string_view bytes) {
   std::filesystem::create_directories(file.parent_path());
