@@ -99,6 +99,26 @@ Result<> check_numbers(const CLI::App& app) {
   return {};
 }
 
+/// CLI11 would read a number with a leading zero as octal.
+std::string without_leading_zeros(std::string number) {
+  const std::size_t first = number.starts_with('-') || number.starts_with('+') ? 1 : 0;
+  while (number.size() > first + 1 && number[first] == '0' &&
+         std::isdigit(static_cast<unsigned char>(number[first + 1])) != 0) {
+    number.erase(first, 1);
+  }
+  return number;
+}
+
+/// Makes all integer options of the program and of its subcommands decimal.
+void read_as_decimal(CLI::App& app) {
+  for (CLI::Option* option : app.get_options()) {
+    if (is_integer(*option)) option->transform(without_leading_zeros);
+  }
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
+    read_as_decimal(*command);
+  }
+}
+
 /// Gives the option values that came from `subject`, and so checks, converts and stores them.
 Result<> assign(CLI::Option& option, const Texts& values, std::string_view subject) {
   try {
@@ -476,6 +496,7 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
     const std::string program = *argv;
     app.name(program.substr(program.rfind('/') + 1));
   }
+  read_as_decimal(app);
   const Settings settings(app);
   const Requirements requirements(settings);
   const Texts arguments(argv + std::min(argc, 1), argv + argc);

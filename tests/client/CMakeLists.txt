@@ -8,6 +8,7 @@ vcp_test(
   backoff_test.cpp
   cli_test.cpp
   connecting_test.cpp
+  csv_values_test.cpp
   http_test.cpp
   proxy_test.cpp
   sweep_test.cpp
@@ -16,6 +17,7 @@ vcp_test(
   "${cli}/at_signal.cpp"
   "${cli}/completion.cpp"
   "${cli}/csv.cpp"
+  "${cli}/csv_values.cpp"
   "${cli}/curve.cpp"
   "${cli}/fields.cpp"
   "${cli}/files.cpp"

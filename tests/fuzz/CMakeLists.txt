@@ -18,10 +18,16 @@ vcp_fuzz(circuit_manifest circuit_manifest.cpp LINKS vcp::circuit)
 vcp_fuzz(node_messages node_messages.cpp LINKS vcp::protocol)
 vcp_fuzz(tar tar.cpp LINKS vcp::base)
 vcp_fuzz(kept_log kept_log.cpp LINKS vcp::base)
-vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/apps/cli/csv.cpp" LINKS vcp::base)
+set(cli "${CMAKE_SOURCE_DIR}/src/apps/cli")
+vcp_fuzz(csv csv.cpp "${cli}/csv.cpp" "${cli}/csv_values.cpp" LINKS vcp::base)
+vcp_fuzz(placeholders placeholders.cpp "${cli}/csv.cpp" "${cli}/submission.cpp" "${cli}/sweep.cpp"
+         LINKS vcp::base CLI11::CLI11)
+vcp_fuzz(result_record result_record.cpp "${cli}/result_record.cpp" LINKS vcp::base)
 
 if(TARGET fuzz_http)
-  target_include_directories(fuzz_csv PRIVATE "${CMAKE_SOURCE_DIR}/src/apps")
+  foreach(name csv placeholders result_record)
+    target_include_directories(fuzz_${name} PRIVATE "${CMAKE_SOURCE_DIR}/src/apps")
+  endforeach()
   target_include_directories(fuzz_http PRIVATE "${CMAKE_SOURCE_DIR}/src/http")
   target_include_directories(fuzz_ndjson PRIVATE "${CMAKE_SOURCE_DIR}/src/api"
                                                  "${CMAKE_SOURCE_DIR}/tests")

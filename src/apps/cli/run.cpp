@@ -5,12 +5,13 @@
 #include <chrono>
 #include <iostream>
 #include <memory>
+#include <set>
 
 #include "cli/cache_directory.hpp"
 #include "cli/count_option.hpp"
 #include "cli/files.hpp"
-#include "cli/output_file.hpp"
 #include "cli/print.hpp"
+#include "cli/result_files.hpp"
 #include "cli/task_files.hpp"
 #include "vcp/agent/wasm_execute.hpp"
 #include "vcp/base/hash.hpp"
@@ -23,8 +24,6 @@ namespace vcp::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::size_t kPartBytes = std::size_t{1} << 20;
 
 struct RunArguments {
   std::string module;
@@ -67,29 +66,16 @@ Result<std::string> read_input(const RunArguments& arguments, const wasm::Module
   return reads && has_standard_input() ? read_standard_input(kMaxInputBytes) : std::string();
 }
 
-Result<> copy_file(const wasm::OutputFiles& files, std::size_t index, const fs::path& folder) {
-  const auto place = place_of_result(folder, files.path(index));
-  if (!place) return std::unexpected(place.error());
-  OutputFile copy(place->string());
-  std::string part(kPartBytes, '\0');
-  for (std::uint64_t offset = 0; offset < files.size(index);) {
-    const auto count = files.read(index, offset, part);
-    if (!count) return std::unexpected(count.error());
-    const Result<> written = copy.write(std::string_view(part).substr(0, *count));
-    if (!written) return written;
-    offset += *count;
-  }
-  return copy.finish();
-}
-
 /// The output to standard output, the files to their folder, the rest to standard error.
-Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder) {
+Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder,
+                             const std::set<std::string>& inputs) {
   const KeptLog log{
       .text = outcome.log, .cut_at = outcome.log_cut_at, .omitted = outcome.log_omitted};
   std::cerr << with_cut_shown(log) << std::flush;
   if (auto printed = print(outcome.output); !printed) return printed;
-  for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
-    const Result<> copied = copy_file(*outcome.files, i, folder);
+  if (!folder.empty()) {
+    ResultFolder results(folder, inputs);
+    const Result<> copied = copy_files(outcome, results);
     if (!copied) return std::unexpected(copied.error());
   }
   if (outcome.status == wasm::Status::ok) return Exit::success;
@@ -135,7 +121,8 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.output_directory = {.storage = fs::temp_directory_path(),
                                    .bytes = arguments.out_mb << 20};
   }
-  return deliver_outcome(engine->execute(**module, invocation), arguments.out);
+  return deliver_outcome(engine->execute(**module, invocation), arguments.out,
+                         sources_of(*files, arguments.input));
 }
 
 }  // namespace

@@ -149,7 +149,8 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   const std::string body = submission_body(arguments.submission, program->module_id, *input, *sent);
   const auto answer = session.post("/tasks", body, "application/json");
   if (!answer || arguments.no_wait) return print_member(answer, "task_id", arguments.json);
-  return deliver(session, *answer, arguments.json, arguments.out);
+  return deliver(session, *answer, arguments.json, arguments.out,
+                 sources_of(*files, arguments.submission.input));
 }
 
 }  // namespace

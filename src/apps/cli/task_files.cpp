@@ -170,16 +170,4 @@ Result<> leave_room_for_out(std::span<const LocalFile> files) {
                                  in_the_way->source.string());
 }
 
-Result<fs::path> place_of_result(const fs::path& folder, const std::string& path) {
-  if (const std::string_view flaw = path_flaw(path); !flaw.empty()) {
-    return fail(Code::invalid,
-                "a file that the program wrote is left out: its path " + std::string(flaw));
-  }
-  fs::path place = folder / path;
-  std::error_code error;
-  fs::create_directories(place.parent_path(), error);
-  if (error) return fail(Code::io, place.parent_path().string() + ": " + error.message());
-  return place;
-}
-
 }  // namespace vcp::cli

@@ -15,7 +15,7 @@
 #include "vcp/wasm/files.hpp"
 #include "vcp/zk/mapped_file.hpp"
 
-/// The files of this machine that a program is given, and where those that it writes go.
+/// The files of this machine that a program is given.
 namespace vcp::cli {
 
 /// Adds `--file`, whose arguments map_files takes.
@@ -56,10 +56,5 @@ inline constexpr std::size_t kMaxInlineFilesBytes = std::size_t{8} << 20;
 
 /// `invalid` if one of them is where the program writes.
 [[nodiscard]] Result<> leave_room_for_out(std::span<const LocalFile> files);
-
-/// Where a file that the program wrote goes below `folder`, whose directories are made; `invalid`
-/// if its path leaves the folder.
-[[nodiscard]] Result<std::filesystem::path> place_of_result(const std::filesystem::path& folder,
-                                                            const std::string& path);
 
 }  // namespace vcp::cli
