@@ -19,7 +19,7 @@
 ///      "checkpoint": "a signed note"}
 ///
 /// The log's entry is the SHA-256 of the receipt in canonical
-/// JSON. This module does not interpret the receipt.
+/// JSON. This header does not interpret the receipt; receipt_check.hpp does.
 namespace vcp::log {
 
 /// A receipt's position in the tree of a checkpoint, with proof.

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "chain.hpp"
+
+#include <algorithm>
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "method.hpp"
+#include "vcp/base/big_endian.hpp"
+#include "vcp/base/hash.hpp"
+
+namespace vcp::log {
+namespace {
+
+constexpr std::int64_t kNextSegmentExitCode = 75;
+constexpr std::uint64_t kSeedMask = (std::uint64_t{1} << 53) - 1;
+constexpr std::array<std::string_view, 9> kSameInSegments = {
+    "owner", "module_id", "function", "args", "argv", "env", "input", "limits", "size"};
+
+struct Link {
+  std::string task_id;
+  std::optional<std::string> receipt_id;
+
+  friend auto operator<=>(const Link&, const Link&) = default;
+};
+
+Result<Link> read_link(Member link) {
+  std::optional<std::string> task_id = link["task_id"].text();
+  std::optional<std::string> receipt_id = link["receipt_id"].text();
+  if (!task_id || (!receipt_id && !link["receipt_id"].is_null())) {
+    return fail_step("chain", "a link is malformed");
+  }
+  return Link{.task_id = std::move(*task_id), .receipt_id = std::move(receipt_id)};
+}
+
+std::string task_id_of(Member receipt) { return receipt["task_id"].text().value_or(""); }
+
+/// A later segment of release 0.2.0 names no predecessor, and its clock may still be at 0. But it
+/// always has files.
+bool is_first_segment(Member receipt) {
+  if (!receipt["clock_ns"].exists()) return true;
+  return receipt["clock_ns"].integer() == 0 &&
+         (receipt["previous"].is_null() || !receipt["files"].exists());
+}
+
+bool continues(Member after, Member before) {
+  const std::optional<std::int64_t> clock = before["clock_ns"].integer();
+  const std::uint64_t seed = read_u64(sha256(before["seed"].source()).view()) & kSeedMask;
+  return before["exit_code"].integer() == kNextSegmentExitCode && clock &&
+         *clock <= after["clock_ns"].integer() &&
+         after["seed"].integer() == static_cast<std::int64_t>(seed) &&
+         std::ranges::all_of(kSameInSegments,
+                             [&](std::string_view name) { return before[name] == after[name]; });
+}
+
+Result<ReceiptPtr> open_linked(std::string_view evidence, const Link& link,
+                               const TrustPolicy& policy) {
+  Result<VerifiedReceipt> verified = verify_receipt(evidence, policy.keys);
+  if (!verified) return std::unexpected(std::move(verified.error()));
+  Result<ReceiptPtr> receipt = OwnedObject::parse(std::move(verified->receipt));
+  if (!receipt) return receipt;
+  const Member root = (*receipt)->root();
+  if (verified->digest.to_string() != link.receipt_id || task_id_of(root) != link.task_id) {
+    return fail(Code::invalid, "it is not the linked one");
+  }
+  if (const Result<> sound = check_consistency(root); !sound) return std::unexpected(sound.error());
+  return receipt;
+}
+
+class ChainWalk {
+ public:
+  ChainWalk(const TrustPolicy& policy, const FetchReceipt& fetch)
+      : policy_(policy), fetch_(fetch) {}
+
+  Result<Chain> from(ReceiptPtr head) {
+    chain_.weakest.task_id = task_id_of(head->root());
+    Result<Run> run = follow_run(std::move(head));
+    if (!run) return std::unexpected(std::move(run.error()));
+    chain_.run = std::move(*run);
+    for (; !sources_.empty(); sources_.pop_front()) {
+      Result<ReceiptPtr> source = follow(sources_.front());
+      if (!source) return std::unexpected(std::move(source.error()));
+      run = follow_run(std::move(*source));
+      if (!run) return std::unexpected(std::move(run.error()));
+    }
+    return std::move(chain_);
+  }
+
+ private:
+  /// Walks back from a receipt, which may be null, to the first segment.
+  Result<Run> follow_run(ReceiptPtr receipt) {
+    Run run;
+    while (receipt) {
+      const Member root = receipt->root();
+      run.task_ids.push_back(task_id_of(root));
+      chain_.weaken(level_of(root), task_id_of(root));
+      if (const Result<> added = add_sources(root); !added) return std::unexpected(added.error());
+      if (!root["previous"].exists() || root["previous"].is_null()) break;
+      Result<ReceiptPtr> before = follow_previous(root);
+      if (!before) return std::unexpected(std::move(before.error()));
+      receipt = std::move(*before);
+    }
+    if (receipt && is_first_segment(receipt->root())) {
+      run.first = std::move(receipt);
+    } else if (receipt) {
+      chain_.weaken(Assurance::unknown, run.task_ids.back(), "it names no earlier segment");
+    }
+    return run;
+  }
+
+  Result<ReceiptPtr> follow_previous(Member segment) {
+    const Result<Link> link = read_link(segment["previous"]);
+    if (!link) return std::unexpected(link.error());
+    Result<ReceiptPtr> before = follow(*link);
+    if (!before || !*before || continues(segment, (*before)->root())) return before;
+    return fail_step("chain",
+                     "segment " + task_id_of(segment) + " does not continue " + link->task_id);
+  }
+
+  Result<> add_sources(Member receipt) {
+    const Member sources = receipt["sources"];
+    if (sources.exists() && !sources.is(json::Kind::array)) {
+      return fail_step("chain", "the sources are not a list");
+    }
+    if (receipt["sources_omitted"].exists() && receipt["sources_omitted"].integer() != 0) {
+      chain_.weaken(Assurance::unknown, task_id_of(receipt), "its receipt omits some sources");
+    }
+    for (const Member& source : sources.elements()) {
+      Result<Link> link = read_link(source);
+      if (!link) return std::unexpected(std::move(link.error()));
+      if (!link->receipt_id) {
+        chain_.weaken(Assurance::unknown, link->task_id, "it has no receipt");
+      } else if (seen_.size() <= policy_.max_links && seen_.insert(*link).second) {
+        // One source more than can be followed is enough to notice the bound.
+        sources_.push_back(std::move(*link));
+      }
+    }
+    return {};
+  }
+
+  /// Returns the linked receipt, or null if it cannot be had.
+  Result<ReceiptPtr> follow(const Link& link) {
+    if (!link.receipt_id) return give_up(link, "it has no receipt");
+    if (chain_.links == policy_.max_links) {
+      chain_.bounded = true;
+      return give_up(link, "the check ended before it");
+    }
+    ++chain_.links;
+    const Result<std::optional<std::string>> evidence = fetch_(link.task_id);
+    if (!evidence) return std::unexpected(evidence.error());
+    if (!*evidence) return give_up(link, "its receipt is not available");
+    Result<ReceiptPtr> receipt = open_linked(**evidence, link, policy_);
+    if (receipt) return receipt;
+    return fail_step("chain",
+                     "the receipt of task " + link.task_id + ": " + receipt.error().message);
+  }
+
+  ReceiptPtr give_up(const Link& link, std::string_view reason) {
+    chain_.weaken(Assurance::unknown, link.task_id, reason);
+    return nullptr;
+  }
+
+  const TrustPolicy& policy_;
+  const FetchReceipt& fetch_;
+  Chain chain_;
+  std::set<Link> seen_;
+  std::deque<Link> sources_;
+};
+
+}  // namespace
+
+void Chain::weaken(Assurance level, std::string task_id, std::string_view reason) {
+  if (level >= weakest.level) return;
+  weakest = {.level = level, .task_id = std::move(task_id), .reason = std::string(reason)};
+}
+
+Result<Chain> follow_chain(ReceiptPtr head, const TrustPolicy& policy, const FetchReceipt& fetch) {
+  return ChainWalk(policy, fetch).from(std::move(head));
+}
+
+}  // namespace vcp::log

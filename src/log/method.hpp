@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "member.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/log/receipt_check.hpp"
+
+/// What a receipt's answers and verification say about how its result was checked.
+namespace vcp::log {
+
+/// Returns the accepted answers of each rank that has any.
+[[nodiscard]] std::map<std::int64_t, std::vector<Member>> accepted_answers(Member receipt);
+
+/// Fails with `invalid` unless the version is known and the answers support the result.
+[[nodiscard]] Result<> check_consistency(Member receipt);
+
+[[nodiscard]] Assurance level_of(Member receipt);
+
+/// Returns whether the verification is at least as strict as `asked`, and was carried out.
+[[nodiscard]] bool is_verified_as_asked(Member asked, Member receipt);
+
+}  // namespace vcp::log
