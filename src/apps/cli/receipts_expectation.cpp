@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/receipts_expectation.hpp"
+
+#include <filesystem>
+#include <map>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "cli/count_option.hpp"
+#include "cli/files.hpp"
+#include "cli/receipts_files.hpp"
+#include "cli/task_files.hpp"
+#include "vcp/base/file_list.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/ids.hpp"
+#include "vcp/base/json.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::uint64_t kMaxExpectedOutMb = std::uint64_t{16} << 10;
+
+/// Returns the value without the white space around it, or nothing if it is not JSON.
+std::optional<std::string> trimmed_json(const std::string& text) {
+  json::Document document;
+  const auto value = document.parse(text);
+  return value ? std::optional(std::string(value->source())) : std::nullopt;
+}
+
+/// Returns the `verification` of a submission for the value of `--verify`.
+std::optional<std::string> verification_json(const std::string& value) {
+  if (value == "refereed") return R"({"mode":"quorum","referee":true})";
+  for (const std::string_view mode : {"none", "quorum", "recheck", "auto", "proof"}) {
+    if (value == mode) return R"({"mode":)" + json::quote(mode) + "}";
+  }
+  return value.starts_with('{') ? trimmed_json(value) : std::nullopt;
+}
+
+std::string check_json_option(const std::string& text) {
+  return trimmed_json(text) ? "" : "is not JSON";
+}
+
+/// A module's name would have to be looked up on the server, whose word is what is being checked.
+std::string check_local_module(const std::string& module) {
+  std::error_code ignored;
+  const bool is_known = Digest::parse(module) || std::filesystem::is_regular_file(module, ignored);
+  return is_known ? "" : "'" + module + "' is neither a file nor the whole id of a module";
+}
+
+void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
+  const auto is_pair = [](const std::string& pair) {
+    return pair.contains('=') ? "" : "is not K=V";
+  };
+  verb.add_option("--task", asked.task, "the task's id")->type_name("TASK");
+  verb.add_option("--module", asked.module_id, "the module's file, or its id")
+      ->type_name("MODULE")
+      ->check(check_local_module);
+  verb.add_option("--function", asked.function, "the function that was called");
+  verb.add_option("--args", asked.args, "JSON array of its arguments")
+      ->type_name("JSON")
+      ->check(check_json_option);
+  verb.add_option("--argv,ARGS", asked.argv,
+                  "arguments of the program; put those that begin with - after --")
+      ->allow_extra_args(false);
+  verb.add_option("--env", asked.env, "K=V, an environment variable; can be repeated")
+      ->check(is_pair)
+      ->allow_extra_args(false);
+  CLI::Option* const input =
+      verb.add_option("--input", asked.input, "file with the input, or - for standard input")
+          ->type_name("FILE");
+  verb.add_option("--inputs", asked.inputs, "JSON that was the input")
+      ->check(check_json_option)
+      ->excludes(input);
+  declare_files(verb, asked.files);
+  verb.add_option("--source", asked.sources,
+                  "whole id of a task whose files it read; can be repeated")
+      ->allow_extra_args(false);
+  verb.add_option("--commitment", asked.commitment, "the commitment to its private arguments");
+}
+
+void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
+  const auto is_verification = [](const std::string& value) {
+    return verification_json(value) ? "" : "is neither a mode nor a JSON object";
+  };
+  verb.add_option("--verify", asked.verify, "the verification that was asked for, or its JSON")
+      ->type_name("{none,quorum,refereed,recheck,auto,proof}")
+      ->check(is_verification);
+  add_count(verb, "--gas", asked.gas, "its instruction limit");
+  add_count(verb, "--memory-mb", asked.memory_mb, "its memory limit in MiB");
+  add_count(verb, "--output-bytes", asked.output_bytes, "its limit on the output");
+  add_count(verb, "--out-mb", asked.out_mb, "its limit on the files below /out")
+      ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
+  add_count(verb, "--seed", asked.seed, "its seed");
+  add_count(verb, "--nodes", asked.nodes, "how many nodes ran it at once");
+  add_count(verb, "--segments", asked.segments,
+            "it was a run of segments; --task, --file and --seed are those of the first");
+  verb.add_flag("--reuse", asked.reuse, "the result of an equal task was acceptable");
+  verb.add_flag("--exact", asked.exact,
+                "flags that are left out here were left out of the submission too");
+}
+
+void write_hashed(json::Writer& writer, std::string_view name, std::string_view bytes) {
+  writer.key(name).begin_object().member("sha256", sha256(bytes).to_string());
+  writer.member("size", bytes.size()).end_object();
+}
+
+Result<> write_hashed_file(json::Writer& writer, std::string_view name, const std::string& path) {
+  const auto bytes = read_file(path, kMaxInputBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  write_hashed(writer, name, *bytes);
+  return {};
+}
+
+void write_text_list(json::Writer& writer, std::string_view name,
+                     const std::vector<std::string>& texts) {
+  writer.key(name).begin_array();
+  for (const std::string& text : texts) writer.string(text);
+  writer.end_array();
+}
+
+/// Returns the id as receipts spell it, in lower case.
+std::string spelled_task_id(const std::string& typed) {
+  const std::optional<TaskId> id = TaskId::parse(typed);
+  return id ? id->to_string() : typed;
+}
+
+void write_expected_call(json::Writer& writer, const ExpectationArguments& asked) {
+  if (asked.task) writer.member("task_id", spelled_task_id(*asked.task));
+  if (asked.module_id) writer.member("module_id", asked.module_id);
+  if (asked.function || asked.exact) writer.member("function", asked.function);
+  if (asked.args || asked.exact) writer.member("args", asked.args.value_or(""));
+  if (asked.commitment) writer.member("commitment", asked.commitment);
+  if (!asked.argv.empty() || asked.exact) write_text_list(writer, "argv", asked.argv);
+  if (asked.env.empty() && !asked.exact) return;
+  std::map<std::string, std::string> variables;
+  for (const std::string& pair : asked.env) {
+    const std::size_t equals = pair.find('=');
+    variables[pair.substr(0, equals)] = pair.substr(equals + 1);
+  }
+  writer.key("env").begin_object();
+  for (const auto& [name, value] : variables) writer.member(name, value);
+  writer.end_object();
+}
+
+void write_expected_terms(json::Writer& writer, const ExpectationArguments& asked) {
+  if (asked.verify || asked.exact) {
+    writer.key("verification").raw(verification_json(asked.verify.value_or("none")).value());
+  }
+  if (asked.seed || asked.exact) writer.member("seed", asked.seed);
+  if (asked.nodes || asked.exact) writer.member("size", asked.nodes.value_or(1));
+  if (asked.segments || asked.exact) writer.member("segments", asked.segments.has_value());
+  if (asked.reuse || asked.exact) writer.member("reuse", asked.reuse);
+  if (!asked.gas && !asked.memory_mb && !asked.output_bytes && !asked.out_mb) return;
+  writer.key("limits").begin_object();
+  if (asked.gas) writer.member("gas", asked.gas);
+  if (asked.memory_mb) writer.member("memory_mb", asked.memory_mb);
+  if (asked.output_bytes) writer.member("output_bytes", asked.output_bytes);
+  if (asked.out_mb) writer.member("files_bytes", *asked.out_mb << 20);
+  writer.end_object();
+}
+
+Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& asked) {
+  const bool has_no_sources = asked.exact && asked.sources.empty();
+  if (has_no_sources) writer.member("sources", nullptr);
+  if (!asked.sources.empty()) write_text_list(writer, "sources", asked.sources);
+  if (!asked.files.empty() || has_no_sources) {
+    const auto files = map_files(asked.files);
+    if (!files) return std::unexpected(files.error());
+    writer.key("files").raw(to_json(list_local_files(*files)));
+  }
+  if (asked.input) return write_hashed_file(writer, "input", *asked.input);
+  if (asked.inputs) write_hashed(writer, "input", trimmed_json(*asked.inputs).value());
+  if (!asked.inputs && asked.exact) write_hashed(writer, "input", "");
+  return {};
+}
+
+Result<> write_expected_result(json::Writer& writer, const ExpectationArguments& received) {
+  if (received.exit_code) writer.member("exit_code", received.exit_code);
+  if (received.out) {
+    // With an empty name, the paths are relative to the folder.
+    const auto files = map_files({"=" + *received.out});
+    if (!files) return std::unexpected(files.error());
+    const std::string list = to_json(list_local_files(*files));
+    writer.key("output_files").raw(list).key("file_contents").raw(list);
+  }
+  return received.output ? write_hashed_file(writer, "output", *received.output) : Result<>();
+}
+
+}  // namespace
+
+void declare_expectation(CLI::App& verb, ExpectationArguments& arguments) {
+  declare_expected_call(verb, arguments);
+  declare_expected_terms(verb, arguments);
+  verb.add_option("--output", arguments.output,
+                  "file with the output that you received, or - for standard input")
+      ->type_name("FILE");
+  verb.add_option("--out", arguments.out, "folder with the files that you received, and no others")
+      ->type_name("DIR")
+      ->check(CLI::ExistingDirectory);
+  verb.add_option("--exit-code", arguments.exit_code, "the exit code that you received");
+}
+
+Result<log::Expectation> read_expectation(const ExpectationArguments& arguments) {
+  std::string asked;
+  json::Writer request(asked);
+  request.begin_object();
+  write_expected_call(request, arguments);
+  write_expected_terms(request, arguments);
+  Result<> written = write_expected_files(request, arguments);
+  request.end_object();
+
+  std::string received;
+  json::Writer result(received);
+  result.begin_object();
+  if (written) written = write_expected_result(result, arguments);
+  result.end_object();
+  if (!written) return std::unexpected(std::move(written.error()));
+  return log::Expectation{.asked = std::move(asked), .received = std::move(received)};
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "vcp/base/result.hpp"
+#include "vcp/log/receipt_check.hpp"
+
+namespace vcp::cli {
+
+/// What `vcp receipts verify` is told of the request and the result. The request has the flags of
+/// `vcp submit`. What was not given is not compared, unless `exact` is set.
+struct ExpectationArguments {
+  std::optional<std::string> task = {};
+  std::optional<std::string> module_id = {};
+  std::optional<std::string> function = {};
+  std::optional<std::string> args = {};
+  std::vector<std::string> argv = {};
+  std::vector<std::string> env = {};
+  std::optional<std::string> input = {};
+  std::optional<std::string> inputs = {};
+  std::vector<std::string> files = {};
+  std::vector<std::string> sources = {};
+  std::optional<std::uint64_t> gas = {};
+  std::optional<std::uint64_t> memory_mb = {};
+  std::optional<std::uint64_t> output_bytes = {};
+  std::optional<std::uint64_t> out_mb = {};
+  std::optional<std::uint64_t> seed = {};
+  std::optional<std::uint64_t> nodes = {};
+  std::optional<std::uint64_t> segments = {};
+  std::optional<std::string> verify = {};
+  std::optional<std::string> commitment = {};
+  bool reuse = false;
+  bool exact = false;
+
+  std::optional<std::string> output = {};
+  std::optional<std::string> out = {};
+  std::optional<std::int64_t> exit_code = {};
+};
+
+void declare_expectation(CLI::App& verb, ExpectationArguments& arguments);
+
+/// Reads and hashes the files that the arguments name.
+[[nodiscard]] Result<log::Expectation> read_expectation(const ExpectationArguments& arguments);
+
+}  // namespace vcp::cli

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/receipts_files.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "cli/fields.hpp"
+#include "cli/output_file.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/client/url.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// The server reads a part of a file before it sends it.
+constexpr std::chrono::minutes kStateDownloadPatience{5};
+
+/// The limit on a download also applies to an error that the server sends in its place.
+constexpr std::uint64_t kMaxProblemBytes = std::uint64_t{64} << 10;
+
+bool are_files_of(const json::Value& receipt, std::span<const ListedFile> files) {
+  const std::string hash = text_at(receipt, "files.sha256");
+  return hash.empty() ? files.empty() : hash == sha256(to_json(files)).to_string();
+}
+
+std::string files_target(const json::Value& receipt) {
+  return "/tasks/" + client::percent_encode(text_at(receipt, "task_id")) + "/files";
+}
+
+/// Adds the way out to the server's refusal to list a segment's files.
+Error explain_missing_state(Error error) {
+  if (error.code == Code::conflict) {
+    error.message =
+        "this segment cannot be replayed, because the state that it started from is no longer "
+        "kept: submit runs with --keep-state, or give its files and its state/ with --file";
+  } else if (error.code == Code::invalid) {
+    error.message =
+        "this server's release does not hand out the state that a segment started from: give its "
+        "files and its state/ with --file";
+  }
+  return error;
+}
+
+Result<std::vector<ListedFile>> list_given_files(Session& session, const json::Value& receipt) {
+  const auto items = session.list(files_target(receipt) + "?given=true", kMaxTaskFiles);
+  if (!items) return std::unexpected(explain_missing_state(items.error()));
+  std::vector<ListedFile> files;
+  for (const std::string& item : *items) {
+    json::Document document;
+    const auto file = read(document, item);
+    if (!file) return std::unexpected(file.error());
+    files.push_back({.path = text_at(*file, "path"),
+                     .size = integer_at(*file, "size"),
+                     .sha256 = Digest::parse(text_at(*file, "sha256")).value_or(Digest{})});
+  }
+  if (are_files_of(receipt, files)) return files;
+  return fail(Code::corrupt, "the server's list of the segment's files is not the receipt's");
+}
+
+Result<LocalFile> download_given_file(Session& session, const json::Value& receipt,
+                                      const ListedFile& file, const std::filesystem::path& place) {
+  std::string target = files_target(receipt);
+  for (const std::filesystem::path& name : std::filesystem::path(file.path)) {
+    target += "/" + client::percent_encode(name.string());
+  }
+  OutputFile out(place.string());
+  Result<> saved = session.download(
+      target + "?given=true", [&out](std::string_view part) { return out.write(part); },
+      kStateDownloadPatience, file.size + kMaxProblemBytes);
+  if (saved) saved = out.finish();
+  if (!saved) return std::unexpected(std::move(saved.error()));
+  auto content = zk::MappedFile::open(place);
+  if (!content) return std::unexpected(std::move(content.error()));
+  if (sha256(content->bytes()) != file.sha256) {
+    return fail(Code::corrupt, "the server's " + json::quote(file.path) + " is not the receipt's");
+  }
+  return LocalFile{.path = file.path, .source = place, .content = std::move(*content)};
+}
+
+}  // namespace
+
+std::vector<ListedFile> list_local_files(std::span<const LocalFile> files) {
+  std::vector<ListedFile> listed;
+  listed.reserve(files.size());
+  for (const LocalFile& file : files) {
+    const std::string_view bytes = file.content.bytes();
+    listed.push_back({.path = file.path, .size = bytes.size(), .sha256 = sha256(bytes)});
+  }
+  return listed;
+}
+
+Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Value& receipt,
+                                               const std::vector<std::string>& arguments,
+                                               const std::filesystem::path& folder) {
+  auto files = map_files(arguments);
+  if (!files) return files;
+  const std::vector<ListedFile> local = list_local_files(*files);
+  if (are_files_of(receipt, local)) return files;
+  if (receipt.find("clock_ns") && receipt.find("files")) {
+    const auto given = list_given_files(session, receipt);
+    if (!given) return std::unexpected(given.error());
+    for (const ListedFile& file : *given) {
+      if (std::ranges::binary_search(local, file.path, {}, &ListedFile::path)) continue;
+      // Numbers as names keep the server's paths out of this machine's file system.
+      const std::filesystem::path place = folder / ("given-" + std::to_string(files->size()));
+      auto fetched = download_given_file(session, receipt, file, place);
+      if (!fetched) return std::unexpected(std::move(fetched.error()));
+      files->push_back(std::move(*fetched));
+    }
+    std::ranges::sort(*files, {}, &LocalFile::path);
+    if (are_files_of(receipt, list_local_files(*files))) return files;
+  }
+  return fail(Code::invalid, local.empty() ? "the task had files: name the same ones with --file"
+                                           : "these are not the files that the task had");
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// `vcp receipts monitor`: follows the log, and fails if it does anything but grow.
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <thread>
+
+#include "cli/files.hpp"
+#include "cli/output_file.hpp"
+#include "cli/print.hpp"
+#include "cli/receipts.hpp"
+#include "cli/receipts_trust.hpp"
+#include "vcp/log/monitor.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+struct MonitorArguments {
+  TrustArguments trust;
+  std::string state = "vcp-log.checkpoint";
+  std::uint32_t interval = 10;
+  bool once = false;
+};
+
+log::ReadTile tiles_of(Session& session) {
+  return [&session](const log::TilePath& path) -> Result<log::Tile> {
+    const auto bytes = session.get_at_root("/log/" + to_string(path));
+    if (!bytes) return std::unexpected(bytes.error());
+    return log::Tile::parse(*bytes);
+  };
+}
+
+/// Returns the checkpoint that was seen last, or nothing if this is the first look.
+Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
+                                                 const log::TrustPolicy& policy) {
+  std::error_code error;
+  if (!std::filesystem::exists(file, error)) return std::nullopt;
+  const auto note = read_file(file, log::kMaxNoteBytes);
+  if (!note) return std::unexpected(note.error());
+  const auto opened = log::open_checkpoint(*note, policy.keys);
+  if (!opened) return fail(opened.error().code, file + ": " + opened.error().message);
+  return opened->checkpoint;
+}
+
+/// Returns whether enough witnesses have cosigned `seen` or an extension of it. An older checkpoint
+/// does not count, because it may be from before a fork.
+Result<bool> is_witnessed(Session& session, const log::Checkpoint& seen,
+                          const log::TrustPolicy& policy) {
+  if (policy.witnesses.empty() || seen.tree.size == 0) return true;
+  const auto note = session.get_at_root("/log/checkpoint?witnessed=true");
+  if (!note) return std::unexpected(note.error());
+  const auto opened = log::open_checkpoint(*note, policy.keys);
+  if (!opened) return std::unexpected(opened.error());
+  const auto count = log::count_cosigners(*note, policy);
+  if (!count) return std::unexpected(count.error());
+  if (opened->checkpoint.tree.size < seen.tree.size) return false;
+  const Result<> grown = log::check_growth(seen, opened->checkpoint, tiles_of(session));
+  if (!grown) return std::unexpected(grown.error());
+  return *count >= policy.required_witnesses();
+}
+
+/// Looks once: the new checkpoint must be signed and witnessed, and the log must only have grown.
+Result<> look_at_log(Session& session, const MonitorArguments& arguments,
+                     const log::TrustPolicy& policy) {
+  const auto seen = last_seen(arguments.state, policy);
+  if (!seen) return std::unexpected(seen.error());
+  const auto note = session.get_at_root("/log/checkpoint");
+  if (!note) return std::unexpected(note.error());
+  const auto opened = log::open_checkpoint(*note, policy.keys);
+  if (!opened) return std::unexpected(opened.error());
+  const log::Checkpoint& next = opened->checkpoint;
+  Result<> good = *seen ? log::check_growth(**seen, next, tiles_of(session)) : Result<>();
+  // It is kept before the wait, so that a later fork is noticed even while the witnesses are down.
+  if (good) good = write_file(arguments.state, *note, 0666);
+  if (good) {
+    good = await_witnesses(arguments.trust, [&] { return is_witnessed(session, next, policy); });
+  }
+  if (!good) return good;
+  const std::uint64_t before = *seen ? (*seen)->tree.size : 0;
+  const auto told = print(next.origin + ": " + std::to_string(next.tree.size) + " leaves, " +
+                          std::to_string(next.tree.size - before) + " new, consistent\n");
+  if (!told) return std::unexpected(told.error());
+  return {};
+}
+
+/// Returns whether the server or the witnesses did not answer, which says nothing of the log.
+bool is_outage(const Error& error) {
+  return error.code == Code::io || error.code == Code::timed_out || error.code == Code::unavailable;
+}
+
+Result<Exit> monitor_log(Session& session, const MonitorArguments& arguments) {
+  const auto policy = read_policy(session, arguments.trust);
+  if (!policy) return std::unexpected(policy.error());
+  while (true) {
+    const Result<> looked = look_at_log(session, arguments, *policy);
+    if (!looked && (arguments.once || !is_outage(looked.error()))) {
+      return std::unexpected(looked.error());
+    }
+    if (!looked) std::cerr << "vcp: " << looked.error().message << '\n';
+    if (arguments.once) return Exit::success;
+    std::this_thread::sleep_for(std::chrono::seconds(arguments.interval));
+  }
+}
+
+}  // namespace
+
+void add_receipts_monitor(CLI::App& group, Commands& commands) {
+  const auto arguments = std::make_shared<MonitorArguments>();
+  CLI::App* const verb = group.add_subcommand(
+      "monitor", "Follow the log; exits with 1 if it ever did anything but grow");
+  declare_trust(*verb, arguments->trust);
+  declare_witness_wait(*verb, arguments->trust);
+  verb->add_option("--state", arguments->state, "file for the last checkpoint seen")
+      ->capture_default_str();
+  verb->add_option("--interval", arguments->interval, "seconds between checks")
+      ->check(CLI::Range(1, 86'400))
+      ->capture_default_str();
+  verb->add_flag("--once", arguments->once, "check once and exit");
+  commands.push_back(
+      {verb, [arguments](Session& session) { return monitor_log(session, *arguments); }});
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/receipts_trust.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <iostream>
+#include <string_view>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "cli/fields.hpp"
+#include "cli/files.hpp"
+#include "cli/terminal.hpp"
+#include "vcp/client/url.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxLogKeyBytes = std::size_t{64} << 10;
+constexpr std::chrono::milliseconds kWitnessPollInterval{250};
+
+/// Parses the value of `flag`, which is a key or a file with keys.
+template <class Key>
+Result<std::vector<Key>> read_keys_option(std::string_view flag, const std::string& value,
+                                          Result<std::vector<Key>> (*parse)(std::string_view)) {
+  Result<std::vector<Key>> keys = parse(value);
+  std::error_code ignored;
+  std::string where = std::string(flag) + ": neither a file nor a key: ";
+  if (!keys && (value == "-" || std::filesystem::exists(value, ignored))) {
+    const auto text = read_file(value, kMaxLogKeyBytes);
+    if (!text) return std::unexpected(text.error());
+    keys = parse(*text);
+    where = std::string(flag) + ": " + value + ": ";
+  }
+  if (!keys) keys.error().message.insert(0, where);
+  return keys;
+}
+
+Result<std::vector<log::VerifierKey>> read_log_keys(Session& session, const std::string& key,
+                                                    bool quiet) {
+  if (!key.empty()) return read_keys_option("--key", key, log::parse_verifier_keys);
+  const auto text = session.get_at_root("/log/key");
+  if (!text) return std::unexpected(text.error());
+  if (!quiet) {
+    std::cerr << "vcp: no --key given: trusting the key that the server names\n"
+              << harmless_lines(*text);
+  }
+  return log::parse_verifier_keys(*text);
+}
+
+std::string receipt_target(const std::string& task) {
+  return "/tasks/" + client::percent_encode(task) + "/receipt";
+}
+
+}  // namespace
+
+CLI::Option* declare_trust(CLI::App& verb, TrustArguments& arguments) {
+  // An empty shell variable must not quietly stand for the server's own key.
+  const auto not_empty = [](const std::string& key) { return key.empty() ? "is empty" : ""; };
+  CLI::Option* const key =
+      verb.add_option("--key", arguments.key, "the log's verifier key, or a file with such keys")
+          ->check(not_empty);
+  CLI::Option* const witness =
+      verb.add_option("--witness", arguments.witnesses,
+                      "a witness's verifier key, or a file with such keys; can be repeated")
+          ->type_name("KEY")
+          ->allow_extra_args(false);
+  verb.add_option("--witnesses", arguments.required,
+                  "how many of the witnesses must have cosigned (default: all)")
+      ->type_name("K")
+      ->check(CLI::Range(std::size_t{1}, log::kMaxNoteSignatures))
+      ->needs(witness);
+  return key;
+}
+
+void declare_witness_wait(CLI::App& verb, TrustArguments& arguments) {
+  verb.add_option("--wait", arguments.wait_sec, "seconds to wait for the witnesses")
+      ->check(CLI::Range(0, 86'400))
+      ->capture_default_str();
+}
+
+Result<log::TrustPolicy> read_policy(Session& session, const TrustArguments& arguments,
+                                     bool quiet) {
+  log::TrustPolicy policy{.keys = {}, .required = arguments.required};
+  for (const std::string& witness : arguments.witnesses) {
+    const auto keys = read_keys_option("--witness", witness, log::parse_witness_keys);
+    if (!keys) return std::unexpected(keys.error());
+    policy.witnesses.insert(policy.witnesses.end(), keys->begin(), keys->end());
+  }
+  const std::size_t listed = log::count_witnesses(policy.witnesses);
+  if (policy.required_witnesses() > listed) {
+    return fail(Code::invalid, "--witnesses: " + std::to_string(policy.required_witnesses()) +
+                                   " are required, but --witness names only " +
+                                   std::to_string(listed) + " distinct ones");
+  }
+  auto keys = read_log_keys(session, arguments.key, quiet);
+  if (!keys) return std::unexpected(std::move(keys.error()));
+  policy.keys = std::move(*keys);
+  return policy;
+}
+
+Result<> await_witnesses(const TrustArguments& arguments,
+                         const std::function<Result<bool>()>& is_cosigned) {
+  using Steady = std::chrono::steady_clock;
+  const Steady::time_point deadline = Steady::now() + std::chrono::seconds(arguments.wait_sec);
+  while (true) {
+    const Result<bool> cosigned = is_cosigned();
+    if (!cosigned) return std::unexpected(cosigned.error());
+    if (*cosigned) return {};
+    if (Steady::now() >= deadline) {
+      return fail(Code::timed_out, "too few witnesses cosigned the checkpoint within " +
+                                       std::to_string(arguments.wait_sec) + " s");
+    }
+    std::this_thread::sleep_for(kWitnessPollInterval);
+  }
+}
+
+Result<std::string> fetch_receipt(Session& session, const std::string& task,
+                                  const TrustArguments& arguments, const log::TrustPolicy& policy) {
+  std::string evidence;
+  const Result<> cosigned = await_witnesses(arguments, [&]() -> Result<bool> {
+    auto answer = session.get(receipt_target(task) + "?witnessed=true");
+    if (!answer) return std::unexpected(std::move(answer.error()));
+    evidence = std::move(*answer);
+    if (policy.witnesses.empty()) return true;
+    json::Document document;
+    const auto object = read(document, evidence);
+    if (!object) return std::unexpected(object.error());
+    const auto count = log::count_cosigners(text_at(*object, "checkpoint"), policy);
+    if (!count) return std::unexpected(count.error());
+    return *count >= policy.required_witnesses();
+  });
+  if (!cosigned) return std::unexpected(cosigned.error());
+  return evidence;
+}
+
+log::FetchReceipt links_from_server(Session& session) {
+  return [&session](const std::string& task) -> Result<std::optional<std::string>> {
+    auto evidence = session.get(receipt_target(task));
+    if (evidence) return std::move(*evidence);
+    const Code code = evidence.error().code;
+    if (code == Code::not_found || code == Code::conflict) return std::nullopt;
+    return std::unexpected(std::move(evidence.error()));
+  };
+}
+
+Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
+                                             const log::TrustPolicy& policy,
+                                             const log::Expectation& expectation,
+                                             const log::FetchReceipt& fetch) {
+  Result<log::ReceiptReport> report = log::check_receipt(evidence, policy, expectation, fetch);
+  if (!report) report.error().message = harmless(std::move(report.error().message));
+  return report;
+}
+
+void tell_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy) {
+  if (!policy.witnesses.empty()) {
+    std::cerr << "cosigned by " << report.cosigners << " of "
+              << log::count_witnesses(policy.witnesses) << " witnesses\n";
+  }
+  if (report.bounded) {
+    std::cerr << "the chain is longer than the " << report.links << " receipts that are followed\n";
+  }
+  const log::WeakestLink& weakest = report.weakest;
+  std::cerr << "weakest link: " << log::to_string(weakest.level) << ", task "
+            << harmless(weakest.task_id) << (weakest.reason.empty() ? "" : ": ") << weakest.reason
+            << '\n';
+}
+
+}  // namespace vcp::cli
