@@ -155,6 +155,25 @@ export function section(title, ...children) {
   return make("section", {}, make("h2", {}, title), ...children);
 }
 
+/**
+ * @param {string} text
+ * @param {HTMLElement} field
+ * @param {string} [hint]
+ */
+export const labelled = (text, field, hint) =>
+  make("label", {}, text, field, hint && make("span", { class: "soft" }, hint));
+
+/**
+ * Has the browser save some bytes as a file.
+ * @param {Blob} blob
+ * @param {string} name
+ */
+export function saveBlob(blob, name) {
+  const url = URL.createObjectURL(blob);
+  make("a", { href: url, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 60_000);
+}
+
 /** @param {string} name */
 export function state(name) {
   return make("span", { class: `state ${name}` }, name.replaceAll("_", " "));

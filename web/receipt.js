@@ -1,143 +1,170 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether a receipt holds, worked out in the browser: docs/transparency-log.md says how.
+// The receipt on a task's page: checks it, and says what holds and what was not compared.
 
-const kLeaf = 0;
-const kNode = 1;
-const kEd25519 = 1;
+import { get, messageOf, path, request, statusOf } from "./api.js";
+import { CheckFailure, checkReceipt } from "./check.js";
+import { count, flatten, make, makeButton, saveBlob, section } from "./dom.js";
+import { countCosigners } from "./evidence.js";
+import { expectationOf } from "./expectation.js";
+import { parseKeys } from "./notes.js";
+import { makeTrustForm } from "./trust.js";
 
-/** @typedef {Uint8Array<ArrayBuffer>} Bytes */
-
-/** @param {string} text */
-const encode = (text) => new TextEncoder().encode(text);
-/** @param {string} base64 */
-const decode = (base64) => Uint8Array.from(atob(base64), (each) => each.charCodeAt(0));
-/** @param {Bytes} bytes */
-const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-/** @type {(a: Bytes, b: Bytes) => boolean} */
-const equal = (a, b) => hex(a) === hex(b);
-
-/** @param {ArrayLike<number>[]} parts */
-function join(...parts) {
-  const whole = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
-}
-
-/** @param {Bytes} bytes */
-const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+const kWitnessWaitMs = 30_000;
+const kWitnessPollMs = 500;
 
 /**
- * JSON as RFC 8785 writes it; of numbers a receipt has whole ones only.
- * @param {unknown} value
- * @returns {string}
+ * The names of the check that do not speak for themselves.
+ * @type {Record<string, string>}
  */
-function canonical(value) {
-  if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
-  if (value === null || typeof value !== "object") return JSON.stringify(value);
-  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return `{${members.map(([name, each]) => `${JSON.stringify(name)}:${canonical(each)}`).join(",")}}`;
-}
+const kWords = {
+  evidence: "signature and place in the log",
+  module_id: "program",
+  args: "arguments of the function",
+  argv: "arguments",
+  env: "environment",
+  files: "input files",
+  size: "number of nodes",
+  gas_used: "gas",
+  output_files: "list of files",
+  file_contents: "contents of the files",
+  archive: "archive of all files",
+};
+
+/** @type {Record<string, string>} */
+const kLevelWords = {
+  proof: "a proof",
+  rechecked: "rechecked by the coordinator",
+  refereed: "a refereed quorum",
+  quorum: "a quorum",
+  unchecked: "unchecked, one node’s word",
+  unknown: "unknown",
+};
+
+/** @param {string} name */
+const inWords = (name) => kWords[name] ?? name.replaceAll("_", " ");
+/** @param {Content[]} content */
+const holds = (...content) => make("li", {}, "✓ ", content);
+/** @param {Content[]} content */
+const open = (...content) => make("li", {}, "? ", content);
 
 /**
- * The root that an inclusion proof leads to (RFC 9162, section 2.1.3.2); null if its length is
- * wrong.
- * @param {Bytes} entry
- * @param {number} index
- * @param {number} size
- * @param {Bytes[]} proof
+ * @param {string} id The task that the user opened.
+ * @param {Api.TaskInfo} task As it is shown.
  */
-async function rootOf(entry, index, size, proof) {
-  let hash = await sha256(join([kLeaf], entry));
-  let place = BigInt(index);
-  let last = BigInt(size) - 1n;
-  for (const sibling of proof) {
-    if (last === 0n) return null;
-    if (place % 2n === 1n || place === last) {
-      hash = await sha256(join([kNode], sibling, hash));
-      while (place % 2n === 0n && place !== 0n) {
-        place /= 2n;
-        last /= 2n;
-      }
-    } else {
-      hash = await sha256(join([kNode], hash, sibling));
-    }
-    place /= 2n;
-    last /= 2n;
-  }
-  return last === 0n ? hash : null;
-}
-
-/** @param {string} note */
-function parseCheckpoint(note) {
-  const end = note.indexOf("\n\n") + 1;
-  const [origin, size, root] = note.slice(0, end).split("\n");
-  const signatures = note
-    .slice(end + 1)
-    .split("\n")
-    .filter((line) => line.startsWith("— "))
-    .map((line) => {
-      const [name, text] = line.slice(2).split(" ");
-      const bytes = decode(text);
-      return { name, keyId: hex(bytes.slice(0, 4)), signature: bytes.slice(4) };
+export function receiptSection(id, task) {
+  const save = async () => {
+    const answer = await request("GET", path("tasks", id, "receipt"), {
+      query: { witnessed: "true" },
     });
-  return {
-    signed: encode(note.slice(0, end)),
-    origin,
-    size: Number(size),
-    root: decode(root),
-    signatures,
+    saveBlob(await answer.blob(), `${id}.receipt.json`);
   };
+  const command = `vcp receipts get ${id} >receipt.json
+vcp receipts verify receipt.json --key KEY --task ${id} --module PROGRAM --output OUTPUT`;
+  return section(
+    "Receipt",
+    make("p", {}, make("code", {}, task.receipt_id)),
+    window.isSecureContext
+      ? checkPanel(id, task)
+      : make(
+          "p",
+          { class: "soft" },
+          "Browsers can verify receipts only on pages loaded over HTTPS or from this machine.",
+        ),
+    make("p", { class: "soft" }, "To check it without relying on this server’s page:"),
+    make("pre", { tabindex: "0", "aria-label": "Commands" }, command),
+    makeButton("Save the receipt", save),
+  );
 }
 
-/**
- * Whether one of the keys has signed the checkpoint; null if this browser cannot tell.
- * @param {ReturnType<typeof parseCheckpoint>} checkpoint
- * @param {string} keys
- */
-async function isSigned(checkpoint, keys) {
-  for (const line of keys.split("\n").filter((each) => each)) {
-    const [name, keyId] = line.split("+", 2);
-    const key = decode(line.slice(name.length + keyId.length + 2));
-    const found = checkpoint.signatures.find((each) => each.name === name && each.keyId === keyId);
-    if (!found || name !== checkpoint.origin || key[0] !== kEd25519) continue;
+/** @type {(id: string, task: Api.TaskInfo) => Content} */
+function checkPanel(id, task) {
+  const findings = make("ul", { class: "checks" });
+  /** @param {Content} lines */
+  const tell = (lines) => findings.replaceChildren(...flatten(lines));
+  const trust = makeTrustForm(() => tell([]));
+  const check = async () => {
+    tell(make("li", { class: "soft" }, "Checking…"));
     try {
-      const verifier = await crypto.subtle.importKey("raw", key.slice(1), "Ed25519", false, [
-        "verify",
-      ]);
-      if (await crypto.subtle.verify("Ed25519", verifier, found.signature, checkpoint.signed))
-        return true;
-    } catch {
-      return null;
+      tell(await verify(id, task, await trust.policy()));
+    } catch (error) {
+      const what =
+        error instanceof CheckFailure
+          ? `The receipt does not hold (${inWords(error.step)})`
+          : "The receipt could not be checked";
+      tell(make("li", { class: "bad" }, `✗ ${what}: ${messageOf(error)}`));
     }
-  }
-  return false;
+  };
+  return [
+    make("details", {}, make("summary", {}, "Pin the log’s key and witnesses"), trust.element),
+    make("p", {}, makeButton("Verify it in this browser", check)),
+    make("div", { role: "status" }, findings),
+  ];
+}
+
+/** @type {(id: string, task: Api.TaskInfo, pinned: Check.Policy) => Promise<Content>} */
+async function verify(id, task, pinned) {
+  const serversKeys = pinned.keys.length > 0 ? null : await (await fetch("/log/key")).text();
+  const keys = serversKeys === null ? pinned.keys : await parseKeys(serversKeys, "log");
+  const policy = { ...pinned, keys };
+  const evidence = await fetchCosigned(id, policy);
+  const known = await expectationOf(id, task, evidence);
+  const report = await checkReceipt(evidence, policy, known, fetchLinked);
+  const others = report.compared.filter((name) => name !== "output" && name !== "output_text");
+  return [
+    report.compared.includes("output") && holds("The receipt matches the output shown here"),
+    holds(`It matches in: ${others.map(inWords).join(", ")}`),
+    holds(`It is entry ${evidence.leaf_index} of the log’s ${evidence.tree_size}`),
+    holds("The log’s checkpoint is signed", serversKeys === null && " with the pinned key"),
+    policy.required > 0 && holds(`It is cosigned by ${report.cosigners} of the pinned witnesses`),
+    serversKeys !== null &&
+      open(
+        "The key comes from this server. Pin the one that you were given, or compare it: ",
+        make("code", {}, serversKeys.trim()),
+      ),
+    report.notCompared.length > 0 &&
+      open(
+        "Not compared, or only with the server’s own word: ",
+        report.notCompared.map(inWords).join(", "),
+      ),
+    weakestLink(id, report.chain),
+  ];
 }
 
 /**
- * Returns what was checked, each with `holds`: true, false, or null if the browser cannot tell.
- * @param {Api.Receipt} evidence
- * @param {Bytes} output The output of the task.
- * @param {string} keys The verifier keys, one per line.
+ * Returns the receipt once enough witnesses have cosigned, or as it is when the time is over.
+ * @type {(id: string, policy: Check.Policy) => Promise<Api.Receipt>}
  */
-export async function checkReceipt(
-  { receipt, leaf_index, tree_size, inclusion_proof, checkpoint },
-  output,
-  keys,
-) {
-  const entry = await sha256(encode(canonical(receipt)));
-  const note = parseCheckpoint(checkpoint);
-  const root = await rootOf(entry, leaf_index, tree_size, inclusion_proof.map(decode));
-  const included = note.size === tree_size && root !== null && equal(root, note.root);
-  return [
-    {
-      text: "The receipt matches the output shown here",
-      holds: receipt.output.sha256.endsWith(hex(await sha256(output))),
-    },
-    { text: `It is entry ${leaf_index} of the log’s ${tree_size}`, holds: included },
-    { text: "The log’s checkpoint is signed", holds: await isSigned(note, keys) },
-  ];
+async function fetchCosigned(id, policy) {
+  for (const deadline = Date.now() + kWitnessWaitMs; ; ) {
+    /** @type {Api.Receipt} */
+    const evidence = await get(path("tasks", id, "receipt"), { witnessed: "true" });
+    // Waiting does not mend an invalid checkpoint, and the check says what is wrong with it.
+    const cosigners = await countCosigners(evidence.checkpoint, policy).catch(() => Infinity);
+    if (cosigners >= policy.required || Date.now() >= deadline) return evidence;
+    await new Promise((resume) => setTimeout(resume, kWitnessPollMs));
+  }
+}
+
+/** @type {Check.Fetch} */
+const fetchLinked = (id) =>
+  get(path("tasks", id, "receipt")).catch((error) => {
+    if ([404, 409].includes(statusOf(error))) return null;
+    throw error;
+  });
+
+/** @type {(id: string, chain: Check.Chain) => Content} */
+function weakestLink(id, { weakest: { level, task, reason }, links, bounded }) {
+  return make(
+    "li",
+    {},
+    "Weakest link: ",
+    make(
+      "strong",
+      { class: ["unknown", "unchecked"].includes(level) && "bad" },
+      kLevelWords[level],
+    ),
+    task !== id && [", task ", make("a", { href: `#/${path("tasks", task)}` }, task)],
+    reason && `: ${reason}`,
+    bounded && `. The chain is longer than the ${count(links)} receipts that are followed.`,
+  );
 }

@@ -65,7 +65,11 @@ declare namespace Api {
     priority: number;
     progress: number | null;
     result: TaskResult | null;
-    verification: { mode: string };
+    function?: string | null;
+    args?: unknown[];
+    argv?: string[];
+    env?: Record<string, string>;
+    verification: { mode: string; referee?: boolean };
     answers: TaskAnswer[];
     receipt_id: string | null;
     failure: TaskFailure | null;
@@ -74,6 +78,7 @@ declare namespace Api {
     parameters?: Record<string, string>;
     seed?: number;
     segments?: number;
+    keep_state?: boolean;
     run_progress?: string;
     next_segment?: string;
     set_id?: string;
@@ -86,6 +91,7 @@ declare namespace Api {
     output_text?: string;
     log?: string;
     log_truncated: boolean;
+    log_cut?: { offset: number; omitted_bytes: number };
     exit_code: number;
     gas_used: number;
     execution_time_ms: number;
@@ -95,6 +101,7 @@ declare namespace Api {
   interface TaskFile {
     path: string;
     size: number;
+    sha256: string;
   }
 
   interface TaskAnswer {
@@ -125,7 +132,7 @@ declare namespace Api {
   }
 
   interface Receipt {
-    receipt: { output: { sha256: string } };
+    receipt: Check.Json;
     leaf_index: number;
     tree_size: number;
     inclusion_proof: string[];

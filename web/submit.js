@@ -2,25 +2,24 @@
 // A task by hand: a program that is there or comes from a file, and what it is called with.
 
 import { get, messageOf, Problem, request } from "./api.js";
-import { flatten, make, shortHash } from "./dom.js";
+import { flatten, labelled, make, shortHash } from "./dom.js";
+import { rememberRequest } from "./expectation.js";
 
 const kModules = 200;
 const kVerifications = {
   none: "Trust the node",
   quorum: "Several nodes must agree",
+  refereed: "Several nodes, and the coordinator if they disagree",
   recheck: "The coordinator runs it again",
   auto: "The cheapest reliable way",
 };
 
+/** @param {string} choice */
+const verificationOf = (choice) =>
+  choice === "refereed" ? { mode: "quorum", referee: true } : { mode: choice };
+
 /** @typedef {[name: string, json: string][]} Members */
 
-/**
- * @param {string} text
- * @param {HTMLElement} field
- * @param {string} [hint]
- */
-const labelled = (text, field, hint) =>
-  make("label", {}, text, field, hint && make("span", { class: "soft" }, hint));
 /** @param {HTMLTextAreaElement} field */
 const lines = (field) => field.value.split("\n").filter((line) => line.trim());
 
@@ -31,10 +30,11 @@ function base64(text) {
 }
 
 /**
- * The fields of a call, as the program's ABI has them; `add` puts them into a submission. Arguments
- * of a scalar call stay the text that was typed: integers of 64 bits would not survive as numbers.
+ * The fields of a call, as the program's ABI has them; `add` puts them into a submission, and
+ * returns the input. Arguments of a scalar call stay the text that was typed: integers of 64 bits
+ * would not survive as numbers.
  * @param {Api.Module} module
- * @returns {{element: Content, add: (members: Members) => Promise<void>}}
+ * @returns {{element: Content, add: (members: Members) => Promise<Blob>}}
  */
 function callFields(module) {
   if (module.abi === "scalar") {
@@ -52,6 +52,7 @@ function callFields(module) {
       ],
       async add(members) {
         members.push(["function", JSON.stringify(name.value)], ["args", `[${args.value}]`]);
+        return new Blob();
       },
     };
   }
@@ -86,6 +87,7 @@ function callFields(module) {
       } else if (input.value) {
         members.push(["input", JSON.stringify(base64(input.value))]);
       }
+      return file.files?.[0] ?? new Blob([input.value]);
     },
   };
 }
@@ -182,20 +184,23 @@ export function openSubmit({ session }) {
         ["task_type", '"wasm_execution"'],
         ["module_id", JSON.stringify(program.value)],
         ["priority", priority.value],
-        ["verification", JSON.stringify({ mode: verification.value })],
+        ["verification", JSON.stringify(verificationOf(verification.value))],
         [
           "requirements",
           JSON.stringify({ min_nodes: 1, max_execution_time_sec: Number(seconds.value) }),
         ],
       ];
       if (name.value) members.push(["name", JSON.stringify(name.value)]);
-      await call.add(members);
+      const input = await call.add(members);
       const body = `{${members.map(([name, value]) => `"${name}":${value}`).join(",")}}`;
       const answer = await request("POST", "tasks", {
         body,
         headers: { "Content-Type": "application/json" },
       });
-      location.hash = `#/tasks/${(await answer.json()).task_id}`;
+      const { task_id: id } = await answer.json();
+      // The task exists now. If this fails, its receipt's check reports the request as not compared.
+      await rememberRequest(id, Object.fromEntries(members), input).catch(console.warn);
+      location.hash = `#/tasks/${id}`;
     } catch (error) {
       refuse(error);
       button.disabled = false;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // One task: how it stands, why it waits, who answered what, and what it gave.
 
-import { get, path, post, request } from "./api.js";
+import { get, path, post } from "./api.js";
 import {
   ago,
-  bytes,
   count,
   duration,
   facts,
@@ -16,41 +15,16 @@ import {
   show,
   state,
 } from "./dom.js";
-import { follow } from "./live.js";
-import { checkReceipt } from "./receipt.js";
+import { receiptSection } from "./receipt.js";
+import { growingLog, resultSections } from "./result.js";
 
 const kEnded = ["completed", "failed", "cancelled"];
-const kMostText = 100_000;
-const kMostFiles = 200;
 
 /** @param {string} id */
 const nodeLink = (id) => make("a", { href: `#/nodes/${encodeURIComponent(id)}` }, id);
 
 /** @param {string} tag */
 const tagLink = (tag) => make("a", { href: `#/tasks?tag=${encodeURIComponent(tag)}` }, tag);
-
-/**
- * @param {string} content
- * @param {string} what
- */
-function text(content, what) {
-  const cut = content.length > kMostText;
-  return [
-    make("pre", { tabindex: "0", "aria-label": what }, cut ? content.slice(0, kMostText) : content),
-    cut && make("p", { class: "soft" }, `These are the first ${count(kMostText)} characters.`),
-  ];
-}
-
-/**
- * @param {string} target
- * @param {string} name
- */
-async function save(target, name) {
-  const answer = await request("GET", target);
-  const url = URL.createObjectURL(await answer.blob());
-  make("a", { href: url, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 60_000);
-}
 
 /** @param {Api.TaskInfo} task */
 function summary(task) {
@@ -86,7 +60,7 @@ function summary(task) {
     ["Type", task.task_type.replaceAll("_", " ")],
     ["Priority", String(task.priority)],
     ["Seed", task.seed != null && String(task.seed)],
-    ["Verification", task.verification.mode],
+    ["Verification", task.verification.referee ? "refereed quorum" : task.verification.mode],
     [
       "Program",
       make(
@@ -142,7 +116,16 @@ function answers(task) {
   ];
   const table = makeTable("Answers", columns, (answer) => answer.epoch);
   table.show(task.answers, "");
-  return section("Answers", table.element);
+  return section(
+    "Answers",
+    table.element,
+    task.answers.some((answer) => answer.judgement === "inconclusive") &&
+      make(
+        "p",
+        { class: "soft" },
+        "An inconclusive answer was not confirmed, but an honest node could have given it. It counts neither for nor against its node.",
+      ),
+  );
 }
 
 /** @param {Api.TaskFailure} failure */
@@ -160,140 +143,6 @@ function failure({ reason, detail, attempts }) {
     "Why it failed",
     make("p", {}, make("strong", {}, reason.replaceAll("_", " ")), detail && `: ${detail}`),
     runs.length > 0 && make("ul", {}, runs),
-  );
-}
-
-/**
- * @param {Api.TaskInfo} task
- * @param {Api.TaskFile[]} written
- */
-function files(task, written) {
-  /** @param {Api.TaskFile} file */
-  const of = (file) => path("tasks", task.task_id, "files", ...file.path.split("/"));
-  /** @type {Column<Api.TaskFile>[]} */
-  const columns = [
-    { name: "File", cell: (file) => file.path },
-    { name: "Size", aside: true, cell: (file) => bytes(file.size) },
-    {
-      name: "Save",
-      cell: (file) => makeButton("Save", () => save(of(file), file.path.replace(/.*\//s, ""))),
-    },
-  ];
-  const table = makeTable("Files", columns, (file) => file.path);
-  const shown = written.slice(0, kMostFiles);
-  const size = written.reduce((sum, file) => sum + file.size, 0);
-  table.show(shown, "");
-  return section(
-    "Files",
-    table.element,
-    shown.length < written.length &&
-      make("p", { class: "soft" }, `These are the first ${count(kMostFiles)}.`),
-    makeButton(`Save all, ${bytes(size)}`, () =>
-      save(path("tasks", task.task_id, "files.tar"), `${task.task_id}.tar`),
-    ),
-  );
-}
-
-/**
- * @param {Api.TaskInfo} task
- * @param {Api.TaskResult} result
- */
-function output(task, result) {
-  const { output: encoded = "", output_text: plain, log, log_truncated: cut } = result;
-  const written = result.files ?? [];
-  const size = (encoded.length / 4) * 3 - (encoded.match(/=*$/)?.[0].length ?? 0);
-  return [
-    section(
-      "Output",
-      plain
-        ? text(plain, "Output")
-        : make(
-            "p",
-            { class: "soft" },
-            size ? `${bytes(size)} that are not text.` : "It has no output.",
-          ),
-      size > 0 &&
-        makeButton(`Save ${bytes(size)}`, () =>
-          save(path("tasks", task.task_id, "output"), `${task.task_id}.output`),
-        ),
-    ),
-    written.length > 0 && !task.next_segment && files(task, written),
-    log &&
-      section(
-        "Log",
-        text(log, "Log"),
-        cut && make("p", { class: "soft" }, "The log was longer; this is its beginning."),
-      ),
-  ];
-}
-
-/**
- * The log of a running task, until `stop` is aborted.
- * @param {string} id
- * @param {AbortController} stop
- */
-function growingLog(id, stop) {
-  const log = make("pre", { tabindex: "0", "aria-label": "Log" });
-  const element = section("Log", log);
-  element.hidden = true;
-  let text = "";
-  /** @param {LiveEvent} event */
-  const tell = ({ name, data }) => {
-    if (name === "end") stop.abort();
-    if (name !== "log") return;
-    const atEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 4;
-    const part = /** @type {{from: number, text: string}} */ (data);
-    text = (part.from === 0 ? "" : text) + part.text;
-    log.textContent = text;
-    element.hidden = false;
-    if (atEnd) log.scrollTop = log.scrollHeight;
-  };
-  follow(tell, stop.signal, path("tasks", id, "events"));
-  return element;
-}
-
-const kVerdicts = { true: "✓ ", false: "✗ ", null: "? " };
-
-/** @param {Api.TaskInfo} task */
-function receipt(task) {
-  const findings = make("ul", { class: "checks", role: "status" });
-  const check = async () => {
-    /** @type {[Api.Receipt, string]} */
-    const [evidence, keys] = await Promise.all([
-      get(path("tasks", task.task_id, "receipt")),
-      fetch("/log/key").then((answer) => answer.text()),
-    ]);
-    const output = Uint8Array.from(atob(task.result?.output ?? ""), (each) => each.charCodeAt(0));
-    const checks = await checkReceipt(evidence, output, keys);
-    findings.replaceChildren(
-      ...checks.map(({ text, holds }) =>
-        make(
-          "li",
-          { class: holds === false && "bad" },
-          kVerdicts[`${holds}`],
-          text,
-          holds === null && ": this browser cannot tell",
-        ),
-      ),
-      make(
-        "li",
-        { class: "soft" },
-        "The key comes from this server. Compare it with the one that you were given: ",
-        make("code", {}, keys.trim()),
-      ),
-    );
-  };
-  return section(
-    "Receipt",
-    make("p", {}, make("code", {}, task.receipt_id)),
-    window.isSecureContext
-      ? makeButton("Verify it in this browser", check)
-      : make(
-          "p",
-          { class: "soft" },
-          "Browsers can verify receipts only on pages loaded over HTTPS or from this machine.",
-        ),
-    findings,
   );
 }
 
@@ -330,18 +179,20 @@ export function openTask({ id, session }) {
     }
     /** @type {Api.Explanation | null} */
     const explained = ended ? null : await get(path("tasks", id, "explain"));
-    show(main, { ...task, result: null, ran: task.result?.execution_time_ms }, () => summary(task));
+    // Both parts are drawn from the same response, so that the receipt is compared with what is shown.
+    const shown = { ...task, result: null, ran: task.result?.execution_time_ms };
+    show(main, shown, () => summary(task));
     const repeatable = ended && task.task_type !== "federated_learning";
     show(actions, [ended, repeatable], () => [
       repeatable && session.maySubmit && makeButton("Run it again", retry),
       !ended && session.maySubmit && makeButton("Cancel it", cancel),
     ]);
-    show(rest, [task.updated_at, task.status, explained], () => [
+    show(rest, [shown, explained], () => [
       explained && waiting(explained),
       task.failure && failure(task.failure),
       task.answers.length > 0 && answers(task),
-      task.result && output(task, task.result),
-      task.receipt_id && receipt(task),
+      task.result && resultSections(task, task.result),
+      task.receipt_id && receiptSection(id.toLowerCase(), task),
     ]);
   }
   return {

@@ -1,14 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page for people, in a real browser."""
 
+import json
+import pathlib
+
 import pytest
 
-from harness import modules, tasks
+from harness import modules, tasks, witnessed
 from harness.browser import Page, start_browser
 from harness.expect import ok, problem, status
 from harness.models import Job, model
 from harness.node import FakeNode
+from harness.runs import completed_run
+from harness.witness import Witness
 
+VECTORS = pathlib.Path(__file__).parents[1] / "log/vectors"
 HOSTILE = '<img src=x onerror="document.title=1"><b>bold</b>'
 
 
@@ -89,6 +95,135 @@ def test_the_browser_checks_a_receipt(page, server):
     page.sees("✓ The receipt matches the output shown here")
     page.sees("✓ It is entry")
     page.sees("✓ The log’s checkpoint is signed")
+    page.sees("? The key comes from this server")
+    page.sees("Weakest link: unchecked")
+    assert "program" in line_of(page, "? Not compared")
+
+
+def line_of(page, start):
+    return next(line for line in page.text().splitlines() if line.startswith(start))
+
+
+def verify(page, task_id):
+    page.open(f"tasks/{task_id}")
+    page.sees(task_id)
+    page.click("Verify it in this browser")
+
+
+def test_the_browser_passes_the_shared_vectors(page):
+    page.driver.set_script_timeout(300)
+    script = (VECTORS / "run.js").read_text() + "runVectors(arguments[0]).then(arguments[1]);"
+    vectors = (VECTORS / "receipts.json").read_text()
+    found = page.driver.execute_async_script(script, vectors)
+    assert found == {"run": len(json.loads(vectors)["vectors"]), "wrong": []}
+
+
+# Has the page get the response for the first path in place of that for the second, after a change.
+ALTER = """
+    const [from, to, before, after] = arguments;
+    const original = window.fetch;
+    window.fetch = async (target, options) => {
+      if (target.split("?")[0] !== `/api/v1/${to}`) return original(target, options);
+      const text = await (await original(`/api/v1/${from}`, options)).text();
+      return new Response(text.replace(before, after));
+    };"""
+
+
+CHANGES = [
+    ("", '"output_text":"done"', '"output_text":"lies"', "output text"),
+    ("", '"path":"a"', '"path":"b"', "list of files"),
+    ("", '"exit_code":0', '"exit_code":1', "exit code"),
+    ("", '"mode":"none"', '"mode":"recheck"', "verification"),
+    ("", '"judgement":"accepted"', '"judgement":"disputed"', "answers"),
+    ("/files/a", "aaaaa", "aaaab", "contents of the files"),
+    ("/receipt", '"gas_used":', '"gas_used":1', "signature and place in the log"),
+]
+
+
+def test_the_browser_gives_no_tick_to_a_changed_response(page, server):
+    for path, before, after, step in CHANGES:
+        task = tasks.completed(server.admin, modules.writing("a"), limits={"files_bytes": 100})
+        target = f"tasks/{task['task_id']}{path}"
+        page.driver.execute_script(ALTER, target, target, before, after)
+        verify(page, task["task_id"])
+        page.sees(f"✗ The receipt does not hold ({step})")
+        assert "✓" not in page.text()
+
+
+def test_the_browser_refuses_the_receipt_of_another_task_with_the_same_output(page, server):
+    own, other = (tasks.completed(server.admin, modules.echo())["task_id"] for _ in range(2))
+    page.driver.execute_script(ALTER, f"tasks/{other}/receipt", f"tasks/{own}/receipt", "", "")
+    verify(page, own)
+    page.sees("✗ The receipt does not hold (task id)")
+
+
+def test_the_browser_compares_a_receipt_with_what_was_typed(page, wat):
+    page.click("Run a program")
+    page.fill("or upload one", wat(modules.calculator()))
+    page.choose("Function", "add (i32, i32) -> i32")
+    page.fill("Arguments", "2.0, 40")
+    page.click("Run it")
+    page.click("Verify it in this browser")
+    page.sees("✓ It matches in")
+    assert "arguments of the function" in line_of(page, "✓ It matches in")
+
+
+def test_the_browser_follows_a_run_to_its_first_segment(page, server):
+    ids = completed_run(server.admin, 2, verification={"mode": "recheck"})
+    verify(page, ids[-1])
+    page.sees("Weakest link: rechecked")
+
+
+def test_the_browser_keeps_a_pinned_key_and_requires_witnesses(driver, server, make_daemon):
+    witness = Witness("witness.test")
+    try:
+        daemon = make_daemon(args=witnessed.witness_args(witness.setting)).start()
+        task = witnessed.complete(daemon)
+        page = Page(driver, daemon)
+        page.sign_in(daemon.admin_token)
+        page.sees("Newest tasks")
+        page.open(f"tasks/{task}")
+        page.find("//summary", "the keys").click()
+        page.fill("Key of the log", server.anonymous.get("/log/key").body.decode())
+        page.click("Verify it in this browser")
+        page.sees("not signed with the log’s key")
+        page.fill("Key of the log", daemon.anonymous.get("/log/key").body.decode())
+        page.fill("Keys of witnesses", witness.key)
+        page.fill("Witnesses that must", 2)
+        page.click("Verify it in this browser")
+        page.sees("2 witnesses cannot be required")
+        page.fill("Witnesses that must", 1)
+        page.click("Keep these keys")
+        page.sees("now keeps these keys")
+        driver.refresh()
+        page.click("Verify it in this browser")
+        page.sees("✓ It is cosigned by 1 of the pinned witnesses", timeout=60)
+        page.sees("signed with the pinned key")
+    finally:
+        driver.execute_script("localStorage.clear()")
+        driver.get("about:blank")
+        witness.end()
+
+
+def test_a_refereed_quorum_can_be_asked_for(page, wat):
+    page.click("Run a program")
+    page.fill("or upload one", wat(modules.echo()))
+    page.choose("Believe", "Several nodes, and the coordinator if they disagree")
+    page.sees("Environment")
+    page.click("Run it")
+    page.sees("refereed quorum")
+    page.click("Cancel it")
+
+
+def test_a_long_log_shows_its_cut_and_an_answer_may_be_inconclusive(page, server):
+    target = f"tasks/{tasks.completed(server.admin, modules.printing('log', 2))['task_id']}"
+    page.driver.execute_script(ALTER, target, target, '"log":"log"', '"log":"größe"')
+    page.driver.execute_script(ALTER, target, target, '"log_truncated":false',
+                               '"log_truncated":true,"log_cut":{"offset":4,"omitted_bytes":70000}')
+    page.driver.execute_script(ALTER, target, target, '"accepted"', '"inconclusive"')
+    page.open(target)
+    page.sees("grö\n[... 70000 bytes omitted ...]\nße")
+    page.sees("An inconclusive answer was not confirmed")
 
 
 def test_a_new_task_shows_by_itself_and_can_be_cancelled(page, server):

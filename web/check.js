@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// The check of a receipt, by the rules of docs/transparency-log.md. It does not use the page.
+
+import { followChain, weaken } from "./chain.js";
+import { kExpectedNames, kRequestRules, kResultRules } from "./comparisons.js";
+import { countCosigners, verifyEvidence } from "./evidence.js";
+import { checkConsistency } from "./method.js";
+
+export const kMaxLinks = 1000;
+
+/** A receipt did not pass the step with the name `step`. */
+export class CheckFailure extends Error {
+  /**
+   * @param {string} step
+   * @param {string} message
+   */
+  constructor(step, message) {
+    super(message);
+    this.step = step;
+  }
+}
+
+/**
+ * Checks a receipt. Throws a CheckFailure for the first step that fails.
+ * @param {Api.Receipt} evidence
+ * @param {Check.Policy} policy
+ * @param {Check.Known} known
+ * @param {Check.Fetch} fetchReceipt
+ * @returns {Promise<Check.Report>}
+ */
+export async function checkReceipt(evidence, policy, known, fetchReceipt) {
+  const { receipt } = evidence;
+  const receiptId = await runStep("evidence", () => verifyEvidence(evidence, policy.keys));
+  const cosigners = await runStep("witnesses", async () => {
+    const count = await countCosigners(evidence.checkpoint, policy);
+    if (count >= policy.required) return count;
+    throw new Error(
+      `${count} of the ${policy.required} required witnesses cosigned the checkpoint`,
+    );
+  });
+  await runStep("receipt", () => checkConsistency(receipt));
+  const chain = await runStep("chain", () => followChain(receipt, policy, fetchReceipt));
+  const compared = await compareAll(known, { receipt, receiptId, chain });
+  if (known.asked.sources && !compared.includes("sources")) {
+    weaken(chain, "unknown", receipt.task_id, "its receipt does not name its sources");
+  }
+  const names = new Set([...kExpectedNames, ...Object.values(known).flatMap(Object.keys)]);
+  if ("commitment" in receipt) names.add("commitment");
+  const notCompared = [...names].filter((name) => !compared.includes(name)).sort();
+  return { cosigners, compared, notCompared, chain };
+}
+
+/**
+ * Returns the names that match.
+ * @param {Check.Known} known
+ * @param {Omit<Check.Scope, "given">} scope
+ */
+async function compareAll({ asked, reported, received }, scope) {
+  /** @type {(name: string, rule: Check.Rule, given: Check.Json, what: string) => Promise<boolean>} */
+  const compare = (name, rule, given, what) =>
+    runStep(name, async () => {
+      const matches = name in given ? await rule(given[name], { ...scope, given }) : null;
+      if (matches === false) throw new Error(`the receipt differs from what ${what}`);
+      return matches === true;
+    });
+  const compared = [];
+  for (const [name, rule] of Object.entries(kRequestRules)) {
+    if (await compare(name, rule, asked, "was asked")) compared.push(name);
+    await compare(name, rule, reported, "the server says was asked");
+  }
+  for (const [name, rule] of Object.entries(kResultRules)) {
+    if (await compare(name, rule, received, "was received")) compared.push(name);
+  }
+  return compared;
+}
+
+/**
+ * Runs a step. Whatever it throws, as it may for a malformed receipt, is its failure.
+ * @template T
+ * @param {string} name
+ * @param {() => T | Promise<T>} step
+ * @returns {Promise<T>}
+ */
+async function runStep(name, step) {
+  try {
+    return await step();
+  } catch (error) {
+    throw new CheckFailure(name, /** @type {Error} */ (error).message);
+  }
+}

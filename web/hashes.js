@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// Bytes, their hashes, and the canonical JSON that receipts are hashed in.
+
+/** @typedef {Uint8Array<ArrayBuffer>} Bytes */
+
+/** @param {string} text */
+export const encode = (text) => new TextEncoder().encode(text);
+
+/** @param {string} base64 */
+export const decode = (base64) => Uint8Array.from(atob(base64), (each) => each.charCodeAt(0));
+
+/** @param {Bytes} bytes */
+export const hex = (bytes) =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** @param {ArrayLike<number>[]} parts */
+export function join(...parts) {
+  const whole = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
+}
+
+/** @param {Bytes} bytes */
+export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+
+/**
+ * Returns the hash and the size of some bytes, as a receipt has them.
+ * @param {Bytes} bytes
+ * @returns {Promise<Check.Hashed>}
+ */
+export const hashed = async (bytes) => ({
+  sha256: `sha256:${hex(await sha256(bytes))}`,
+  size: bytes.length,
+});
+
+/**
+ * Returns JSON in the form of RFC 8785. Throws for numbers that no receipt can have.
+ * @param {unknown} value
+ * @returns {string}
+ */
+export function canonical(value) {
+  if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
+  if (typeof value === "number" && !Number.isSafeInteger(value)) {
+    throw new Error(`${value} is not an integer below 2^53`);
+  }
+  if (value === null || typeof value !== "object") return JSON.stringify(value);
+  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${members.map(([name, each]) => `${JSON.stringify(name)}:${canonical(each)}`).join(",")}}`;
+}
+
+/**
+ * Returns whether two values are the same JSON. A missing value equals only another missing one.
+ * @type {(a: unknown, b: unknown) => boolean}
+ */
+export const same = (a, b) => canonical(a) === canonical(b);

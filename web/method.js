@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a receipt's answers and verification say about how its result was checked.
+
+/** The levels of verification, from the weakest. */
+export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
+
+const kVersions = [1, 2, 3];
+const kDefaults = { agree: 2, probability: 1, max_wrong: 1e-4 };
+const kProofSettings = ["circuit_id", "bind", "constraints_sha256", "proving_key_sha256"];
+
+/** @param {Check.Json} receipt */
+const methodOf = ({ verification }) =>
+  (verification?.mode === "auto" ? verification.plan : verification) ?? {};
+
+/**
+ * Returns the accepted answers of each rank.
+ * @param {Check.Json} receipt
+ */
+export function acceptedAnswers(receipt) {
+  /** @type {Map<number, Check.Json[]>} */
+  const ranks = new Map();
+  for (const answer of receipt.answers) {
+    if (answer.judgement !== "accepted") continue;
+    ranks.set(answer.rank, [...(ranks.get(answer.rank) ?? []), answer]);
+  }
+  return ranks;
+}
+
+/**
+ * Throws unless the receipt is of a known version, and its answers support its result.
+ * @param {Check.Json} receipt
+ */
+export function checkConsistency(receipt) {
+  if (!kVersions.includes(receipt.version)) throw new Error("its version is not known");
+  if ("commitment" in receipt && receipt.verification?.mode !== "proof") {
+    throw new Error("it has a commitment, but no proof");
+  }
+  if (receipt.task_type === "federated_learning") return;
+  const ranks = Array.isArray(receipt.answers) ? acceptedAnswers(receipt) : new Map();
+  const own = {
+    output_sha256: receipt.output?.sha256,
+    exit_code: receipt.exit_code,
+    files_sha256: receipt.output_files?.sha256,
+  };
+  /** @type {(answer: Check.Json, model: Check.Json) => boolean} */
+  const agrees = (answer, model) =>
+    answer.status === "ok" && Object.keys(own).every((name) => answer[name] === model[name]);
+  let supported = ranks.size > 0 && ranks.size === receipt.size;
+  for (let rank = 0; supported && rank < ranks.size; ++rank) {
+    /** @type {Check.Json[]} */
+    const answers = ranks.get(rank) ?? [];
+    const model = receipt.size === 1 ? own : answers[0];
+    supported = answers.length > 0 && answers.every((answer) => agrees(answer, model));
+  }
+  if (!supported) throw new Error("its accepted answers do not support its result");
+}
+
+/**
+ * Returns the smallest number of distinct nodes whose answers were accepted for a rank.
+ * @param {Check.Json} receipt
+ */
+function fewestVotes(receipt) {
+  const votes = [...acceptedAnswers(receipt).values()].map(
+    (answers) => new Set(answers.map((answer) => answer.node_id)).size,
+  );
+  return votes.length > 0 ? Math.min(...votes) : 0;
+}
+
+/** @param {Check.Json} receipt */
+const hasDispute = ({ answers }) =>
+  answers.some((/** @type {Check.Json} */ answer) => answer.judgement === "disputed");
+
+/** @param {Check.Json} receipt */
+export function levelOf(receipt) {
+  const method = methodOf(receipt);
+  const rechecked = method.rechecked === true;
+  if (receipt.verification?.mode === "proof") return "proof";
+  if (method.mode !== "quorum") return rechecked ? "rechecked" : "unchecked";
+  if (rechecked && receipt.size === 1) return "rechecked";
+  if (method.accepted_adaptively === true || fewestVotes(receipt) < 2) return "unchecked";
+  return method.referee === true && (rechecked || !hasDispute(receipt)) ? "refereed" : "quorum";
+}
+
+/**
+ * Returns whether the receipt's verification is at least as strict as `asked`, and was carried out.
+ * @param {Check.Json} asked
+ * @param {Check.Json} receipt
+ * @returns {boolean}
+ */
+export function isVerifiedAsAsked(asked, receipt) {
+  const mode = receipt.verification?.mode;
+  return mode === asked.mode && isAsStrict(asked, receipt) && wasCarriedOut(receipt);
+}
+
+/** @type {typeof isVerifiedAsAsked} */
+function isAsStrict(asked, receipt) {
+  const had = receipt.verification;
+  const { agree, probability, max_wrong: risk } = { ...kDefaults, ...asked };
+  const owners = !asked.distinct_owners || methodOf(receipt).distinct_owners === true;
+  switch (asked.mode) {
+    case "quorum":
+      return (
+        owners &&
+        had.agree >= agree &&
+        (had.adaptive !== true || (asked.adaptive !== false && !asked.referee)) &&
+        (had.referee === true || !asked.referee) &&
+        had.max_replicas === (asked.max_replicas ?? had.max_replicas)
+      );
+    case "recheck":
+      return Number(had.probability) >= probability;
+    case "auto":
+      return owners && Number(had.max_wrong ?? Number.NaN) <= risk;
+    case "proof":
+      return kProofSettings.every(
+        (name) => !asked[name]?.length || JSON.stringify(asked[name]) === JSON.stringify(had[name]),
+      );
+    default:
+      return true;
+  }
+}
+
+/** @param {Check.Json} receipt */
+function wasCarriedOut(receipt) {
+  const method = methodOf(receipt);
+  if (method.rechecked === true) return true;
+  if (method.mode === "recheck") return Number(method.probability) !== 1;
+  if (method.mode !== "quorum") return true;
+  if (method.referee === true && hasDispute(receipt)) return false;
+  const adaptively = method.adaptive === true && method.accepted_adaptively === true;
+  return adaptively || fewestVotes(receipt) >= method.agree;
+}
