@@ -32,7 +32,7 @@ struct Job {
   /// Called when the node starts and finishes preparing the task, for example
   /// by compiling its module. This time does not count towards the time limit.
   std::function<void(bool preparing)> on_preparing = [](bool) {};
-  /// Called with what the program writes to standard error, as it writes it. May be empty.
+  /// Called with the start of standard error, as the program writes it. May be empty.
   std::function<void(std::string_view)> on_log = {};
 };
 

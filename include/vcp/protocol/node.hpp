@@ -308,7 +308,7 @@ void describe(Visitor& visit, Is<Report> auto& r) {
                           "it again until it registers again."});
   visit(
       r.detail,
-      {.name = "detail", .help = "A sentence for people; cut at 4096 bytes.", .greatest = 4 << 20});
+      {.name = "detail", .help = "A sentence for people; above 4096 bytes it loses its middle.", .greatest = 4 << 20});
   visit(r.output, {.name = "output",
                    .help = "At most the task's `output_bytes`. Kept after `ok` and `exit_code`; "
                            "required with `ok`, unless there are `public_signals`.",

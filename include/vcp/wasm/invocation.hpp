@@ -25,7 +25,7 @@ struct CallLimits {
   std::uint64_t gas = 10'000'000'000;  ///< at most 2^62
   std::uint64_t memory_bytes = std::uint64_t{256} << 20;
   std::size_t output_bytes = std::size_t{1} << 20;  ///< output of exactly this size is allowed
-  std::size_t log_bytes = std::size_t{64} << 10;    ///< kept of standard error: its start and end
+  std::size_t log_bytes = std::size_t{64} << 10;    ///< standard error keeps half of it at each end
   std::chrono::milliseconds time{60'000};           ///< wall-clock time
 };
 
@@ -49,7 +49,7 @@ struct Invocation {
   std::uint64_t clock_ns = 0;              ///< where the program's clock starts
   CallLimits limits = {};
   std::stop_token stop = {};  ///< cancels the call within about a tenth of a second
-  /// Called with what the program writes to standard error, as far as it is kept. May be empty.
+  /// Called with the first half of `log_bytes` as the program writes it. May be empty.
   std::function<void(std::string_view)> on_log = {};
 };
 
