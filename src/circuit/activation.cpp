@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "advice.hpp"
 #include "vcp/wasm/reader.hpp"
 
 namespace vcp::circuit {
@@ -29,6 +30,7 @@ unsigned width_of(wasm::ValueType type) {
 
 Activation::Activation(Machine& machine, std::uint32_t index, State state)
     : machine_(machine),
+      path_(machine.path_words_),
       index_(index),
       function_(machine.module_.function(index)),
       now_(std::move(state)) {
@@ -53,8 +55,11 @@ std::optional<State> Activation::run() {
     throw;
   } catch (const wasm::Refusal& refusal) {
     LocatedRefusal located{refusal};
-    located.error.message +=
-        fmt::format(" (in {})", machine_.module_.place(index_, function_.code[at_ - 1].offset));
+    // The place belongs to the first sentence. Those after it are advice.
+    std::string& message = located.error.message;
+    message.insert(
+        std::min(message.find(". "), message.size()),
+        fmt::format(" (in {})", machine_.module_.place(index_, function_.code[at_ - 1].offset)));
     throw located;
   }
   return std::move(now_);
@@ -92,7 +97,7 @@ bool Activation::control(const Instruction& next) {
       now_.reset();
       return true;
     case 0x0d:
-      branch_if(next.immediate, machine_.words_.is_true(pop()));
+      if (auto taken = fork(pop(), true)) branch(next.immediate, std::move(*taken));
       return true;
     case 0x0e:
       branch_table(next);
@@ -126,19 +131,20 @@ void Activation::open(const Instruction& next) {
                      .end = next.end,
                      .otherwise = next.otherwise,
                      .entry = now_->active,
+                     .loop = next.opcode == 0x03 ? labels_.size() : labels_.back().loop,
                      .first = now_->active});
 }
 
 void Activation::open_if(const Instruction& next) {
-  const Bit condition = machine_.words_.is_true(pop());
+  const Word condition = pop();
   open(next);
   Label& label = labels_.back();
   const bool has_else = next.otherwise != next.end;
-  if (condition == Bit(true)) return;
-  State other = leave(!condition);
+  std::optional<State> other = fork(condition, false);
+  if (!other) return;
   if (!has_else) {
-    branch(0, std::move(other));
-  } else if (other.active != Bit(false)) {
+    branch(0, std::move(*other));
+  } else if (other->active != Bit(false)) {
     label.other = std::move(other);
   }
 }
@@ -168,18 +174,31 @@ void Activation::close_loop(Label& label) {
     label.ever_left = label.ever_left || label.left;
     label.left = false;
     label.entry = now_->active;
-    if (!some_ended || ++label.rounds <= machine_.most_rounds_) {
-      at_ = label.begin;
+    at_ = label.begin;  // also for a trap, which is then located at the loop itself
+    if (machine_.loops_.repeat(index_, function_.code[at_ - 1].offset, label.rounds, some_ended,
+                               looks_bounded(label)))
       return;
-    }
-    at_ = label.begin;  // the loop itself is what goes wrong
     trap(fmt::format("a loop that goes on after {} rounds, the circuit's --max-rounds,",
-                     machine_.most_rounds_));
+                     machine_.loops_.most_rounds()));
     at_ = label.end + 1;
   }
+  machine_.loops_.leave(label.rounds);
   now_ = std::move(label.done);
   if (now_ && !label.ever_left && !label.left) now_->active = label.first;
   labels_.pop_back();
+}
+
+/// A counter that is compared with a constant shows only as a constant condition. Otherwise the
+/// ranges must still be changing, as those of a binary search are not.
+bool Activation::looks_bounded(Label& loop) {
+  if (!machine_.loops_.is_deciding(loop.rounds)) return false;
+  std::vector<Range> ranges;
+  ranges.reserve(now_->locals.size());
+  for (const Word local : now_->locals) ranges.push_back(path_.range(local, now_->known));
+  const bool is_bounded = loop.tests_constant || (loop.tests_small && ranges != loop.ranges);
+  loop.ranges = std::move(ranges);
+  loop.tests_constant = loop.tests_small = false;
+  return is_bounded;
 }
 
 void Activation::branch(std::uint64_t depth, State state) {
@@ -196,6 +215,24 @@ void Activation::branch(std::uint64_t depth, State state) {
   } else {
     label.waiting = std::move(state);
   }
+}
+
+std::optional<State> Activation::fork(Word condition, bool leaves_if) {
+  Label& loop = labels_[labels_.back().loop];
+  if (loop.is_loop && machine_.loops_.is_deciding(loop.rounds)) {
+    loop.tests_constant = loop.tests_constant || condition.known();
+    loop.tests_small = loop.tests_small || path_.tests_small_numbers(condition, now_->known);
+  }
+  if (condition.known()) {
+    return (condition.value != 0) == leaves_if ? std::exchange(now_, std::nullopt) : std::nullopt;
+  }
+  PathWords::Fork ways = path_.fork(condition, now_->known);
+  const Bit leaves = leaves_if ? ways.bit : !ways.bit;
+  if (leaves == Bit(false)) return std::nullopt;
+  State taken = leave(leaves);
+  taken.known = std::move(leaves_if ? ways.yes : ways.no);
+  if (now_) now_->known = std::move(leaves_if ? ways.no : ways.yes);
+  return taken;
 }
 
 void Activation::branch_if(std::uint64_t depth, Bit condition) {
@@ -223,7 +260,7 @@ State Activation::where(State from, Bit condition) {
 }
 
 void Activation::branch_table(const Instruction& next) {
-  const Word index = pop();
+  const Word index = pop_settled();
   const std::uint32_t* labels = &function_.labels[next.immediate];
   const auto last = static_cast<std::uint64_t>(
       std::min(machine_.words_.most(index), Integer{next.end}));  // where the default is
@@ -248,25 +285,38 @@ void Activation::branch_table(const Instruction& next) {
 void Activation::call(std::uint32_t function) {
   const std::string_view import = machine_.module_.import_name(function);
   if (import == "env.abort") return trap("the program called abort");
-  if (!import.empty()) wasm::refuse(fmt::format("a call of {} cannot be proved", import));
+  // No run gets past this pair, so what a failed assert or a panic does first is of no interest.
+  if (path_.infers() && function_.code[at_ - 1].opcode == 0x10 &&
+      function_.code[at_].opcode == 0x00) {
+    return trap(
+        fmt::format("a call of {}, which does not return,", machine_.module_.name(function)));
+  }
+  if (!import.empty()) {
+    wasm::refuse(fmt::format("a call of {} cannot be proved. {}", import, advice::kPrinting));
+  }
   const auto count =
       static_cast<std::ptrdiff_t>(machine_.module_.function_type(function).params.size());
   State inner{.active = now_->active,
               .facts = now_->facts,
+              .known = now_->known,
               .globals = std::move(now_->globals),
               .memory = std::move(now_->memory),
               .stack = {now_->stack.end() - count, now_->stack.end()}};
   now_->stack.erase(now_->stack.end() - count, now_->stack.end());
+  machine_.calls_.push_back(
+      {.caller = index_, .offset = function_.code[at_ - 1].offset, .callee = function});
   auto end = machine_.run(function, std::move(inner));
+  machine_.calls_.pop_back();
   if (!end) return now_.reset();
   now_->active = end->active;
+  now_->known = std::move(end->known);
   now_->globals = std::move(end->globals);
   now_->memory = std::move(end->memory);
   now_->stack.insert(now_->stack.end(), end->stack.begin(), end->stack.end());
 }
 
 void Activation::call_indirect(const Instruction& next) {
-  const Word index = pop();
+  const Word index = pop_settled();
   const std::vector<std::uint32_t>& table = machine_.module_.table(next.end);
   const wasm::FunctionType& type = machine_.module_.type(next.immediate);
   const auto flaw = [&](std::uint32_t function) -> std::string_view {

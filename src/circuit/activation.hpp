@@ -32,15 +32,20 @@ class Activation {
     std::size_t begin = 0;
     std::size_t end = 0;
     std::size_t otherwise = 0;
-    Bit entry{true};    ///< whether the run has come into it, or into this round of a loop
-    bool left = false;  ///< whether a path has gone past its end since
+    Bit entry{true};       ///< whether the run has come into it, or into this round of a loop
+    bool left = false;     ///< whether a path has gone past its end since
+    std::size_t loop = 0;  ///< the label of the innermost loop around it or itself; 0 for none
     std::optional<State> waiting = {};
     std::optional<State> other = {};  ///< of an if, for its else
     // Of a loop:
     Bit first{true};                 ///< `entry` of the first round
     bool ever_left = false;          ///< `left` in any round
-    std::uint32_t rounds = 0;        ///< that some path did not go on from
     std::optional<State> done = {};  ///< what has come to the end
+    Loops::Rounds rounds = {};
+    // Of a loop that is about to be cut:
+    bool tests_constant = false;     ///< whether this round has branched on a constant
+    bool tests_small = false;        ///< or on numbers with few values
+    std::vector<Range> ranges = {};  ///< of the locals after the previous round
   };
 
   void step(const Instruction& next);
@@ -54,7 +59,12 @@ class Activation {
   void open_if(const Instruction& next);
   void close();
   void close_loop(Label& label);
+  /// Guesses at the end of a round whether the program itself bounds a loop.
+  bool looks_bounded(Label& loop);
   void branch(std::uint64_t depth, State state);
+  /// Returns the path on which a condition is as `leaves_if` says, if there is one, and goes
+  /// on along the other.
+  std::optional<State> fork(Word condition, bool leaves_if);
   void branch_if(std::uint64_t depth, Bit condition);
   void branch_table(const Instruction& next);
   /// The path of `from` where a condition holds, too.
@@ -68,20 +78,26 @@ class Activation {
   void initialize(Word to, Word from, Word size, const DataSegment& segment);
   void copy(const Memory& source, const Linear& bytes, Word to, Word from, Word size);
   void write(Word to, Word size, const std::function<Word(std::uint64_t)>& value);
+  void fill(Word to, Word size, Word value);
+  /// Returns a bound on `to + size` in runs where a bulk instruction does not trap.
+  Integer end_of(Word to, Word size);
   void grow();
 
   /// Forbids what traps. The path ends if it does so in any case.
   void check(const std::vector<Trap>& traps);
   void trap(std::string_view reason) { check({{Bit(true), reason}}); }
-  /// The value of a word that has to be known.
-  std::uint64_t known(Word word, std::string_view what);
 
   /// Of an address on the stack, with an offset.
-  Linear pop_address(std::uint64_t offset);
+  Address pop_address(std::uint64_t offset, std::vector<Trap>& traps);
+  /// Returns a word that equals this one on the current path, in as few bits as it takes.
+  Word narrow(Word word) { return path_.narrow(word, path_.range(word, now_->known)); }
+  /// Pops a word, as a constant if it has only one value on the current path.
+  Word pop_settled() { return path_.settle(pop(), now_->known); }
   Word pop();
   void push(Word word) { now_->stack.push_back(word); }
 
   Machine& machine_;
+  PathWords& path_;
   std::uint32_t index_;
   const Function& function_;
   std::vector<Label> labels_;

@@ -4,7 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "lower.hpp"
+#include "advice.hpp"
+#include "build.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/release.hpp"
@@ -14,12 +15,18 @@
 namespace vcp::circuit {
 namespace {
 
-void write_options(json::Writer& out, const Options& options, bool is_reactor) {
+void write_options(json::Writer& out, const Options& options, std::uint32_t revision,
+                   bool is_reactor) {
   out.key("options").begin_object().key("private").begin_array();
   for (const std::uint32_t argument : options.private_arguments) {
     out.number(std::uint64_t{argument});
   }
-  out.end_array().member("max_rounds", std::uint64_t{options.max_rounds});
+  out.end_array();
+  // Given as flags, these options must lead to the same circuit.
+  if (revision == 1 || !options.finishes_bounded_loops()) {
+    out.member("max_rounds", std::uint64_t{options.max_rounds});
+  }
+  if (revision > 1) out.member("revision", std::uint64_t{revision});
   if (is_reactor) {
     out.member("input_bytes", std::uint64_t{options.input_bytes});
     out.member("output_bytes", std::uint64_t{options.output_bytes});
@@ -45,13 +52,13 @@ void write_costs(json::Writer& out, const Module& module, const std::vector<std:
 }
 
 std::string describe(std::string_view binary, const Options& options, bool is_reactor,
-                     const Module& module, const Lowered& lowered, const Constraints& constraints,
-                     const Circuit& circuit) {
+                     const Module& module, const Built& built, const Circuit& circuit) {
+  const Lowered& lowered = built.lowered;
   std::string text;
   json::Writer out(text);
   out.begin_object().member("module", sha256(binary).to_string());
   out.member("function", options.function);
-  write_options(out, options, is_reactor);
+  write_options(out, options, built.revision, is_reactor);
   out.member("compiler", "ambient-vcp " VCP_RELEASE);
   out.member("r1cs", sha256(circuit.r1cs).to_string());
   out.member("witness_generator", sha256(circuit.witness_generator).to_string());
@@ -71,7 +78,7 @@ std::string describe(std::string_view binary, const Options& options, bool is_re
   out.key("public_signals").begin_array();
   for (const std::string& meaning : lowered.meanings) out.raw("{" + meaning + "}");
   out.end_array().member("constraints", std::uint64_t{circuit.constraints});
-  write_costs(out, module, constraints.rows_by_origin);
+  write_costs(out, module, built.constraints.rows_by_origin);
   out.end_object();
   return text + "\n";
 }
@@ -79,9 +86,9 @@ std::string describe(std::string_view binary, const Options& options, bool is_re
 Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo& info,
                                 const Options& options, const wasm::Compiler& compiler) {
   Module module(binary);
-  Lowered lowered = lower(module, info, options);
-  const Constraints constraints =
-      constrain(lowered.network, lowered.signals, options.max_constraints);
+  const Built built = build(module, info, options);
+  const Lowered& lowered = built.lowered;
+  const Constraints& constraints = built.constraints;
   std::vector<InputSignal> inputs = lowered.inputs;
   for (InputSignal& signal : inputs) {
     for (auto& value : signal.values) value.place = constraints.places[value.place];
@@ -98,9 +105,10 @@ Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo&
                       constraints.rows.bytes()),
                   .witness_generator = std::move(*generator),
                   .manifest = {},
-                  .constraints = constraints.rows.count()};
+                  .constraints = constraints.rows.count(),
+                  .warnings = warnings(built, module, options)};
   const bool is_reactor = info.abi == wasm::Abi::reactor && options.function == "run";
-  circuit.manifest = describe(binary, options, is_reactor, module, lowered, constraints, circuit);
+  circuit.manifest = describe(binary, options, is_reactor, module, built, circuit);
   return circuit;
 }
 
@@ -109,7 +117,11 @@ Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo&
 Result<Circuit> compile(std::string_view module, const Options& options,
                         const wasm::Compiler& compiler) {
   const auto info = wasm::inspect(module);
-  if (!info) return std::unexpected(info.error());
+  if (!info) {
+    Error error = info.error();
+    error.message += advice::for_imports(error.message);
+    return std::unexpected(std::move(error));
+  }
   if (auto valid = compiler.validate(module); !valid) {
     return std::unexpected(std::move(valid.error()));
   }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "activation.hpp"
+#include "advice.hpp"
 #include "vcp/wasm/reader.hpp"
 
 namespace vcp::circuit {
@@ -40,6 +41,11 @@ constexpr std::array<Access, 14> kLoads = {{{4, 32, false},
                                             {4, 64, false}}};
 constexpr std::array<std::uint8_t, 9> kStores = {4, 8, 4, 8, 1, 2, 1, 2, 4};
 
+/// Requires an instruction that has no proof.
+bool is_on_floats(std::uint16_t opcode) {
+  return (opcode >= 0x5b && opcode <= 0xbb) || (opcode >= 0xfc00 && opcode <= 0xfc07);
+}
+
 /// The name of an instruction that has no proof.
 std::string name_of(std::uint16_t opcode) {
   constexpr std::array<std::string_view, 6> kComparisons = {"eq", "ne", "lt", "gt", "le", "ge"};
@@ -54,9 +60,7 @@ std::string name_of(std::uint16_t opcode) {
     const unsigned index = opcode - 0x8bU;
     return fmt::format("f{}.{}", index < 14 ? 32 : 64, kArithmetic[index % 14]);
   }
-  if ((opcode >= 0xa8 && opcode <= 0xbb) || (opcode >= 0xfc00 && opcode <= 0xfc07)) {
-    return "a conversion of floats";
-  }
+  if (is_on_floats(opcode)) return "a conversion of floats";
   if (opcode == 0x25 || opcode == 0x26 || opcode >= 0xfc0c) return "an instruction on tables";
   if (opcode >= 0xd0 && opcode <= 0xd2) return "a reference to a function";
   return fmt::format("the instruction {:#x}", opcode);
@@ -71,10 +75,10 @@ bool Activation::variable(const Instruction& next) {
       return true;
     case 0x1b:
     case 0x1c: {  // select
-      const Bit condition = machine_.words_.is_true(pop());
+      const Word condition = pop();
       const Word no = pop();
       const Word yes = pop();
-      push(machine_.words_.choose(condition, yes, no));
+      push(path_.select(condition, yes, no, now_->known));
       return true;
     }
     case 0x20:
@@ -109,13 +113,13 @@ bool Activation::memory(const Instruction& next) {
   std::vector<Trap> traps;
   if (next.opcode >= 0x28 && next.opcode < 0x28 + kLoads.size()) {
     const auto [bytes, width, is_signed] = kLoads[next.opcode - 0x28U];
-    Word loaded =
-        machine_.access_.load(now_->memory, pop_address(next.immediate), bytes, width, traps);
-    if (is_signed) loaded = machine_.words_.extend(loaded, 8U * bytes, true, width);
+    const Address address = pop_address(next.immediate, traps);
+    Word loaded = machine_.access_.load(now_->memory, address, bytes, width, traps);
+    if (is_signed) loaded = path_.extend(loaded, 8U * bytes, true, width, now_->known);
     push(loaded);
   } else if (next.opcode >= 0x36 && next.opcode < 0x36 + kStores.size()) {
     const Word value = pop();
-    const Linear address = pop_address(next.immediate);
+    const Address address = pop_address(next.immediate, traps);
     machine_.access_.store(now_->memory, address, kStores[next.opcode - 0x36U], value, traps);
   } else if (next.opcode == 0x3f) {
     push(Words::constant(now_->memory.size() / Memory::kPageBytes, 32));
@@ -129,7 +133,12 @@ bool Activation::memory(const Instruction& next) {
 }
 
 void Activation::grow() {
-  const std::uint64_t more = known(pop(), "memory.grow by what depends on the inputs");
+  const Word pages = pop_settled();
+  if (!pages.known()) {
+    wasm::refuse(fmt::format("memory.grow by what depends on the inputs cannot be proved. {}",
+                             advice::kAllocation));
+  }
+  const std::uint64_t more = pages.value;
   const std::uint64_t before = now_->memory.size() / Memory::kPageBytes;
   if (before + more > machine_.module_.most_memory_pages()) {
     return push(Words::constant(~std::uint64_t{0}, 32));
@@ -149,15 +158,15 @@ bool Activation::bulk_memory(const Instruction& next) {
     if (!segment.is_active()) now_->globals[segment.dropped] = Words::constant(1, 32);
     return true;
   }
-  const Word size = pop();
-  const Word second = pop();
-  const Word to = pop();
+  const Word size = pop_settled();
+  const Word second = pop_settled();
+  const Word to = pop_settled();
   if (next.opcode == 0xfc08) {
     initialize(to, second, size, machine_.module_.data()[next.immediate]);
   } else if (next.opcode == 0xfc0a) {
     copy(Memory(now_->memory), Integer{now_->memory.size()}, to, second, size);
   } else {
-    write(to, size, [second](std::uint64_t) { return second; });
+    fill(to, size, second);
   }
   return true;
 }
@@ -187,34 +196,70 @@ void Activation::copy(const Memory& source, const Linear& bytes, Word to, Word f
     }
     return;
   }
+  const Word first = narrow(from);
   write(to, size, [&](std::uint64_t i) {
     std::vector<Trap> beyond;  // where it does not matter what is there
-    return machine_.access_.load(source, machine_.words_.number(from) + Integer{i}, 1, 32, beyond);
+    return machine_.access_.load(source, {machine_.words_.number(first) + Integer{i}}, 1, 32,
+                                 beyond);
   });
+}
+
+/// Visits each byte that may be written once, which is cheaper than `write` if `to` is not known.
+void Activation::fill(Word to, Word size, Word value) {
+  const Integer begin = path_.range(to, now_->known).ends().low;
+  const Integer end = end_of(to, size);
+  if (!path_.infers() || to.known() || end - begin > kMostUnknownBytes) {
+    return write(to, size, [value](std::uint64_t) { return value; });
+  }
+  check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
+  if (!now_) return;
+  Network& network = machine_.network_;
+  const Linear first = machine_.words_.number(narrow(to));
+  const Linear after = first + machine_.words_.number(narrow(size));
+  const Word byte = machine_.words_.extend(value, 8, false, 32);
+  for (Integer place = begin; place < end; ++place) {
+    network.count_steps(kStepsToChoose);
+    const Bit has_begun = !network.is_negative(Linear(place) - first);
+    const Bit is_written = network.both(has_begun, network.is_negative(Linear(place) - after));
+    const auto address = static_cast<std::uint64_t>(place);
+    const Word before = machine_.access_.load_at(now_->memory, address, 1, 32);
+    MemoryAccess::store_at(now_->memory, address, 1,
+                           machine_.words_.choose(is_written, byte, before));
+  }
+}
+
+Integer Activation::end_of(Word to, Word size) {
+  if (!path_.infers()) return power(64);
+  return std::min(path_.range_of_sum(to, size, now_->known).ends().high,
+                  Integer{now_->memory.size()});
 }
 
 /// Gives the bytes from `to` on their values, as many as `size` says.
 void Activation::write(Word to, Word size, const std::function<Word(std::uint64_t)>& value) {
   check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
   if (!now_) return;
-  const Integer most = machine_.words_.most(size);
+  const Integer most = path_.range(size, now_->known).ends().high;
   if (!size.known() && most > kMostUnknownBytes) {
     wasm::refuse(
         Code::too_large,
         fmt::format("a copy of up to {} bytes, as many as depends on the inputs; at most {} "
-                    "are allowed",
+                    "are allowed. Compare the length with a constant just before the copy",
                     static_cast<std::uint64_t>(most), kMostUnknownBytes));
   }
   machine_.network_.count_steps(static_cast<std::uint64_t>(most));
+  const Integer last = end_of(to, size) - 1;
+  const bool is_fixed = to.known() && size.known();
+  to = narrow(to);
+  size = narrow(size);
   for (std::uint64_t i = 0; i < static_cast<std::uint64_t>(most); ++i) {
-    if (to.known() && size.known()) {
+    if (is_fixed) {
       MemoryAccess::store_at(now_->memory, to.value + i, 1, value(i));
       continue;
     }
     std::vector<Trap> beyond;
     const Bit is_written =
         machine_.network_.is_negative(Linear(Integer{i}) - machine_.words_.number(size));
-    const Linear place = machine_.words_.number(to) + Integer{i};
+    const Address place{.sum = machine_.words_.number(to) + Integer{i}, .most = last};
     const Word before = machine_.access_.load(now_->memory, place, 1, 32, beyond);
     machine_.access_.store(now_->memory, place, 1,
                            machine_.words_.choose(is_written, value(i), before), beyond);
@@ -222,7 +267,7 @@ void Activation::write(Word to, Word size, const std::function<Word(std::uint64_
 }
 
 void Activation::number(const Instruction& next) {
-  Words& words = machine_.words_;
+  const Knowledge& known = now_->known;
   const auto apply = [&](unsigned index, unsigned width) {
     const Operation operation{static_cast<std::uint8_t>(index)};
     const bool is_unary = operation == Operation::eqz ||
@@ -230,7 +275,7 @@ void Activation::number(const Instruction& next) {
     const Word b = is_unary ? Words::constant(0, width) : pop();
     const Word a = pop();
     std::vector<Trap> traps;
-    push(words.apply(operation, a, b, traps));
+    push(path_.apply(operation, a, b, known, traps));
     check(traps);
   };
   const unsigned opcode = next.opcode;
@@ -240,24 +285,33 @@ void Activation::number(const Instruction& next) {
   if (opcode >= 0x67 && opcode <= 0x78) return apply(opcode - 0x67 + kFirstCount, 32);
   if (opcode >= 0x79 && opcode <= 0x8a) return apply(opcode - 0x79 + kFirstCount, 64);
   if (opcode >= 0xbc && opcode <= 0xbf) return;  // floats are kept as what they are made of
-  if (opcode == 0xa7) return push(words.wrap(pop()));
-  if (opcode == 0xac || opcode == 0xad) return push(words.extend(pop(), 32, opcode == 0xac, 64));
+  if (opcode == 0xa7) return push(path_.wrap(pop(), known));
+  if (opcode == 0xac || opcode == 0xad)
+    return push(path_.extend(pop(), 32, opcode == 0xac, 64, known));
   if (opcode == 0xc0 || opcode == 0xc1) {
-    return push(words.extend(pop(), opcode == 0xc0 ? 8 : 16, true, 32));
+    return push(path_.extend(pop(), opcode == 0xc0 ? 8 : 16, true, 32, known));
   }
   if (opcode >= 0xc2 && opcode <= 0xc4) {
-    return push(words.extend(pop(), 8U << (opcode - 0xc2), true, 64));
+    return push(path_.extend(pop(), 8U << (opcode - 0xc2), true, 64, known));
   }
-  wasm::refuse(name_of(next.opcode) + " cannot be proved");
+  const std::string refusal = name_of(next.opcode) + " cannot be proved";
+  wasm::refuse(is_on_floats(next.opcode) ? fmt::format("{}. {}", refusal, advice::kFloats)
+                                         : refusal);
 }
 
-std::uint64_t Activation::known(Word word, std::string_view what) {
-  if (!word.known()) wasm::refuse(fmt::format("{} cannot be proved", what));
-  return word.value;
-}
-
-Linear Activation::pop_address(std::uint64_t offset) {
-  return machine_.words_.bounded(pop(), now_->facts) + Integer{offset};
+Address Activation::pop_address(std::uint64_t offset, std::vector<Trap>& traps) {
+  Words& words = machine_.words_;
+  const Word word = pop();
+  if (!path_.infers() || word.known()) return {words.bounded(word, now_->facts) + Integer{offset}};
+  const Integer size{now_->memory.size()};
+  Range range = path_.range(word, now_->known);
+  if (range.ends().high > size) {  // The trap enforces the bound that is then relied on.
+    traps.push_back(
+        {machine_.network_.is_negative(Linear(size) - words.number(word)), kOutOfBounds});
+    range = range.intersect(Range(0, size, 1, 32)).value_or(Range::only(size, 32));
+  }
+  return {.sum = words.number(path_.narrow(word, range)) + Integer{offset},
+          .most = range.ends().high + offset};
 }
 
 }  // namespace vcp::circuit

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "advice.hpp"
 #include "machine.hpp"
 #include "vcp/circuit/call.hpp"
 #include "vcp/wasm/reader.hpp"
@@ -26,7 +27,8 @@ std::uint64_t most_memory(std::uint32_t constraints) {
 
 unsigned integer_width(ValueType type, std::string_view what) {
   if (type != ValueType::i32 && type != ValueType::i64) {
-    wasm::refuse(fmt::format("{} is no integer, and only integers can be proved", what));
+    wasm::refuse(fmt::format("{} is no integer, and only integers can be proved. {}", what,
+                             advice::kFloats));
   }
   return type == ValueType::i32 ? 32 : 64;
 }
@@ -42,7 +44,7 @@ std::string list_functions(const wasm::ModuleInfo& info) {
 
 class Lowering {
  public:
-  Lowering(Module& module, const wasm::ModuleInfo& info, const Options& options,
+  Lowering(Module& module, const wasm::ModuleInfo& info, const Options& options, Loops& loops,
            std::uint64_t most_steps)
       : info_(info),
         options_(options),
@@ -50,7 +52,7 @@ class Lowering {
                                   .steps = most_steps,
                                   .bytes = most_memory(options.max_constraints)}),
               .signals = {}},
-        machine_(module, made_.network, options.max_rounds),
+        machine_(module, made_.network, loops, options.revision),
         module_(module) {}
 
   Lowered run() {
@@ -137,6 +139,7 @@ class Lowering {
     const Word length = words.given(length_wire, length_bits, 32);
     network.forbid(1, network.is_negative(Integer{options_.input_bytes} - words.number(length)),
                    "the input is longer than the circuit has room for");
+    machine_.path_words().declare_most(length, options_.input_bytes);
     made_.inputs.push_back(
         {.name = "length", .values = {{.place = length_wire, .bits = length_bits}}});
 
@@ -181,7 +184,9 @@ class Lowering {
   std::uint64_t put_input(Word length, const std::vector<Word>& bytes) {
     const Word room = call("alloc", {length}).front();
     if (!room.known()) {
-      wasm::refuse("where alloc puts the input depends on its length, which cannot be proved");
+      wasm::refuse(fmt::format(
+          "where alloc puts the input depends on its length, which cannot be proved. {}",
+          advice::kInputBuffer));
     }
     Memory& memory = machine_.memory();
     if (room.value + bytes.size() > memory.size()) {
@@ -201,11 +206,17 @@ class Lowering {
   void take_output(Word result) {
     Words& words = machine_.words();
     std::vector<Trap> none;
-    const Word place =
-        words.wrap(words.apply(Operation::shr_u, result, Words::constant(32, 64), none));
-    const Word length = words.wrap(result);
-    if (!place.known())
-      wasm::refuse("where the output is depends on the input, which cannot be proved");
+    PathWords& path = machine_.path_words();
+    const Knowledge& known = machine_.known();
+    const Word place = path.wrap(
+        path.apply(Operation::shr_u, result, Words::constant(32, 64), known, none), known);
+    const Word length = path.wrap(result, known);
+    if (!place.known()) {
+      wasm::refuse(
+          "where the output is depends on the input, which cannot be proved. Write it to a static "
+          "array rather than to memory from malloc or a Vec, and return that address in every "
+          "case");
+    }
     Network& network = made_.network;
     const Memory& memory = machine_.memory();
     network.forbid(1, machine_.access().is_outside(Integer{memory.size()}, place, length),
@@ -213,6 +224,7 @@ class Lowering {
     std::uint64_t most = length.value;
     if (!length.known()) {
       most = options_.output_bytes;
+      made_.may_cut_output = path.range(length, known).ends().high > most;
       network.forbid(1, network.is_negative(Integer{most} - words.number(length)),
                      "the output is longer than the circuit has room for");
     } else if (most > kMostBytes) {
@@ -273,9 +285,9 @@ class Lowering {
 
 }  // namespace
 
-Lowered lower(Module& module, const wasm::ModuleInfo& info, const Options& options,
+Lowered lower(Module& module, const wasm::ModuleInfo& info, const Options& options, Loops& loops,
               std::uint64_t most_steps) {
-  return Lowering(module, info, options, most_steps).run();
+  return Lowering(module, info, options, loops, most_steps).run();
 }
 
 }  // namespace vcp::circuit

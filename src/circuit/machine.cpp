@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "activation.hpp"
+#include "advice.hpp"
 #include "vcp/wasm/reader.hpp"
 
 namespace vcp::circuit {
@@ -17,11 +18,12 @@ constexpr std::uint32_t kDeepestCall = 256;
 
 }  // namespace
 
-Machine::Machine(Module& module, Network& network, std::uint32_t most_rounds)
+Machine::Machine(Module& module, Network& network, Loops& loops, std::uint32_t revision)
     : module_(module),
       network_(network),
-      most_rounds_(most_rounds),
+      loops_(loops),
       words_(network),
+      path_words_(network, words_, revision >= 2),
       access_(network, words_),
       state_{.globals = {}, .memory = Memory(network, module.memory_pages())} {
   if (module.memory_pages() > kMostPages) {
@@ -47,9 +49,18 @@ void Machine::start() {
 std::vector<Word> Machine::call(std::uint32_t function, std::vector<Word> arguments) {
   State state = std::move(state_);
   state.stack = std::move(arguments);
-  auto end = run(function, std::move(state));
+  std::optional<State> end;
+  try {
+    end = run(function, std::move(state));
+  } catch (wasm::Refusal& refusal) {
+    explain(refusal);
+    throw;
+  }
   if (!end) {
-    wasm::refuse(fmt::format("the program traps whatever its arguments are: in {}",
+    const bool is_cut =
+        std::ranges::any_of(loops_.records(), [](const auto& loop) { return loop.second.is_cut; });
+    wasm::refuse(fmt::format("the program traps whatever its arguments are{}: in {}",
+                             is_cut ? ", or needs more rounds of a loop than --max-rounds" : "",
                              module_.describe(function)));
   }
   state_ = std::move(*end);
@@ -59,7 +70,8 @@ std::vector<Word> Machine::call(std::uint32_t function, std::vector<Word> argume
 std::optional<State> Machine::run(std::uint32_t function, State state) {
   if (++depth_ > kDeepestCall) {
     wasm::refuse(
-        fmt::format("calls more than {} deep: recursion must end by what is known when compiling",
+        fmt::format("calls more than {} deep: recursion must end by what is known when compiling. "
+                    "Write it as a loop",
                     kDeepestCall));
   }
   const std::uint32_t caller = network_.origin();
@@ -72,24 +84,42 @@ std::optional<State> Machine::run(std::uint32_t function, State state) {
 
 void Machine::merge(State& state, const State& other) {
   if (state.memory.size() != other.memory.size()) {
-    wasm::refuse("memory.grow under a condition that depends on the inputs cannot be proved");
+    wasm::refuse(
+        fmt::format("memory.grow under a condition that depends on the inputs cannot be proved. {}",
+                    advice::kAllocation));
   }
-  const Bit bit = other.active;
-  state.globals = choose(bit, other.globals, state.globals);
-  state.locals = choose(bit, other.locals, state.locals);
-  state.stack = choose(bit, other.stack, state.stack);
-  access_.merge(state.memory, other.memory, bit);
-  state.active = network_.either(state.active, bit);
+  const auto choose = [&](Word others, Word own) {
+    return path_words_.merge(other.active, others, other.known, own, state.known);
+  };
+  for (const auto words : {&State::globals, &State::locals, &State::stack}) {
+    for (std::size_t i = 0; i < (other.*words).size(); ++i) {
+      (state.*words)[i] = choose((other.*words)[i], (state.*words)[i]);
+    }
+  }
+  access_.merge(state.memory, other.memory, choose);
+  state.active = network_.either(state.active, other.active);
   const auto differ = std::ranges::mismatch(state.facts, other.facts);  // both go on from the same
   state.facts.erase(differ.in1, state.facts.end());
+  state.known = path_words_.join(state.known, other.known);
 }
 
-std::vector<Word> Machine::choose(Bit bit, const std::vector<Word>& yes,
-                                  const std::vector<Word>& no) {
-  std::vector<Word> chosen;
-  chosen.reserve(yes.size());
-  for (std::size_t i = 0; i < yes.size(); ++i) chosen.push_back(words_.choose(bit, yes[i], no[i]));
-  return chosen;
+void Machine::explain(wasm::Refusal& refusal) const {
+  std::string& message = refusal.error.message;
+  for (const auto& [caller, offset, callee] : calls_) {
+    const std::string name = module_.name(callee);
+    if (advice::is_allocator(name)) {
+      message = fmt::format(
+          "allocating memory in a way that depends on the inputs cannot be proved (a call of {} in "
+          "{}). {}",
+          name, module_.place(caller, offset), advice::kAllocation);
+      return;
+    }
+    if (refusal.error.code == Code::too_large &&
+        std::ranges::count(calls_, callee, &Call::callee) > 2) {
+      message += fmt::format(". If the recursion of {} goes too deep, write it as a loop", name);
+      return;
+    }
+  }
 }
 
 }  // namespace vcp::circuit

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "advice.hpp"
 #include "vcp/wasm/reader.hpp"
 
 namespace vcp::circuit {
@@ -81,9 +82,9 @@ std::uint64_t Memory::next_difference(const Memory& a, const Memory& b, std::uin
   return a.size();
 }
 
-Word MemoryAccess::load(const Memory& memory, const Linear& address, unsigned bytes, unsigned width,
-                        std::vector<Trap>& traps) {
-  const Range range = locate(memory, address, bytes, traps);
+Word MemoryAccess::load(const Memory& memory, const Address& address, unsigned bytes,
+                        unsigned width, std::vector<Trap>& traps) {
+  const Places range = locate(memory, address, bytes, traps);
   if (range.count == 0) return Words::constant(0, width);
   std::vector<Word> table;
   for (std::uint64_t i = 0; i < range.count; ++i) {
@@ -92,9 +93,9 @@ Word MemoryAccess::load(const Memory& memory, const Linear& address, unsigned by
   return words_.look_up(range.index, table);
 }
 
-void MemoryAccess::store(Memory& memory, const Linear& address, unsigned bytes, Word value,
+void MemoryAccess::store(Memory& memory, const Address& address, unsigned bytes, Word value,
                          std::vector<Trap>& traps) {
-  const Range range = locate(memory, address, bytes, traps);
+  const Places range = locate(memory, address, bytes, traps);
   if (!range.index.empty()) network_.count_steps(kStepsToChoose * range.count);
   std::vector<Bit> is_here(std::min<std::uint64_t>(range.count, 1), Bit(true));
   for (std::size_t i = range.index.size(); i-- > 0;) {  // from the highest bit down
@@ -117,9 +118,10 @@ Bit MemoryAccess::is_outside(const Linear& bytes, Word address, Word size) {
   return network_.is_negative(bytes - words_.number(address) - words_.number(size));
 }
 
-MemoryAccess::Range MemoryAccess::locate(const Memory& memory, const Linear& place, unsigned bytes,
-                                         std::vector<Trap>& traps) {
+MemoryAccess::Places MemoryAccess::locate(const Memory& memory, const Address& address,
+                                          unsigned bytes, std::vector<Trap>& traps) {
   constexpr std::string_view kOutOfBounds = "memory access out of bounds";
+  const Linear& place = address.sum;
   const Integer last = Integer{memory.size()} - bytes;
   const Bit outside = network_.is_negative(Linear(last) - place);
   if (outside != Bit(false)) traps.push_back({outside, kOutOfBounds});
@@ -134,13 +136,15 @@ MemoryAccess::Range MemoryAccess::locate(const Memory& memory, const Linear& pla
   }
   const Integer step = power(shift);
   const Integer first = place.low() + ((place.constant() - place.low()) & (step - 1));
-  if (first > last) return {.count = 0};
-  const Integer count = ((std::min(place.high(), last) - first) >> shift) + 1;
+  const Integer most = std::min(last, address.most);
+  if (first > most) return {.count = 0};
+  const Integer count = ((std::min(place.high(), most) - first) >> shift) + 1;
   if (count > kMostPlaces) {
     wasm::refuse(Code::too_large,
                  fmt::format("an address that can be any of {}; at most {} are looked through: "
-                             "mask the index, as in table[i & 255], or compare it with a constant",
-                             static_cast<std::uint64_t>(count), kMostPlaces));
+                             "mask the index, as in table[i & 255], or compare it with constants "
+                             "just before it is used. Or is it in allocated memory? {}",
+                             static_cast<std::uint64_t>(count), kMostPlaces, advice::kAllocation));
   }
   network_.count_steps(4 * static_cast<std::uint64_t>(count));  // each is loaded and chosen from
   Bits index = network_.bits((place - first).shifted_down(shift));
@@ -186,7 +190,8 @@ void MemoryAccess::store_at(Memory& memory, std::uint64_t address, unsigned byte
   }
 }
 
-void MemoryAccess::merge(Memory& memory, const Memory& other, Bit bit) {
+void MemoryAccess::merge(Memory& memory, const Memory& other,
+                         const std::function<Word(Word others, Word own)>& choose) {
   for (std::uint64_t at = 0; (at = Memory::next_difference(memory, other, at)) < memory.size();) {
     // As many bytes at once as are one word on both sides.
     unsigned bytes = 8;
@@ -197,7 +202,7 @@ void MemoryAccess::merge(Memory& memory, const Memory& other, Bit bit) {
     const unsigned width = bytes == 8 ? 64 : 32;
     const Word here = load_at(memory, at, bytes, width);
     const Word there = load_at(other, at, bytes, width);
-    store_at(memory, at, bytes, words_.choose(bit, there, here));
+    store_at(memory, at, bytes, choose(there, here));
     at += bytes;
   }
 }

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -63,6 +64,12 @@ class Memory {
   std::shared_ptr<Pages> pages_;  ///< likewise
 };
 
+/// Where a load or a store goes.
+struct Address {
+  Linear sum;
+  Integer most = power(64);  ///< in runs that take the path; `sum` may be greater in others
+};
+
 /// Loads and stores. Addresses that are known cost nothing; one that is not is looked for among all
 /// that it can be.
 class MemoryAccess {
@@ -70,9 +77,9 @@ class MemoryAccess {
   MemoryAccess(Network& network, Words& words) : network_(network), words_(words) {}
 
   /// The number that so many bytes write, of `width` bits.
-  Word load(const Memory& memory, const Linear& address, unsigned bytes, unsigned width,
+  Word load(const Memory& memory, const Address& address, unsigned bytes, unsigned width,
             std::vector<Trap>& traps);
-  void store(Memory& memory, const Linear& address, unsigned bytes, Word value,
+  void store(Memory& memory, const Address& address, unsigned bytes, Word value,
              std::vector<Trap>& traps);
 
   /// Whether some of the `size` bytes from `address` on are not among the first `bytes`.
@@ -82,18 +89,20 @@ class MemoryAccess {
                              unsigned width);
   static void store_at(Memory& memory, std::uint64_t address, unsigned bytes, Word value);
 
-  /// Gives `memory` what `other` has where the bit is one. Both have the same size.
-  void merge(Memory& memory, const Memory& other, Bit bit);
+  /// Chooses between the words in which two memories of the same size differ.
+  void merge(Memory& memory, const Memory& other,
+             const std::function<Word(Word others, Word own)>& choose);
 
  private:
   /// The addresses `first`, `first` + `step`, … that an unknown one can be, and which it is.
-  struct Range {
+  struct Places {
     std::uint64_t first = 0;
     std::uint64_t step = 1;
     std::uint64_t count = 1;  ///< 0 if it traps in any case
     Bits index = {};
   };
-  Range locate(const Memory& memory, const Linear& place, unsigned bytes, std::vector<Trap>& traps);
+  Places locate(const Memory& memory, const Address& address, unsigned bytes,
+                std::vector<Trap>& traps);
 
   Network& network_;
   Words& words_;

@@ -299,6 +299,16 @@ std::string Module::place(std::uint32_t function, std::uint32_t offset) {
                      line.empty() ? "" : " (" + line + ")");
 }
 
+std::string Module::place_of_block(std::uint32_t function, std::uint32_t offset) {
+  if (!lines_) lines_.emplace(binary_);
+  const std::vector<Instruction>& code = this->function(function).code;
+  const auto block = std::ranges::lower_bound(code, offset, {}, &Instruction::offset);
+  const auto end = code.begin() + block->end;
+  const auto found = std::find_if(
+      block, end, [this](const Instruction& one) { return !lines_->at(one.offset).empty(); });
+  return place(function, found == end ? offset : found->offset);
+}
+
 std::optional<std::uint32_t> Module::find_export(std::string_view name) const {
   const auto found = exports_.find(name);
   return found == exports_.end() ? std::nullopt : std::optional(found->second);
@@ -406,7 +416,7 @@ void Module::read_instruction(Reader& in, Function& function, std::uint32_t inde
       refuse("an exception");
       break;
     case 0xfd:
-      refuse("a vector instruction (SIMD)");
+      refuse("a vector instruction (SIMD), which clang makes only with -msimd128,");
       break;
     case 0xd0:  // ref.null
       in.byte();

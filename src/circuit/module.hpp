@@ -70,6 +70,9 @@ class Module {
   [[nodiscard]] std::string describe(std::uint32_t index) const;
   /// "function 3 (score) at byte 123", and the line of the source if the module tells it.
   [[nodiscard]] std::string place(std::uint32_t function, std::uint32_t offset);
+  /// The same for a block or a loop, which often has no line itself: that of the first instruction
+  /// in it that has one.
+  [[nodiscard]] std::string place_of_block(std::uint32_t function, std::uint32_t offset);
   /// Its name, or "function 3".
   [[nodiscard]] std::string name(std::uint32_t index) const;
   [[nodiscard]] std::optional<std::uint32_t> find_export(std::string_view name) const;

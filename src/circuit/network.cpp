@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "advice.hpp"
 #include "vcp/wasm/reader.hpp"
 #include "vcp/wasm/sections.hpp"
 
@@ -117,7 +118,9 @@ void Network::count_steps(std::uint64_t steps) {
   steps_ += steps;
   if (steps_ > limits_.steps) {
     wasm::refuse(Code::too_large,
-                 fmt::format("the program takes more than {} steps to compile", limits_.steps));
+                 fmt::format("the program takes more than {} steps to compile. Shorten its "
+                             "loops, or lower --max-rounds or --input-bytes",
+                             limits_.steps));
   }
 }
 
@@ -367,9 +370,10 @@ Wire Network::add(Kind kind, std::initializer_list<const Linear*> sums,
 
 Wire Network::add(const Node& node) {
   if (nodes_.size() >= limits_.wires) {
-    wasm::refuse(Code::too_large,
-                 fmt::format("the program computes more than {} values that depend on its inputs",
-                             limits_.wires));
+    wasm::refuse(
+        Code::too_large,
+        fmt::format("the program computes more than {} values that depend on its inputs. {}",
+                    limits_.wires, advice::kSize));
   }
   count_bytes(sizeof(Node) + 2 * sizeof(decltype(seen_)::value_type));
   nodes_.push_back(node);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "advice.hpp"
 #include "vcp/wasm/reader.hpp"
 
 namespace vcp::circuit {
@@ -46,7 +47,8 @@ void Rows::add(const FieldSum& a, const FieldSum& b, const FieldSum& c) {
 
 void Rows::begin() {
   if (count_ >= most_) {
-    wasm::refuse(Code::too_large, fmt::format("the circuit has more than {} constraints", most_));
+    wasm::refuse(Code::too_large,
+                 fmt::format("the circuit has more than {} constraints. {}", most_, advice::kSize));
   }
   if (bytes_.size() > kMostBytes * most_) {
     wasm::refuse(Code::too_large,

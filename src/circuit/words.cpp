@@ -309,7 +309,7 @@ Word Words::apply(Operation operation, Word a, Word b, std::vector<Trap>& traps)
     case Operation::clz:
     case Operation::ctz:
     case Operation::popcnt:
-      return count(operation, a);
+      return count_bits(operation, a);
     case Operation::add:
       return add(a, b, 1);
     case Operation::subtract:
@@ -375,7 +375,7 @@ Word Words::compare(Operation operation, Word a, Word b) {
   }
 }
 
-Word Words::count(Operation operation, Word word) {
+Word Words::count_bits(Operation operation, Word word) {
   Bits all = bits(word);
   if (operation == Operation::clz) std::ranges::reverse(all);
   Linear sum;

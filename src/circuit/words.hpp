@@ -94,6 +94,13 @@ class Words {
   Bit is_true(Word word);
   /// Not under what `number` can be; found out without new wires.
   [[nodiscard]] Integer most(Word word) const;
+  /// Returns the sum that is congruent to an unknown word, or null if it has none so far.
+  [[nodiscard]] const Linear* sum_if_any(Word word) const {
+    const std::optional<Linear>& sum = forms_[word.unknown].sum;
+    return sum ? &*sum : nullptr;
+  }
+  /// Returns Word::unknown of the next word to be made.
+  [[nodiscard]] std::uint32_t count() const { return static_cast<std::uint32_t>(forms_.size()); }
   /// What follows where a condition holds.
   [[nodiscard]] std::optional<Fact> implied(Bit condition) const;
   /// A sum that is the same as `number` where the facts hold, and stays in closer bounds anywhere.
@@ -144,7 +151,7 @@ class Words {
   };
   Magnitude magnitude(Word word);
 
-  Word count(Operation operation, Word word);
+  Word count_bits(Operation operation, Word word);
   Word compare(Operation operation, Word a, Word b);
   Word add(Word a, Word b, int factor);
   Word multiply(Word a, Word b);

@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "build.hpp"
 #include "memory.hpp"
 #include "simulated.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/circom/witness.hpp"
 #include "vcp/zk/poseidon.hpp"
 #include "wasm/sandbox.hpp"
@@ -20,6 +22,8 @@ namespace {
 using testing::AllOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
 using zk::Fr;
 
 Circuit compile(std::string_view wat, const Options& options) {
@@ -158,6 +162,77 @@ TEST(Compile, GivesTheSameBytesAgain) {
   EXPECT_EQ(one.manifest, two.manifest);
 }
 
+/// People hold keys for these, and check them by compiling again.
+TEST(Compile, GivesTheBytesOfRelease020) {
+  const auto hashes = [](const Circuit& circuit) {
+    return sha256(circuit.r1cs + circuit.witness_generator).to_string();
+  };
+  EXPECT_EQ(
+      hashes(compile(kMixed, {.function = "score", .private_arguments = {1}, .max_rounds = 5})),
+      "sha256:96984b36602dbe4a13521b0bec5ac4c2d4c4d3aac231602756ab76bc759cc290");
+  EXPECT_EQ(hashes(compile(kReverse, {.function = "run", .input_bytes = 4, .output_bytes = 4})),
+            "sha256:d8034f655c1c59b7c871d86b525168e56288c95d4e30c9be87d423d0d76a4af2");
+}
+
+/// Returns a module whose function counts up to its argument, but not beyond `most`.
+std::string counting_up_to(unsigned most) {
+  return fmt::format(R"((module (func $f (export "f") (param i32) (result i32) (local i32)
+    (block (loop
+      (br_if 1 (i32.eq (local.get 0) (local.get 1)))
+      (br_if 0 (i32.ne (local.tee 1 (i32.add (local.get 1) (i32.const 1))) (i32.const {})))))
+    (local.get 1))))",
+                     most);
+}
+
+TEST(Compile, FinishesALoopWithAConstantCount) {
+  const Circuit circuit = compile(counting_up_to(100), {.function = "f"});
+  const auto witness = calculate(circuit, R"({"arguments": [1000]})");
+  ASSERT_TRUE(witness) << witness.error().message;
+  EXPECT_EQ((*witness)[1], Fr(100));
+  EXPECT_THAT(circuit.warnings, ElementsAre(HasSubstr("--revision 1")));
+  EXPECT_THAT(circuit.manifest, AllOf(HasSubstr(R"("revision":2)"), Not(HasSubstr("max_rounds"))));
+  EXPECT_EQ(compile(counting_up_to(100), {.function = "f", .revision = 2}).r1cs, circuit.r1cs);
+}
+
+TEST(Compile, NamesEachLoopThatItCuts) {
+  const auto cut = ElementsAre(
+      AllOf(HasSubstr("(f) at byte"), HasSubstr("after 64 rounds"), HasSubstr("--max-rounds")));
+  const Circuit old = compile(counting_up_to(100), {.function = "f", .revision = 1});
+  const Circuit asked =
+      compile(counting_up_to(100), {.function = "f", .max_rounds_is_explicit = true});
+  EXPECT_THAT(old.warnings, cut);
+  EXPECT_THAT(asked.warnings, cut);
+  EXPECT_EQ(asked.r1cs, old.r1cs);
+  EXPECT_THAT(compile(counting_up_to(1'000'000), {.function = "f"}).warnings, cut);
+  EXPECT_THAT(compile(counting_up_to(65), {.function = "f"}).warnings, IsEmpty());
+}
+
+/// Revision 1 goes on with this loop until the pointer leaves the memory, 16,384 rounds later.
+TEST(Compile, KeepsRevision1ForAsLongAsItCompiles) {
+  const Simulated circuit(wasm::assemble(R"((module (memory 1)
+    (func (export "f") (param i32) (result i32) (local i32)
+      (local.set 0 (i32.add (i32.and (local.get 0) (i32.const 3)) (i32.const 1)))
+      (loop
+        (drop (i32.load (local.tee 1 (i32.add (local.get 1) (i32.const 4)))))
+        (br_if 0 (local.tee 0 (i32.sub (local.get 0) (i32.const 1)))))
+      (local.get 1))))"),
+                          {.function = "f"});
+  EXPECT_EQ(circuit.revision(), 1U);
+}
+
+TEST(Compile, CutsABoundedLoopThatWouldTakeTooManyConstraints) {
+  const Circuit circuit =
+      compile(counting_up_to(1'000), {.function = "f", .max_constraints = 1'000, .revision = 2});
+  EXPECT_THAT(circuit.warnings, ElementsAre(HasSubstr("--max-rounds")));
+}
+
+TEST(Compile, SaysWhenTheOutputMayNotFit) {
+  EXPECT_THAT(compile(kReverse, {.function = "run", .input_bytes = 4, .output_bytes = 3}).warnings,
+              ElementsAre(HasSubstr("--output-bytes")));
+  EXPECT_THAT(compile(kReverse, {.function = "run", .input_bytes = 4, .output_bytes = 4}).warnings,
+              IsEmpty());
+}
+
 TEST(Compile, RefusesByNameWhatCannotBeProved) {
   const auto refused = [](std::string_view body, std::string_view others = "") {
     return refusal(
@@ -197,7 +272,7 @@ TEST(Compile, EndsForProgramsThatDoNot) {
       wasm::assemble("(module (func (export \"f\") (result i32) (loop $l (br $l)) (i32.const 0)))");
   Module module(endless);
   try {
-    (void)lower(module, wasm::inspect(endless).value(), {.function = "f"}, 1'000);
+    (void)build(module, wasm::inspect(endless).value(), {.function = "f"}, 1'000);
     FAIL();
   } catch (const wasm::Refusal& refusal) {
     EXPECT_THAT(refusal.error.message, HasSubstr("more than 1000 steps to compile"));
@@ -218,7 +293,7 @@ TEST(Compile, TakesNoLongerForKnownBranchesInALargeMemory) {
       " (loop $l (br_if $l (i32.lt_u (local.tee 1 (i32.add (local.get 1) (i32.const 1)))"
       " (i32.const 1000)))) (local.get 0)))");
   Module module(binary);
-  EXPECT_NO_THROW((void)lower(module, wasm::inspect(binary).value(), {.function = "f"}, 10'000));
+  EXPECT_NO_THROW((void)build(module, wasm::inspect(binary).value(), {.function = "f"}, 10'000));
 }
 
 TEST(Compile, ShortensTheNamesOfFunctions) {

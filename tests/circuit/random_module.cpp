@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <cstdlib>
 #include <random>
 #include <string_view>
 
@@ -216,6 +217,11 @@ class Text {
 
 std::string random_module(std::uint64_t seed, unsigned functions) {
   return Text(seed, functions).module();
+}
+
+unsigned random_modules() {
+  const char* const wanted = std::getenv("RANDOM_MODULES");
+  return wanted == nullptr ? 8U : static_cast<unsigned>(std::atoi(wanted));
 }
 
 }  // namespace vcp::circuit

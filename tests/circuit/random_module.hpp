@@ -10,4 +10,7 @@ namespace vcp::circuit {
 /// instruction which can be proved. None of them runs for long; some trap.
 [[nodiscard]] std::string random_module(std::uint64_t seed, unsigned functions);
 
+/// Returns how many seeds a test tries: 8, or more for a longer search if RANDOM_MODULES says so.
+unsigned random_modules();
+
 }  // namespace vcp::circuit

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
-#include <cstdlib>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "calls.hpp"
@@ -42,17 +42,19 @@ TEST(Divisions, TrapAsInTheSandbox) {
   }
 }
 
-class RandomFunctions : public testing::TestWithParam<unsigned> {};
+class RandomFunctions : public testing::TestWithParam<std::tuple<unsigned, std::uint32_t>> {};
 
 TEST_P(RandomFunctions, GiveTheResultsAndTrapsOfTheSandbox) {
   constexpr unsigned kFunctions = 25;
-  const std::string binary = wasm::assemble(random_module(GetParam(), kFunctions));
+  const auto [seed, revision] = GetParam();
+  const std::string binary = wasm::assemble(random_module(seed, kFunctions));
   unsigned proved = 0;
   for (unsigned i = 0; i < kFunctions; ++i) {
     const std::string function = fmt::format("f{}", i);
-    SCOPED_TRACE(fmt::format("{} of module {}", function, GetParam()));
+    SCOPED_TRACE(fmt::format("{} of module {}", function, seed));
     try {
-      const Simulated circuit(binary, {.function = function, .max_constraints = 200'000});
+      const Simulated circuit(
+          binary, {.function = function, .max_constraints = 200'000, .revision = revision});
       for (const Numbers& arguments : kArguments) {
         const std::string result = run(binary, function, arguments);
         EXPECT_EQ(prove(circuit, kType, arguments), result);
@@ -73,13 +75,9 @@ TEST_P(RandomFunctions, GiveTheResultsAndTrapsOfTheSandbox) {
   EXPECT_GE(proved, kFunctions / 2);
 }
 
-/// More than 8 if RANDOM_MODULES says so, for a longer search.
-unsigned modules() {
-  const char* const wanted = std::getenv("RANDOM_MODULES");
-  return wanted == nullptr ? 8U : static_cast<unsigned>(std::atoi(wanted));
-}
-
-INSTANTIATE_TEST_SUITE_P(Seeds, RandomFunctions, testing::Range(0U, modules()));
+INSTANTIATE_TEST_SUITE_P(Seeds, RandomFunctions,
+                         testing::Combine(testing::Range(0U, random_modules()),
+                                          testing::Values(1U, 2U)));
 
 }  // namespace
 }  // namespace vcp::circuit

@@ -161,18 +161,17 @@ class Calculation {
   std::vector<Wire> inverses_;
 };
 
-Lowered lowered_of(std::string_view binary, const Options& options) {
+Built built_of(std::string_view binary, const Options& options) {
   const auto info = wasm::inspect(binary);
   if (!info) throw wasm::Refusal{info.error()};
   Module module(binary);
-  return lower(module, *info, options);
+  return build(module, *info, options);
 }
 
 }  // namespace
 
 Simulated::Simulated(std::string_view binary, const Options& options)
-    : lowered_(lowered_of(binary, options)),
-      constraints_(constrain(lowered_.network, lowered_.signals, options.max_constraints)) {
+    : built_(built_of(binary, options)) {
   wasm::Reader in(constraints_.rows.bytes());
   while (!in.at_end()) {
     Row& row = rows_.emplace_back();
@@ -201,6 +200,10 @@ Simulated::Witness Simulated::run(const std::vector<std::uint64_t>& inputs, Wire
     }
   }
   return {.refusal = {}, .values = std::move(values)};
+}
+
+bool Simulated::cuts_a_loop() const {
+  return std::ranges::any_of(built_.loops, [](const auto& loop) { return loop.second.is_cut; });
 }
 
 bool Simulated::satisfies(const std::vector<Fr>& witness) const {

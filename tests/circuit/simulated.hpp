@@ -8,8 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "constraints.hpp"
-#include "lower.hpp"
+#include "build.hpp"
 #include "vcp/circuit/compile.hpp"
 #include "vcp/zk/field.hpp"
 
@@ -20,6 +19,8 @@ class Simulated {
  public:
   /// Throws wasm::Refusal.
   Simulated(std::string_view binary, const Options& options);
+  Simulated(const Simulated&) = delete;
+  Simulated& operator=(const Simulated&) = delete;
 
   struct Witness {
     std::string refusal;  ///< why there is none
@@ -42,6 +43,8 @@ class Simulated {
                                              std::size_t most) const;
 
   [[nodiscard]] std::uint32_t rows() const { return constraints_.rows.count(); }
+  [[nodiscard]] std::uint32_t revision() const { return built_.revision; }
+  [[nodiscard]] bool cuts_a_loop() const;
 
  private:
   struct Row {
@@ -50,8 +53,9 @@ class Simulated {
     FieldSum c;
   };
 
-  Lowered lowered_;
-  Constraints constraints_;
+  Built built_;
+  const Lowered& lowered_ = built_.lowered;
+  const Constraints& constraints_ = built_.constraints;
   std::vector<Row> rows_;
 };
 

@@ -7,8 +7,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "constraints.hpp"
-#include "lower.hpp"
+#include "build.hpp"
 
 namespace {
 
@@ -36,11 +35,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                    .max_rounds = 3,
                                    .input_bytes = 3,
                                    .output_bytes = 3,
-                                   .max_constraints = 2'000};
+                                   .max_constraints = 2'000,
+                                   .revision = static_cast<std::uint32_t>(size % 3)};
     try {
       circuit::Module module(binary);
-      const circuit::Lowered lowered = circuit::lower(module, *info, options, 2'000);
-      (void)circuit::constrain(lowered.network, lowered.signals, options.max_constraints);
+      const circuit::Built built = circuit::build(module, *info, options, 2'000);
+      (void)circuit::warnings(built, module, options);
     } catch (const wasm::Refusal& refusal) {
       if (refusal.error.message.empty()) std::abort();
     }

@@ -2,6 +2,7 @@
 // Circuits made of WebAssembly functions on this machine.
 #include "cli/compile.hpp"
 
+#include <iostream>
 #include <memory>
 
 #include "cli/files.hpp"
@@ -36,6 +37,8 @@ Result<Exit> compile(const CompileArguments& arguments) {
       return std::unexpected(std::move(written.error()));
     }
   }
+  for (const std::string& warning : made->warnings)
+    std::cerr << "vcp: warning: " << warning << "\n";
   return print(std::to_string(made->constraints) + " constraints\n");
 }
 
@@ -58,8 +61,10 @@ void add_compile(CLI::App& circuits, Commands& commands) {
       ->delimiter(',');
   verb->add_option("-o,--output", arguments->out, "NAME of the files (default: the function's)");
   verb->add_option("--max-rounds", options.max_rounds,
-                   "most rounds of a loop whose end depends on the arguments")
+                   "most rounds of a loop whose end depends on the arguments; without this flag, a "
+                   "loop that the program itself bounds gets all its rounds")
       ->check(CLI::Range(1U, 1'000'000U))
+      ->each([&options](const std::string&) { options.max_rounds_is_explicit = true; })
       ->capture_default_str();
   verb->add_option("--input-bytes", options.input_bytes, "most bytes that run takes")
       ->check(CLI::Range(0U, 65'536U))
@@ -71,6 +76,10 @@ void add_compile(CLI::App& circuits, Commands& commands) {
   verb->add_option("--max-constraints", options.max_constraints, "give up beyond this many")
       ->check(CLI::Range(1U, 1U << 26U))
       ->capture_default_str();
+  verb->add_option("--revision", options.revision,
+                   "of the compiler: 1 gives the circuits of vcp 0.2.0, 2 often smaller ones "
+                   "(default: 1 where it suffices)")
+      ->check(CLI::Range(1U, 2U));
   commands.push_back({verb, [arguments](Session&) { return compile(*arguments); }});
 }
 

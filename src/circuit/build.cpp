@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "build.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "vcp/wasm/reader.hpp"
+
+namespace vcp::circuit {
+namespace {
+
+/// The rounds for which a loop is followed to see whether it ends.
+constexpr std::uint32_t kMostFollowedRounds = 4'096;
+
+/// After so many loops that did not end, no more are followed.
+constexpr std::size_t kMostUnboundedLoops = 4;
+
+class Builder {
+ public:
+  Builder(Module& module, const wasm::ModuleInfo& info, const Options& options,
+          std::uint64_t most_steps)
+      : module_(module), info_(info), options_(options), most_steps_(most_steps) {}
+
+  Built first_revision() {
+    Loops loops({.most_rounds = options_.max_rounds});
+    return attempt(1, loops);
+  }
+
+  /// Starts again whenever a loop was followed in vain, and cuts that loop the next time.
+  Built second_revision() {
+    Loops::Policy policy{.most_rounds = options_.max_rounds, .counts_every_round = true};
+    if (options_.finishes_bounded_loops()) {
+      policy.most_followed = std::max(kMostFollowedRounds, options_.input_bytes);
+    }
+    for (;;) {
+      Loops loops(policy);
+      std::optional<std::uint32_t> unbounded;
+      try {
+        return attempt(2, loops);
+      } catch (const Loops::GivenUp& given_up) {
+        unbounded = given_up.loop;
+      } catch (const wasm::Refusal& refusal) {
+        if (refusal.error.code != Code::too_large || !loops.has_followed()) throw;
+        unbounded = loops.followed();
+      }
+      if (unbounded && policy.unbounded.size() < kMostUnboundedLoops) {
+        policy.unbounded.insert(*unbounded);
+      } else {
+        policy.most_followed = 0;
+      }
+    }
+  }
+
+  Built either_revision() {
+    // Only its own limits may stop revision 1. It can spend thousands of rounds on a path that no
+    // run takes, and still arrive at a circuit.
+    auto first = unless_refused([this] { return first_revision(); });
+    if (!first) return second_revision();
+    const auto is_cut = [](const auto& loop) { return loop.second.is_cut; };
+    if (!first->lowered.may_cut_output && std::ranges::none_of(first->loops, is_cut)) {
+      return std::move(*first);
+    }
+    auto second = unless_refused([this] { return second_revision(); });
+    if (!second) return std::move(*first);
+    return choose(std::move(*first), std::move(*second));
+  }
+
+ private:
+  Built attempt(std::uint32_t revision, Loops& loops) {
+    Options options = options_;
+    options.revision = revision;
+    Lowered lowered = lower(module_, info_, options, loops, most_steps_);
+    Constraints constraints = constrain(lowered.network, lowered.signals, options.max_constraints);
+    return {.revision = revision,
+            .lowered = std::move(lowered),
+            .constraints = std::move(constraints),
+            .loops = loops.records()};
+  }
+
+  template <class Attempt>
+  static std::optional<Built> unless_refused(const Attempt& attempt) {
+    try {
+      return attempt();
+    } catch (const wasm::Refusal&) {
+      return std::nullopt;
+    }
+  }
+
+  /// Revision 1 also cuts loops that no run takes so far, which revision 2 often shows.
+  [[nodiscard]] Built choose(Built first, Built second) const {
+    for (auto& [loop, record] : first.loops) {
+      const Loops::Record& other = second.loops[loop];
+      if (!record.is_cut || other.is_cut) continue;
+      record.is_cut = other.most_repeats > options_.max_rounds;
+      if (record.is_cut && options_.finishes_bounded_loops()) {
+        second.replaces_revision_1 = true;
+        return second;
+      }
+    }
+    first.lowered.may_cut_output = first.lowered.may_cut_output && second.lowered.may_cut_output;
+    return first;
+  }
+
+  Module& module_;
+  const wasm::ModuleInfo& info_;
+  const Options& options_;
+  std::uint64_t most_steps_;
+};
+
+}  // namespace
+
+Built build(Module& module, const wasm::ModuleInfo& info, const Options& options,
+            std::uint64_t most_steps) {
+  Builder builder(module, info, options, most_steps);
+  if (options.revision == 0) return builder.either_revision();
+  if (options.revision == 1) return builder.first_revision();
+  if (options.revision == 2) return builder.second_revision();
+  wasm::refuse(fmt::format("there is no revision {} of the compiler", options.revision));
+}
+
+std::vector<std::string> warnings(const Built& built, Module& module, const Options& options) {
+  std::vector<std::string> found;
+  for (const auto& [loop, record] : built.loops) {
+    if (!record.is_cut) continue;
+    found.push_back(
+        fmt::format("the loop in {} is cut after {} rounds: a call that needs more cannot be "
+                    "proved. Set the limit with --max-rounds",
+                    module.place_of_block(record.function, loop), options.max_rounds));
+  }
+  if (built.lowered.may_cut_output) {
+    found.push_back(
+        fmt::format("a call that returns more than {} bytes cannot be proved. Set the limit with "
+                    "--output-bytes",
+                    options.output_bytes));
+  }
+  if (built.replaces_revision_1) {
+    found.emplace_back(
+        "this circuit differs from the one that vcp 0.2.0 made, which could not prove all calls. "
+        "For a key made with 0.2.0, add --revision 1");
+  }
+  return found;
+}
+
+}  // namespace vcp::circuit
