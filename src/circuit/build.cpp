@@ -18,6 +18,10 @@ constexpr std::uint32_t kMostFollowedRounds = 4'096;
 /// After so many loops that did not end, no more are followed.
 constexpr std::size_t kMostUnboundedLoops = 4;
 
+bool is_cut(const std::pair<const std::uint32_t, Loops::Record>& loop) {
+  return loop.second.is_cut;
+}
+
 class Builder {
  public:
   Builder(Module& module, const wasm::ModuleInfo& info, const Options& options,
@@ -33,7 +37,8 @@ class Builder {
   Built second_revision() {
     Loops::Policy policy{.most_rounds = options_.max_rounds, .counts_every_round = true};
     if (options_.finishes_bounded_loops()) {
-      policy.most_followed = std::max(kMostFollowedRounds, options_.input_bytes);
+      const bool takes_bytes = info_.abi == wasm::Abi::reactor && options_.function == "run";
+      policy.most_followed = std::max(kMostFollowedRounds, takes_bytes ? options_.input_bytes : 0);
     }
     for (;;) {
       Loops loops(policy);
@@ -59,7 +64,6 @@ class Builder {
     // run takes, and still arrive at a circuit.
     auto first = unless_refused([this] { return first_revision(); });
     if (!first) return second_revision();
-    const auto is_cut = [](const auto& loop) { return loop.second.is_cut; };
     if (!first->lowered.may_cut_output && std::ranges::none_of(first->loops, is_cut)) {
       return std::move(*first);
     }
@@ -91,16 +95,19 @@ class Builder {
 
   /// Revision 1 also cuts loops that no run takes so far, which revision 2 often shows.
   [[nodiscard]] Built choose(Built first, Built second) const {
+    // What revision 2 shows holds only for the runs that it does not cut itself.
+    const bool covers_all_runs = std::ranges::none_of(second.loops, is_cut);
     for (auto& [loop, record] : first.loops) {
       const Loops::Record& other = second.loops[loop];
       if (!record.is_cut || other.is_cut) continue;
-      record.is_cut = other.most_repeats > options_.max_rounds;
-      if (record.is_cut && options_.finishes_bounded_loops()) {
+      if (other.most_repeats <= options_.max_rounds) {
+        record.is_cut = !covers_all_runs;
+      } else if (options_.finishes_bounded_loops()) {
         second.replaces_revision_1 = true;
         return second;
       }
     }
-    first.lowered.may_cut_output = first.lowered.may_cut_output && second.lowered.may_cut_output;
+    if (covers_all_runs && !second.lowered.may_cut_output) first.lowered.may_cut_output = false;
     return first;
   }
 

@@ -27,6 +27,10 @@ void write_options(json::Writer& out, const Options& options, std::uint32_t revi
     out.member("max_rounds", std::uint64_t{options.max_rounds});
   }
   if (revision > 1) out.member("revision", std::uint64_t{revision});
+  // Revision 2 cuts a bounded loop that would exceed this limit.
+  if (revision > 1 && options.max_constraints != Options{}.max_constraints) {
+    out.member("max_constraints", std::uint64_t{options.max_constraints});
+  }
   if (is_reactor) {
     out.member("input_bytes", std::uint64_t{options.input_bytes});
     out.member("output_bytes", std::uint64_t{options.output_bytes});

@@ -149,3 +149,11 @@ def test_a_refusal_names_the_way_out(compile_c: Compile, source: str, clang: tup
                                      advice: str) -> None:
     code, said = compile_c(source, clang)
     assert code != 0 and advice in said
+
+
+def test_the_manifest_does_not_replace_a_salt(compile_c: Compile, tmp_path: Path) -> None:
+    opening = '{"arguments": ["1"], "salt": "83027412390817"}'
+    (tmp_path / "a.json").write_text(opening)
+    status, said = compile_c("int EXPORT(f)(int x) { return x; }", BARE)
+    assert status != 0 and "would be overwritten" in said
+    assert (tmp_path / "a.json").read_text() == opening

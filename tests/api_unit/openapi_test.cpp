@@ -84,7 +84,8 @@ class ServedApi {
             .spool_directory = directory_.path(),
             .limits = {},
             .metrics = [] { return std::string(); },
-            .draining = [] { return false; }}};
+            .draining = [] { return false; },
+            .witnessing = {}}};
 };
 
 /// All but the files of the page.

@@ -224,6 +224,23 @@ TEST(Compile, CutsABoundedLoopThatWouldTakeTooManyConstraints) {
   const Circuit circuit =
       compile(counting_up_to(1'000), {.function = "f", .max_constraints = 1'000, .revision = 2});
   EXPECT_THAT(circuit.warnings, ElementsAre(HasSubstr("--max-rounds")));
+  EXPECT_THAT(circuit.manifest, HasSubstr(R"("max_constraints":1000)"));
+}
+
+/// Revision 2 cuts the first loop, and so never sees that the second one needs a limit.
+TEST(Compile, WarnsOfACutLoopBehindOneThatOnlyRevision1Finishes) {
+  const Circuit circuit = compile(R"((module
+    (func (export "f") (param $x i32) (param $n i32) (result i32) (local $i i32)
+      (loop
+        (if (i32.eqz (local.get $i))
+          (then (if (i32.eqz (local.get $x)) (then (return (i32.const 0))))))
+        (br_if 0 (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 5000))))
+      (loop
+        (local.set $x (i32.add (local.get $x) (i32.const 3)))
+        (br_if 0 (local.tee $n (i32.sub (local.get $n) (i32.const 1)))))
+      (local.get $x))))",
+                                  {.function = "f"});
+  EXPECT_THAT(circuit.warnings, ElementsAre(HasSubstr("--max-rounds")));
 }
 
 TEST(Compile, SaysWhenTheOutputMayNotFit) {

@@ -2,12 +2,13 @@
 // Circuits made of WebAssembly functions on this machine.
 #include "cli/compile.hpp"
 
-#include <iostream>
 #include <memory>
 
+#include "cli/file_kinds.hpp"
 #include "cli/files.hpp"
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
+#include "cli/warning.hpp"
 #include "vcp/circuit/compile.hpp"
 #include "vcp/wasm/module_info.hpp"
 
@@ -22,6 +23,13 @@ struct CompileArguments {
 };
 
 Result<Exit> compile(const CompileArguments& arguments) {
+  const std::string& out = arguments.out.empty() ? arguments.options.function : arguments.out;
+  const FileArguments files{
+      .inputs = {{"MODULE", arguments.module, FileKind::wasm}},
+      .outputs = {{"NAME.r1cs", out + ".r1cs", FileKind::r1cs},
+                  {"NAME.witness.wasm", out + ".witness.wasm", FileKind::wasm},
+                  {"NAME.json", out + ".json", FileKind::manifest}}};
+  if (const Result<> free = files.check_outputs(); !free) return std::unexpected(free.error());
   // This program, whose main begins as that of a compiler must.
   const wasm::Compiler compiler(wasm::CompilerProgram::at("/proc/self/exe"));
   auto binary = read_file(arguments.module, wasm::ShapeLimits{}.module_bytes);
@@ -29,7 +37,6 @@ Result<Exit> compile(const CompileArguments& arguments) {
   if (!binary) return std::unexpected(std::move(binary.error()));
   const auto made = circuit::compile(*binary, arguments.options, compiler);
   if (!made) return std::unexpected(made.error());
-  const std::string& out = arguments.out.empty() ? arguments.options.function : arguments.out;
   for (const auto& [ending, bytes] :
        {std::pair(".r1cs", &made->r1cs), std::pair(".witness.wasm", &made->witness_generator),
         std::pair(".json", &made->manifest)}) {
@@ -37,8 +44,7 @@ Result<Exit> compile(const CompileArguments& arguments) {
       return std::unexpected(std::move(written.error()));
     }
   }
-  for (const std::string& warning : made->warnings)
-    std::cerr << "vcp: warning: " << warning << "\n";
+  for (const std::string& warning : made->warnings) print_warning(warning);
   return print(std::to_string(made->constraints) + " constraints\n");
 }
 
