@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What nodes prove with under a circuit: the proving key of snarkjs, the witness generator of
 // circom.
+#include "answers.hpp"
 #include "catalogs.hpp"
 #include "circuits.hpp"
 #include "content.hpp"
@@ -46,8 +47,8 @@ Result<> check_fit(const std::string& witness_generator, const zk::Prover& prove
               "one: its witnesses have " +
                   std::to_string(*values) + " values, but the proving key needs " +
                   std::to_string(prover.witness_values()) +
-                  ". Upload the .wasm that circom wrote together with the .r1cs from which the key "
-                  "was made");
+                  ". The .wasm and the key's .r1cs must come from one compilation: use that .wasm, "
+                  "or make a new key from the current .r1cs");
 }
 
 Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) {
@@ -69,8 +70,11 @@ Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) 
 
 Result<> check_witness_generator(State& api, const Digest& content, Circuit& circuit) {
   if (circuit.function && circuit.function->witness_generator != content) {
-    return fail(Code::invalid,
-                "it is not the witness generator that the circuit's manifest was made with");
+    return fail(
+        Code::invalid,
+        "it is not the witness generator that the circuit's manifest was made with. If that "
+        "manifest was registered by mistake, replace both: vcp circuits add --replace, or "
+        "this request with ?replace=true and then the right manifest");
   }
   const auto binary = api.coordinator().contents().files().read(content);
   if (!binary) return std::unexpected(binary.error());
@@ -110,6 +114,16 @@ Result<bool> record(Coordinator::Writer& writer, const Circuit& checked, const F
   return true;
 }
 
+/// Reads `?replace=`. Other parameters alone are ignored, as they always were.
+Result<bool> replaces_manifest(const http::Request& request, const FileKind& kind) {
+  if (kind.file != &Circuit::witness_generator || !request.query.contains("replace")) return false;
+  const auto query = Query::parse(request, {"replace"});
+  if (!query) return std::unexpected(query.error());
+  const std::string_view value = query->find("replace").value_or("false");
+  if (value != "true" && value != "false") return fail_field("?replace", "must be true or false");
+  return value == "true";
+}
+
 Async<Result<http::Response>> take(State& api, Exchange& exchange, const FileKind& kind) {
   const auto found = find_in_path(api.views().circuits, exchange.request(), "circuit");
   if (!found) co_return std::unexpected(found.error());
@@ -117,12 +131,17 @@ Async<Result<http::Response>> take(State& api, Exchange& exchange, const FileKin
     co_return fail(Code::conflict, "nodes can only prove snarkjs circuits, and this one is for " +
                                        std::string(to_string((*found)->format)));
   }
+  const auto replaces = replaces_manifest(exchange.request(), kind);
+  if (!replaces) co_return std::unexpected(replaces.error());
   CheckPart anything = [](std::string_view) { return Result<>(); };
   const auto received =
       co_await receive_content(api, exchange, (*found)->owner, std::move(anything));
   if (!received) co_return std::unexpected(received.error());
 
   Circuit circuit = **found;
+  // A manifest and its generator name each other, so one has to be replaced first. Only the check
+  // ignores the manifest: the stored one stays until the next is uploaded.
+  if (*replaces) circuit.function.reset();
   circuit.*kind.file = {.digest = received->pin.digest(), .size = received->size};
   std::move_only_function<Result<bool>()> check = [&]() -> Result<bool> {
     if (const Result<> good = kind.check(api, received->pin.digest(), circuit); !good) {

@@ -36,6 +36,16 @@ std::optional<Fr> read_integer(const json::Value& value, std::uint32_t bits) {
   return Fr(static_cast<std::uint32_t>(*number));
 }
 
+/// Says what an argument must be. It never quotes the argument, which may be private.
+std::string integer_rule(std::uint32_t bits) {
+  if (bits == 32) {
+    return "must be an i32, a JSON integer from -2147483648 to 2147483647. Subtract 2^32 from a "
+           "larger unsigned number: write 4294967295 as -1";
+  }
+  return "must be an i64, a JSON integer from -9223372036854775808 to 9223372036854775807. "
+         "Subtract 2^64 from a larger unsigned number: write 18446744073709551615 as -1";
+}
+
 }  // namespace
 
 Result<Call> Call::read(const ProvedFunction& function, std::string_view args,
@@ -62,9 +72,7 @@ Result<Call> Call::read(const ProvedFunction& function, std::string_view args,
     const std::size_t i = call.numbers_.size();
     const std::uint32_t bits = function.arguments[i];
     const auto number = read_integer(item.value, bits);
-    if (!number) {
-      return fail_field(json::pointer("/args", i), "must be an i" + std::to_string(bits));
-    }
+    if (!number) return fail_field(json::pointer("/args", i), integer_rule(bits));
     call.numbers_.push_back(*number);
     if (function.is_private(i)) {
       shown.null();

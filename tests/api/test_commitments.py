@@ -2,6 +2,7 @@
 """Commitments that are vouched for before a call is proved, and the salts that open them."""
 
 import json
+import re
 import shutil
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -92,7 +93,7 @@ def test_a_proof_is_of_the_commitment_that_was_vouched_for(
         assert run.returncode == 1 and b"another commitment" in run.stdout
     printed(here("circuits", "compile", "sum.wat", "--function", "sum", "--private", "0,1",
                  "-o", "b"))
-    assert b"another circuit" in verify(here, "sum", vouched, "b.json").stdout
+    assert b"that the manifest lists" in verify(here, "sum", vouched, "b.json").stdout
     refused(verify(here, "sum", ""), "--commitment must be", 2)
     refused(verify(here, "sum", vouched, "open.json"), "no private arguments", 2)
 
@@ -159,6 +160,123 @@ def test_files_without_a_salt_are_simply_replaced(prove_sum: Run, tmp_path: Path
     for args in ("[1, 2]", "[3, 4]"):
         printed(prove_sum(args, name="open"))
     assert not list(tmp_path.glob("open.1.*"))
+
+
+def warned(run: CompletedProcess[bytes], warning: str) -> None:
+    refused(run, warning, 0)
+
+
+def test_a_salt_is_kept_whatever_its_file_is_called(
+        here: Run, prove_sum: Run, tmp_path: Path) -> None:
+    commit = ("proofs", "commit", "sum.json", "--args", "[1, 2]", "--out")
+    (tmp_path / "salt.txt").write_text(SALT)
+    warned(here(*commit, "salt.txt"), "kept in salt.1.txt")
+    assert (tmp_path / "salt.1.txt").read_text() == SALT
+
+    printed(here(*commit, "sum.proof.json"))
+    opening = read(tmp_path / "sum.proof.json")
+    refused(prove_sum("[1, 2]", "--salt-file", "sum.proof.json"), "would overwrite the salt")
+    warned(prove_sum("[1, 2]"), "kept in sum.1.proof.json")
+    assert read(tmp_path / "sum.1.proof.json") == opening
+
+
+def test_a_commitment_is_not_taken_for_a_salt(here: Run, prove_sum: Run, tmp_path: Path) -> None:
+    vouched = printed(here("proofs", "commit", "sum.json", "--args", "[1, 2]", "-o", "o.json"))
+    (tmp_path / "V").write_text(vouched)
+    refused(prove_sum("[1, 2]", "--salt-file", "V"), "is the public commitment in o.json")
+    (tmp_path / "o.json").unlink()
+    warned(prove_sum("[1, 2]", "--salt-file", "V"), "not the public commitment")
+    refused(prove_sum("[1, 2]", "--salt", read(tmp_path / "sum.public.json")[1]), "sum.public.json")
+
+
+def test_a_salt_file_supplies_its_arguments(here: Run, prove_sum: Run, tmp_path: Path) -> None:
+    commit = ("proofs", "commit", "sum.json", "--salt-file")
+    vouched = printed(here("proofs", "commit", "sum.json", "--args", "[null, -2]", "-o", "o.json"))
+    printed(prove_sum("[1, -2]", "--salt-file", "o.json"))
+    assert printed(here(*commit, "o.json")) == vouched == printed(here(*commit, "sum.inputs.json"))
+    assert b"warning" not in prove_sum("[5, -2]", "--salt-file", "sum.inputs.json").stderr
+    warned(prove_sum("[5, 3]", "--salt-file", "sum.inputs.json"), "other private arguments")
+    refused(here("proofs", "commit", "sum.json", "--salt", SALT), "give --args")
+
+    (tmp_path / "bytes").write_bytes(b"a")
+    (tmp_path / "in.json").write_text(json.dumps({"length": 1, "input": [97, 0], "salt": SALT}))
+    first = ("proofs", "commit", "first.json", "--salt-file", "in.json")
+    assert printed(here(*first)) == printed(here(*first, "--input", "bytes"))
+    (tmp_path / "bytes").write_bytes(b"b")
+    warned(here(*first, "--input", "bytes"), "other private arguments")
+
+
+def test_a_witness_with_a_weak_salt_gets_a_warning(here: Run, tmp_path: Path) -> None:
+    for salt in (0, "1", -1, SALT):
+        (tmp_path / "in.json").write_text(json.dumps({"arguments": [1, 2], "salt": salt}))
+        run = here("proofs", "witness", "sum.witness.wasm", "in.json", "w.wtns")
+        assert run.returncode == 0 and (b"can be guessed" in run.stderr) == (salt != SALT), run
+
+
+def test_an_unsigned_argument_is_told_its_spelling(here: Run, prove_sum: Run) -> None:
+    for run in (prove_sum("[1, 4294967295]"),
+                here("proofs", "commit", "sum.json", "--args", "[1, 4294967295]", "--salt", SALT)):
+        refused(run, "to 2147483647")
+        refused(run, "write 4294967295 as -1")
+
+
+def test_a_proved_call_leads_to_its_task_and_proof(
+        here: Run, prove_sum: Run, tmp_path: Path) -> None:
+    (task,) = re.findall(r"proved by task (\S+)", prove_sum("[1, 2]").stderr.decode())
+    (tmp_path / "got.json").write_text(printed(here("proofs", "get", task)))
+    refused(here("proofs", "verify", "sum.key.json", "got.json", "sum.public.json"),
+            "--proof FILE --public FILE", 2)
+    commitment = read(tmp_path / "sum.public.json")[1]
+    warned(verify(here, "sum", commitment), "is not compared with the manifest")
+
+
+@pytest.fixture
+def mixed_up(here: Run, tmp_path: Path) -> None:
+    """Makes the circuit `twin`, as large as `sum`, and `x`: its key with the files of `sum`."""
+    (tmp_path / "twin.wat").write_text(SUM)
+    for command in ("compile twin.wat --function sum --private 0 -o twin".split(),
+                    ["setup", "twin.r1cs", "0.zkey", "--ptau", powers_of_tau()],
+                    ["contribute", "0.zkey", "twin.zkey"], ["export-key", "twin.zkey", "vk.json"]):
+        printed(here("circuits", *command))
+    for source in ("sum.json", "sum.witness.wasm", "twin.zkey"):
+        shutil.copy(tmp_path / source, tmp_path / f"x.{source.partition('.')[2]}")
+
+
+@pytest.mark.usefixtures("mixed_up")
+def test_the_right_files_replace_mistaken_ones_and_not_the_reverse(prove_sum: Run) -> None:
+    advice = "x.zkey was made for another circuit than x.json"
+    refused(prove_sum("[1, 2]", name="x"), advice)
+    warned(prove_sum("[1, 2]", name="twin"), "replace the files that the server had")
+    refused(prove_sum("[1, 2]", name="x"), advice)
+    again = prove_sum("[1, 2]", name="twin")
+    assert printed(again) == "[3]" and b"replace" not in again.stderr
+
+
+@pytest.mark.usefixtures("mixed_up")
+def test_registered_files_are_replaced_on_request_once_no_task_needs_them(here: Run) -> None:
+    def add(name: str, *more: str) -> CompletedProcess[bytes]:
+        return here("circuits", "add", "vk.json", "--proving-key", "twin.zkey", "--manifest",
+                    f"{name}.json", "--witness-generator", f"{name}.witness.wasm", *more)
+
+    circuit = printed(add("sum"))
+    refused(add("twin"), "twin.witness.wasm: ")
+    refused(add("twin"), "--replace")
+    task = printed(here("submit", "--circuit", circuit, "--inputs", "{}", "--label", "no=node",
+                        "--no-wait"))
+    refused(add("twin", "--replace"), "unfinished tasks")
+    printed(here("tasks", "cancel", task))
+    assert printed(add("twin", "--replace")) == circuit
+    assert json.loads(printed(here("circuits", "show", circuit, "--json")))[
+        "function"]["private"] == [0]
+
+
+def test_a_stale_file_is_named_with_its_remedy(here: Run, prove_sum: Run, tmp_path: Path) -> None:
+    printed(here("circuits", "contribute", "open.zkey", "sum.zkey"))
+    stale = prove_sum("[1, 2]")
+    refused(stale, "make a new key from sum.r1cs")
+    assert b"circom" not in stale.stderr
+    shutil.copy(tmp_path / "open.witness.wasm", tmp_path / "sum.witness.wasm")
+    refused(prove_sum("[1, 2]"), "sum.witness.wasm is not the witness generator that sum.json")
 
 
 @pytest.fixture

@@ -40,6 +40,8 @@ def folder(tmp_path: Path) -> Path:
         (made / name).write_bytes(zk.file("product", source))
     (made / "in.json").write_text('{"a": 3, "b": 11}')
     (made / "salted.json").write_text('{"arguments": [1], "salt": "5"}')
+    (made / "salt.txt").write_text(f"{7**80}\n")
+    (made / "salt.json").write_text(json.dumps({"salt": hex(7**80)}))
     (made / "batch.json").write_text(json.dumps([zk.product_proof()]))
     return made
 
@@ -71,6 +73,9 @@ def test_every_other_order_is_named_and_changes_no_file(
     "proofs witness c.wasm in.json in.json",
     "proofs witness c.wasm in.json ./c.wasm",
     "proofs witness c.wasm in.json salted.json",
+    "proofs witness c.wasm in.json salt.txt",
+    "proofs witness c.wasm in.json salt.json",
+    "proofs prove c.zkey c.wtns --public salt.txt",
     "proofs prove c.zkey c.wtns --proof c.wtns",
     "proofs prove c.zkey c.wtns --public key.json",
     "proofs prove c.zkey c.wtns --proof out --public ./out",
@@ -97,6 +102,19 @@ def test_outputs_of_an_earlier_run_are_replaced(run: Run, folder: Path) -> None:
         ran = run(command)
         assert ran.returncode == 0, ran
     assert (folder / "c.wtns").stat().st_mode & 0o777 == 0o600
+
+
+def test_a_key_with_contributions_is_kept(run: Run, folder: Path) -> None:
+    def keeps(command: str, name: str) -> None:
+        finished = (folder / "c.zkey").read_bytes()
+        ran = run(command)
+        assert ran.returncode == 0 and f"is kept in {name}".encode() in ran.stderr, ran
+        assert (folder / name).read_bytes() == finished != (folder / "c.zkey").read_bytes()
+
+    keeps("circuits setup c.r1cs c.zkey --ptau c.ptau", "c.1.zkey")
+    for command in ("setup c.r1cs c.zkey --ptau c.ptau", *["contribute c.zkey c.zkey"] * 2):
+        assert run(f"circuits {command}").stderr == b""
+    keeps("circuits contribute c.1.zkey c.zkey", "c.2.zkey")
 
 
 def test_a_seal_and_its_journal_are_told_apart(run: Run, folder: Path) -> None:

@@ -25,6 +25,7 @@ struct CircuitArguments {
   std::string witness_generator;
   std::string manifest;
   ListArguments list;
+  bool replace = false;
   bool json = false;
 };
 
@@ -48,7 +49,8 @@ Result<> give_file(Session& session, const std::string& id, std::string_view kin
   if (!bytes) return std::unexpected(bytes.error());
   const auto given = session.put(
       "/circuits/" + client::percent_encode(id) + "/" + std::string(kind), *bytes, media_type);
-  return given ? Result<>() : std::unexpected(given.error());
+  if (given) return {};
+  return fail(given.error().code, path + ": " + given.error().message);
 }
 
 Result<Exit> add(Session& session, const CircuitArguments& arguments) {
@@ -65,8 +67,13 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
   const auto made = read(document, *circuit);
   if (!made) return std::unexpected(made.error());
   const std::string id = text_at(*made, "circuit_id");
-  Result<> given = give_file(session, id, "proving-key", arguments.proving_key);
-  if (given) given = give_file(session, id, "witness-generator", arguments.witness_generator);
+  // When replacing, the generator goes first, because the key is checked against the server's.
+  const std::string& generator = arguments.witness_generator;
+  Result<> given;
+  if (arguments.replace)
+    given = give_file(session, id, "witness-generator?replace=true", generator);
+  if (given) given = give_file(session, id, "proving-key", arguments.proving_key);
+  if (given && !arguments.replace) given = give_file(session, id, "witness-generator", generator);
   if (given) given = give_file(session, id, "manifest", arguments.manifest, "application/json");
   if (!given) return std::unexpected(given.error());
   return print_member(circuit, "circuit_id", arguments.json);
@@ -97,10 +104,15 @@ void add_circuits(CLI::App& app, Commands& commands) {
   add_app->add_option("--proving-key", arguments->proving_key,
                       "snarkjs' .zkey, so that nodes can create proofs");
   add_app->add_option("--witness-generator", arguments->witness_generator,
-                      "circom's .wasm, for the same purpose");
+                      "circom's .wasm or NAME.witness.wasm, for the same purpose");
   add_app->add_option(
       "--manifest", arguments->manifest,
       "NAME.json of vcp circuits compile, so that proofs of calls need no bindings");
+  add_app
+      ->add_flag("--replace", arguments->replace,
+                 "replace a witness generator and a manifest that were registered by mistake")
+      ->needs("--witness-generator")
+      ->needs("--manifest");
   add_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({add_app, [arguments](Session& s) { return add(s, *arguments); }});
 

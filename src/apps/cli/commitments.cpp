@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "cli/fields.hpp"
 #include "cli/file_kinds.hpp"
 #include "cli/files.hpp"
 #include "cli/print.hpp"
@@ -20,32 +19,6 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::size_t kMaxManifestBytes = std::size_t{64} << 20;
-constexpr std::size_t kMaxSaltFileBytes = std::size_t{16} << 20;
-
-/// A salt as the user gave it, not yet checked.
-struct SaltText {
-  std::string source;  ///< how errors name it
-  std::string salt;
-  std::string commitment = {};  ///< empty unless its file has one
-};
-
-Result<SaltText> read_salt_file(const std::string& path) {
-  if (path.empty()) return fail(Code::invalid, "--salt-file: the name is empty");
-  const auto text = read_text_file(path, kMaxSaltFileBytes);
-  if (!text) return std::unexpected(text.error());
-  const std::string source = "the salt in " + path;
-  constexpr std::string_view kBlank = " \t\r\n";
-  std::string trimmed = text->substr(0, text->find_last_not_of(kBlank) + 1);
-  trimmed.erase(0, trimmed.find_first_not_of(kBlank));
-  if (!trimmed.starts_with('{')) return SaltText{.source = source, .salt = trimmed};
-  json::Document document;
-  const auto object = document.parse(trimmed);
-  if (!object) return fail(Code::invalid, path + ": " + object.error().message);
-  if (!object->find("salt")) return fail(Code::invalid, path + ": has no member \"salt\"");
-  return SaltText{.source = source,
-                  .salt = text_at(*object, "salt"),
-                  .commitment = text_at(*object, "commitment")};
-}
 
 struct CommitArguments {
   std::string manifest;
@@ -74,32 +47,35 @@ std::string fill_public_arguments(const circuit::ProvedFunction& function,
   return filled;
 }
 
-Result<circuit::Call> read_committed_call(const circuit::ProvedFunction& function,
-                                          const CommitArguments& arguments) {
+/// Takes the call from the flags, or else from the salt's file.
+Result<CallText> read_committed_call(const circuit::ProvedFunction& function,
+                                     const CommitArguments& arguments,
+                                     const std::optional<GivenSalt>& salt) {
+  if (arguments.args.empty() && arguments.input.empty() && salt && salt->call) return *salt->call;
   if (!function.takes_bytes) {
-    if (!arguments.input.empty()) {
-      return fail(Code::invalid, "--input: the circuit's function takes numbers: give --args");
+    if (!arguments.input.empty() || arguments.args.empty()) {
+      return fail(Code::invalid, "the circuit's function takes numbers: give --args");
     }
-    return circuit::Call::read(function, fill_public_arguments(function, arguments.args), "");
+    return CallText{.args = arguments.args};
   }
   if (arguments.input.empty()) {
     return fail(Code::invalid, "the circuit's function takes bytes: give --input FILE");
   }
   const auto bytes = read_file(arguments.input, kMaxInlineInputBytes);
   if (!bytes) return std::unexpected(bytes.error());
-  return circuit::Call::read(function, "", *bytes);
+  return CallText{.input = *bytes};
 }
 
 /// Writes the members of GET /tasks/{id}/opening.
-Result<> save_opening(const CommitArguments& arguments, const std::string& commitment,
-                      const zk::Fr& salt) {
+Result<> save_opening(const std::string& path, const std::string& commitment, const zk::Fr& salt,
+                      const std::string& args) {
   std::string opening;
   json::Writer writer(opening);
   writer.begin_object().member("commitment", commitment).member("salt", salt.to_decimal());
-  writer.key("args").raw(arguments.args.empty() ? "[]" : arguments.args).end_object();
+  writer.key("args").raw(args.empty() ? "[]" : args).end_object();
   opening += '\n';
-  const std::string ending = std::filesystem::path(arguments.out).extension().string();
-  return write_keeping_salt(arguments.out.substr(0, arguments.out.size() - ending.size()),
+  const std::string ending = std::filesystem::path(path).extension().string();
+  return write_keeping_salt(path.substr(0, path.size() - ending.size()),
                             {.ending = ending, .bytes = opening});
 }
 
@@ -112,15 +88,22 @@ Result<Exit> commit_to_arguments(const CommitArguments& arguments) {
   if (manifest->function.private_arguments.empty()) {
     return fail(Code::invalid, "the circuit has no private arguments: compile it with --private");
   }
-  const auto call = read_committed_call(manifest->function, arguments);
-  if (!call) return std::unexpected(call.error());
-  const auto given = read_given_salt(arguments.salt, *call);
+  const circuit::ProvedFunction& function = manifest->function;
+  const auto given = read_given_salt(arguments.salt, function);
   if (!given) return std::unexpected(given.error());
+  const auto text = read_committed_call(function, arguments, *given);
+  if (!text) return std::unexpected(text.error());
+  const auto call =
+      circuit::Call::read(function, fill_public_arguments(function, text->args), text->input);
+  if (!call) return std::unexpected(call.error());
   SystemRandom random;
-  const zk::Fr salt = given->value_or(circuit::random_salt(random));
-  const std::string commitment = call->commitment(salt).value().to_decimal();
-  const Result<> saved =
-      arguments.out.empty() ? Result<>() : save_opening(arguments, commitment, salt);
+  const Result<zk::Fr> salt =
+      *given ? check_salt(**given, function, *call) : circuit::random_salt(random);
+  if (!salt) return std::unexpected(salt.error());
+  const std::string commitment = call->commitment(*salt).value().to_decimal();
+  const Result<> saved = arguments.out.empty()
+                             ? Result<>()
+                             : save_opening(arguments.out, commitment, *salt, text->args);
   if (!saved) return std::unexpected(saved.error());
   return print(commitment + "\n");
 }
@@ -149,27 +132,6 @@ void declare_salt(CLI::App& verb, SaltArguments& arguments) {
            "file with that salt: the number alone, or JSON as vcp proofs commit writes it")
       ->type_name("FILE")
       ->excludes(number);
-}
-
-Result<std::optional<zk::Fr>> read_given_salt(const SaltArguments& arguments,
-                                              const circuit::Call& call) {
-  if (!arguments.are_given()) return std::nullopt;
-  const Result<SaltText> text = arguments.file
-                                    ? read_salt_file(*arguments.file)
-                                    : SaltText{.source = "--salt", .salt = *arguments.number};
-  if (!text) return std::unexpected(text.error());
-  const auto salt = circuit::read_salt(text->salt);
-  if (!salt) return fail(Code::invalid, text->source + " " + salt.error().message);
-  const auto commitment = call.commitment(*salt);
-  if (!commitment) {
-    return fail(Code::invalid,
-                text->source + " hides nothing: the circuit has no private arguments");
-  }
-  if (!text->commitment.empty() && circuit::read_field_element(text->commitment) != *commitment) {
-    return fail(Code::invalid, "the commitment in " + arguments.file.value_or("") +
-                                   " is not to these private arguments");
-  }
-  return *salt;
 }
 
 Result<Manifest> read_manifest_file(const std::string& path) {
@@ -203,8 +165,8 @@ std::string ExpectedCommitment::find_flaw(std::string_view public_signals) const
   json::Document document;
   const auto signals = document.parse(as_utf8(public_signals, converted));
   if (!signals || !signals->is(json::Kind::array) || signals->size() != signals_) {
-    return "the proof is of another circuit than the manifest, which has " +
-           std::to_string(signals_) + " public signals";
+    return "the proof does not have the " + std::to_string(signals_) +
+           " public signals that the manifest lists";
   }
   auto signal = signals->begin();
   for (std::size_t i = 0; i < index_; ++i) ++signal;
@@ -220,7 +182,8 @@ void add_commit(CLI::App& proofs, Commands& commands) {
       ->required();
   CLI::Option* const args =
       verb->add_option("--args", arguments->args,
-                       "JSON array of the function's arguments; public ones may be null")
+                       "JSON array of the function's arguments; public ones may be null "
+                       "(default: those in --salt-file)")
           ->type_name("JSON");
   verb->add_option("--input", arguments->input,
                    "file with the input of a function of bytes, or - for standard input")

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "cli/command.hpp"
+#include "cli/salts.hpp"
 #include "vcp/circuit/call.hpp"
-#include "vcp/zk/field.hpp"
 
 // Commitments to private arguments that are made before the proof, and checked after it.
 
@@ -19,20 +19,7 @@ namespace vcp::cli {
 CLI::Option* add_text(CLI::App& verb, const std::string& name, std::optional<std::string>& value,
                       const std::string& help);
 
-/// `--salt` and `--salt-file`, of which at most one is given.
-struct SaltArguments {
-  std::optional<std::string> number = {};
-  std::optional<std::string> file = {};
-
-  [[nodiscard]] bool are_given() const { return number || file; }
-};
-
 void declare_salt(CLI::App& verb, SaltArguments& arguments);
-
-/// Reads the salt for a call; nothing if none is given. Fails if the call has no private arguments,
-/// or if the salt's file names a commitment that the call does not open.
-[[nodiscard]] Result<std::optional<zk::Fr>> read_given_salt(const SaltArguments& arguments,
-                                                            const circuit::Call& call);
 
 /// The manifest of `vcp circuits compile`.
 struct Manifest {

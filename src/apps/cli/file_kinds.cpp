@@ -9,6 +9,7 @@
 
 #include "vcp/base/json.hpp"
 #include "vcp/base/text.hpp"
+#include "vcp/circuit/opening.hpp"
 #include "vcp/zk/files.hpp"
 #include "vcp/zk/mapped_file.hpp"
 
@@ -38,6 +39,7 @@ constexpr std::array kFileKinds{
     KindInfo{FileKind::verification_key, "a verification key", {}, true},
     KindInfo{FileKind::manifest, "a circuit's manifest", {}, true},
     KindInfo{FileKind::proof, "a proof"},
+    KindInfo{FileKind::proof_record, "the server's whole record of a proof"},
     KindInfo{FileKind::public_signals, "a list of public signals"},
     KindInfo{FileKind::batch, "a batch of proofs"},
     KindInfo{FileKind::inputs, "a JSON object of input signals"},
@@ -63,9 +65,10 @@ FileKind kind_of_json(const json::Value& value) {
     return FileKind::verification_key;
   }
   if (has("pi_a")) return FileKind::proof;
+  if (has("proof_id") && has("proof")) return FileKind::proof_record;
   if (has("proofs")) return FileKind::batch;
   if (has("r1cs") && has("module")) return FileKind::manifest;
-  if (has("salt") && (has("arguments") || has("input") || has("commitment"))) return FileKind::salt;
+  if (has("salt")) return FileKind::salt;
   return value.is(json::Kind::object) ? FileKind::inputs : FileKind::unknown;
 }
 
@@ -79,8 +82,10 @@ FileKind kind_of_file(const std::string& path) {
   }
   if (bytes.empty() || bytes.size() > kMaxParsedBytes) return FileKind::unknown;
   std::string converted;
+  const std::string_view text = as_utf8(bytes, converted);
+  if (is_bare_salt(text)) return FileKind::salt;
   json::Document document;
-  if (const auto value = document.parse(as_utf8(bytes, converted))) return kind_of_json(*value);
+  if (const auto value = document.parse(text)) return kind_of_json(*value);
   // The keys of gnark and arkworks have no magic number.
   const auto verifiers = zk::ReceiptVerifiers::make();
   const bool is_key = verifiers && zk::circuit_body(bytes, *verifiers);
@@ -136,6 +141,16 @@ bool is_regular_argument(const std::string& path) {
   return path != "-" && fs::is_regular_file(path, ignored);
 }
 
+std::string_view without_blanks(std::string_view text) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  text = text.substr(0, text.find_last_not_of(kBlanks) + 1);
+  return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
+}
+
+bool is_bare_salt(std::string_view text) {
+  return circuit::read_salt(without_blanks(text)).has_value();
+}
+
 Result<> FileArguments::check_inputs() const {
   for (const FileArgument& input : inputs) {
     const FileKind found = kind_of_file(input.path);
@@ -147,7 +162,11 @@ Result<> FileArguments::check_inputs() const {
     if (is_wrong) {
       message = is_of_kind(input, found) + ", not " + std::string(kind_info(input.kind).name);
     }
-    if (!swapped.empty()) message += "; " + swapped + ". Are the files swapped?";
+    if (found == FileKind::proof_record) {
+      message += ": vcp proofs get TASK --proof FILE --public FILE writes its two parts";
+    } else if (!swapped.empty()) {
+      message += "; " + swapped + ". Are the files swapped?";
+    }
     return fail(Code::invalid, std::move(message));
   }
   return {};

@@ -25,14 +25,21 @@ enum class FileKind : std::uint8_t {
   verification_key,
   manifest,
   proof,
+  proof_record,  ///< what `vcp proofs get` prints
   public_signals,
   batch,
   inputs,  ///< any other JSON object
-  salt,    ///< inputs with a salt, or the opening of a commitment
+  salt,    ///< inputs with a salt, the opening of a commitment, or the number alone
 };
 
 /// Whether the argument names a regular file, and not "-", a pipe or a device.
 [[nodiscard]] bool is_regular_argument(const std::string& path);
+
+/// Returns the text without the white space at its ends.
+[[nodiscard]] std::string_view without_blanks(std::string_view text);
+
+/// Whether the text is nothing but a number that could be a salt.
+[[nodiscard]] bool is_bare_salt(std::string_view text);
 
 struct FileArgument {
   std::string_view role;  ///< as the command's help calls it, such as "ZKEY" or "--ptau"

@@ -121,6 +121,10 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
   if (outcome->valid && expected) {
     outcome->reason = expected->find_flaw(*statement);
     outcome->valid = outcome->reason.empty();
+    if (outcome->valid) {
+      std::cerr << "vcp: note: the key decides which program was proved, and is not compared with "
+                   "the manifest. See \"Checking someone else's key\" in circuits.md\n";
+    }
   }
   return print_outcome(*outcome, arguments.json);
 }
@@ -219,7 +223,9 @@ void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& 
                "accept only a proof of the private arguments with this commitment");
   CLI::Option* const manifest =
       verify->add_option("--manifest", arguments->manifest,
-                         "NAME.json of vcp circuits compile, which says where the commitment is");
+                         "NAME.json of vcp circuits compile, which only says where the commitment "
+                         "is. It is not compared with KEY: to tie them, compile the module again "
+                         "and run snarkjs zkey verify and zkey export verificationkey");
   commitment->needs(manifest)->excludes(batch);
   manifest->type_name("FILE")->needs(commitment);
   verify->add_option("--allow-withdrawn", arguments->allowed,

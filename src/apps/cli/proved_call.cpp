@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iostream>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -11,11 +12,14 @@
 #include "cli/fields.hpp"
 #include "cli/files.hpp"
 #include "cli/print.hpp"
+#include "cli/registration.hpp"
+#include "cli/salts.hpp"
 #include "cli/secret_files.hpp"
 #include "cli/waiting.hpp"
+#include "cli/warning.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/encoding.hpp"
-#include "vcp/base/hash.hpp"
+#include "vcp/base/plain_text.hpp"
 #include "vcp/circuit/call.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/protocol/node.hpp"
@@ -28,35 +32,6 @@ namespace {
 
 using zk::Fr;
 
-/// Registers the circuit and gives it the files that the server lacks.
-Result<std::string> register_circuit(Session& session, const std::string& key,
-                                     const std::string& zkey, const std::string& manifest,
-                                     const std::string& name) {
-  const auto answer = session.post("/circuits", key, "application/json");
-  if (!answer) return answer;
-  json::Document document;
-  const auto circuit = read(document, *answer);
-  if (!circuit) return std::unexpected(circuit.error());
-  std::string id = text_at(*circuit, "circuit_id");
-  const std::string path = "/circuits/" + client::percent_encode(id);
-  const auto generator = read_file(name + ".witness.wasm", kMaxProvingKeyBytes);
-  if (!generator) return generator;
-  struct File {
-    std::string member;
-    std::string kind;
-    const std::string* bytes;
-  };
-  for (const auto& [member, kind, bytes] :
-       {File{"proving_key", "proving-key", &zkey},
-        File{"witness_generator", "witness-generator", &*generator}}) {
-    if (text_at(*circuit, member + ".sha256") == sha256(*bytes).to_string()) continue;
-    const auto given = session.put(path + "/" + kind, *bytes, "application/octet-stream");
-    if (!given) return given;
-  }
-  const auto described = session.put(path + "/manifest", manifest, "application/json");
-  return described ? id : described;
-}
-
 /// Adds the member "salt" to the body of a submission, if there is a salt.
 std::string with_salt(std::string body, const std::optional<Fr>& salt) {
   VCP_CHECK(body.ends_with('}'));
@@ -65,7 +40,7 @@ std::string with_salt(std::string body, const std::optional<Fr>& salt) {
 }
 
 /// Submits a task, and returns it once it has completed.
-Result<std::string> run_proved(Session& session, const std::string& body) {
+Result<std::string> run_proved(Session& session, const std::string& body, const std::string& name) {
   const auto made = session.post("/tasks", body, "application/json");
   if (!made) return made;
   auto ended = wait_for_end(session, *made);
@@ -74,8 +49,11 @@ Result<std::string> run_proved(Session& session, const std::string& body) {
   const auto task = read(document, *ended);
   if (!task) return std::unexpected(task.error());
   if (text_at(*task, "status") == "completed") return ended;
-  return fail(Code::invalid, "task " + text_at(*task, "task_id") + " " + text_at(*task, "status") +
-                                 ": " + text_at(*task, "failure.detail"));
+  std::string detail = text_at(*task, "failure.detail");
+  // A compiled generator refuses a call rather than make a witness that its own circuit rejects.
+  if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
+  return fail(Code::invalid,
+              "task " + text_at(*task, "task_id") + " " + text_at(*task, "status") + ": " + detail);
 }
 
 /// What the server hides the private arguments of the task with; zero if there are none.
@@ -120,8 +98,9 @@ Result<> save_files(const std::string& name, const std::string& key, const json:
        {.ending = ".public.json", .bytes = proof.find("public_signals")->source()}});
 }
 
-/// Refuses a file of the circuit in place of its name, and an input that the results would replace.
-Result<> check_circuit_name(const std::string& name, const std::string& input) {
+/// Refuses a file of the circuit in place of its name, and inputs that the results would replace.
+Result<> check_circuit_name(const std::string& name, const std::string& input,
+                            const std::string& salt_file) {
   std::error_code ignored;
   for (const std::string_view ending : {".zkey", ".json", ".r1cs", ".witness.wasm", ".wasm"}) {
     if (!name.ends_with(ending) || std::filesystem::exists(name + ".json", ignored)) continue;
@@ -129,10 +108,43 @@ Result<> check_circuit_name(const std::string& name, const std::string& input) {
                                    name.substr(0, name.size() - ending.size()));
   }
   for (const char* const ending : {".inputs.json", ".key.json", ".proof.json", ".public.json"}) {
-    if (!std::filesystem::equivalent(input, name + ending, ignored)) continue;
-    return fail(Code::invalid, "--prove would overwrite the input, " + input + ": rename it");
+    const std::string output = name + ending;
+    if (std::filesystem::equivalent(input, output, ignored)) {
+      return fail(Code::invalid, "--prove would overwrite the input, " + input + ": rename it");
+    }
+    // The new NAME.inputs.json has the same salt.
+    if (!output.ends_with(".inputs.json") &&
+        std::filesystem::equivalent(salt_file, output, ignored)) {
+      return fail(Code::invalid, "--prove would overwrite the salt, " + salt_file + ": rename it");
+    }
   }
   return {};
+}
+
+/// Returns the salt that the user gave for the call; nothing if the server is to pick one.
+Result<std::optional<Fr>> choose_salt(const SaltArguments& arguments,
+                                      const circuit::ProvedFunction& function,
+                                      const circuit::Call& call) {
+  const auto given = read_given_salt(arguments, function);
+  if (!given) return std::unexpected(given.error());
+  if (!*given) return std::nullopt;
+  const auto salt = check_salt(**given, function, call);
+  if (!salt) return std::unexpected(salt.error());
+  if ((*given)->is_bare()) {
+    print_warning((*given)->source +
+                  " cannot be checked. It must be the secret salt, not the "
+                  "public commitment, which will be " +
+                  call.commitment(*salt).value().to_decimal());
+  }
+  return *salt;
+}
+
+/// Returns all input signals of a call, as a witness generator reads them.
+std::string all_signals(const circuit::ProvedFunction& function, const circuit::Call& call,
+                        const std::string& input, const Fr& salt) {
+  protocol::ProofOrder order{.signals = call.signals(salt)};
+  if (function.takes_bytes) order.input_bytes = function.input_bytes;
+  return protocol::input_signals(order, input);
 }
 
 /// A call to be proved, and what is needed to check its proof.
@@ -163,12 +175,11 @@ Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const js
   if (auto good = check_proof(asked.key, *proof, *expected); !good) {
     return std::unexpected(good.error());
   }
-  protocol::ProofOrder order{.signals = asked.call.signals(*salt)};
-  if (asked.function.takes_bytes) order.input_bytes = asked.function.input_bytes;
-  const std::string inputs = protocol::input_signals(order, asked.input);
+  const std::string inputs = all_signals(asked.function, asked.call, asked.input, *salt);
   if (auto saved = save_files(asked.name, asked.key, *proof, inputs); !saved) {
     return std::unexpected(std::move(saved.error()));
   }
+  std::cerr << "vcp: proved by task " << plain_text(text_at(task, "task_id")) << '\n';
   return print(asked.function.takes_bytes ? *output : *output + "\n");
 }
 
@@ -176,7 +187,7 @@ Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const js
 
 Result<Exit> submit_proved(Session& session, Submission submission, const std::string& module_id,
                            const Input& input, const std::string& name, const SaltArguments& salt) {
-  if (auto good = check_circuit_name(name, submission.input); !good) {
+  if (auto good = check_circuit_name(name, submission.input, salt.file.value_or("")); !good) {
     return std::unexpected(good.error());
   }
   const auto manifest = read_manifest_file(name + ".json");
@@ -186,19 +197,21 @@ Result<Exit> submit_proved(Session& session, Submission submission, const std::s
   const std::string bytes = input.bytes.value_or(submission.inputs);
   const auto call = circuit::Call::read(function, submission.args, bytes);
   if (!call) return std::unexpected(call.error());
-  const auto given = read_given_salt(salt, *call);
+  const auto given = choose_salt(salt, function, *call);
   if (!given) return std::unexpected(given.error());
   const auto zkey = read_file(name + ".zkey", kMaxProvingKeyBytes);
   if (!zkey) return std::unexpected(zkey.error());
   const auto key = zk::export_key(*zkey);
   if (!key) return fail(key.error().code, name + ".zkey: " + key.error().message);
-  const auto circuit = register_circuit(session, *key, *zkey, manifest->text, name);
+  const auto circuit =
+      register_circuit(session, {.name = name, .manifest = *manifest, .zkey = *zkey, .key = *key},
+                       all_signals(function, *call, bytes, Fr()));
   if (!circuit) return std::unexpected(circuit.error());
 
   submission.proved_under = *circuit;
   submission.keeps_private = !function.private_arguments.empty();
   const auto ended =
-      run_proved(session, with_salt(submission_body(submission, module_id, input), *given));
+      run_proved(session, with_salt(submission_body(submission, module_id, input), *given), name);
   if (!ended) return std::unexpected(ended.error());
   json::Document document;
   const auto task = read(document, *ended);

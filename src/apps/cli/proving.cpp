@@ -11,6 +11,7 @@
 #include "cli/file_kinds.hpp"
 #include "cli/files.hpp"
 #include "cli/output_file.hpp"
+#include "cli/salts.hpp"
 #include "cli/secret_files.hpp"
 #include "vcp/base/cgroup.hpp"
 #include "vcp/base/hash.hpp"
@@ -94,17 +95,23 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load_calculator(
   return modules->get(sha256(*binary), *binary);
 }
 
-Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerProgram& program) {
-  const auto inputs = read_file(arguments.inputs, kMaxSignalsBytes);
-  if (!inputs) return std::unexpected(inputs.error());
+Result<circom::Witness> run_calculator(const WitnessArguments& arguments, std::string_view inputs,
+                                       const wasm::CompilerProgram& program) {
   const auto calculator = load_calculator(arguments.calculator, program);
   if (!calculator) return std::unexpected(calculator.error());
   const wasm::CallLimits limits{.gas = UINT64_MAX,
                                 .memory_bytes = arguments.memory_mb << 20,
                                 .output_bytes = kMaxWitnessBytes,
                                 .time = std::chrono::seconds(arguments.seconds)};
-  const auto witness = circom::calculate_witness(**calculator, *inputs, limits);
+  return circom::calculate_witness(**calculator, inputs, limits);
+}
+
+Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerProgram& program) {
+  const auto inputs = read_file(arguments.inputs, kMaxSignalsBytes);
+  if (!inputs) return std::unexpected(inputs.error());
+  const auto witness = run_calculator(arguments, *inputs, program);
   if (!witness) return std::unexpected(witness.error());
+  warn_of_weak_salt(*inputs);
   std::cerr << with_cut_shown(
       {.text = witness->log, .cut_at = witness->log_cut_at, .omitted = witness->log_omitted});
   if (auto written = write_secret(arguments.wtns, witness->wtns); !written) {
@@ -156,6 +163,23 @@ void add_prove(CLI::App& proofs, Commands& commands) {
 }
 
 }  // namespace
+
+Result<bool> can_prove(const std::string& calculator, const std::string& zkey,
+                       std::string_view inputs) {
+  WitnessArguments arguments;
+  arguments.calculator = calculator;
+  const auto witness =
+      run_calculator(arguments, inputs, wasm::CompilerProgram::at("/proc/self/exe"));
+  if (!witness) return std::unexpected(witness.error());
+  const auto cache = cache_directory();
+  if (!cache) return std::unexpected(cache.error());
+  SystemRandom random;
+  const auto prover = zk::Prover::open(zkey, *cache / "zkeys", usable_processors(), random);
+  if (!prover) return fail(prover.error().code, zkey + ": " + prover.error().message);
+  const auto proven = prover->prove(witness->wtns, usable_processors(), random);
+  if (!proven && proven.error().code != Code::invalid) return std::unexpected(proven.error());
+  return proven.has_value();
+}
 
 void add_proving(CLI::App& proofs, Commands& commands, const wasm::CompilerProgram& compiler) {
   add_witness(proofs, commands, compiler);

@@ -62,11 +62,12 @@ Result<> restrict_to_owner(const std::string& path) {
 bool would_lose_salt(const std::string& path, std::string_view bytes) {
   if (!is_regular_argument(path)) return false;
   const auto earlier = read_text_file(path, kMaxSecretBytes);
-  return !earlier || (*earlier != bytes && earlier->contains("\"salt\""));
+  if (!earlier) return true;
+  return *earlier != bytes && (earlier->contains("\"salt\"") || is_bare_salt(*earlier));
 }
 
-/// Renames the files that exist, the secret first, and returns their new stem.
-Result<std::string> set_aside(const std::string& stem, const std::vector<FileContent>& files) {
+/// Returns the first STEM.N that is free for all of these files.
+std::string find_free_stem(const std::string& stem, const std::vector<FileContent>& files) {
   std::string kept;
   const auto is_taken = [&kept](const FileContent& file) {
     std::error_code ignored;
@@ -75,6 +76,12 @@ Result<std::string> set_aside(const std::string& stem, const std::vector<FileCon
   for (std::size_t number = 1; kept.empty() || std::ranges::any_of(files, is_taken); ++number) {
     kept = stem + "." + std::to_string(number);
   }
+  return kept;
+}
+
+/// Renames the files that exist, the secret first, and returns their new stem.
+Result<std::string> set_aside(const std::string& stem, const std::vector<FileContent>& files) {
+  std::string kept = find_free_stem(stem, files);
   for (const FileContent& file : files) {
     std::error_code error;
     if (is_regular_argument(stem + file.ending))
@@ -94,17 +101,34 @@ Result<> write_secret(const std::string& path, std::string_view bytes) {
   return restricted ? write_file(path, bytes, 0600) : restricted;
 }
 
+Result<std::string> keep_copy(const std::string& path) {
+  const FolderTurn turn(path);
+  const std::string ending = fs::path(path).extension().string();
+  const std::string stem = path.substr(0, path.size() - ending.size());
+  std::string kept = find_free_stem(stem, {{.ending = ending, .bytes = {}}}) + ending;
+  std::error_code error;
+  fs::copy_file(path, kept, error);
+  if (!error) return kept;
+  return fail(Code::io, path + " cannot be copied to " + kept + ": " + error.message());
+}
+
 Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
                             const std::vector<FileContent>& others) {
   const FolderTurn turn(stem);
-  if (would_lose_salt(stem + secret.ending, secret.bytes)) {
-    std::vector<FileContent> files{secret};
-    files.insert(files.end(), others.begin(), others.end());
+  std::vector<FileContent> files{secret};
+  files.insert(files.end(), others.begin(), others.end());
+  std::vector<std::string> salted;
+  for (const FileContent& file : files) {
+    if (would_lose_salt(stem + file.ending, file.bytes)) salted.push_back(file.ending);
+  }
+  if (!salted.empty()) {
     const auto kept = set_aside(stem, files);
     if (!kept) return std::unexpected(kept.error());
-    // Somebody else's file keeps the mode that its owner gave it.
-    static_cast<void>(restrict_to_owner(*kept + secret.ending));
-    std::cerr << "vcp: the earlier salt is kept in " << *kept << secret.ending << '\n';
+    for (const std::string& ending : salted) {
+      // Somebody else's file keeps the mode that its owner gave it.
+      static_cast<void>(restrict_to_owner(*kept + ending));
+      std::cerr << "vcp: the earlier salt is kept in " << *kept << ending << '\n';
+    }
   }
   Result<> written = write_secret(stem + secret.ending, secret.bytes);
   for (const FileContent& file : others) {

@@ -12,6 +12,9 @@ namespace vcp::cli {
 /// Writes a file that only its owner can read, even if it replaces one that others could read.
 [[nodiscard]] Result<> write_secret(const std::string& path, std::string_view bytes);
 
+/// Copies STEM.ENDING to STEM.N.ENDING, with the first free N, and returns that path.
+[[nodiscard]] Result<std::string> keep_copy(const std::string& path);
+
 /// One of several files whose names differ only in their ending.
 struct FileContent {
   std::string ending;  ///< such as ".proof.json"
@@ -20,7 +23,7 @@ struct FileContent {
 
 /// Writes a secret that may have a salt, and the public files that belong to it.
 ///
-/// A salt cannot be made again. So if the secret would replace another one with a salt, the earlier
+/// A salt cannot be made again. So if any of them would replace a file with a salt, the earlier
 /// files are first renamed to STEM.N.ENDING, with the first free N, and standard error says so.
 [[nodiscard]] Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
                                           const std::vector<FileContent>& others = {});

@@ -3,12 +3,14 @@
 #include "cli/setup.hpp"
 
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <system_error>
 
 #include "cli/file_kinds.hpp"
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
+#include "cli/secret_files.hpp"
 #include "vcp/base/cgroup.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/random.hpp"
@@ -27,10 +29,29 @@ struct SetupArguments {
   unsigned threads = usable_processors();
 };
 
+/// A key may be contributed to in place: the new one has all earlier contributions.
+bool is_in_place(const SetupArguments& arguments) {
+  std::error_code ignored;
+  return std::filesystem::equivalent(arguments.in, arguments.out, ignored);
+}
+
+/// Keeps a copy of a key with contributions, which nobody can make again.
+Result<> keep_finished_key(const std::string& path) {
+  if (!is_regular_argument(path)) return {};
+  const auto file = zk::MappedFile::open(path);
+  if (!file || !zk::export_key(file->bytes())) return {};
+  const auto kept = keep_copy(path);
+  if (!kept) return std::unexpected(kept.error());
+  std::cerr << "vcp: the earlier key, which has contributions, is kept in " << *kept << '\n';
+  return {};
+}
+
 /// Writes the key, and prints the hash that people compare.
-Result<Exit> save_key(const Result<zk::NewKey>& made, const std::string& path) {
+Result<Exit> save_key(const Result<zk::NewKey>& made, const SetupArguments& arguments) {
   if (!made) return std::unexpected(made.error());
-  if (auto written = write_file(path, made->zkey, 0666); !written) {
+  const Result<> kept = is_in_place(arguments) ? Result<>() : keep_finished_key(arguments.out);
+  if (!kept) return std::unexpected(kept.error());
+  if (auto written = write_file(arguments.out, made->zkey, 0666); !written) {
     return std::unexpected(std::move(written.error()));
   }
   return print(to_hex(made->hash) + "\n");
@@ -42,8 +63,7 @@ Result<Exit> set_up(const SetupArguments& arguments) {
   const auto tau = zk::MappedFile::open(arguments.ptau);
   if (!tau) return std::unexpected(tau.error());
   SystemRandom random;
-  return save_key(zk::set_up(circuit->bytes(), tau->bytes(), arguments.threads, random),
-                  arguments.out);
+  return save_key(zk::set_up(circuit->bytes(), tau->bytes(), arguments.threads, random), arguments);
 }
 
 Result<Exit> contribute(const SetupArguments& arguments) {
@@ -51,7 +71,7 @@ Result<Exit> contribute(const SetupArguments& arguments) {
   if (!key) return std::unexpected(key.error());
   SystemRandom random;
   return save_key(zk::contribute(key->bytes(), arguments.name, arguments.threads, random),
-                  arguments.out);
+                  arguments);
 }
 
 Result<Exit> export_key(const SetupArguments& arguments) {
@@ -72,9 +92,7 @@ Result<Exit> run_set_up(const SetupArguments& arguments) {
 Result<Exit> run_contribute(const SetupArguments& arguments) {
   FileArguments files{.inputs = {{"IN", arguments.in, FileKind::zkey}},
                       .outputs = {{"OUT", arguments.out, FileKind::zkey}}};
-  // A key may be contributed to in place: the new one has all earlier contributions.
-  std::error_code ignored;
-  if (std::filesystem::equivalent(arguments.in, arguments.out, ignored)) files.outputs.clear();
+  if (is_in_place(arguments)) files.outputs.clear();
   return files.run([&arguments] { return contribute(arguments); });
 }
 
