@@ -84,7 +84,8 @@ class Loop {
   void close(Turn& turn);
 
   // Verification (verification.cpp).
-  void verify(TaskPtr task, unsigned failures = 0);
+  /// `runs` are those that earlier tries have finished.
+  void verify(TaskPtr task, unsigned failures = 0, std::vector<mesh::OwnRun> runs = {});
   [[nodiscard]] std::string engine_of(const NodeId& node) const;
   void apply_verdict(Turn& turn, const TaskId& task, const mesh::Verdict& verdict);
 

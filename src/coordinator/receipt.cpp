@@ -64,16 +64,10 @@ void write_answers(json::Writer& writer, const Task& task) {
   writer.end_array();
 }
 
-/// Whether the coordinator ran the task as a referee. Of a gang it runs only the contested ranks.
-bool was_refereed(const Task& task) {
-  return task.verification().mode == VerificationMode::quorum &&
-         (task.rechecked || !task.own_runs->empty());
-}
-
 /// Whether a rank was taken on fewer equal answers than a quorum asks for otherwise.
 bool accepted_adaptively(const Task& task) {
   const mesh::Verification& asked = task.verification();
-  if (asked.mode != VerificationMode::quorum || asked.referee || was_refereed(task)) return false;
+  if (asked.mode != VerificationMode::quorum || asked.referee || task.rechecked) return false;
   std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
   for (const mesh::Answer& answer : task.answers) {
     if (answer.judgement == mesh::Judgement::accepted) ++votes[answer.lease.rank];
@@ -112,7 +106,9 @@ void write_verification(json::Writer& writer, const Task& task) {
     writer.member("probability", to_text(held.probability)).member("rechecked", task.rechecked);
   }
   // A quorum without a referee can have reused the result of one with a referee.
-  if (held.referee || was_refereed(task)) writer.member("rechecked", was_refereed(task));
+  if (held.referee || (held.mode == VerificationMode::quorum && task.rechecked)) {
+    writer.member("rechecked", task.rechecked);
+  }
   if (held.referee) writer.member("referee", true);
   if (held.proof) writer.member("proof_id", task.evidence()->id.text());
   if (held.proof && held.proof->call && held.proof->files) {

@@ -30,6 +30,7 @@ void describe(Visitor& visit, Is<mesh::Node> auto& r) {
   visit(r.registration, r.registered_at, r.last_seen, r.draining, r.safe_mode, r.consecutive_errors,
         r.completed, r.failed, r.disputed, r.valid_in_a_row);
   visit(r.offline, {.since = 2});
+  visit(r.redeclared_at, {.since = 5});
 }
 
 template <class Visitor>

@@ -113,7 +113,7 @@ bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const mes
   return std::ranges::all_of(task.answers, [&](const mesh::Answer& answer) {
     if (answer.judgement != mesh::Judgement::accepted) return true;
     const mesh::NodePtr node = author(core, answer);
-    return node && mesh::meets(*node, allowed);
+    return node && node->redeclared_at <= answer.lease.granted_at && mesh::meets(*node, allowed);
   });
 }
 

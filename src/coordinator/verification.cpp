@@ -6,6 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stop_token>
 #include <vector>
 
@@ -42,7 +43,14 @@ struct Reruns {
 };
 
 Result<> run_again(const Task& task, const Reruns& reruns, Verdict& verdict) {
-  for (const std::uint32_t rank : mesh::ranks_to_run(task)) {
+  // In the mode `proof`, an inconclusive answer without a run shows that no run can decide.
+  if (task.spec->verification.mode == mesh::VerificationMode::proof && task.own_runs->empty() &&
+      std::ranges::find(task.answers, mesh::Judgement::inconclusive, &mesh::Answer::judgement) !=
+          task.answers.end()) {
+    return fail(Code::too_large, "it could not for an earlier answer");
+  }
+  const std::vector<std::uint32_t> ranks = mesh::ranks_to_run(task);
+  for (const std::uint32_t rank : std::span(ranks).subspan(verdict.runs.size())) {
     auto found = reruns.run(task, rank, reruns.stop);
     if (!found) return std::unexpected(found.error());
     verdict.runs.push_back(
@@ -120,7 +128,7 @@ Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const
 
 }  // namespace
 
-void Loop::verify(TaskPtr task, unsigned failures) {
+void Loop::verify(TaskPtr task, unsigned failures, std::vector<mesh::OwnRun> runs) {
   Reruns reruns{
       .run = options_.rerun, .stop = parts_.pools.stopping.get_token(), .same_engine = {}};
   for (const mesh::Answer& answer : task->answers) {
@@ -129,8 +137,10 @@ void Loop::verify(TaskPtr task, unsigned failures) {
     }
   }
   Pool& pool = mesh::ranks_to_run(*task).empty() ? parts_.pools.quick : parts_.pools.reruns;
-  pool.post([this, reruns = std::move(reruns), task = std::move(task), failures] {
+  pool.post([this, reruns = std::move(reruns), task = std::move(task), failures,
+             runs = std::move(runs)] {
     auto verified = std::make_unique<Verified>();
+    verified->verdict.runs = runs;
     const ProofCheck proofs{.files = parts_.contents.files(),
                             .circuits = parts_.views.circuits,
                             .proofs = parts_.proofs};
@@ -142,10 +152,17 @@ void Loop::verify(TaskPtr task, unsigned failures) {
         if (failures == 0) {
           spdlog::warn("cannot verify task {}, and goes on trying: {}", task->id.to_string(), why);
         }
-        return again_later(failures + 1, [this, task, failures] { verify(task, failures + 1); });
+        return again_later(failures + 1, [this, task, failures, finished = verified->verdict.runs] {
+          verify(task, failures + 1, finished);
+        });
       }
       spdlog::warn("cannot run task {} again, and gives up: {}", task->id.to_string(), why);
       verified->verdict = {};
+      if (done.error().code == Code::timed_out) {
+        verified->verdict.spent_in_vain =
+            std::chrono::seconds(task->spec->requirements.max_execution_time_sec) *
+            kMaxTimedOutReruns;
+      }
       verified->verdict.undecided =
           "the coordinator cannot run it again to check the answer (" + why + ")";
       if (task->verification().mode != mesh::VerificationMode::proof) {

@@ -28,16 +28,21 @@ bool has_failed_for_good(const Task& task) {
   return std::ranges::any_of(task.answers, failed_for_good);
 }
 
-/// Whether the nodes' answers alone decide a rank, rather than a check by the coordinator.
-bool decided_by_nodes(const Task& task, std::uint32_t rank, const Tally& standing) {
-  const VerificationMode mode = task.verification().mode;
-  return mode != VerificationMode::recheck && mode != VerificationMode::proof &&
-         !standing.contested && task.own_run(rank) == nullptr;
+/// Whether a rank is decided as soon as it has a winner. The other modes look at the whole task.
+bool decided_by_rank(const Verification& asked) {
+  return asked.mode == VerificationMode::none ||
+         (asked.mode == VerificationMode::quorum && !asked.referee);
 }
 
 /// Whether the coordinator runs the task in any case, so that no node can be said to cause that.
 bool is_always_rechecked(const Verification& asked) {
   return asked.mode == VerificationMode::recheck && asked.probability >= 1;
+}
+
+/// A witness generator has the task's limit on gas too, but its count is not reported.
+bool generator_may_differ(const TaskSpec& spec, const Answer& answer, const OwnRun& own) {
+  return spec.verification.mode == VerificationMode::proof && spec.limits.gas != kNoGasLimit &&
+         (answer.outcome == Outcome::out_of_gas || own.outcome == Outcome::out_of_gas);
 }
 
 bool all_ranks_accepted(const Task& task) {
@@ -72,7 +77,11 @@ std::vector<std::uint32_t> ranks_to_run(const Task& task) {
 // --- Comparing answers with each other
 
 void Core::State::take_answer(HeldTask& held, const Lease& lease, const Report& report) {
-  edit(held).answers.push_back({.lease = lease,
+  // A node that was caught since it got the lease has lost the trust that came with it.
+  Lease held_now = lease;
+  held_now.trusted =
+      lease.trusted && find(lease.node)->record->valid_in_a_row >= settings.trusted_after;
+  edit(held).answers.push_back({.lease = held_now,
                                 .outcome = report.outcome,
                                 .detail = report.detail,
                                 .result = std::make_shared<const TaskResult>(report.result)});
@@ -95,10 +104,11 @@ void Core::State::settle(HeldTask& held, std::uint32_t rank) {
   if (!now_known.winner) {
     leave_line(held);
     set_status(held, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+    if (is_stalled(task)) wait_for_others(task.id);
     return wait_in_line(held);
   }
   const bool fails = now_known.winner->outcome != Outcome::ok && !now_known.contested;
-  if (decided_by_nodes(task, rank, now_known)) judge(held, *now_known.winner);
+  if (decided_by_rank(task.verification())) judge(held, *now_known.winner);
   end_leases(held, rank);
   if (fails || all_ranks_answered(task)) return conclude(held);
   if (task.leases.empty()) set_status(held, TaskStatus::pending);
@@ -109,10 +119,14 @@ void Core::State::judge(HeldTask& held, const Answer& winner) {
   Task& task = edit(held);
   const bool compared = task.verification().mode == VerificationMode::quorum;
   const std::uint32_t rank = winner.lease.rank;
-  const Answer model = winner;
-  const auto votes = std::ranges::count_if(task.answers, [&](const Answer& each) {
-    return each.lease.rank == rank && same(each, model);
-  });
+  // Gas is each node's word. The highest count is the one that blames the fewest others.
+  Answer model = winner;
+  std::uint32_t votes = 0;
+  for (const Answer& each : task.answers) {
+    if (each.lease.rank != rank || !same(each, model)) continue;
+    ++votes;
+    if (each.result->gas_used > model.result->gas_used) model = each;
+  }
   for (Answer& answer : task.answers) {
     if (answer.lease.rank != rank || !is_undecided(answer)) continue;
     if (!compared || same(answer, model)) {
@@ -139,6 +153,29 @@ void Core::State::reject(Answer& answer, bool is_wrong) {
 
 // --- Checks by the coordinator
 
+/// Whether an answer is from a node that was caught and not confirmed since. The plan of `auto` may
+/// be older than that.
+bool Core::State::has_fresh_liar(const Task& task) {
+  return std::ranges::any_of(task.answers, [this](const Answer& answer) {
+    const HeldNode* const node = find(answer.lease.node);
+    return node != nullptr && node->record->disputed > 0 && node->record->valid_in_a_row == 0;
+  });
+}
+
+/// Accepts the open answers, which the coordinator is not going to check.
+void Core::State::accept_open_answers(HeldTask& held) {
+  Task& task = edit(held);
+  if (!task.verification().referee) {
+    for (Answer& answer : task.answers) {
+      if (is_undecided(answer)) accept(answer, false);
+    }
+    return;
+  }
+  for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
+    if (const Answer* const winner = tally(task, rank).winner) judge(held, *winner);
+  }
+}
+
 /// Whether the open answers are to be compared with a run of the coordinator.
 bool Core::State::needs_own_run(const Task& task) {
   const Verification& asked = task.verification();
@@ -147,15 +184,16 @@ bool Core::State::needs_own_run(const Task& task) {
       return is_undecided(answer) && has(answer.outcome);
     });
   };
+  const bool all_stand = std::ranges::all_of(task.answers, &Answer::stands);
   switch (asked.mode) {
-    case VerificationMode::quorum:  // What the nodes agree on is accepted by now.
-      return std::ranges::any_of(task.answers, is_undecided);
+    case VerificationMode::quorum:
+      return asked.referee && (!all_stand || !contested_ranks(task).empty());
     case VerificationMode::proof:  // A failure cannot be proved.
       return any_open([](Outcome outcome) { return outcome != Outcome::ok; });
     case VerificationMode::recheck:
       // Another node may give again what was refuted. And spot checks do not deter a claim that
       // can never be held against its node.
-      return !std::ranges::all_of(task.answers, &Answer::stands) ||
+      return !all_stand || (task.plan && has_fresh_liar(task)) ||
              (asked.probability > 0 && any_open(depends_on_engine)) ||
              random.uniform() < asked.probability;
     default:
@@ -169,9 +207,7 @@ void Core::State::conclude(HeldTask& held) {
   if (has_failed_for_good(task)) return finish(held);
   task.recheck = needs_own_run(task);
   if (!task.recheck && task.verification().mode != VerificationMode::proof) {
-    for (Answer& answer : task.answers) {
-      if (is_undecided(answer)) accept(answer, false);
-    }
+    accept_open_answers(held);
     if (has_failed_for_good(task) || task.spec->requirements.min_nodes == 1) return finish(held);
   }
   leave_line(held);
@@ -205,11 +241,22 @@ std::optional<Attempt> Core::State::compare(Task& task, Answer& answer, const Ow
     accept(answer, !other_gas);
     return std::nullopt;
   }
-  const bool is_wrong = !engines_may_differ(answer, own, task.spec->limits.gas);
+  const bool is_wrong = !engines_may_differ(answer, own, task.spec->limits.gas) &&
+                        !generator_may_differ(*task.spec, answer, own);
   reject(answer, is_wrong);
   if (is_wrong) return Attempt{answer.lease.node, answer.lease.epoch, Outcome::refuted, *differs};
   return Attempt{answer.lease.node, answer.lease.epoch, Outcome::no_agreement,
                  "on the coordinator " + *differs + "; engines reach this limit differently"};
+}
+
+/// Makes a node rest for the time that its answer has just cost the coordinator.
+void Core::State::charge_for_run(const Task& task, const Answer& answer, const Verdict& verdict) {
+  if (is_always_rechecked(task.verification())) return;
+  Duration wasted = verdict.spent_in_vain;
+  for (const OwnRun& run : verdict.runs) {
+    wasted += Duration(static_cast<Duration::rep>(run.result->execution_time_ms));
+  }
+  rest_longer(answer.lease.node, wasted * kRestPerWastedRun);
 }
 
 /// Judges all open answers by the coordinator's runs. Returns why those fall that do.
@@ -228,12 +275,7 @@ std::vector<Attempt> Core::State::compare_with_own_runs(Task& task, const Verdic
     auto why = compare(task, answer, *own, same_engine);
     if (!why) continue;
     fallen.push_back(std::move(*why));
-    const bool ran_now =
-        std::ranges::find(verdict.runs, own->rank, &OwnRun::rank) != verdict.runs.end();
-    if (ran_now && !is_always_rechecked(task.verification()) && !depends_on_engine(own->outcome)) {
-      const Duration wasted(static_cast<Duration::rep>(own->result->execution_time_ms));
-      rest_longer(answer.lease.node, wasted * kRestPerWastedRun);
-    }
+    if (!depends_on_engine(own->outcome)) charge_for_run(task, answer, verdict);
   }
   return fallen;
 }
@@ -271,7 +313,6 @@ void Core::State::try_elsewhere(HeldTask& held, const std::vector<Attempt>& fall
                      last.detail);
   }
   place_again(held, back_off(task));
-  if (!is_final(task.status) && is_inconclusive(task)) wait_for_others(task.id);
 }
 
 void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
@@ -280,6 +321,12 @@ void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
   HeldTask* held = state.find(id);
   if (!held || held->record->status != TaskStatus::verifying) return;
   const bool proved = held->record->verification().mode == VerificationMode::proof;
+  if (!verdict.undecided.empty()) {
+    for (const Answer& answer : held->record->answers) {
+      if (!is_undecided(answer) || answer.outcome == Outcome::ok) continue;
+      state.charge_for_run(*held->record, answer, verdict);
+    }
+  }
   // A proof can still come from another node. Any other check needs the coordinator's run.
   if (!verdict.undecided.empty() && !proved) {
     return state.fail_task(*held, Outcome::no_agreement, verdict.undecided);
@@ -294,11 +341,12 @@ void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
   }
   const bool failed = has_failed_for_good(task);
   if (!failed && !all_ranks_accepted(task)) return state.try_elsewhere(*held, fallen);
-  const std::uint32_t ranks = task.spec->requirements.min_nodes;
-  if (ran) task.rechecked = failed || task.own_runs->size() == ranks;
+  if (ran) task.rechecked = true;
   task.assembled = verdict.assembled;
   // The ranks of a gang are put together in a second step, now that it is known which answers hold.
-  if (!failed && ranks > 1 && ran) return state.to_verify.push_back(task.id);
+  if (!failed && ran && task.spec->requirements.min_nodes > 1) {
+    return state.to_verify.push_back(task.id);
+  }
   state.finish(*held);
 }
 

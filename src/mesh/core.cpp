@@ -146,7 +146,7 @@ void Core::start(Time now) {
   for (HeldTask* held : std::exchange(state.restored, {})) {
     const Task& task = *held->record;
     for (const Lease& lease : task.leases) state.hold(task, lease);
-    if (task.refusals || is_inconclusive(task)) state.wait_for_others(task.id);
+    if (task.refusals || is_stalled(task)) state.wait_for_others(task.id);
     held->not_before = still_waits_until(task, now, state.settings.max_retry_backoff) - state.ahead;
     if (task.status == TaskStatus::verifying) {
       state.to_verify.push_back(task.id);

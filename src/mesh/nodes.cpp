@@ -16,6 +16,12 @@ constexpr Duration kTellStoreEvery{24 * 60 * 60 * 1'000};
 constexpr Duration kRest{2'000};
 constexpr Duration kLongestRest{60'000};
 
+/// Whether both say the same about what tasks choose nodes by, leaving out what is measured.
+bool declares_same(const Registration& a, const Registration& b) {
+  return a.labels == b.labels && a.region == b.region && a.type == b.type &&
+         a.capabilities.gpu_available == b.capabilities.gpu_available;
+}
+
 }  // namespace
 
 /// A node that was not there before, registered now or restored.
@@ -177,7 +183,9 @@ Result<NodePtr> Core::register_node(Time now, Registration registration, bool ag
     state.stop_asking(*node);
     node->region = state.regions.intern(registration.region);
     registration.joined_with = node->record->registration.joined_with;
-    state.edit(*node, true).registration = std::move(registration);
+    Node& record = state.edit(*node, true);
+    if (!declares_same(record.registration, registration)) record.redeclared_at = now;
+    record.registration = std::move(registration);
   }
   node->durable = true;
   state.hear(*node);

@@ -2,6 +2,7 @@
 #include "quorum.hpp"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "comparison.hpp"
@@ -116,22 +117,32 @@ std::optional<std::uint32_t> wanting_rank(const Task& task) {
   return std::nullopt;
 }
 
-bool all_ranks_answered(const Task& task) {
-  const bool compared = task.verification().mode == VerificationMode::quorum;
-  std::vector<bool> answered(task.spec->requirements.min_nodes);
-  std::vector<bool> known(answered.size());
-  for (const OwnRun& run : *task.own_runs) known[run.rank] = true;
-  std::vector<const Answer*> first(task.verification().referee ? answered.size() : 0);
+std::vector<std::uint32_t> contested_ranks(const Task& task) {
+  std::vector<const Answer*> first(task.spec->requirements.min_nodes);
+  std::set<std::uint32_t> ranks;
   for (const Answer& answer : task.answers) {
     if (!answer.stands()) continue;
-    const std::uint32_t rank = answer.lease.rank;
-    if (!first.empty() && !first[rank]) first[rank] = &answer;
-    const bool contested = !first.empty() && !same(answer, *first[rank]);
-    if (!compared || known[rank] || contested || answer.judgement == Judgement::accepted) {
-      answered[rank] = true;
-    }
+    const Answer*& model = first[answer.lease.rank];
+    if (model == nullptr) model = &answer;
+    if (!same(answer, *model)) ranks.insert(answer.lease.rank);
   }
-  return std::ranges::find(answered, false) == answered.end();
+  return {ranks.begin(), ranks.end()};
+}
+
+bool all_ranks_answered(const Task& task) {
+  const Verification& asked = task.verification();
+  const bool voted = asked.mode == VerificationMode::quorum && !asked.referee;
+  std::vector<std::uint32_t> missing(task.spec->requirements.min_nodes,
+                                     asked.referee ? asked.agree : 1);
+  for (const OwnRun& run : *task.own_runs) missing[run.rank] = 1;
+  if (asked.referee) {
+    for (const std::uint32_t rank : contested_ranks(task)) missing[rank] = 0;
+  }
+  for (const Answer& answer : task.answers) {
+    const bool believed = voted ? answer.judgement == Judgement::accepted : answer.stands();
+    if (believed && missing[answer.lease.rank] > 0) --missing[answer.lease.rank];
+  }
+  return std::ranges::max(missing) == 0;
 }
 
 std::uint32_t width(const TaskSpec& spec) {
@@ -140,9 +151,21 @@ std::uint32_t width(const TaskSpec& spec) {
   return compared ? ranks * spec.verification.agree : ranks;
 }
 
+bool is_past_retries(const Task& task) {
+  return task.failures.size() > task.spec->max_retries &&
+         task.spec->verification.mode != VerificationMode::none;
+}
+
 bool is_inconclusive(const Task& task) {
-  return std::ranges::find(task.answers, Judgement::inconclusive, &Answer::judgement) !=
-         task.answers.end();
+  return std::ranges::any_of(task.answers, [&task](const Answer& answer) {
+    const auto differs = [&](const Answer& other) {
+      return counts(other, answer.lease.rank) &&
+             engines_may_differ(answer, other, task.spec->limits.gas);
+    };
+    return answer.judgement == Judgement::inconclusive ||
+           (answer.judgement == Judgement::open && depends_on_engine(answer.outcome) &&
+            std::ranges::any_of(task.answers, differs));
+  });
 }
 
 double spot_check_probability(std::uint32_t valid_in_a_row, std::uint32_t trusted_after) {

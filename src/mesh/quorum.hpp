@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "vcp/mesh/task.hpp"
 
@@ -27,8 +28,20 @@ struct Tally {
 /// planned to be compared, so what was asked is enough to tell.
 [[nodiscard]] std::uint32_t width(const TaskSpec& spec);
 
-/// Whether an answer could be neither confirmed nor refuted.
+/// The ranks whose standing answers differ, in order.
+[[nodiscard]] std::vector<std::uint32_t> contested_ranks(const Task& task);
+
+/// Whether a verified task has had all its retries, and goes on only because they were on too few
+/// different nodes.
+[[nodiscard]] bool is_past_retries(const Task& task);
+
+/// Whether answers differ as those of honest engines can, so that none could be confirmed yet.
 [[nodiscard]] bool is_inconclusive(const Task& task);
+
+/// Whether the task needs a node that has not tried it, and ends if there is none for a while.
+[[nodiscard]] inline bool is_stalled(const Task& task) {
+  return is_inconclusive(task) || is_past_retries(task);
+}
 
 /// How often an answer of a node that has proved itself is compared all the same. Falls with the
 /// results in a row that others confirmed (BOINC's adaptive replication), but never to nothing.

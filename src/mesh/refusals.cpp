@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tasks that nodes hand back. One that a node can never run does not come to it again until it
 // registers anew; one that no node can run ends after a while, with what they said. So does one
-// whose answers were inconclusive, when no node is left to ask.
+// that is stalled, when no node is left to ask.
 #include <algorithm>
 
 #include "quorum.hpp"
@@ -16,12 +16,6 @@ constexpr Duration kHopelessPatience{60'000};
 bool refuses(const Task& task, const NodeId& node) {
   return task.refusals &&
          std::ranges::find(*task.refusals, node, &Attempt::node) != task.refusals->end();
-}
-
-bool has_fallen(const Task& task, const NodeId& node) {
-  return std::ranges::any_of(task.answers, [&node](const Answer& answer) {
-    return answer.lease.node == node && !answer.stands();
-  });
 }
 
 }  // namespace
@@ -52,13 +46,16 @@ void Core::State::end_hopeless() {
   while (const auto id = hopeless.take_due(now)) {
     HeldTask& held = *find(*id);
     const Task& task = *held.record;
-    const auto could = std::ranges::count_if(by_handle, [&](const HeldNode* node) {
+    const auto could_run = [&](const HeldNode* node) {
       return node && has_memory(*node->record, *task.spec) && !refuses(task, node->record->id()) &&
-             !has_fallen(task, node->record->id()) &&
              meets(*node->record, task.spec->requirements.constraints);
-    });
-    if (task.status != TaskStatus::pending ||
-        could >= (is_inconclusive(task) ? width(*task.spec) : task.spec->requirements.min_nodes)) {
+    };
+    const bool stalled = is_stalled(task);
+    if (!stalled && !task.refusals) continue;  // Later answers have settled what differed.
+    const bool has_hope =
+        stalled ? has_other_nodes(task)
+                : std::ranges::count_if(by_handle, could_run) >= task.spec->requirements.min_nodes;
+    if (task.status != TaskStatus::pending || has_hope) {
       hopeless.set(now + kHopelessPatience, *id);
       continue;
     }
@@ -66,6 +63,10 @@ void Core::State::end_hopeless() {
       fail_task(held, Outcome::no_agreement,
                 "no answer could be confirmed, and no other node can run it" +
                     (task.failures.empty() ? "" : ": " + task.failures.back().detail));
+      continue;
+    }
+    if (stalled) {
+      fail_task(held, task.failures.back().outcome, task.failures.back().detail);
       continue;
     }
     const Attempt last = task.refusals->back();
@@ -84,7 +85,7 @@ void Core::State::forget_refusals(const NodeId& node) {
     std::erase_if(refusals, [&node](const Attempt& each) { return each.node == node; });
     if (refusals.empty()) {
       edit(held).refusals.reset();
-      if (!is_inconclusive(*held.record)) {
+      if (!is_stalled(*held.record)) {
         hopeless.drop(id);
         refused.erase(id);
       }

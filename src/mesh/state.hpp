@@ -198,7 +198,7 @@ struct Core::State {
   Reminders<TaskId> avoidances;           ///< will go to nodes then that failed them
   Reminders<TaskId> gang_ages;            ///< will have nodes reserved then
   Reminders<TaskId> hopeless;             ///< will end then unless there is a node that can run it
-  std::set<TaskId> refused;               ///< have refusals, or inconclusive answers
+  std::set<TaskId> refused;               ///< have refusals, or are stalled
   Agenda<Epoch> lease_ends;
   Agenda<Handle> silences;  ///< when a node will have been silent for too long
   Agenda<Handle> rests;     ///< when a node that rests is given work again
@@ -254,7 +254,8 @@ struct Core::State {
   void place_again(HeldTask& held, Time not_before);
   void fail_attempt(HeldTask& held, const Lease& lease, Outcome outcome, std::string detail);
   static void keep_log(Task& task, const TaskResult& run);
-  [[nodiscard]] bool retries_spent(const Task& task) const;
+  [[nodiscard]] bool has_other_nodes(const Task& task);
+  [[nodiscard]] bool retries_spent(const Task& task);
   [[nodiscard]] Time back_off(const Task& task);
 
   // Answers (answers.cpp).
@@ -263,6 +264,9 @@ struct Core::State {
   void judge(HeldTask& held, const Answer& winner);
   void accept(Answer& answer, bool confirmed);
   void reject(Answer& answer, bool is_wrong);
+  [[nodiscard]] bool has_fresh_liar(const Task& task);
+  void accept_open_answers(HeldTask& held);
+  void charge_for_run(const Task& task, const Answer& answer, const Verdict& verdict);
   [[nodiscard]] bool needs_own_run(const Task& task);
   void conclude(HeldTask& held);
   [[nodiscard]] std::optional<Attempt> compare(Task& task, Answer& answer, const OwnRun& own,

@@ -32,6 +32,9 @@ std::vector<NodeId> barred_nodes(const Task& task) {
   if (each_once) {
     for (const Lease& lease : task.leases) nodes.push_back(lease.node);
   }
+  if (is_past_retries(task)) {
+    for (const Attempt& attempt : task.failures) nodes.push_back(attempt.node);
+  }
   if (task.refusals) {
     for (const Attempt& refusal : *task.refusals) nodes.push_back(refusal.node);
   }
@@ -55,6 +58,16 @@ std::vector<NodeId> tried_nodes(const Task& task) {
 /// Whether nothing runs and nothing that was answered holds: all of it is to be placed.
 bool starts_anew(const Task& task) {
   return task.leases.empty() && std::ranges::none_of(task.answers, &Answer::stands);
+}
+
+/// A gang starts again before its referee has run. Answers that differ stay, so that it still will.
+void keep_disagreements(Task& task) {
+  const std::vector<std::uint32_t> ranks = contested_ranks(task);
+  for (Answer& answer : task.answers) {
+    if (answer.stands() && std::ranges::binary_search(ranks, answer.lease.rank)) {
+      answer.judgement = Judgement::inconclusive;
+    }
+  }
 }
 
 /// Runs that it takes if all goes well.
@@ -209,6 +222,7 @@ void Core::State::place_again(HeldTask& held, Time not_before) {
   Task& task = edit(held);
   if (is_gang(task)) {
     end_leases(held);
+    if (task.verification().referee) keep_disagreements(task);
     std::erase_if(task.answers, [&](const Answer& answer) {
       if (!answer.stands()) return false;
       for (const Payload* payload : answer.result->payloads()) {
@@ -227,11 +241,34 @@ void Core::State::place_again(HeldTask& held, Time not_before) {
   task.not_before = not_before + ahead;
   set_status(held, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
   backing_off.set(not_before, task.id);
+  if (is_stalled(task)) wait_for_others(task.id);
 }
 
-bool Core::State::retries_spent(const Task& task) const {
+/// Whether enough nodes are online that the task may go to now, and that have not tried it.
+bool Core::State::has_other_nodes(const Task& task) {
+  std::vector<NodeId> barred = barred_nodes(task);
+  sort_once(barred);
+  const std::vector<std::string> owners = barred_owners(task);
+  const auto others = std::ranges::count_if(by_handle, [&](const HeldNode* held) {
+    if (held == nullptr) return false;
+    const Node& node = *held->record;
+    return !node.offline && !node.draining && has_memory(node, *task.spec) &&
+           meets(node, task.spec->requirements.constraints) &&
+           !std::ranges::binary_search(barred, node.id()) &&
+           !std::ranges::binary_search(owners, node.registration.owner);
+  });
+  return others >= (starts_anew(task) ? width(*task.spec) : 1);
+}
+
+bool Core::State::retries_spent(const Task& task) {
   if (task.spec->training) return false;  // its round's time bounds it
-  if (task.failures.size() > task.spec->max_retries) return true;
+  if (task.failures.size() > task.spec->max_retries) {
+    // One node must not end a verified task by failing it again and again while others could try.
+    std::set<NodeId> nodes;
+    for (const Attempt& attempt : task.failures) nodes.insert(attempt.node);
+    if (!is_past_retries(task) || nodes.size() > task.spec->max_retries || !has_other_nodes(task))
+      return true;
+  }
   std::set<NodeId> lost;
   for (const Attempt& attempt : task.failures) {
     if (attempt.outcome == Outcome::node_lost) lost.insert(attempt.node);
@@ -372,7 +409,6 @@ void Core::State::take_answers_of(HeldTask& held, const Task& equal, Reused reus
   task.assembled = equal.assembled;
   task.plan = equal.plan;
   task.rechecked = equal.rechecked;
-  task.own_runs = equal.own_runs;
   task.reused = std::move(reused);
   end_task(held, TaskStatus::completed);
 }

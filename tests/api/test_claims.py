@@ -114,7 +114,7 @@ def test_a_referee_overrules_a_majority(client, team):
         "accepted_adaptively": False, "referee": True, "rechecked": True}
 
 
-def test_a_referee_runs_only_the_contested_rank_of_a_gang(client, team):
+def test_a_referee_settles_a_gang(client, team):
     wanted_twice = {**wanted(team), "min_nodes": 2}
     task = tasks.submit(client, requirements=wanted_twice, verification=REFEREED, inputs="truth")
     leases = {}
@@ -125,7 +125,7 @@ def test_a_referee_runs_only_the_contested_rank_of_a_gang(client, team):
 
     eventually(all_leased, "the gang starts")
     for node, lease in leases.items():
-        ok(node.result(lease, b"lie" if node is team[0] else TRUTH))
+        ok(node.result(lease, b"lie" if node is team[0] else TRUTH, rank=lease["rank"]))
     assert output_of(ended(client, task["task_id"])) == TRUTH * 2
     receipt = ok(client.get(f"tasks/{task['task_id']}/receipt"))["receipt"]
     assert receipt["verification"]["rechecked"]

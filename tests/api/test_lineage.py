@@ -37,7 +37,7 @@ def segments_of(client, **changes):
 
 def test_a_segment_names_the_one_before(client):
     first, second, third = segments_of(client)
-    assert "previous" not in receipt_of(client, first)
+    assert receipt_of(client, first)["previous"] is None
     assert receipt_of(client, second)["previous"] == link_to(client, first)
     assert receipt_of(client, third)["previous"] == link_to(client, second)
 

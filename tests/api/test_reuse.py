@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """`reuse` gives a task no result that it would not have accepted from a run of its own."""
 
+import time
+
 import pytest
 
 from harness import modules, tasks
@@ -71,6 +73,15 @@ def test_only_a_result_of_a_node_that_the_task_allows_is_reused(join, submit, is
     submit(labels={"site": "laboratory"})
     answer(laboratory, TRUTH)
     assert is_reused(labels={"site": "laboratory"}) and is_reused()
+
+
+def test_a_label_does_not_cover_results_from_before_it(join, submit, is_reused):
+    node = join()
+    submit()
+    answer(node, TRUTH)
+    time.sleep(0.002)  # The server's clock counts milliseconds.
+    ok(node.register(labels={**node.body["labels"], "audited": "yes"}))
+    assert not is_reused(labels={"audited": "yes"})
 
 
 def test_unchecked_results_of_a_liar_are_not_reused(server, client, join, submit, is_reused):

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The coordinator's own run as the judge: of a refereed quorum, and where engines may differ.
+#include <algorithm>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "mesh.hpp"
 
@@ -190,6 +192,105 @@ TEST_F(OwnRuns, AreNotMadeForFilesThatTheOwnerHasNoRoomFor) {
   mesh_.turn();
   EXPECT_EQ(task()->status, TaskStatus::pending);
   EXPECT_EQ(node(0)->disputed + node(0)->failed, 0U);
+}
+
+TEST_F(OwnRuns, ThatTimeOutCostTheNodeWhoseClaimOfAFailureCausedThem) {
+  submit({.mode = VerificationMode::recheck, .probability = 1e-9});
+  answer(0, Outcome::stack_overflow);
+  Verdict verdict;
+  verdict.undecided = "It took too long.";
+  verdict.spent_in_vain = Duration(1'000);
+  mesh_.core().verified(mesh_.now(), task_->id, verdict);
+  EXPECT_TRUE(node(0)->resting);
+}
+
+TEST_F(OwnRuns, CoverAllRanksOfAGangEvenIfItStartsAgainAfterADisagreement) {
+  TaskSpec spec;
+  spec.verification = {.mode = VerificationMode::quorum, .adaptive = false, .referee = true};
+  spec.requirements.min_nodes = 2;
+  task_ = mesh_.submit(std::move(spec));
+  const auto start = [this] {
+    wait(Duration(3'000));
+    for (int i = 0; i < kNodes; ++i) mesh_.wait_for_lease(name(i), 1, Duration(1'000));
+    std::vector<Offer> offers = mesh_.take_all();
+    std::ranges::sort(offers, {}, [](const Offer& offer) { return offer.lease.rank; });
+    return offers;
+  };
+  const std::vector<Offer> first = start();
+  ASSERT_TRUE(mesh_.report(first.at(0), Outcome::ok, "lie").has_value());
+  ASSERT_TRUE(mesh_.report(first.at(1), Outcome::ok, "truth").has_value());
+  ASSERT_TRUE(mesh_.report(first.at(2), Outcome::handed_back).has_value());
+  for (const Offer& offer : start())
+    ASSERT_TRUE(mesh_.report(offer, Outcome::ok, "lie").has_value());
+  EXPECT_EQ(ranks_to_run(*task()).size(), 2U);
+}
+
+using Stalling = OwnRuns;
+
+TEST_F(Stalling, AQuorumWhoseEnginesDifferEndsWhenNoOtherNodeIsOnline) {
+  submit({.mode = VerificationMode::quorum, .adaptive = false});
+  answer(0, Outcome::ok, "truth");
+  answer(1, Outcome::stack_overflow);
+  wait(Duration(20'000));
+  EXPECT_EQ(task()->status, TaskStatus::pending);
+  mesh_.pass(Duration(60'000));
+  EXPECT_EQ(task()->reason, Outcome::no_agreement);
+}
+
+TEST_F(Stalling, OneNodeCannotSpendTheRetriesOfAVerifiedTask) {
+  submit({.mode = VerificationMode::recheck});
+  for (std::uint32_t i = 0; i <= task_->spec->max_retries; ++i) answer(0, Outcome::timeout);
+  wait(Duration(5'000));
+  EXPECT_TRUE(mesh_.lease(name(0)).empty());
+  answer(1, Outcome::ok, "truth");
+  mesh_.run_again(task_, Outcome::ok, "truth");
+  EXPECT_EQ(task()->status, TaskStatus::completed);
+}
+
+TEST_F(Stalling, SuchATaskEndsWithTheLastFailureWhenTheOtherNodesAreGone) {
+  submit({.mode = VerificationMode::recheck});
+  for (std::uint32_t i = 0; i <= task_->spec->max_retries; ++i) answer(0, Outcome::timeout);
+  mesh_.pass(Duration(60'000));
+  EXPECT_EQ(task()->reason, Outcome::timeout);
+}
+
+using Votes = OwnRuns;
+
+TEST_F(Votes, DoNotBlameANodeForOneVotersFalseCountOfGas) {
+  submit({.mode = VerificationMode::quorum, .adaptive = false}, 1'000);
+  answer(0, Outcome::ok);
+  answer(1, Outcome::out_of_gas);
+  const Lease lease = mesh_.lease(name(2)).at(0).lease;
+  Report report{
+      .task = task_->id, .node = lease.node, .epoch = lease.epoch, .detail = {}, .result = {}};
+  report.result.output_sha256 = sha256("");
+  report.result.gas_used = 990;
+  ASSERT_TRUE(mesh_.core().report(mesh_.now(), report).has_value());
+  mesh_.turn();
+  EXPECT_EQ(task()->answers.at(1).judgement, Judgement::inconclusive);
+}
+
+TEST(AdaptiveQuorum, WithdrawsItsTrustFromLeasesOfANodeThatIsCaught) {
+  Mesh mesh({.trusted_after = 1, .any_owner = {}, .owners = {}});
+  mesh.add_node("liar", 2);
+  mesh.add_node("other");
+  TaskSpec spec;
+  spec.verification.mode = VerificationMode::quorum;
+  TaskPtr task = mesh.submit(spec);
+  Offer held = mesh.lease("liar").at(0);
+  for (int round = 0; round < 100 && !held.lease.trusted; ++round) {
+    ASSERT_TRUE(mesh.report(held, Outcome::ok).has_value());
+    ASSERT_TRUE(mesh.report(mesh.lease("other").at(0), Outcome::ok).has_value());
+    task = mesh.submit(spec);
+    held = mesh.lease("liar").at(0);
+  }
+  ASSERT_TRUE(held.lease.trusted);
+  spec.verification.mode = VerificationMode::recheck;
+  const TaskPtr checked = mesh.submit(spec);
+  ASSERT_TRUE(mesh.report(mesh.lease("liar").at(0), Outcome::ok, "lie").has_value());
+  mesh.run_again(checked, Outcome::ok, "truth");
+  ASSERT_TRUE(mesh.report(held, Outcome::ok, "lie").has_value());
+  EXPECT_EQ(mesh.task(task)->status, TaskStatus::pending);
 }
 
 TEST(AdaptiveQuorum, DoesNotTakeAnOverflowOnTrust) {

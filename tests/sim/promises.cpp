@@ -260,8 +260,9 @@ void Promises::check_step(const Task* before, const Task& task) {
   for (const Answer& answer : task.answers) {
     if (has_answer(old, answer.lease.epoch)) continue;
     const Lease* lease = find_lease(old, answer.lease.epoch);
-    require(lease != nullptr && *lease == answer.lease, task, " took an answer of a stale ",
-            answer.lease.epoch);
+    require(lease != nullptr && lease->node == answer.lease.node &&
+                lease->rank == answer.lease.rank && lease->trusted >= answer.lease.trusted,
+            task, " took an answer of a stale ", answer.lease.epoch);
   }
   for (const mesh::Attempt& attempt : task.failures) {
     const Epoch epoch = attempt.epoch;
@@ -532,9 +533,12 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
     if (answer.lease.node != id) continue;
     if (compared || !answer.stands()) return false;
   }
+  const bool failed_it =
+      std::ranges::find(task.failures, id, &mesh::Attempt::node) != task.failures.end();
+  const bool verified = task.spec->verification.mode != VerificationMode::none;
+  if (failed_it && verified && task.failures.size() > task.spec->max_retries) return false;
   if (schedule_.now() > task.not_before + settings_.prefer_other_node) return true;
-  return task.handed_back_by != id &&
-         std::ranges::find(task.failures, id, &mesh::Attempt::node) == task.failures.end();
+  return task.handed_back_by != id && !failed_it;
 }
 
 /// Whether the clock may have been set since the task's time was told.

@@ -47,7 +47,7 @@ Broken check_quorum(const mesh::Task& task, const mesh::Answer& accepted) {
   const Sides sides = sides_of(task, accepted);
   const bool enough = sides.for_it.size() >= asked.agree;
   if (task.rechecked && !is_true(task, accepted)) return "a lie passed the referee";
-  if (asked.referee || task.rechecked || task.own_run(accepted.lease.rank) != nullptr) {
+  if (asked.referee || task.rechecked) {
     if (is_true(task, accepted) || (enough && sides.against.empty())) return std::nullopt;
     return "a refereed result is wrong, though not all of its replicas gave it";
   }

@@ -188,6 +188,7 @@ struct Verdict {
   std::shared_ptr<const TaskResult> assembled;  ///< of a gang
   std::vector<OwnRun> runs = {};                ///< of the ranks in `ranks_to_run`
   std::vector<Epoch> same_engine = {};  ///< answers of nodes that declare the coordinator's engine
+  Duration spent_in_vain{0};            ///< on runs that reached the time limit, if it is undecided
 };
 
 /// The ranks of a task in verification that the coordinator has to run itself.

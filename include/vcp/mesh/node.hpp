@@ -72,6 +72,7 @@ struct Node {
   Registration registration;
   Time registered_at;
   Time last_seen;
+  Time redeclared_at = {};  ///< when it last registered again with other labels, region or kind
   std::optional<Telemetry> telemetry;  ///< of its last heartbeat
 
   bool offline = false;    ///< too many heartbeats missed

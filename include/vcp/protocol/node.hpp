@@ -306,9 +306,9 @@ void describe(Visitor& visit, Is<Report> auto& r) {
   visit(r.unfit, {.name = "unfit",
                   .help = "With `handed_back`: this node can never run the task, and does not get "
                           "it again until it registers again."});
-  visit(
-      r.detail,
-      {.name = "detail", .help = "A sentence for people; above 4096 bytes it loses its middle.", .greatest = 4 << 20});
+  visit(r.detail, {.name = "detail",
+                   .help = "A sentence for people; above 4096 bytes it loses its middle.",
+                   .greatest = 4 << 20});
   visit(r.output, {.name = "output",
                    .help = "At most the task's `output_bytes`. Kept after `ok` and `exit_code`; "
                            "required with `ok`, unless there are `public_signals`.",
