@@ -103,6 +103,10 @@ constexpr std::array kQueryParameters{
               R"({"$ref":"#/components/schemas/Digest"})"},
     Parameter{"name", "Modules", "A name to submit tasks with, in place of the id.",
               R"({"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"})"},
+    Parameter{"replace", "Proofs",
+              "Whether to accept the file although the circuit's manifest names another one. "
+              "Upload its own manifest next.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"replace", "", "Whether the module gets the name even if another one has it.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"witnessed", "Tasks",

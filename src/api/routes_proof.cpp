@@ -62,6 +62,7 @@ std::vector<Route> proof_routes(const Binder& to, const Limits& limits) {
        .summary = "Upload the .wasm with which circom's circuit computes witnesses",
        .detail = "Its witnesses must have the size that the proving key expects. Returns 200 if "
                  "the file is already there; 409 while unfinished tasks need a different one.",
+       .query = {"replace"},
        .response_schema = "Circuit",
        .success_status = 201},
       {.method = Method::get,
