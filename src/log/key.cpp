@@ -101,8 +101,10 @@ Result<VerifierKey> VerifierKey::parse(std::string_view text) {
 Result<std::vector<VerifierKey>> parse_verifier_keys(std::string_view text) {
   std::vector<VerifierKey> keys;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = text.substr(0, text.find('\n'));
+    std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
+    line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
+    line.remove_prefix(std::min(line.size(), line.find_first_not_of(" \t")));
     if (line.empty() || line.starts_with('#')) continue;
     Result<VerifierKey> key = VerifierKey::parse(line);
     if (!key) {

@@ -238,12 +238,34 @@ def test_k_of_n_witnesses_are_waited_for(connect, alter, monkeypatch, tmp_path):
 @pytest.mark.parametrize("options, why", [
     ({"required_witnesses": 1}, "cannot require 1 of 0"),
     ({"witnesses": ""}, "cannot require 0 of 0"),
+    ({"witnesses": []}, "list their keys"),
+    ({"witnesses": [signing["Key"]("a", signing["WITNESS_KEY"]).verifier], "required_witnesses": 2},
+     "cannot require 2 of 1"),
     ({"witnesses": "no-such-file"}, "no verifier key of a witness"),
     ({"witnesses": signing["LOG"].verifier}, "no verifier key of a witness"),
 ])
 def test_impossible_demands_on_witnesses_are_refused(connect, options, why):
     with pytest.raises(ValueError, match=why):
         connect(**options)
+
+
+def test_the_log_key_can_be_a_file(connect, server, tmp_path):
+    key, file = server.anonymous.get("/log/key").body.strip(), tmp_path / "log.pub"
+    file.write_bytes(b"\xef\xbb\xbf" + key + b"\r\n")
+    with connect(log_key=str(file)) as mesh:
+        receipt = mesh.receipt(mesh.run(ECHO).task.id)
+    assert not receipt.check().key_from_server
+    receipt.check(file)
+    with pytest.raises(ReceiptError, match="secret key"):
+        receipt.check("PRIVATE+KEY+" + key.decode())
+    with pytest.raises(ReceiptError, match="key is empty"):
+        receipt.check("")
+
+
+def test_an_empty_log_key_does_not_stand_for_that_of_the_server(connect, monkeypatch):
+    monkeypatch.setenv("VCP_LOG_KEY", "")
+    with connect() as mesh, pytest.raises(ReceiptError, match="VCP_LOG_KEY"):
+        mesh.run(ECHO).receipt.check()
 
 
 # --- Chains

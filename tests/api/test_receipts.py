@@ -181,6 +181,9 @@ def test_a_monitor_catches_a_log_that_was_rewritten(make_daemon, programs, tmp_p
     rewritten = serve(tmp_path / "other", 5)
     caught = watch(rewritten, key)
     assert caught.returncode == 1 and "vcp: " in caught.stderr.decode()
+    fork = (tmp_path / "seen.fork").read_text()
+    assert fork in caught.stderr.decode()
+    assert (state.read_text().split()[1], fork.split()[1]) == ("3", "5")
 
 
 def test_a_new_key_signs_beside_the_old_one(make_daemon, programs, tmp_path):

@@ -10,6 +10,7 @@
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
 #include "cli/result_files.hpp"
+#include "cli/run_segments.hpp"
 #include "cli/task_log.hpp"
 #include "cli/waiting.hpp"
 #include "cli/warning.hpp"
@@ -87,6 +88,9 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   if (!detail.empty()) std::cerr << ": " << detail;
   if (const auto flag = flag_for(reason); !flag.empty())
     std::cerr << "; to allow more, use " << flag;
+  if (task_wants_next(*task)) {
+    std::cerr << ", which asks for another segment; to allow more, use --segments";
+  }
   std::cerr << '\n';
   return Exit::failure;
 }

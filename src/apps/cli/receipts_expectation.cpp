@@ -7,14 +7,19 @@
 #include <system_error>
 #include <utility>
 
+#include "cli/commitments.hpp"
 #include "cli/count_option.hpp"
+#include "cli/fields.hpp"
 #include "cli/files.hpp"
 #include "cli/receipts_files.hpp"
+#include "cli/receipts_folder.hpp"
+#include "cli/receipts_trust.hpp"
 #include "cli/task_files.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/circuit/opening.hpp"
 
 namespace vcp::cli {
 
@@ -49,15 +54,27 @@ std::string check_local_module(const std::string& module) {
   return is_known ? "" : "'" + module + "' is neither a file nor the whole id of a module";
 }
 
+/// The beginning of an id would have to be looked up there too.
+std::string check_whole_task_id(const std::string& id) {
+  return TaskId::parse(id) ? "" : "'" + id + "' is not the whole id of a task";
+}
+
+std::string check_commitment_option(const std::string& text) {
+  const auto number = circuit::read_field_element(text);
+  return number ? "" : number.error().message;
+}
+
 void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
   const auto is_pair = [](const std::string& pair) {
     return pair.contains('=') ? "" : "is not K=V";
   };
-  verb.add_option("--task", asked.task, "the task's id")->type_name("TASK");
+  verb.add_option("--task", asked.task, "the task's whole id")
+      ->type_name("TASK")
+      ->check(check_whole_task_id);
   verb.add_option("--module", asked.module_id, "the module's file, or its id")
       ->type_name("MODULE")
       ->check(check_local_module);
-  verb.add_option("--function", asked.function, "the function that was called");
+  add_text(verb, "--function", asked.function, "the function that was called");
   verb.add_option("--args", asked.args, "JSON array of its arguments")
       ->type_name("JSON")
       ->check(check_json_option);
@@ -76,8 +93,10 @@ void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
   declare_files(verb, asked.files);
   verb.add_option("--source", asked.sources,
                   "whole id of a task whose files it read; can be repeated")
+      ->check(check_whole_task_id)
       ->allow_extra_args(false);
-  verb.add_option("--commitment", asked.commitment, "the commitment to its private arguments");
+  verb.add_option("--commitment", asked.commitment, "the commitment to its private arguments")
+      ->check(check_commitment_option);
 }
 
 void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
@@ -94,8 +113,9 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
       ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
   add_count(verb, "--seed", asked.seed, "its seed");
   add_count(verb, "--nodes", asked.nodes, "how many nodes ran it at once");
-  add_count(verb, "--segments", asked.segments,
-            "it was a run of segments; --task, --file and --seed are those of the first");
+  add_count(
+      verb, "--segments", asked.segments,
+      "it ended a run of at most so many segments, whose first has --task, --file and --seed");
   verb.add_flag("--reuse", asked.reuse, "the result of an equal task was acceptable");
   verb.add_flag("--exact", asked.exact,
                 "flags that are left out here were left out of the submission too");
@@ -120,18 +140,15 @@ void write_text_list(json::Writer& writer, std::string_view name,
   writer.end_array();
 }
 
-/// Returns the id as receipts spell it, in lower case.
-std::string spelled_task_id(const std::string& typed) {
-  const std::optional<TaskId> id = TaskId::parse(typed);
-  return id ? id->to_string() : typed;
-}
-
 void write_expected_call(json::Writer& writer, const ExpectationArguments& asked) {
   if (asked.task) writer.member("task_id", spelled_task_id(*asked.task));
   if (asked.module_id) writer.member("module_id", asked.module_id);
   if (asked.function || asked.exact) writer.member("function", asked.function);
   if (asked.args || asked.exact) writer.member("args", asked.args.value_or(""));
-  if (asked.commitment) writer.member("commitment", asked.commitment);
+  if (asked.commitment) {
+    writer.member("commitment",
+                  circuit::read_field_element(*asked.commitment).value().to_decimal());
+  }
   if (!asked.argv.empty() || asked.exact) write_text_list(writer, "argv", asked.argv);
   if (asked.env.empty() && !asked.exact) return;
   std::map<std::string, std::string> variables;
@@ -164,7 +181,9 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
 Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& asked) {
   const bool has_no_sources = asked.exact && asked.sources.empty();
   if (has_no_sources) writer.member("sources", nullptr);
-  if (!asked.sources.empty()) write_text_list(writer, "sources", asked.sources);
+  std::vector<std::string> sources = asked.sources;
+  for (std::string& id : sources) id = spelled_task_id(id);
+  if (!sources.empty()) write_text_list(writer, "sources", sources);
   if (!asked.files.empty() || has_no_sources) {
     const auto files = map_files(asked.files);
     if (!files) return std::unexpected(files.error());
@@ -176,16 +195,28 @@ Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& 
   return {};
 }
 
-Result<> write_expected_result(json::Writer& writer, const ExpectationArguments& received) {
+/// Removes the newline that `vcp submit --prove` prints after the JSON array of a call's results.
+std::string_view without_printed_newline(std::string_view output, const json::Value& receipt) {
+  const bool is_proved_call = !text_at(receipt, "verification.constraints_sha256").empty();
+  const bool has_one_more = output.starts_with('[') && output.ends_with("]\n") &&
+                            text_at(receipt, "output.size") == std::to_string(output.size() - 1);
+  return is_proved_call && has_one_more ? output.substr(0, output.size() - 1) : output;
+}
+
+Result<> write_expected_result(json::Writer& writer, const ExpectationArguments& received,
+                               const json::Value& receipt) {
   if (received.exit_code) writer.member("exit_code", received.exit_code);
   if (received.out) {
-    // With an empty name, the paths are relative to the folder.
-    const auto files = map_files({"=" + *received.out});
+    const auto files = list_received_files(*received.out);
     if (!files) return std::unexpected(files.error());
-    const std::string list = to_json(list_local_files(*files));
+    const std::string list = to_json(*files);
     writer.key("output_files").raw(list).key("file_contents").raw(list);
   }
-  return received.output ? write_hashed_file(writer, "output", *received.output) : Result<>();
+  if (!received.output) return {};
+  const auto output = read_file(*received.output, kMaxInputBytes);
+  if (!output) return std::unexpected(output.error());
+  write_hashed(writer, "output", without_printed_newline(*output, receipt));
+  return {};
 }
 
 }  // namespace
@@ -200,9 +231,16 @@ void declare_expectation(CLI::App& verb, ExpectationArguments& arguments) {
       ->type_name("DIR")
       ->check(CLI::ExistingDirectory);
   verb.add_option("--exit-code", arguments.exit_code, "the exit code that you received");
+  // An empty value would count as not given, and its comparison would be left out.
+  const auto not_empty = [](const std::string& value) { return value.empty() ? "is empty" : ""; };
+  for (const char* const name : {"--input", "--output", "--gas", "--memory-mb", "--output-bytes",
+                                 "--seed", "--nodes", "--segments", "--exit-code"}) {
+    verb.get_option(name)->check(not_empty);
+  }
 }
 
-Result<log::Expectation> read_expectation(const ExpectationArguments& arguments) {
+Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
+                                          const json::Value& receipt) {
   std::string asked;
   json::Writer request(asked);
   request.begin_object();
@@ -214,7 +252,7 @@ Result<log::Expectation> read_expectation(const ExpectationArguments& arguments)
   std::string received;
   json::Writer result(received);
   result.begin_object();
-  if (written) written = write_expected_result(result, arguments);
+  if (written) written = write_expected_result(result, arguments, receipt);
   result.end_object();
   if (!written) return std::unexpected(std::move(written.error()));
   return log::Expectation{.asked = std::move(asked), .received = std::move(received)};

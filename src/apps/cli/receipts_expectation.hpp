@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/log/receipt_check.hpp"
 
@@ -44,7 +45,9 @@ struct ExpectationArguments {
 
 void declare_expectation(CLI::App& verb, ExpectationArguments& arguments);
 
-/// Reads and hashes the files that the arguments name.
-[[nodiscard]] Result<log::Expectation> read_expectation(const ExpectationArguments& arguments);
+/// Reads and hashes the files that the arguments name. The receipt, which is not yet checked, only
+/// tells in which form its output was printed.
+[[nodiscard]] Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
+                                                        const json::Value& receipt);
 
 }  // namespace vcp::cli

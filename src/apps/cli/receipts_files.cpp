@@ -22,13 +22,8 @@ constexpr std::chrono::minutes kStateDownloadPatience{5};
 /// The limit on a download also applies to an error that the server sends in its place.
 constexpr std::uint64_t kMaxProblemBytes = std::uint64_t{64} << 10;
 
-bool are_files_of(const json::Value& receipt, std::span<const ListedFile> files) {
-  const std::string hash = text_at(receipt, "files.sha256");
-  return hash.empty() ? files.empty() : hash == sha256(to_json(files)).to_string();
-}
-
-std::string files_target(const json::Value& receipt) {
-  return "/tasks/" + client::percent_encode(text_at(receipt, "task_id")) + "/files";
+std::string files_target(const std::string& task) {
+  return "/tasks/" + client::percent_encode(task) + "/files";
 }
 
 /// Adds the way out to the server's refusal to list a segment's files.
@@ -38,6 +33,7 @@ Error explain_missing_state(Error error) {
         "this segment cannot be replayed, because the state that it started from is no longer "
         "kept: submit runs with --keep-state, or give its files and its state/ with --file";
   } else if (error.code == Code::invalid) {
+    error.code = Code::conflict;
     error.message =
         "this server's release does not hand out the state that a segment started from: give its "
         "files and its state/ with --file";
@@ -45,25 +41,9 @@ Error explain_missing_state(Error error) {
   return error;
 }
 
-Result<std::vector<ListedFile>> list_given_files(Session& session, const json::Value& receipt) {
-  const auto items = session.list(files_target(receipt) + "?given=true", kMaxTaskFiles);
-  if (!items) return std::unexpected(explain_missing_state(items.error()));
-  std::vector<ListedFile> files;
-  for (const std::string& item : *items) {
-    json::Document document;
-    const auto file = read(document, item);
-    if (!file) return std::unexpected(file.error());
-    files.push_back({.path = text_at(*file, "path"),
-                     .size = integer_at(*file, "size"),
-                     .sha256 = Digest::parse(text_at(*file, "sha256")).value_or(Digest{})});
-  }
-  if (are_files_of(receipt, files)) return files;
-  return fail(Code::corrupt, "the server's list of the segment's files is not the receipt's");
-}
-
 Result<LocalFile> download_given_file(Session& session, const json::Value& receipt,
                                       const ListedFile& file, const std::filesystem::path& place) {
-  std::string target = files_target(receipt);
+  std::string target = files_target(text_at(receipt, "task_id"));
   for (const std::filesystem::path& name : std::filesystem::path(file.path)) {
     target += "/" + client::percent_encode(name.string());
   }
@@ -93,6 +73,26 @@ std::vector<ListedFile> list_local_files(std::span<const LocalFile> files) {
   return listed;
 }
 
+bool are_files_of(const json::Value& receipt, std::span<const ListedFile> files) {
+  const std::string hash = text_at(receipt, "files.sha256");
+  return hash.empty() ? files.empty() : hash == sha256(to_json(files)).to_string();
+}
+
+Result<std::vector<ListedFile>> list_given_files(Session& session, const std::string& task) {
+  const auto items = session.list(files_target(task) + "?given=true", kMaxTaskFiles);
+  if (!items) return std::unexpected(explain_missing_state(items.error()));
+  std::vector<ListedFile> files;
+  for (const std::string& item : *items) {
+    json::Document document;
+    const auto file = read(document, item);
+    if (!file) return std::unexpected(file.error());
+    files.push_back({.path = text_at(*file, "path"),
+                     .size = integer_at(*file, "size"),
+                     .sha256 = Digest::parse(text_at(*file, "sha256")).value_or(Digest{})});
+  }
+  return files;
+}
+
 Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Value& receipt,
                                                const std::vector<std::string>& arguments,
                                                const std::filesystem::path& folder) {
@@ -101,8 +101,11 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
   const std::vector<ListedFile> local = list_local_files(*files);
   if (are_files_of(receipt, local)) return files;
   if (receipt.find("clock_ns") && receipt.find("files")) {
-    const auto given = list_given_files(session, receipt);
+    const auto given = list_given_files(session, text_at(receipt, "task_id"));
     if (!given) return std::unexpected(given.error());
+    if (!are_files_of(receipt, *given)) {
+      return fail(Code::corrupt, "the server's list of the segment's files is not the receipt's");
+    }
     for (const ListedFile& file : *given) {
       if (std::ranges::binary_search(local, file.path, {}, &ListedFile::path)) continue;
       // Numbers as names keep the server's paths out of this machine's file system.

@@ -15,6 +15,7 @@
 #include "cli/print.hpp"
 #include "cli/receipts.hpp"
 #include "cli/receipts_trust.hpp"
+#include "cli/terminal.hpp"
 #include "vcp/log/monitor.hpp"
 
 namespace vcp::cli {
@@ -48,21 +49,38 @@ Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
   return opened->checkpoint;
 }
 
-/// Returns whether enough witnesses have cosigned `seen` or an extension of it. An older checkpoint
-/// does not count, because it may be from before a fork.
-Result<bool> is_witnessed(Session& session, const log::Checkpoint& seen,
-                          const log::TrustPolicy& policy) {
-  if (policy.witnesses.empty() || seen.tree.size == 0) return true;
+/// Prints and saves a checkpoint that failed to extend the one in `state`, if that is a fork.
+void keep_fork(const Error& error, const std::string& note, const std::string& state) {
+  if (error.code != Code::corrupt) return;
+  const std::string file = state + ".fork";
+  std::cerr << "vcp: this checkpoint contradicts the one in " << state << ":\n"
+            << harmless_lines(note);
+  if (const Result<> saved = write_file(file, note, 0666); saved) {
+    std::cerr << "vcp: it is saved in " << file << "; keep both files as evidence\n";
+  } else {
+    std::cerr << "vcp: " << saved.error().message << '\n';
+  }
+}
+
+/// Returns "" if enough witnesses have cosigned `seen` or an extension of it, and otherwise what is
+/// missing. An older checkpoint does not count, because it may be from before a fork.
+Result<std::string> find_unwitnessed(Session& session, const log::Checkpoint& seen,
+                                     const log::TrustPolicy& policy, const std::string& state) {
+  if (policy.witnesses.empty() || seen.tree.size == 0) return std::string();
   const auto note = session.get_at_root("/log/checkpoint?witnessed=true");
   if (!note) return std::unexpected(note.error());
   const auto opened = log::open_checkpoint(*note, policy.keys);
   if (!opened) return std::unexpected(opened.error());
-  const auto count = log::count_cosigners(*note, policy);
-  if (!count) return std::unexpected(count.error());
-  if (opened->checkpoint.tree.size < seen.tree.size) return false;
+  Result<std::string> shortfall = find_witness_shortfall(*note, policy);
+  if (!shortfall) return shortfall;
+  if (const std::uint64_t size = opened->checkpoint.tree.size; size < seen.tree.size) {
+    return "they have cosigned only " + std::to_string(size) + " of its " +
+           std::to_string(seen.tree.size) + " leaves";
+  }
   const Result<> grown = log::check_growth(seen, opened->checkpoint, tiles_of(session));
-  if (!grown) return std::unexpected(grown.error());
-  return *count >= policy.required_witnesses();
+  if (grown) return shortfall;
+  keep_fork(grown.error(), *note, state);
+  return std::unexpected(grown.error());
 }
 
 /// Looks once: the new checkpoint must be signed and witnessed, and the log must only have grown.
@@ -76,10 +94,12 @@ Result<> look_at_log(Session& session, const MonitorArguments& arguments,
   if (!opened) return std::unexpected(opened.error());
   const log::Checkpoint& next = opened->checkpoint;
   Result<> good = *seen ? log::check_growth(**seen, next, tiles_of(session)) : Result<>();
+  if (!good) keep_fork(good.error(), *note, arguments.state);
   // It is kept before the wait, so that a later fork is noticed even while the witnesses are down.
   if (good) good = write_file(arguments.state, *note, 0666);
   if (good) {
-    good = await_witnesses(arguments.trust, [&] { return is_witnessed(session, next, policy); });
+    good = await_witnesses(
+        arguments.trust, [&] { return find_unwitnessed(session, next, policy, arguments.state); });
   }
   if (!good) return good;
   const std::uint64_t before = *seen ? (*seen)->tree.size : 0;

@@ -6,6 +6,7 @@
 #include "cli/fields.hpp"
 #include "cli/print.hpp"
 #include "cli/result_files.hpp"
+#include "cli/run_segments.hpp"
 #include "cli/task_log.hpp"
 #include "cli/waiting.hpp"
 #include "vcp/base/time.hpp"
@@ -81,6 +82,12 @@ Result<Exit> wait(Session& session, const TaskArguments& arguments) {
   return deliver(session, std::move(*task), arguments.json, arguments.file);
 }
 
+Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) {
+  Result<Exit> saved = save(session, path_of(arguments) + "/output", arguments.file);
+  if (saved) tell_of_segment(session, arguments.id);
+  return saved;
+}
+
 /// Into a folder if one is named; else only what there is.
 Result<Exit> files(Session& session, const TaskArguments& arguments) {
   if (arguments.file.empty()) {
@@ -142,15 +149,18 @@ void add_tasks(CLI::App& app, Commands& commands) {
   output_app
       ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
       ->type_name("FILE");
-  commands.push_back({output_app, [arguments](Session& s) {
-                        return save(s, path_of(*arguments) + "/output", arguments->file);
-                      }});
+  commands.push_back(
+      {output_app, [arguments](Session& s) { return save_task_output(s, *arguments); }});
 
   CLI::App* files_app = add_verb("files", "List or download the files that a task wrote");
   files_app->add_option("-o,--out", arguments->file, "write them to this folder")
       ->type_name("FOLDER");
   declare_list(*files_app, arguments->list);
-  commands.push_back({files_app, [arguments](Session& s) { return files(s, *arguments); }});
+  commands.push_back({files_app, [arguments](Session& s) {
+                        Result<Exit> exit = files(s, *arguments);
+                        if (exit) tell_of_segment(s, arguments->id);
+                        return exit;
+                      }});
 
   CLI::App* dead_app =
       tasks->add_subcommand("dead", "List tasks that failed and will not be retried");

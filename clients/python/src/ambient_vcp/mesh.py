@@ -30,8 +30,8 @@ from .checks.basics import described
 from .functions import AsyncFunction
 from .logs import LiveLog
 from .progress import length
-from .receipt_source import ReceiptSource, read_witnesses
-from .receipts import Receipt
+from .receipt_source import ReceiptSource, read_log_key, read_witnesses
+from .receipts import Keys, Receipt
 from .result_folder import ResultFolder, saved_path
 from .sets import AsyncSets
 from .submission import Input, Prepared, Program, submission
@@ -56,8 +56,8 @@ class AsyncMesh:
     their addresses with commas.
 
     `ca_file` or VCP_CA_FILE is a PEM file of certificate authorities to trust in addition to the
-    system's. `log_key` or VCP_LOG_KEY is the verifier key of the transparency log. `python` or
-    VCP_PYTHON replaces the package's interpreter for functions.
+    system's. `log_key` or VCP_LOG_KEY is the verifier key of the transparency log, or a file with
+    it. `python` or VCP_PYTHON replaces the package's interpreter for functions.
 
     `witnesses` are the keys of the log's witnesses, one per line, or a file with them. A receipt is
     then valid only if `required_witnesses` of them, by default all, have cosigned its checkpoint.
@@ -69,16 +69,16 @@ class AsyncMesh:
         token: str | None = None,
         *,
         ca_file: str | None = None,
-        log_key: str | None = None,
+        log_key: Keys | None = None,
         python: Program | None = None,
-        witnesses: str | os.PathLike[str] | None = None,
+        witnesses: Keys | None = None,
         required_witnesses: int | None = None,
     ) -> None:
         trusted = read_witnesses(witnesses, required_witnesses)
         self._api = Api(server, token, ca_file)
         self._work = Work(self._api, python or os.environ.get("VCP_PYTHON"))
         self.sets = AsyncSets(self, self._work)
-        self._receipts = ReceiptSource(self._api, log_key or os.environ.get("VCP_LOG_KEY"), trusted)
+        self._receipts = ReceiptSource(self._api, read_log_key(log_key), trusted)
         self.receipt_of: Callable[[Answer], Receipt] | None = None
         self.file_of: Callable[[Answer, str], bytes] | None = None
 
@@ -256,9 +256,11 @@ class AsyncMesh:
         """The mesh's nodes, such as `nodes(status="online")`."""
         return Table([NodeInfo.read(item) async for item in self._items("/nodes", filters, limit)])
 
-    async def receipt(self, /, answer: Answer | AsyncTask[Any]) -> Receipt:
-        """The receipt of an answer, or of a task, such as the call of a function. Also fetches the
-        receipts that it rests on, and waits a while for the required witnesses."""
+    async def receipt(self, /, answer: Answer | AsyncTask[Any] | str) -> Receipt:
+        """The receipt of an answer, or of a task or its id, such as the call of a function. Also
+        fetches the receipts that it rests on, and waits a while for the required witnesses."""
+        if isinstance(answer, str):
+            answer = await self.task(answer)
         if isinstance(answer, AsyncTask):
             result = await asyncio.shield(answer)
             assert answer._completed is not None

@@ -8,7 +8,6 @@ import os
 import time
 from contextlib import suppress
 from itertools import islice
-from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
@@ -18,21 +17,27 @@ from .checks.chains import MAX_LINKS, links
 from .checks.evidence import Witnesses, distinct
 from .claims import Request, lent
 from .errors import ApiError, ReceiptError
-from .receipts import Context, Receipt
+from .receipts import Context, Keys, Receipt, key_text
 from .transport import Api
 
 WITNESS_SECONDS = 30.0  # for which cosignatures are waited for
 GONE = (404, 409)  # A task was deleted, or has nothing of the kind.
 
 
-def read_witnesses(keys: str | os.PathLike[str] | None, required: int | None) -> Witnesses:
-    """Reads the keys of witnesses from text or from a file. Raises ValueError."""
-    is_file = keys is not None and (isinstance(keys, os.PathLike) or os.path.isfile(keys))
-    text = Path(str(keys)).read_text(encoding="utf-8-sig") if is_file else str(keys or "")
+def read_log_key(key: Keys | None) -> str | None:
+    """Returns the log's keys from the argument or VCP_LOG_KEY, or None if neither is set."""
+    key = os.environ.get("VCP_LOG_KEY") if key is None else key
+    return None if key is None else key_text(key)
+
+
+def read_witnesses(keys: Keys | None, required: int | None) -> Witnesses:
+    """Reads the keys of witnesses. Raises ValueError."""
+    text = "" if keys is None else key_text(keys)
     witnesses = Witnesses.read(text, required)
     listed = len(distinct(witnesses.keys))
     if (keys is not None or required is not None) and not 1 <= witnesses.required <= listed:
-        raise ValueError(f"cannot require {witnesses.required} of {listed} witnesses")
+        advice = "" if listed else ": list their keys, or leave out both arguments"
+        raise ValueError(f"cannot require {witnesses.required} of {listed} witnesses{advice}")
     return witnesses
 
 
@@ -42,13 +47,13 @@ class ReceiptSource:
     def __init__(self, api: Api, log_key: str | None, witnesses: Witnesses) -> None:
         self._api = api
         self._log_key = log_key
-        self._key_from_server = not log_key
+        self._key_from_server = log_key is None
         self._witnesses = witnesses
 
     async def receipt(self, answer: Answer) -> Receipt:
         task = answer.task
         evidence = await self._evidence(task.id)
-        if not self._log_key:
+        if self._log_key is None:
             self._log_key = (await self._api.request("GET", "/log/key", base="")).text
         linked = await self._linked(evidence)
         first_id = task._first_id or task.id

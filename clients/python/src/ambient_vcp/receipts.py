@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import os
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
+from pathlib import Path
+from typing import Any, TypeAlias
 
 from . import claims
 from .checks.basics import Json, described, require, step, summary
@@ -14,6 +16,18 @@ from .checks.check import EXPECTED, Claims, ReceiptCheck, check_receipt
 from .checks.evidence import LOG, Witnesses, read_keys
 from .errors import warn
 from .tables import Row
+
+# Verifier keys, one per line, or a file with them, or a list of either.
+Keys: TypeAlias = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]
+
+
+def key_text(keys: Keys) -> str:
+    """Returns the keys as text, and reads the files among them."""
+    if not isinstance(keys, (str, os.PathLike)):
+        return "\n".join(map(key_text, keys))
+    if isinstance(keys, os.PathLike) or os.path.isfile(keys):
+        return Path(keys).read_text(encoding="utf-8-sig")
+    return keys.removeprefix("\ufeff")
 
 
 @dataclass(frozen=True)
@@ -45,7 +59,7 @@ class Receipt(Row):
         assert isinstance(record, dict)
         return record
 
-    def verify(self, key: str | None = None) -> None:
+    def verify(self, key: Keys | None = None) -> None:
         """Like `check`, but returns nothing. Instead, it warns if a part of the request was not
         compared, or if the result rests on one that is less well verified."""
         found = self.check(key)
@@ -59,12 +73,12 @@ class Receipt(Row):
                 f"{found.weakest} (task {found.weakest_task})"
             )
 
-    def check(self, key: str | None = None) -> ReceiptCheck:
+    def check(self, key: Keys | None = None) -> ReceiptCheck:
         """Raises ReceiptError unless this receipt is in the log, and matches what was asked for
         and what was received. Returns the weakest link, and what could not be compared.
 
-        `key` is the log's verifier key, or several, one per line. By default, uses the key of the
-        Mesh, or the one that the coordinator names.
+        `key` is the log's verifier key, or several, one per line, or a file with them. By default,
+        uses the key of the Mesh, or the one that the coordinator names.
         """
         context = self._context
         with step("task_id"):
@@ -72,13 +86,15 @@ class Receipt(Row):
         with step("output"):
             is_own = self.record["output"] == described(self.output)
             require(is_own, "the receipt is of another answer")
+        text = self.keys if key is None else key_text(key)
         with step("evidence"):
-            keys = read_keys(key or self.keys, LOG)
+            require(bool(text.strip()), "the log's key is empty: see log_key and VCP_LOG_KEY")
+            keys = read_keys(text, LOG)
             known = self._claims()
         found = check_receipt(self.data, keys, context.witnesses, context.linked, known)
         if context.task is not None:
             self._check_response(context.task)
-        return replace(found, key_from_server=context.key_from_server and not key)
+        return replace(found, key_from_server=context.key_from_server and key is None)
 
     def _claims(self) -> Claims:
         task, asked = self._context.task, {"task_id": self.task_id, **self._context.asked}

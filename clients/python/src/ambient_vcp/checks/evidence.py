@@ -43,6 +43,8 @@ def read_keys(text: str, kind: bytes) -> list[Key]:
 
 
 def _read_key(text: str, kind: bytes) -> Key:
+    if text.startswith("PRIVATE+KEY+"):
+        raise ValueError("this is a secret key, which must stay on the server: use its public key")
     name, _, rest = text.partition("+")
     id, _, encoded = rest.partition("+")
     try:
