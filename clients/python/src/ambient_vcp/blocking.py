@@ -6,7 +6,6 @@ from __future__ import annotations
 import atexit
 import concurrent.futures
 import functools
-import os
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from types import TracebackType
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
@@ -14,7 +13,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 from .answers import Answer, TaskInfo
 from .loop import Loop, pass_on
 from .mesh import AsyncMesh
-from .receipts import Receipt
+from .receipts import Keys, Receipt
 from .sets import AsyncSets, SetInfo
 from .submission import Program
 from .tables import Table
@@ -159,9 +158,9 @@ class Mesh:
         token: str | None = None,
         *,
         ca_file: str | None = None,
-        log_key: str | None = None,
+        log_key: Keys | None = None,
         python: Program | None = None,
-        witnesses: str | os.PathLike[str] | None = None,
+        witnesses: Keys | None = None,
         required_witnesses: int | None = None,
     ) -> None:
         self._mesh = AsyncMesh(
@@ -220,7 +219,7 @@ class Mesh:
     log = _streaming(AsyncMesh.log)
     request = _blocking(AsyncMesh.request)
 
-    def receipt(self, /, answer: Answer | Task[Any]) -> Receipt:
+    def receipt(self, /, answer: Answer | Task[Any] | str) -> Receipt:
         """The receipt of an answer, or of a task, such as the call of a function. Also fetches the
         receipts that it rests on, and waits a while for the required witnesses."""
         own = answer._task if isinstance(answer, Task) else answer
