@@ -73,12 +73,11 @@ const hasDispute = ({ answers }) =>
 /** @param {Check.Json} receipt */
 export function levelOf(receipt) {
   const method = methodOf(receipt);
-  const rechecked = method.rechecked === true;
   if (receipt.verification?.mode === "proof") return "proof";
-  if (method.mode !== "quorum") return rechecked ? "rechecked" : "unchecked";
-  if (rechecked && receipt.size === 1) return "rechecked";
+  if (method.rechecked === true) return "rechecked";
+  if (method.mode !== "quorum") return "unchecked";
   if (method.accepted_adaptively === true || fewestVotes(receipt) < 2) return "unchecked";
-  return method.referee === true && (rechecked || !hasDispute(receipt)) ? "refereed" : "quorum";
+  return method.referee === true && !hasDispute(receipt) ? "refereed" : "quorum";
 }
 
 /**

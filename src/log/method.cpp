@@ -150,13 +150,11 @@ Result<> check_consistency(Member receipt) {
 Assurance level_of(Member receipt) {
   using enum Assurance;
   const Member method = method_of(receipt);
-  const bool ran_again = method["rechecked"].is_true();
   if (receipt["verification"]["mode"].is_text("proof")) return proof;
-  if (!method["mode"].is_text("quorum")) return ran_again ? rechecked : unchecked;
-  // Of a gang, the referee may have run only the ranks whose nodes disagreed.
-  if (ran_again && receipt["size"].integer() == 1) return rechecked;
+  if (method["rechecked"].is_true()) return rechecked;
+  if (!method["mode"].is_text("quorum")) return unchecked;
   if (method["accepted_adaptively"].is_true() || fewest_votes(receipt) < 2) return unchecked;
-  return method["referee"].is_true() && (ran_again || !has_dispute(receipt)) ? refereed : quorum;
+  return method["referee"].is_true() && !has_dispute(receipt) ? refereed : quorum;
 }
 
 bool is_verified_as_asked(Member asked, Member receipt) {

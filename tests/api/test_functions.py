@@ -417,5 +417,5 @@ for file in sorted(pathlib.Path("data").iterdir()):
     done = programs.run("vcp", "run", interpreter or FILE, "sum.py", ".txt", "--file", "sum.py",
                         "--file", "data", "--out", "results", cwd=tmp_path, timeout=600)
     assert (done.returncode, done.stdout) == (0, b"2025.csv\n2026.csv\n"), done
-    written = {file.name: file.read_text() for file in (tmp_path / "results").iterdir()}
+    written = {file.name: file.read_text() for file in (tmp_path / "results").glob("[!.]*")}
     assert written == {"2025.txt": "2035", "2026.txt": "2036"}

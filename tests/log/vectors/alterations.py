@@ -171,7 +171,7 @@ def signed_changes() -> Iterator[Json]:
     answers = [answer(n, part, rank=n // 2) for n, part in enumerate(["4", "4", "2\n", "2\n"])]
     patch = [["/answers", answers], ["/verification", {**REFEREED, "rechecked": True}]]
     asked = ["/asked/verification", {"mode": "quorum", "referee": True}]
-    yield signed("as a refereed gang", "gang", {"weakest": "refereed"}, patch, asked)
+    yield signed("as a refereed gang", "gang", {"weakest": "rechecked"}, patch, asked)
 
 
 def evidence() -> Iterator[Json]:

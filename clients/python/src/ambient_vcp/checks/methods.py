@@ -99,13 +99,12 @@ def _level_of(receipt: Json) -> str:
     if receipt["verification"]["mode"] == "proof":
         return "proof"
     method = _method(receipt)
-    is_quorum, rechecked = method["mode"] == "quorum", _has(method, "rechecked")
-    if rechecked and not (is_quorum and receipt["size"] > 1):
+    if _has(method, "rechecked"):
         return "rechecked"
+    is_quorum = method["mode"] == "quorum"
     if not is_quorum or _has(method, "accepted_adaptively") or _fewest_nodes(receipt) < 2:
         return "unchecked"
-    settled = rechecked or not _has_dispute(receipt)
-    return "refereed" if _has(method, "referee") and settled else "quorum"
+    return "refereed" if _has(method, "referee") and not _has_dispute(receipt) else "quorum"
 
 
 def _method(receipt: Json) -> Json:
