@@ -20,7 +20,7 @@ inline constexpr std::string_view kFormatKey = "format";
 /// RocksDB's own logs.
 inline constexpr std::string_view kSecretKey = "log_secret";
 
-inline constexpr std::uint8_t kFormat = 9;
+inline constexpr std::uint8_t kFormat = 10;
 inline constexpr std::uint8_t kOldestFormat = 6;  ///< release 0.1.0
 
 /// Whether that record of Table::meta is the store's own and not the mesh's.
