@@ -355,13 +355,26 @@ class SettingsFile {
       const toml::array* const array = node.as_array();
       const std::size_t count = array == nullptr ? 1 : array->size();
       for (std::size_t i = 0; i < count; ++i) {
-        auto text = text_of(array == nullptr ? node : (*array)[i]);
+        const toml::node& item = array == nullptr ? node : (*array)[i];
+        auto text = text_of(item);
         if (!text)
-          return invalid(subject, "expected a string, a number, a boolean or a list of them");
+          return invalid(array == nullptr ? subject : item_of(subject, i), why_no_text(item));
         values.push_back(*std::move(text));
       }
     }
     return {};
+  }
+
+  static std::string item_of(const std::string& subject, std::size_t index) {
+    return subject + ": item " + std::to_string(index + 1);
+  }
+
+  /// Explains a value for which text_of() returns nothing.
+  static std::string_view why_no_text(const toml::node& node) {
+    if (node.is_array()) return "is a list inside a list; write it in quotes to pass it on as text";
+    if (node.is_table())
+      return "expected a string, a number, a boolean or a list of them, not a table";
+    return "is a date or a time; write it in quotes to pass it on as text";
   }
 
   /// Any single value; nothing for others.
@@ -435,7 +448,10 @@ class SettingsFile {
       return values;
     }
     for (const toml::node& element : *array) {
-      Result<std::string> value = read_scalar(element, option, subject);
+      Result<std::string> value = read_scalar(element, option, item_of(subject, values.size()));
+      if (!value && element.is_number() && type_name(option) == "TEXT") {
+        value.error().message += " (text needs quotes: \"" + text_of(element).value_or("") + "\")";
+      }
       if (!value) return std::unexpected(value.error());
       values.push_back(*std::move(value));
     }

@@ -3,9 +3,10 @@
 
 import csv
 import json
+import select
 from collections.abc import Callable
 from pathlib import Path
-from subprocess import CompletedProcess
+from subprocess import DEVNULL, PIPE, CompletedProcess, Popen
 from typing import Any
 
 import pytest
@@ -65,6 +66,11 @@ def test_a_used_parameter_may_be_named_like_a_setting(sweep: Sweep) -> None:
     ('out = "results"', "out: results is written in the current folder, not in job"),
     ('csv = "r.csv"\nno_wait = true', "with --no-wait nothing is written"),
     ("reuse = true\n[parameters]\nrep = [1, 2]", "task 0 (rep=1) and task 1 (rep=2) get the same"),
+    ('argv = "--alpha {a}"\n[parameters]\na = 1', "'--alpha {a}' is passed on as one argument"),
+    ('argv = "{a} {index}"\n[parameters]\na = 1', "is passed on as one argument"),
+    ('argv = ["{a:.2f}"]\n[parameters]\na = [0.101, 0.102]', "both 0.101 and 0.102 into 0.10"),
+    ('argv = ["{a}"]\n[parameters]\na = ["\u22121"]', "typographic minus sign"),
+    ('csv = "r.csv"\n[parameters]\nstatus = 1', "two columns called 'status'"),
     ('seed = 1\nargv = ["{a}"]\n[parameters]\na = [5, 5]', "the same random numbers"),
 ])
 def test_doubtful_sweeps_run_with_a_warning(sweep: Sweep, text: str, warning: str) -> None:
@@ -180,3 +186,86 @@ def test_keeping_the_state_needs_segments(vcp: Vcp, job: Path) -> None:
     assert refused.returncode == 2 and b"--segments" in refused.stderr
     done = vcp("submit", job / "p.wat", "--keep-state", "--segments", "2", "--json")
     assert done.returncode == 0 and json.loads(done.stdout)["keep_state"], done
+
+
+@pytest.mark.parametrize("text", [
+    'argv = ["--title={a} and {a}", "two words", "{a:.1f}"]\n[parameters]\na = [1, "1.0", 2]',
+    'argv = ["{run}"]\ncount = 1',
+])
+def test_ordinary_sweeps_get_no_warning(sweep: Sweep, text: str) -> None:
+    assert sweep(text)[1] == ""
+
+
+@pytest.mark.parametrize("table, output, warning", [
+    ("a,b\n\u22121e\u22125,x\n", "-1e-5", ""),
+    ("a,b\n#FF0000,x\n", "#FF0000", ""),
+    ("a,b\n\u20133,x\n", "\u20133", "write it as a plain one"),
+    ("a,b\n3\u00a0,x\n", "3\u00a0", "write it as a plain one"),
+    ("a,b\nmm,kg\n1,2\n", "mm 1", "line 2: 'mm' begins what looks like a row of units"),
+    ("a,b\nx,1\n#DIV/0!,2\n", "x #DIV/0!", "line 3: a is passed on as '#DIV/0!', which is how"),
+    ("a,b\n#N/A,1\n", "#N/A", "how a spreadsheet shows an error"),
+])
+def test_cells_are_read_as_meant_or_named(
+        sweep: Sweep, job: Path, table: str, output: str, warning: str) -> None:
+    (job / "t.csv").write_text(table, encoding="utf-8")
+    printed, told = sweep("""parameters_file = "t.csv"\ninputs = '["{a}", "{b}"]'""")
+    assert " ".join(json.loads(line)[0] for line in printed.splitlines()) == output
+    assert warning in told if warning else told == ""
+
+
+@pytest.mark.parametrize("table, advice", [
+    (",a,b\n0,1,2\n", "index=False"),
+    ('"a" "b"\n"1" 0.5 2\n', "write.csv"),
+    ('"a"\t"b"\n"1"\t0.5\t2\n', "row.names = FALSE"),
+    ("a,b\nx,1\ny,0,5\n", "if 0,5 has a decimal comma, write it with a point"),
+    ('a,b\n3, "x,y"\n', "no blank before them"),
+    ('a,b\n"x\ny",1\n', "the value of a has a line break"),
+])
+def test_a_refused_table_is_told_its_fix(
+        sweep: Sweep, job: Path, server: Any, table: str, advice: str) -> None:
+    (job / "t.csv").write_text(table)
+    before = len(server.admin.items("sets"))
+    assert advice in sweep('parameters_file = "t.csv"', status=1)[1]
+    assert len(server.admin.items("sets")) == before
+
+
+@pytest.mark.parametrize("text, status, message", [
+    ("[parameters]\na = [1, 2026-01-31]", 2, "a: item 2: is a date or a time"),
+    ("[parameters]\na = [[1, 2]]", 2, "a: item 1: is a list inside a list"),
+    ("[parameters]\nb = 1\na = []", 1, "a is an empty list"),
+    ('argv = ["-n", 5]', 2, 'argv: item 2: expected a string (text needs quotes: "5")'),
+    ('argv = ["{run}"]', 1, "{run} needs count = N"),
+    ('csv = "gone/r.csv"', 1, "there is no folder gone"),
+])
+def test_refusals_name_the_item(sweep: Sweep, text: str, status: int, message: str) -> None:
+    assert message in sweep(text, status=status)[1]
+
+
+@pytest.mark.parametrize("flag, path", [
+    *(("--csv", f"./job/{name}") for name in ("index.csv", "s.toml", "p.wat", "in", "data")),
+    ("--out", "job"),
+])
+def test_results_overwrite_no_input(sweep: Sweep, job: Path, flag: str, path: str) -> None:
+    for name in ("index.csv", "in", "data"):
+        (job / name).write_text("a\n1\n")
+    text = 'parameters_file = "index.csv"\ninput = "in"\nfile = "data"'
+    assert "the results would overwrite" in sweep(text, flag, path, status=1)[1]
+    assert all((job / name).read_text() == "a\n1\n" for name in ("index.csv", "in", "data"))
+
+
+def test_earlier_results_in_a_folder_that_is_sent_are_replaced(sweep: Sweep) -> None:
+    for _ in range(2):
+        sweep('file = "."', "--csv", "job/r.csv")
+
+
+def test_a_set_says_that_no_node_can_run_it(programs: Any, server: Any, job: Path) -> None:
+    (job / "s.toml").write_text('program = "p.wat"\nregion = "nowhere"')
+    command = [programs.path("vcp"), "--server", server.url, "--token-file", server.token_file(),
+               "sets", "submit", job / "s.toml"]
+    with Popen(command, stdin=DEVNULL, stderr=PIPE) as waiting:
+        try:
+            assert waiting.stderr is not None
+            assert select.select([waiting.stderr], [], [], 120)[0]
+            assert b"0 % done; no node can run it" in waiting.stderr.readline()
+        finally:
+            waiting.kill()

@@ -256,8 +256,8 @@ TEST_F(Settings, RefuseEachTypeWhereAnotherIsMeant) {
            {"rate = \"1\"", "rate: expected a number"},
            {"region = 5", "region: expected a string"},
            {"region = [\"eu\"]", "region: expected a string"},
-           {"label = [\"a\", 5]", "label: expected a string"},
-           {"label = [[\"a\"]]", "label: expected a string"},
+           {"label = [\"a\", 5]", "label: item 2: expected a string (text needs quotes: \"5\")"},
+           {"label = [[\"a\"]]", "label: item 1: expected a string"},
            {"insecure_no_auth = 1", "insecure_no_auth: expected true or false"},
            {"insecure_no_auth = \"true\"", "insecure_no_auth: expected true or false"}}) {
     write_file(line);

@@ -5,6 +5,7 @@
 #include <array>
 #include <cctype>
 #include <cstddef>
+#include <iterator>
 #include <optional>
 
 #include "vcp/base/encoding.hpp"
@@ -145,8 +146,11 @@ class Rows {
     next_line_ += static_cast<std::size_t>(std::ranges::count(cell, '\n'));
     const bool ends = text_.empty() || text_.front() == separator_ || text_.front() == '\n' ||
                       text_.front() == '\r';
-    if (!ends) return wrong(line_, "there is text behind a closing quote");
-    return cell;
+    if (ends) return cell;
+    const std::string advice =
+        "; separate cells with commas, not blanks (in R, use write.csv with row.names = FALSE)";
+    return wrong(line_,
+                 "there is text behind a closing quote" + (text_.front() == ' ' ? advice : ""));
   }
 
   std::string_view text_;
@@ -155,13 +159,32 @@ class Rows {
   std::size_t next_line_;
 };
 
+/// Names the usual causes of a row with more cells than there are columns.
+std::string advice_on_extra_cells(const Cells& cells, const Csv& csv) {
+  std::string advice;
+  if (csv.rows.empty() && cells.size() == csv.names.size() + 1) {
+    advice = "; if the first cell is a row name, leave it out (in R, row.names = FALSE)";
+  }
+  if (csv.separator != ',') return advice;
+  const auto split = std::ranges::adjacent_find(
+      cells,
+      [](const std::string& a, const std::string& b) { return has_decimal_comma(a + "," + b); });
+  if (split == cells.end()) {
+    return advice + "; a cell with a comma needs quotes, with no blank before them";
+  }
+  return advice + "; if " + *split + "," + *std::next(split) +
+         " has a decimal comma, write it with a point, or separate the cells with semicolons";
+}
+
 /// Gives a row as many cells as there are columns.
 Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
   while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
   if (cells.size() == csv.names.size()) return {};
-  return wrong(line, "has " + std::to_string(cells.size()) + " cells, and the first row has " +
-                         std::to_string(csv.names.size()) +
-                         (csv.rows.empty() ? ": it must have the names of the columns" : ""));
+  return wrong(line,
+               "has " + std::to_string(cells.size()) + " cells, and the first row has " +
+                   std::to_string(csv.names.size()) +
+                   (csv.rows.empty() ? ": it must have the names of the columns" : "") +
+                   (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : ""));
 }
 
 /// Whether these can be the names of columns, below a row that has a single cell: a title.
@@ -172,6 +195,11 @@ bool are_names(const Cells& cells) {
 }
 
 Result<> check_names(const Cells& names, std::size_t line) {
+  if (names.front().empty()) {
+    return wrong(line,
+                 "column 1 has no name; name it, or leave it out if it only numbers the rows "
+                 "(in pandas, index=False; in R, row.names = FALSE)");
+  }
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (names[i].empty()) return wrong(line, "column " + std::to_string(i + 1) + " has no name");
     if (std::ranges::count(names, names[i]) > 1) {

@@ -23,11 +23,13 @@ std::string plain_number(const std::string& cell) {
   constexpr std::array<std::string_view, 3> kThinBlanks{"\u00A0", "\u2009", "\u202F"};
   std::string number;
   std::string_view rest = cell;
-  if (rest.starts_with(kMinus)) {
-    number = "-";
-    rest.remove_prefix(kMinus.size());
-  }
   while (!rest.empty()) {
+    if (rest.starts_with(kMinus) &&
+        (number.empty() || number.ends_with('e') || number.ends_with('E'))) {
+      number.push_back('-');
+      rest.remove_prefix(kMinus.size());
+      continue;
+    }
     const auto blank = std::ranges::find_if(
         kThinBlanks, [rest](std::string_view each) { return rest.starts_with(each); });
     if (blank != kThinBlanks.end()) {
@@ -99,7 +101,12 @@ bool may_be_pair(std::string_view cell) {
 /// Such as 5%, $12, (1.25), 1.25- or 12 000, of which most programs read a part or nothing.
 bool is_formatted_number(std::string cell) {
   constexpr std::array<std::string_view, 6> kMarks{"%", "$", "\u20AC", "\u00A3", "(", ")"};
+  constexpr std::string_view kFixedBlank = "\u00A0";
   if (is_plain_number(cell) || has_decimal_comma(cell)) return false;
+  if (has_typographic_minus(cell)) return true;
+  for (std::size_t at = 0; (at = cell.find(kFixedBlank, at)) != std::string::npos;) {
+    cell.replace(at, kFixedBlank.size(), " ");
+  }
   for (const std::string_view mark : kMarks) {
     if (const std::size_t at = cell.find(mark); at != std::string::npos)
       cell.erase(at, mark.size());
@@ -212,11 +219,63 @@ bool ends_with_sums(const Csv& csv) {
   return has_sum;
 }
 
+/// Such as [mm], (kg) or m/s.
+bool is_unit(std::string_view cell) {
+  constexpr std::array<std::string_view, 24> kUnits{
+      "%",  "m",  "mm", "cm",      "km", "nm",  "\u00B5m", "s",  "ms", "h",   "g",   "kg",
+      "mg", "ml", "K",  "\u00B0C", "Pa", "kPa", "bar",     "Hz", "V",  "mol", "m/s", "1/s"};
+  const bool in_brackets = (cell.starts_with('[') && cell.ends_with(']')) ||
+                           (cell.starts_with('(') && cell.ends_with(')'));
+  return in_brackets || std::ranges::find(kUnits, cell) != kUnits.end();
+}
+
+/// Returns whether the first row has no number, but a unit above a column of numbers, or text above
+/// several.
+bool begins_with_units(const Csv& csv) {
+  const std::vector<std::string>& first = csv.rows.front();
+  const auto is_numeric = [](const std::string& cell) {
+    return is_plain_number(cell) || has_decimal_comma(cell) || is_formatted_number(cell);
+  };
+  if (csv.rows.size() < 2 || std::ranges::any_of(first, is_numeric)) return false;
+  std::size_t labels = 0;
+  for (std::size_t column = 0; column < first.size(); ++column) {
+    const auto has_number = [column](const auto& row) { return is_plain_number(row[column]); };
+    if (first[column].empty() || !std::all_of(csv.rows.begin() + 1, csv.rows.end(), has_number))
+      continue;
+    if (is_unit(first[column]) || ++labels > 1) return true;
+  }
+  return false;
+}
+
+/// Such as #N/A, #DIV/0!, #NAME? or Err:502, in the languages of spreadsheets; unlike #FF0000.
+bool is_spreadsheet_error(std::string_view cell) {
+  constexpr std::array<std::string_view, 7> kMissing{"#N/A", "#NV",     "#N/D",          "#N/B",
+                                                     "#N/V", "#SAKNAS", "#\u041D/\u0414"};
+  if (cell.starts_with("Err:")) return is_plain_number(cell.substr(cell.find(':') + 1));
+  if (cell.size() < 3 || !cell.starts_with('#')) return false;
+  const bool is_shouted =
+      (cell.ends_with('!') || cell.ends_with('?')) &&
+      std::ranges::none_of(cell, [](unsigned char c) { return std::islower(c) != 0; });
+  return is_shouted || cell.find_first_not_of('#') == std::string_view::npos ||
+         std::ranges::find(kMissing, cell) != kMissing.end();
+}
+
+/// Warns of the first error of a spreadsheet in a column; empty if there is none.
+std::string find_error_cell(const Csv& csv, std::size_t column) {
+  for (std::size_t row = 0; row < csv.rows.size(); ++row) {
+    const std::string& cell = csv.rows[row][column];
+    if (!is_spreadsheet_error(cell)) continue;
+    return line_of(csv, row) + csv.names[column] + " is passed on as '" + cell +
+           "', which is how a spreadsheet shows an error";
+  }
+  return {};
+}
+
 /// Warns of the first cell that is no number in a column in which most are; empty if there is none.
-std::string find_odd_cell(const Csv& csv, std::size_t column) {
+std::string find_odd_cell(const Csv& csv, std::size_t column, std::size_t first_row) {
   std::size_t numbers = 0;
   std::size_t odd = csv.rows.size();
-  for (std::size_t row = 0; row < csv.rows.size(); ++row) {
+  for (std::size_t row = first_row; row < csv.rows.size(); ++row) {
     const std::string& cell = csv.rows[row][column];
     if (is_plain_number(cell)) {
       ++numbers;
@@ -225,12 +284,25 @@ std::string find_odd_cell(const Csv& csv, std::size_t column) {
       odd = std::min(odd, row);
     }
   }
-  if (odd == csv.rows.size() || 2 * numbers <= csv.rows.size()) return {};
+  if (odd == csv.rows.size() || 2 * numbers <= csv.rows.size() - first_row) return {};
   return line_of(csv, odd) + csv.names[column] + " is passed on as '" + csv.rows[odd][column] +
          "', but most of its values are numbers";
 }
 
 }  // namespace
+
+bool has_typographic_minus(std::string_view text) {
+  constexpr std::array<std::string_view, 5> kDashes{"\u2212", "\u2013", "\u2014", "\u2011",
+                                                    "\uFF0D"};
+  std::string number(text);
+  for (const std::string_view dash : kDashes) {
+    // A number has at most two signs: its own and its exponent's.
+    for (int sign = 0; sign < 2 && number.contains(dash); ++sign) {
+      number.replace(number.find(dash), dash.size(), "-");
+    }
+  }
+  return number != text && (is_plain_number(number) || has_decimal_comma(number));
+}
 
 Result<std::vector<std::string>> read_numbers(Csv& csv) {
   CommaEvidence evidence;
@@ -261,6 +333,13 @@ Result<std::vector<std::string>> read_numbers(Csv& csv) {
 std::vector<std::string> find_odd_rows(const Csv& csv) {
   constexpr std::size_t kMaxOddRows = 10;
   std::vector<std::string> warnings;
+  const bool has_units = begins_with_units(csv) && csv.rows.front() != csv.names;
+  if (has_units) {
+    warnings.push_back(line_of(csv, 0) + "'" +
+                       *std::ranges::find_if_not(csv.rows.front(), &std::string::empty) +
+                       "' begins what looks like a row of units, which is run like any other; "
+                       "delete it if it is one");
+  }
   for (std::size_t row = 0; row < csv.rows.size() && warnings.size() < kMaxOddRows; ++row) {
     const bool is_last = row + 1 == csv.rows.size();
     if (csv.rows[row] == csv.names) {
@@ -274,9 +353,9 @@ std::vector<std::string> find_odd_rows(const Csv& csv) {
     }
   }
   for (std::size_t column = 0; column < csv.names.size(); ++column) {
-    if (std::string odd = find_odd_cell(csv, column); !odd.empty()) {
-      warnings.push_back(std::move(odd));
-    }
+    std::string odd = find_error_cell(csv, column);
+    if (odd.empty()) odd = find_odd_cell(csv, column, has_units ? 1 : 0);
+    if (!odd.empty()) warnings.push_back(std::move(odd));
   }
   return warnings;
 }

@@ -13,6 +13,7 @@
 #include "cli/output_file.hpp"
 #include "cli/print.hpp"
 #include "cli/result_files.hpp"
+#include "cli/warning.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/client/url.hpp"
 
@@ -62,6 +63,12 @@ class TaskTable {
   }
 
   [[nodiscard]] std::string take_text() {
+    for (const std::string& name : names_) {
+      // Every sweep over a folder has the parameter `file`, and cannot rename it.
+      if (name == "file" || (name != "status" && name != "failure" && name != last_)) continue;
+      print_warning("the table of results has two columns called '" + name +
+                    "': the first is the parameter");
+    }
     std::string text;
     append(text, {.head = names_, .tail = {"status", "failure", last_}});
     for (Row& row : rows_) append(text, std::move(row));
@@ -140,7 +147,7 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
     return folder.write_file(name.append(kOutputEnding), **output);
   };
   Result<> written = for_each_task(session, set, "", write);
-  if (written) written = folder.write_file("index.csv", table.take_text());
+  if (written) written = folder.write_file(kIndexFile, table.take_text());
   return written ? folder.finish(EarlierResults::remove) : written;
 }
 

@@ -11,6 +11,9 @@
 
 namespace vcp::cli {
 
+/// The table that lists the tasks in a folder of results.
+inline constexpr const char* kIndexFile = "index.csv";
+
 /// Where the outputs of a set go: into a folder or a table, or one after the other to standard
 /// output.
 struct SetTarget {

@@ -28,6 +28,7 @@
 #include "cli/sweep_checks.hpp"
 #include "cli/sweep_paths.hpp"
 #include "cli/task_files.hpp"
+#include "cli/terminal.hpp"
 #include "cli/warning.hpp"
 #include "vcp/base/config.hpp"
 #include "vcp/base/encoding.hpp"
@@ -98,9 +99,23 @@ Result<> add_folder(Combinations& all, const std::string& path) {
   return all.add({"file"}, std::move(rows));
 }
 
-Result<Combinations> combine(const SweepArguments& arguments, FreeTable parameters) {
+bool uses_run(const Submission& pattern) {
+  return std::ranges::any_of(templates_of(pattern), [](const std::string& text) {
+    const std::vector<std::string> names = find_placeholders(text, {{"run", "0"}}).names;
+    return std::ranges::find(names, "run") != names.end();
+  });
+}
+
+Result<Combinations> combine(const SweepArguments& arguments, FreeTable parameters,
+                             bool has_count) {
   Combinations all;
   for (auto& [name, values] : parameters) {
+    if (values.empty()) {
+      return fail(Code::invalid,
+                  arguments.file + ": " + name +
+                      " is an empty list, so there are no parameters to run the program with");
+    }
+    warn_of_odd_numbers(name, values);
     std::vector<std::vector<std::string>> rows;
     for (std::string& value : values) rows.push_back({std::move(value)});
     if (const Result<> added = all.add({name}, std::move(rows)); !added) {
@@ -111,7 +126,7 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
   if (!arguments.table.empty()) added = add_table(all, arguments.table);
   if (added && !arguments.folder.empty()) added = add_folder(all, arguments.folder);
   if (!added) return std::unexpected(added.error());
-  all.repeat(arguments.count);
+  all.repeat(arguments.count, has_count && uses_run(arguments.pattern));
   return all;
 }
 
@@ -196,10 +211,15 @@ class Run {
   /// Whether every task can be made at all, before any is.
   [[nodiscard]] Result<> check() {
     Replicates replicates;
+    Roundings roundings(arguments_.pattern, all_.at(0));
     bool lacks_input = false;
     for (std::uint32_t index = 0; index < count_; ++index) {
       const auto task = task_at(index);
       if (!task) return refused(index, task.error().message);
+      if (const Result<> good = check_values(task->parameters); !good) {
+        return refused(index, good.error().message);
+      }
+      roundings.add(task->parameters, index);
       replicates.add(*task, index);
       if (task->input.empty() && !arguments_.pattern.input.empty() &&
           !std::exchange(lacks_input, true)) {
@@ -210,13 +230,15 @@ class Run {
       if (!fs::exists(task->input, ignored)) {
         return refused(index, task->input + ": there is no such file");
       }
-      if (!arguments_.target.folder.empty()) sources_.insert(task->input);
+      if (!arguments_.target.folder.empty() || !arguments_.target.csv.empty()) {
+        sources_.insert(task->input);
+      }
     }
     has_twins_ = replicates.warn(all_);
     return {};
   }
 
-  /// Returns the files on this machine that the tasks read, if the results go into a folder.
+  /// Returns the files on this machine that the tasks read, if the results go into files.
   [[nodiscard]] std::set<std::string> take_sources() { return std::move(sources_); }
 
   /// The id of the set.
@@ -233,6 +255,8 @@ class Run {
     });
     if (!files) return std::unexpected(files.error());
     sources_.merge(sources_of(*files, arguments_.table));
+    sources_.insert({arguments_.file, arguments_.pattern.module});
+    if (const Result<> good = check_target(); !good) return std::unexpected(good.error());
     auto sent = send_files(session_, *files, 0);  // once for all tasks
     if (!sent) return std::unexpected(sent.error());
     files_ = std::move(*sent);
@@ -259,6 +283,23 @@ class Run {
   }
 
  private:
+  /// Checks that the table of results has a place, and destroys nothing there.
+  [[nodiscard]] Result<> check_target() const {
+    const SetTarget& target = arguments_.target;
+    if (arguments_.no_wait) return {};
+    if (!target.folder.empty()) {
+      const fs::path index = fs::path(target.folder) / kIndexFile;
+      if (Result<> good = check_not_an_input(index.string(), sources_); !good) return good;
+    }
+    const fs::path parent = fs::path(target.csv).parent_path();
+    std::error_code ignored;
+    if (!parent.empty() && !fs::is_directory(parent, ignored)) {
+      return fail(Code::io,
+                  target.csv + " cannot be written: there is no folder " + parent.string());
+    }
+    return check_not_an_input(target.csv, sources_);
+  }
+
   Result<Submission> task_at(std::uint32_t index) {
     auto task = fill_in(arguments_.pattern, all_.at(index), index);
     if (!task) return task;
@@ -268,7 +309,7 @@ class Run {
   }
 
   [[nodiscard]] std::unexpected<Error> refused(std::uint32_t index, const std::string& why) const {
-    return fail(Code::invalid, describe(all_.at(index), index) + ": " + why);
+    return fail(Code::invalid, harmless(describe(all_.at(index), index)) + ": " + why);
   }
 
   Result<> create() {
@@ -344,7 +385,7 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   if (!parameters) return usage_error(parameters.error().message);
   if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
   find_paths(arguments, paths);
-  const auto all = combine(arguments, std::move(*parameters));
+  const auto all = combine(arguments, std::move(*parameters), app.count("--count") > 0);
   if (!all) return std::unexpected(all.error());
   const auto count = all->count();
   if (!count) return std::unexpected(count.error());

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cmath>
 #include <iostream>
+#include <utility>
 
 #include "cli/at_signal.hpp"
 #include "cli/fields.hpp"
@@ -23,7 +24,7 @@ namespace {
 using std::chrono::seconds;
 
 /// How long one request waits for the end of a set.
-constexpr seconds kSetWait{30};
+constexpr seconds kSetWait{10};
 
 /// Of tasks that did not complete, so many are named.
 constexpr std::size_t kNamedFailures = 10;
@@ -50,6 +51,25 @@ std::string state_of_set(const json::Value& set, double done, bool watched) {
   if (number_at(set, "failed") > 0) text += ", " + text_at(set, "failed") + " failed";
   if (const std::string left = time_left(set); !left.empty()) text += ", " + left;
   return text;
+}
+
+/// Asks why no node can run the set's first pending task; empty if one can, or a request fails.
+std::string ask_for_obstacle(Session& session, const std::string& set) {
+  const auto listed =
+      session.get("/sets/" + client::percent_encode(set) + "/tasks?status=pending&limit=1");
+  if (!listed) return {};
+  json::Document list_document;
+  const auto page = read(list_document, *listed);
+  if (!page) return {};
+  const auto items = page->find("items");
+  if (!items || items->size() == 0) return {};
+  const std::string task = text_at((*items->begin()).value, "task_id");
+  const auto answer = session.get("/tasks/" + client::percent_encode(task) + "/explain");
+  if (!answer) return {};
+  json::Document document;
+  const auto explanation = read(document, *answer);
+  if (!explanation || text_at(*explanation, "waiting_for") != "eligible_nodes") return {};
+  return reason_of(*explanation);
 }
 
 /// Fetches the last line of a task's log; empty if there is none, or the request fails.
@@ -100,7 +120,8 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
     Progress progress;
     const seconds wait = progress.visible() ? kWatchedWait : kSetWait;
     outlast_silence(session, "set " + id + " continues, and vcp keeps waiting for it");
-    for (bool ended = false; !ended;) {
+    double done_before = 0;
+    while (true) {
       auto got = session.get(
           "/sets/" + client::percent_encode(id) + "?wait=" + std::to_string(wait.count()),
           wait + kWaitMargin);
@@ -110,12 +131,16 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
       const auto set = read(document, answer);
       if (!set) return std::unexpected(set.error());
       const std::string status = text_at(*set, "status");
-      ended = status != "running";
+      if (status != "running") break;
       const double all = std::max(number_at(*set, "tasks"), 1.0);
       const double done = (number_at(*set, "completed") + number_at(*set, "failed") +
                            number_at(*set, "cancelled")) /
                           all;
-      if (!ended) progress.show(status, done, state_of_set(*set, done, progress.visible()));
+      const bool is_stuck = std::exchange(done_before, done) == done;
+      const std::string obstacle = is_stuck ? ask_for_obstacle(session, id) : "";
+      progress.show(
+          status, done,
+          state_of_set(*set, done, progress.visible()) + (obstacle.empty() ? "" : "; " + obstacle));
     }
   }
   json::Document document;

@@ -164,7 +164,9 @@ Result<std::string> fill_text(std::string_view text, const Parameters& parameter
     const std::string name(braces->name);
     if (!is_placeholder(name, parameters)) {
       if (!is_name(name)) continue;
-      return fail(Code::invalid, "there is no parameter '" + name + "'" + names_of(parameters));
+      return fail(Code::invalid,
+                  "there is no parameter '" + name + "'" + names_of(parameters) +
+                      (name == kRun ? "; {run} needs count = N above [parameters]" : ""));
     }
     const std::string value =
         name == kIndex ? std::to_string(index) : *find_parameter(parameters, name);
@@ -241,7 +243,7 @@ Parameters Combinations::at(std::uint32_t index) const {
       parameters.emplace_back(lists_[i].names[column], (*chosen[i])[column]);
     }
   }
-  if (repeated_ > 1) parameters.emplace_back(kRun, std::to_string(index % repeated_));
+  if (numbered_) parameters.emplace_back(kRun, std::to_string(index % repeated_));
   return parameters;
 }
 
@@ -285,6 +287,7 @@ Placeholders find_placeholders(std::string_view text, const Parameters& paramete
       continue;
     }
     found.names.emplace_back(braces->name);
+    if (braces->format) found.formatted.emplace_back(braces->name, written);
     const std::string_view before = text.substr(0, braces->begin);
     if (before.ends_with('$')) {
       found.warnings.push_back("$" + written + " keeps its $: the placeholder is " + written);

@@ -24,8 +24,12 @@ class Combinations {
   [[nodiscard]] Result<> add(std::vector<std::string> names,
                              std::vector<std::vector<std::string>> rows);
 
-  /// So many times each, told apart by the parameter `run`.
-  void repeat(std::uint64_t times) { repeated_ = times; }
+  /// So many times each, told apart by the parameter `run`. A single run has that parameter only
+  /// with `always_numbered`.
+  void repeat(std::uint64_t times, bool always_numbered = false) {
+    repeated_ = times;
+    numbered_ = always_numbered || times > 1;
+  }
 
   /// How many there are; `invalid` if none or more than a set may have.
   [[nodiscard]] Result<std::uint32_t> count() const;
@@ -40,6 +44,7 @@ class Combinations {
 
   std::vector<List> lists_;
   std::uint64_t repeated_ = 1;
+  bool numbered_ = false;
 };
 
 /// Replaces `{name}` by the value of that parameter, and `{index}` by the index. A number can have
@@ -58,6 +63,8 @@ class Combinations {
 struct Placeholders {
   std::vector<std::string> names;     ///< of the parameters that the text uses, and `index`
   std::vector<std::string> warnings;  ///< about braces that may have been meant otherwise
+  /// The name and the whole placeholder, for those with a format.
+  std::vector<std::pair<std::string, std::string>> formatted;
 };
 
 /// Finds what fill_in() replaces in a text.

@@ -4,12 +4,17 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
+#include "cli/csv_values.hpp"
 #include "cli/warning.hpp"
 
 namespace vcp::cli {
@@ -41,6 +46,42 @@ void warn_of_fixed_settings(const CLI::App& app, const Parameters& parameters) {
   }
 }
 
+/// Returns whether an argument reads like several, such as "--alpha {a}". The only argument is also
+/// suspected if it reads like "{a} {b}" or "fit.py --fast".
+bool is_command_line(std::string_view argument, bool is_only, const Parameters& parameters) {
+  const std::size_t end = argument.find_first_of(" ={");
+  if (argument.starts_with('-') && end != std::string_view::npos && argument[end] == ' ') {
+    return end > 1;
+  }
+  if (!is_only || !argument.contains(' ')) return false;
+  const bool has_placeholders_in_a_row =
+      argument.contains("} {") && find_placeholders(argument, parameters).names.size() > 1;
+  const std::string_view first_word = argument.substr(0, argument.find(' '));
+  return has_placeholders_in_a_row || argument.contains(" --") || first_word.ends_with(".py") ||
+         first_word.ends_with(".js");
+}
+
+void warn_of_arguments(const std::vector<std::string>& argv, const Parameters& parameters) {
+  warn_of_odd_numbers("argv", argv);
+  for (const std::string& argument : argv) {
+    if (!is_command_line(argument, argv.size() == 1, parameters)) continue;
+    print_warning("argv: '" + argument +
+                  "' is passed on as one argument, with its blanks; for several, "
+                  "write a list such as argv = [\"--alpha\", \"{alpha}\"]");
+  }
+}
+
+/// Returns whether a file has the heading of a table of results.
+bool is_result_table(const std::string& path) {
+  constexpr std::size_t kMaxHeadingBytes = std::size_t{64} << 10;
+  std::string start(kMaxHeadingBytes, '\0');
+  std::ifstream(path, std::ios::binary)
+      .read(start.data(), static_cast<std::streamsize>(start.size()));
+  const std::string_view heading = std::string_view(start).substr(0, start.find('\n'));
+  return heading.starts_with("index,") &&
+         (heading.ends_with(",status,failure,output") || heading.ends_with(",status,failure,file"));
+}
+
 bool is_verification_mode(std::string_view value) {
   constexpr std::array<std::string_view, 4> kModes{"quorum", "refereed", "recheck", "auto"};
   return std::ranges::find(kModes, value) != kModes.end();
@@ -57,6 +98,7 @@ Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
     for (const std::string& warning : found.warnings) print_warning(warning);
   }
   warn_of_fixed_settings(app, parameters);
+  warn_of_arguments(pattern.argv, parameters);
   Result<> checked;
   std::vector<std::string> unused;
   for (const auto& [name, value] : parameters) {
@@ -78,6 +120,58 @@ Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
                   "} or the like is written, as in argv");
   }
   return checked;
+}
+
+void warn_of_odd_numbers(const std::string& name, const std::vector<std::string>& values) {
+  const auto odd = std::ranges::find_if(values, has_typographic_minus);
+  if (odd == values.end()) return;
+  print_warning(name + ": '" + *odd +
+                "' is passed on with its typographic minus sign, which "
+                "programs do not read as one; write -");
+}
+
+Result<> check_values(const Parameters& parameters) {
+  for (const auto& [name, value] : parameters) {
+    if (std::ranges::none_of(value, [](unsigned char c) { return c < ' '; })) continue;
+    return fail(Code::invalid,
+                "the value of " + name +
+                    " has a line break, a tab or another control "
+                    "character; remove it, or put the text into a file and name that in input");
+  }
+  return {};
+}
+
+Result<> check_not_an_input(const std::string& table, const std::set<std::string>& inputs) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(table, ignored) || is_result_table(table)) return {};
+  for (const std::string& input : inputs) {
+    if (!std::filesystem::equivalent(table, input, ignored)) continue;
+    return fail(Code::invalid, table + ": the results would overwrite " + input +
+                                   ", which this sweep reads; write them elsewhere");
+  }
+  return {};
+}
+
+Roundings::Roundings(const Submission& pattern, const Parameters& parameters) {
+  for (const std::string& text : templates_of(pattern)) {
+    const Placeholders found = find_placeholders(text, parameters);
+    for (const auto& [name, placeholder] : found.formatted)
+      by_placeholder_[placeholder].name = name;
+  }
+}
+
+void Roundings::add(const Parameters& parameters, std::uint32_t index) {
+  for (auto& [placeholder, format] : by_placeholder_) {
+    if (format.warned) continue;
+    const Result<std::string> value = fill_in("{" + format.name + "}", parameters, index);
+    const Result<std::string> text = fill_in(placeholder, parameters, index);
+    if (!value || !text) continue;
+    const std::string& first = format.value_by_text.try_emplace(*text, *value).first->second;
+    if (std::strtod(first.c_str(), nullptr) == std::strtod(value->c_str(), nullptr)) continue;
+    format.warned = true;
+    print_warning(placeholder + " turns both " + first + " and " + *value + " into " + *text +
+                  "; use more digits, or {" + format.name + "}");
+  }
 }
 
 void Replicates::add(const Submission& task, std::uint32_t index) {

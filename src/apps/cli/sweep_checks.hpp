@@ -4,9 +4,13 @@
 #include <CLI/CLI.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "cli/submission.hpp"
 #include "cli/sweep.hpp"
@@ -21,6 +25,34 @@ namespace vcp::cli {
 /// was asked for as a parameter, because the results would go unchecked.
 [[nodiscard]] Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
                                            const Parameters& parameters);
+
+/// Warns of values in `[parameters]` that look like numbers, but that programs do not read as such.
+void warn_of_odd_numbers(const std::string& name, const std::vector<std::string>& values);
+
+/// Fails with `invalid` if the coordinator would refuse a value for its control characters.
+[[nodiscard]] Result<> check_values(const Parameters& parameters);
+
+/// Fails with `invalid` if writing a table of results to `table` would destroy one of `inputs`. An
+/// earlier table of results may be replaced, because it is an input whenever its folder is.
+[[nodiscard]] Result<> check_not_an_input(const std::string& table,
+                                          const std::set<std::string>& inputs);
+
+/// Warns, once for each placeholder, if its format makes different values equal.
+class Roundings {
+ public:
+  Roundings(const Submission& pattern, const Parameters& parameters);
+
+  void add(const Parameters& parameters, std::uint32_t index);
+
+ private:
+  struct Format {
+    std::string name = {};
+    std::unordered_map<std::string, std::string> value_by_text = {};
+    bool warned = false;
+  };
+
+  std::map<std::string, Format> by_placeholder_;
+};
 
 /// Looks for tasks that are given the same data and the same random numbers.
 class Replicates {
