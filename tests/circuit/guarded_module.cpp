@@ -50,7 +50,7 @@ class GuardedText {
 
   std::string number(unsigned depth) {
     if (depth == 0) return local();
-    const std::string a = number(depth - 1);
+    std::string a = number(depth - 1);
     const std::string b = operand();
     switch (below(11)) {
       case 0:

@@ -26,9 +26,8 @@ struct CFunction {
   std::uint32_t most_constraints;
   bool may_be_cut = false;
 };
-void PrintTo(const CFunction& function, std::ostream* out) {
-  *out << function.name;
-}  // NOLINT(readability-identifier-naming): GoogleTest's name
+// NOLINTNEXTLINE(readability-identifier-naming): GoogleTest looks for this name.
+void PrintTo(const CFunction& function, std::ostream* out) { *out << function.name; }
 
 using CFunctionAtLevel = std::tuple<CFunction, std::string_view>;
 

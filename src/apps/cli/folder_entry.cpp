@@ -79,7 +79,7 @@ bool FolderEntry::remove_empty_folder() const {
 std::optional<std::string> FolderEntry::set_aside() const {
   constexpr int kMaxCopies = 10'000;
   for (int copy = 1; copy <= kMaxCopies; ++copy) {
-    const std::string kept = name + (copy == 1 ? ".kept" : ".kept-" + std::to_string(copy));
+    std::string kept = name + (copy == 1 ? ".kept" : ".kept-" + std::to_string(copy));
     struct stat status{};
     if (::fstatat(folder.get(), kept.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0) continue;
     if (::renameat(folder.get(), name.c_str(), folder.get(), kept.c_str()) != 0) break;

@@ -27,7 +27,7 @@ constexpr std::size_t kMaxNeighbourBytes = std::size_t{64} << 10;
 
 /// Spells an input signal, which may be a string and unsigned, as an argument of a task.
 std::string as_argument(const json::Value& signal, std::uint32_t bits) {
-  const std::string text = signal.as_string().value_or(std::string(signal.source()));
+  std::string text = signal.as_string().value_or(std::string(signal.source()));
   std::uint64_t number = 0;
   const char* const end = text.data() + text.size();
   const auto [last, error] = std::from_chars(text.data(), end, number);
