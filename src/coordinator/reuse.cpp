@@ -106,10 +106,16 @@ Usual<mesh::Constraints> stated_constraints(const TaskSpec& spec) {
 }
 
 /// Whether the accepted answers come from nodes that `wanted` could have gone to.
-bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const mesh::Core& core) {
+bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const TaskStore& tasks,
+                       const mesh::Core& core) {
   const Usual<mesh::Constraints> allowed = stated_constraints(wanted);
-  if (allowed.is_usual() || (!task.reused && stated_constraints(*task.spec) == allowed))
-    return true;
+  if (allowed.is_usual()) return true;
+  // Only the constraints of the task that was run say anything: 0.2.0 reused without regard to
+  // them.
+  const mesh::TaskPtr original =
+      task.reused ? tasks.find(task.reused->task).value_or(nullptr) : nullptr;
+  const mesh::Task* const run = task.reused ? original.get() : &task;
+  if (run != nullptr && stated_constraints(*run->spec) == allowed) return true;
   return std::ranges::all_of(task.answers, [&](const mesh::Answer& answer) {
     if (answer.judgement != mesh::Judgement::accepted) return true;
     const mesh::NodePtr node = author(core, answer);
@@ -186,7 +192,7 @@ Result<std::optional<Equal>> find_equal(const store::Backend& backend, const Tas
   const auto task = task_at(backend, tasks, key);
   if (!task) return std::unexpected(task.error());
   if (!*task || !(*task)->receipt || !is_as_sure((*task)->spec->verification, spec.verification) ||
-      !ran_where_allowed(**task, spec, core) || rests_on_a_liar(**task, core)) {
+      !ran_where_allowed(**task, spec, tasks, core) || rests_on_a_liar(**task, core)) {
     return std::nullopt;
   }
   const auto refuted = is_refuted(backend, tasks, **task);

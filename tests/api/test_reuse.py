@@ -82,6 +82,7 @@ def test_a_label_does_not_cover_results_from_before_it(join, submit, is_reused):
     time.sleep(0.002)  # The server's clock counts milliseconds.
     ok(node.register(labels={**node.body["labels"], "audited": "yes"}))
     assert not is_reused(labels={"audited": "yes"})
+    assert is_reused() and is_reused()  # The second one finds the first, which did not run.
 
 
 def test_unchecked_results_of_a_liar_are_not_reused(server, client, join, submit, is_reused):
