@@ -91,7 +91,9 @@ class World {
       ASSERT_EQ(task->status == TaskStatus::failed || task->status == TaskStatus::cancelled,
                 task->reason.has_value());
       if (task->reason != Outcome::no_agreement) {
-        ASSERT_LE(task->failures.size(), task->spec->max_retries + 2);
+        // When its retries went to the same few nodes, a verified task has them again on others.
+        const bool verified = task->spec->verification.mode != VerificationMode::none;
+        ASSERT_LE(task->failures.size(), task->spec->max_retries * (verified ? 2 : 1) + 2);
       }
     }
     ASSERT_EQ(core_->counts().pending, counted.pending);
