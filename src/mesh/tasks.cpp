@@ -264,9 +264,10 @@ bool Core::State::retries_spent(const Task& task) {
   if (task.spec->training) return false;  // its round's time bounds it
   if (task.failures.size() > task.spec->max_retries) {
     // One node must not end a verified task by failing it again and again while others could try.
-    std::set<NodeId> nodes;
-    for (const Attempt& attempt : task.failures) nodes.insert(attempt.node);
-    if (!is_past_retries(task) || nodes.size() > task.spec->max_retries || !has_other_nodes(task))
+    std::set<NodeId> failed_on;
+    for (const Attempt& attempt : task.failures) failed_on.insert(attempt.node);
+    if (!is_past_retries(task) || failed_on.size() > task.spec->max_retries ||
+        !has_other_nodes(task))
       return true;
   }
   std::set<NodeId> lost;
