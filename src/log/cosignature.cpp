@@ -8,6 +8,7 @@
 #include <limits>
 #include <utility>
 
+#include "key_list.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/hash.hpp"
@@ -24,13 +25,6 @@ std::string chars_of(const std::array<std::uint8_t, Size>& bytes) {
 }
 
 std::string typed_witness_key(const WitnessKey& key) { return kWitnessKeyType + chars_of(key.key); }
-
-std::string_view without_blanks(std::string_view line) {
-  constexpr std::string_view kBlanks = " \t\r";
-  const std::size_t first = line.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return line.substr(first, line.find_last_not_of(kBlanks) - first + 1);
-}
 
 /// Adds the key unless its witness is already in the list.
 void add_witness(std::vector<WitnessKey>& witnesses, const WitnessKey& key) {
@@ -99,20 +93,7 @@ Result<WitnessKey> WitnessKey::parse(std::string_view text) {
 }
 
 Result<std::vector<WitnessKey>> parse_witness_keys(std::string_view text) {
-  std::vector<WitnessKey> keys;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = without_blanks(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.empty() || line.starts_with('#')) continue;
-    Result<WitnessKey> key = WitnessKey::parse(line);
-    if (!key) {
-      return fail(Code::malformed, "line " + std::to_string(number) + ": " + key.error().message);
-    }
-    keys.push_back(std::move(*key));
-  }
-  if (keys.empty()) return fail(Code::malformed, "there is no witness key");
-  return keys;
+  return parse_key_list<WitnessKey>(text, "witness key");
 }
 
 std::size_t count_witnesses(std::span<const WitnessKey> keys) {

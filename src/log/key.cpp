@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "key_list.hpp"
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/log/note.hpp"
@@ -99,21 +100,7 @@ Result<VerifierKey> VerifierKey::parse(std::string_view text) {
 }
 
 Result<std::vector<VerifierKey>> parse_verifier_keys(std::string_view text) {
-  std::vector<VerifierKey> keys;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
-    line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
-    line.remove_prefix(std::min(line.size(), line.find_first_not_of(" \t")));
-    if (line.empty() || line.starts_with('#')) continue;
-    Result<VerifierKey> key = VerifierKey::parse(line);
-    if (!key) {
-      return fail(Code::malformed, "line " + std::to_string(number) + ": " + key.error().message);
-    }
-    keys.push_back(std::move(*key));
-  }
-  if (keys.empty()) return fail(Code::malformed, "there is no verifier key");
-  return keys;
+  return parse_key_list<VerifierKey>(text, "verifier key");
 }
 
 SignerKey::SignerKey(std::string name, const ed25519::Seed& seed)

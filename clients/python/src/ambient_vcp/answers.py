@@ -29,7 +29,7 @@ class TaskInfo(Row):
     status: str
     nodes: tuple[str, ...]
     data: dict[str, Any] = field(repr=False)
-    # What this client remembers: its request, and the id that it began to wait for.
+    # The client remembers its request, and the id that it began to wait for.
     _request: Request | None = field(default=None, repr=False, compare=False)
     _first_id: str | None = field(default=None, repr=False, compare=False)
 

@@ -13,7 +13,7 @@ from ..errors import ReceiptError
 
 Json = dict[str, Any]
 
-# What reading JSON of an unexpected shape raises.
+# Reading JSON of an unexpected shape raises one of these.
 MALFORMED = (AttributeError, LookupError, OverflowError, RecursionError, TypeError, ValueError)
 
 
