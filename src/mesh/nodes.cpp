@@ -223,6 +223,15 @@ Result<NodePtr> Core::set_draining(Time now, const NodeId& id, bool draining) {
   return node->record;
 }
 
+Result<NodePtr> Core::set_offline(Time now, const NodeId& id) {
+  state_->go_to(now);
+  HeldNode* node = state_->find(id);
+  if (!node) return fail(Code::not_found, "no node named " + id.value);
+  state_->silences.drop(node->silent_at, node->handle);
+  state_->edit(*node, true).offline = true;
+  return node->record;
+}
+
 Result<HeartbeatReply> Core::heartbeat(Time now, const NodeId& id, const Telemetry& telemetry,
                                        std::span<const LeaseName> leases) {
   State& state = *state_;

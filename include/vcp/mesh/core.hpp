@@ -256,6 +256,9 @@ class Core {
   [[nodiscard]] Result<> remove_node(Time now, const NodeId& id);
   [[nodiscard]] Result<NodePtr> set_draining(Time now, const NodeId& id, bool draining);
 
+  /// Marks a node that is shutting down as offline, until it registers or sends a heartbeat.
+  [[nodiscard]] Result<NodePtr> set_offline(Time now, const NodeId& id);
+
   /// Renews the leases that it names, as far as their tasks' time limits go. Those count from when
   /// the node has what it needs.
   [[nodiscard]] Result<HeartbeatReply> heartbeat(Time now, const NodeId& id,

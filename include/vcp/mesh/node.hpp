@@ -75,7 +75,7 @@ struct Node {
   Time redeclared_at = {};  ///< when it last registered again with other labels, region or kind
   std::optional<Telemetry> telemetry;  ///< of its last heartbeat
 
-  bool offline = false;    ///< too many heartbeats missed
+  bool offline = false;    ///< it has shut down, or missed too many heartbeats
   bool draining = false;   ///< no new work, because an administrator said so
   bool safe_mode = false;  ///< no new work but one trial, because its breaker tripped
   bool trial = false;      ///< in safe mode: the next task is the trial

@@ -549,6 +549,7 @@ struct Registration {
   SafetyPolicy safety_policy = {};
   std::string engine = {};  ///< see wasm::Engine::name
   std::vector<std::string> features = {};
+  bool leaving = false;  ///< the node is shutting down
 };
 
 template <class Visitor>
@@ -582,6 +583,9 @@ void describe(Visitor& visit, Is<Registration> auto& r) {
              "What it supports in leases, such as `files`. Tasks that use more go to other nodes.",
          .greatest = 64,
          .count = 64});
+  visit(r.leaving, {.name = "leaving",
+                    .help = "The node is shutting down. It is `offline` from now on, until it "
+                            "registers again or sends a heartbeat."});
 }
 
 }  // namespace vcp::protocol
