@@ -59,9 +59,9 @@ Result<> Link::rows_after(std::uint64_t number, const VisitRow& visit) {
   return {};
 }
 
-Result<Position> Link::snapshot(const std::function<Result<>()>& begin,
+Result<Position> Link::snapshot(const std::function<Result<>(Position)>& begin,
                                 const std::function<Result<>(std::string_view)>& /*visit*/) {
-  if (const Result<> begun = begin(); !begun) return std::unexpected(begun.error());
+  if (const Result<> begun = begin({}); !begun) return std::unexpected(begun.error());
   return Position{};
 }
 

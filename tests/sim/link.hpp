@@ -95,7 +95,7 @@ class Link final : public store::SharedTables {
 
   /// Nothing is ever cut off the log here, so it begins with no records.
   [[nodiscard]] Result<store::Position> snapshot(
-      const std::function<Result<>()>& begin,
+      const std::function<Result<>(store::Position)>& begin,
       const std::function<Result<>(std::string_view batch)>& visit) override;
 
  private:

@@ -30,7 +30,23 @@ class SharedStore {
     std::filesystem::path directory;  ///< for this coordinator's copy of the records
     std::function<Result<>(std::string_view)> check_note;  ///< see Lead::set_note; any thread
     std::uint64_t snapshot_after_bytes = std::uint64_t{128} << 20;  ///< of log, or more
+
+    /// Called while standing by, each time that `copy` has caught up with the database.
+    std::function<Result<>()> caught_up = {};
+
+    /// Returns a new path for a copy that has commits which the database has lost. Without this
+    /// function, such a copy is deleted.
+    std::function<Result<std::filesystem::path>()> set_aside = {};
   };
+
+  /// The state of a database that has not been opened.
+  struct Summary {
+    bool is_empty = true;  ///< nothing was ever committed to it
+    std::string note;      ///< see Lead::set_note
+  };
+
+  /// Looks at the database without changing it. Fails like `open`.
+  [[nodiscard]] static Result<Summary> inspect(const std::string& database);
 
   /// Fails if the program was built without PostgreSQL.
   [[nodiscard]] static Result<> check_built();
@@ -63,6 +79,13 @@ class SharedStore {
   /// to stop before. `url` is where others find it. There is one Lead at a time.
   [[nodiscard]] Result<std::unique_ptr<Lead>> stand_by(const std::string& url,
                                                        const std::stop_token& stop);
+
+  /// This coordinator's copy of the records, which may be behind. Only for the thread that calls
+  /// `stand_by`, and valid until that reads from the database again.
+  [[nodiscard]] const Backend& copy() const;
+
+  /// Appends a line to the note and ends the leader's term, so that the next leader reads the line.
+  [[nodiscard]] Result<> depose(std::string_view line);
 
   /// Where the leader was found last; empty if nobody leads. Any thread.
   [[nodiscard]] std::string leader() const;

@@ -40,7 +40,11 @@ Result<> Follower::follow() {
   if (!*joins) {
     spdlog::info("reading all records from the database");
     const Result<Position> from = tables_.snapshot(
-        [this] { return replica_.begin_anew(); },
+        [this](Position covered) {
+          // The log is cut only up to the snapshot, so a row missing from there on was lost.
+          const bool has_lost_rows = replica_.position().number >= covered.number;
+          return has_lost_rows ? replica_.set_aside() : replica_.begin_anew();
+        },
         [this](std::string_view bytes) -> Result<> {
           const Result<Batch> batch = Batch::decode(std::string(bytes));
           return batch ? replica_.records().commit(*batch) : std::unexpected(batch.error());

@@ -15,7 +15,15 @@ Result<std::unique_ptr<SharedStore>> SharedStore::open(Options, Random&) {
   return std::unexpected(check_built().error());
 }
 
+Result<SharedStore::Summary> SharedStore::inspect(const std::string&) {
+  return std::unexpected(check_built().error());
+}
+
 SharedStore::~SharedStore() = default;
+
+const Backend& SharedStore::copy() const { VCP_UNREACHABLE("no SharedStore exists"); }
+
+Result<> SharedStore::depose(std::string_view) { VCP_UNREACHABLE("no SharedStore exists"); }
 
 std::uint64_t SharedStore::position() const { VCP_UNREACHABLE("no SharedStore exists"); }
 

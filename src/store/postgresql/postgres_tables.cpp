@@ -23,8 +23,12 @@ constexpr const char* kRenew =
 }  // namespace
 
 Result<Leader> PostgresTables::leader() {
-  const auto row = run("select term, beat, schema, leader, note from vcp_mesh");
+  const auto row =
+      run("select term, beat, schema, leader, note from vcp_mesh where 4 = (select count(*)"
+          " from pg_index where indisprimary and indrelid in ('vcp_mesh'::regclass,"
+          " 'vcp_log'::regclass, 'vcp_snapshot'::regclass, 'vcp_content'::regclass))");
   if (!row) return std::unexpected(row.error());
+  if (row->count() == 0) return fail(Code::unavailable, std::string(kBeingRestored));
   if (row->count() != 1) return fail(Code::corrupt, "the database's table vcp_mesh is damaged");
   return Leader{.term = row->number(0, 0),
                 .beat = row->number(0, 1),
@@ -89,7 +93,7 @@ Result<> PostgresTables::rows_after(std::uint64_t number, const VisitRow& visit)
 }
 
 Result<Position> PostgresTables::snapshot(
-    const std::function<Result<>()>& begin,
+    const std::function<Result<>(Position)>& begin,
     const std::function<Result<>(std::string_view batch)>& visit) {
   const auto begun = run("begin isolation level repeatable read read only");
   if (!begun) return std::unexpected(begun.error());
@@ -97,17 +101,18 @@ Result<Position> PostgresTables::snapshot(
       run("select position, vcp_log.term from vcp_log join vcp_mesh on position = snapshot");
   if (!from) return std::unexpected(from.error());
   if (from->count() != 1) return fail(Code::corrupt, "the database has no row for its snapshot");
-  Result<> read = begin();
+  const Position row{.number = from->number(0, 0), .term = from->number(0, 1)};
+  Result<> read = begin(row);
   if (read) {
     read = for_each("select piece from vcp_snapshot order by number", {},
-                    [&visit](const Connection::Rows& row) { return visit(row.bytes(0, 0)); });
+                    [&visit](const Connection::Rows& piece) { return visit(piece.bytes(0, 0)); });
   }
   if (!read) {
     connection_.reset();  // and the transaction with it
     return std::unexpected(read.error());
   }
   if (const auto ended = run("commit"); !ended) return std::unexpected(ended.error());
-  return Position{.number = from->number(0, 0), .term = from->number(0, 1)};
+  return row;
 }
 
 Result<Connection::Rows> PostgresTables::run(const char* statement, Connection::Values values) {

@@ -26,7 +26,7 @@ class PostgresTables final : public SharedTables {
   [[nodiscard]] Result<bool> has(Position row) override;
   [[nodiscard]] Result<> rows_after(std::uint64_t number, const VisitRow& visit) override;
   [[nodiscard]] Result<Position> snapshot(
-      const std::function<Result<>()>& begin,
+      const std::function<Result<>(Position)>& begin,
       const std::function<Result<>(std::string_view batch)>& visit) override;
 
  private:

@@ -62,6 +62,12 @@ Result<> Replica::begin_anew() {
   return open();
 }
 
+Result<> Replica::set_aside() {
+  records_.reset();
+  if (Result<> moved = move_records(); !moved) return moved;
+  return open();
+}
+
 void Replica::set(Position position) {
   position_ = position;
   applied_ = position.number;
@@ -69,8 +75,10 @@ void Replica::set(Position position) {
 
 // --- The one in a RocksDB
 
-Result<std::unique_ptr<Replica>> RocksReplica::open(std::filesystem::path directory) {
-  std::unique_ptr<RocksReplica> replica(new RocksReplica(std::move(directory)));
+Result<std::unique_ptr<Replica>> RocksReplica::open(std::filesystem::path directory,
+                                                    SetAside set_aside) {
+  std::unique_ptr<RocksReplica> replica(
+      new RocksReplica(std::move(directory), std::move(set_aside)));
   if (const Result<> made = make_directory(replica->directory_); !made) {
     return std::unexpected(made.error());
   }
@@ -88,6 +96,13 @@ Result<std::unique_ptr<Backend>> RocksReplica::open_records() {
 }
 
 Result<> RocksReplica::remove_records() { return remove_path(directory_ / "records"); }
+
+Result<> RocksReplica::move_records() {
+  if (!set_aside_) return remove_records();
+  const Result<std::filesystem::path> place = set_aside_();
+  if (!place) return std::unexpected(place.error());
+  return rename_durably(directory_ / "records", *place);
+}
 
 Result<std::uint64_t> RocksReplica::own_term() const {
   const Result<std::string> line = first_line(directory_ / kOwnTermFile);

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 
 #include "postgresql/shared_tables.hpp"
@@ -32,6 +33,9 @@ class Replica {
   /// Forgets all records.
   [[nodiscard]] Result<> begin_anew();
 
+  /// Like `begin_anew`, but keeps the old records elsewhere if there is a place for them.
+  [[nodiscard]] Result<> set_aside();
+
   /// The last term that a process with this copy asked for since the machine started; 0 if there is
   /// none. That process is gone, as only one can have the copy open.
   [[nodiscard]] virtual Result<std::uint64_t> own_term() const = 0;
@@ -44,6 +48,7 @@ class Replica {
  private:
   [[nodiscard]] virtual Result<std::unique_ptr<Backend>> open_records() = 0;
   [[nodiscard]] virtual Result<> remove_records() = 0;
+  [[nodiscard]] virtual Result<> move_records() { return remove_records(); }
   void set(Position position);
 
   std::unique_ptr<Backend> records_;
@@ -55,19 +60,26 @@ class Replica {
 /// The copy in a RocksDB.
 class RocksReplica final : public Replica {
  public:
+  /// Returns a path that records can be moved to.
+  using SetAside = std::function<Result<std::filesystem::path>()>;
+
   /// One that is damaged is made anew.
-  [[nodiscard]] static Result<std::unique_ptr<Replica>> open(std::filesystem::path directory);
+  [[nodiscard]] static Result<std::unique_ptr<Replica>> open(std::filesystem::path directory,
+                                                             SetAside set_aside);
 
   [[nodiscard]] Result<std::uint64_t> own_term() const override;
   [[nodiscard]] Result<> note_own_term(std::uint64_t term) override;
 
  private:
-  explicit RocksReplica(std::filesystem::path directory) : directory_(std::move(directory)) {}
+  RocksReplica(std::filesystem::path directory, SetAside set_aside)
+      : directory_(std::move(directory)), set_aside_(std::move(set_aside)) {}
 
   [[nodiscard]] Result<std::unique_ptr<Backend>> open_records() override;
   [[nodiscard]] Result<> remove_records() override;
+  [[nodiscard]] Result<> move_records() override;
 
   const std::filesystem::path directory_;
+  const SetAside set_aside_;
 };
 
 /// Whether the key is the copy's own and no record of the mesh.

@@ -68,9 +68,9 @@ class SharedTables {
   [[nodiscard]] virtual Result<> rows_after(std::uint64_t number, const VisitRow& visit) = 0;
 
   /// Calls `visit` with batches that make up all records, and returns the row whose successors they
-  /// lack; `begin` is called before.
+  /// lack; `begin` is called before, with that row.
   [[nodiscard]] virtual Result<Position> snapshot(
-      const std::function<Result<>()>& begin,
+      const std::function<Result<>(Position)>& begin,
       const std::function<Result<>(std::string_view batch)>& visit) = 0;
 };
 
