@@ -7,10 +7,26 @@
 #include <string_view>
 #include <utility>
 
+#include "service/systemd.hpp"
 #include "vcp/base/plain_text.hpp"
 
 namespace vcp {
 namespace {
+
+systemd::Priority priority_of(spdlog::level::level_enum level) {
+  switch (level) {
+    case spdlog::level::critical:
+      return systemd::Priority::critical;
+    case spdlog::level::err:
+      return systemd::Priority::error;
+    case spdlog::level::warn:
+      return systemd::Priority::warning;
+    case spdlog::level::info:
+      return systemd::Priority::info;
+    default:
+      return systemd::Priority::debug;
+  }
+}
 
 class PlainFormatter final : public spdlog::formatter {
  public:
@@ -20,7 +36,11 @@ class PlainFormatter final : public spdlog::formatter {
     const std::string text = plain_text({entry.payload.data(), entry.payload.size()});
     spdlog::details::log_msg plain = entry;
     plain.payload = text;
-    inner_->format(plain, out);
+    spdlog::memory_buf_t formatted;
+    inner_->format(plain, formatted);
+    const std::string line =
+        systemd::with_priority(priority_of(entry.level), {formatted.data(), formatted.size()});
+    out.append(line.data(), line.data() + line.size());
   }
 
   [[nodiscard]] std::unique_ptr<formatter> clone() const override {

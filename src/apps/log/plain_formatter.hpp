@@ -7,8 +7,8 @@
 
 namespace vcp {
 
-/// As `formatter`, with one line for each message, whatever names and texts of users are in it (see
-/// plain_text).
+/// Wraps `formatter` for a log on standard error. Each message becomes one line, whatever names and
+/// texts of users are in it (see plain_text), and has its priority if it goes to the journal.
 [[nodiscard]] std::unique_ptr<spdlog::formatter> make_plain_formatter(
     std::unique_ptr<spdlog::formatter> formatter);
 
