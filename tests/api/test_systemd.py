@@ -176,6 +176,49 @@ def test_killed_services_are_started_again(mesh):
     mesh.run_task()
 
 
+def test_services_that_end_on_a_signal_are_started_again(mesh):
+    mesh.machine.run(f"sudo kill -TERM {' '.join(mesh.states('MainPID'))}")
+
+    eventually(lambda: mesh.states("NRestarts") == ["1", "1"] and mesh.states() == ["active"] * 2,
+               "both units run again", TIMEOUT_SEC, 0.5)
+    mesh.run_task()
+
+
+def test_a_compiler_process_is_left_to_its_service(mesh):
+    # A machine whose memory controller is on cgroup version 1 cannot show a kill for memory.
+    assert mesh.states("OOMPolicy") == ["continue"] * 2
+    assert mesh.states("KillMode") == ["mixed"] * 2
+
+
+def test_the_coordinator_outlasts_an_address_that_comes_up_late(mesh):
+    machine = mesh.machine
+    assert mesh.states("StartLimitIntervalUSec") == ["0"] * 2
+    machine.write("/etc/systemd/system/vcpd.service.d/late.conf",
+                  "[Service]\nRestartSec=100ms\n"
+                  "Environment=VCP_LISTEN=192.168.78.1:8080 VCP_BEHIND_PROXY=true\n")
+    machine.run("sudo systemctl daemon-reload; sudo systemctl restart --no-block vcpd")
+    eventually(lambda: int(machine.unit("vcpd", "NRestarts")) > 6, "more than five starts",
+               TIMEOUT_SEC, 0.5)
+
+    machine.run("sudo ip address add 192.168.78.1/32 dev lo")
+
+    machine.wait_until("systemctl is-active vcpd")
+    status(Client("192.168.78.1", 8080).get("/readyz"), 200)
+
+
+def test_a_wrong_setting_is_logged_as_an_error_and_not_tried_again(mesh):
+    machine = mesh.machine
+    machine.run("echo 'no_such_setting = 1' | sudo tee -a /etc/vcp/vcpd.toml /etc/vcp/vcp-node.toml")
+
+    assert not machine.succeeds("sudo systemctl restart vcpd vcp-node")
+
+    eventually(lambda: mesh.states() == ["failed"] * 2, "both units fail", TIMEOUT_SEC, 0.5)
+    assert mesh.states("ExecMainStatus") == ["2"] * 2
+    for unit in UNITS:
+        # By identifier: the journal may not learn the unit of a process that ends at once.
+        machine.wait_until(f"sudo journalctl -t {unit} -p err -o cat | grep '^{unit}: .*no_such'")
+
+
 def test_an_upgrade_keeps_the_mesh_and_runs_the_new_programs(machine, old_debs, debs):
     mesh = Mesh(machine, old_debs)
     before = mesh.run_task()
