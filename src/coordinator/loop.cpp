@@ -261,7 +261,9 @@ void Loop::remove_unreferenced(Turn& turn) {
 /// What a turn is once the store has failed: all who wait hear of it.
 void Loop::refuse(std::vector<Step> steps, const Error& failure) {
   if (!std::exchange(rolled_back_, true)) {
-    spdlog::error("nothing is written any more, until a restart: {}", failure.message);
+    if (!backend_.outage()) {
+      spdlog::error("nothing is written any more, until a restart: {}", failure.message);
+    }
     roll_back();
   }
   for (Step& step : steps) step(std::unexpected(failure));

@@ -138,6 +138,14 @@ class Backend {
   [[nodiscard]] virtual Result<> copy_to(
       const std::filesystem::path& directory,
       const std::function<Result<>(std::uint64_t bytes)>& may_write) const;
+
+  /// Returns why writes fail at the moment, in words for clients. Only a store that logs its own
+  /// outages and recovers from them without a restart has one. Any thread.
+  [[nodiscard]] virtual std::optional<Error> outage() const { return std::nullopt; }
+
+  /// Announces that the server is stopping, so that a store on another machine cuts its waits
+  /// short. Any thread.
+  virtual void prepare_to_stop() {}
 };
 
 }  // namespace vcp::store
