@@ -18,6 +18,7 @@
 #include "node/serve.hpp"
 #include "node/settings.hpp"
 #include "node/status.hpp"
+#include "service/systemd.hpp"
 #include "vcp/agent/agent.hpp"
 #include "vcp/agent/http_link.hpp"
 #include "vcp/agent/machine.hpp"
@@ -123,10 +124,10 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
 }
 
 int report(const vcp::Error& error, int status) {
-  std::cerr << "vcp-node: " << error.message << '\n';
+  vcp::systemd::print_error("vcp-node: " + error.message);
   if (error.fields.size() < 2) return status;  // the message has named the only one
   for (const auto& [pointer, detail] : error.fields) {
-    std::cerr << "  " << pointer << ": " << detail << '\n';
+    vcp::systemd::print_error("  " + pointer + ": " + detail);
   }
   return status;
 }

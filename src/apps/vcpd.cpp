@@ -16,7 +16,9 @@
 #include "daemon/recheck.hpp"
 #include "daemon/settings.hpp"
 #include "daemon/standby.hpp"
+#include "daemon/supervisor.hpp"
 #include "daemon/witnesses.hpp"
+#include "service/systemd.hpp"
 #include "vcp/api/api.hpp"
 #include "vcp/api/metrics.hpp"
 #include "vcp/base/config.hpp"
@@ -70,6 +72,7 @@ struct Configuration {
   vcp::coordinator::Options coordinator;
   const daemon_::WitnessOptions& witnesses;
   const vcp::wasm::CompilerProgram& compiler_program;
+  daemon_::Supervisor& supervisor;
 };
 
 /// Loads the mesh from the store and serves it. `lead` is null if no other coordinator has the
@@ -135,7 +138,7 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
                                 [lead] { return lead == nullptr || lead->holds(); });
   if (!witnesses) return std::unexpected(witnesses.error());
 
-  daemon_::Lifecycle lifecycle(io, **coordinator);
+  daemon_::Lifecycle lifecycle(io, **coordinator, configuration.supervisor);
   const auto render_metrics = [&] {
     std::string text =
         metrics.render(**coordinator, **fl_jobs, lifecycle.connections(), (*witnesses)->status());
@@ -162,13 +165,15 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
 
   std::unique_ptr<daemon_::LocalNode> local_node;
   if (settings.local_slots > 0) {
-    auto made = daemon_::LocalNode::create(io, **coordinator, compiler,
-                                           {.slots = settings.local_slots,
-                                            .memory_mb = settings.local_memory_mb,
-                                            .disk_mb = settings.local_disk_mb,
-                                            .module_bytes = limits.module_bytes,
-                                            .data_dir = data_dir / "local-node"},
-                                           clock, random);
+    auto made = daemon_::LocalNode::create(
+        io, **coordinator, compiler,
+        {.slots = settings.local_slots,
+         .memory_mb = settings.local_memory_mb,
+         .disk_mb = settings.local_disk_mb,
+         .module_bytes = limits.module_bytes,
+         .data_dir = data_dir / "local-node",
+         .grace = lead ? std::optional(daemon_::kLeaderGrace) : std::nullopt},
+        clock, random);
     if (!made) return std::unexpected(made.error());
     local_node = std::move(*made);
   }
@@ -197,7 +202,8 @@ Result<> share(Configuration configuration) {
                                              random);
   if (!store) return std::unexpected(store.error());
   while (true) {
-    const auto lead = daemon_::stand_by(**store, configuration.server, settings.url);
+    const auto lead =
+        daemon_::stand_by(**store, configuration.server, settings.url, configuration.supervisor);
     if (!lead) return std::unexpected(lead.error());
     if (!*lead) return {};
     const auto ended = serve(configuration, (*lead)->records(), store->get(), lead->get());
@@ -230,8 +236,18 @@ Result<> move(const daemon_::Settings& settings) {
   return vcp::finish_output(std::cout);
 }
 
+/// Reads the certificates once, so that a takeover does not find their files half renewed.
+Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOptions& witnesses) {
+  if (server.tls) {
+    auto certificate = vcp::http::Certificate::load(*server.tls);
+    if (!certificate) return std::unexpected(certificate.error());
+    server.certificate = std::move(*certificate);
+  }
+  return daemon_::open_witness_clients(witnesses);
+}
+
 int report(const vcp::Error& error, int status) {
-  std::cerr << "vcpd: " << error.message << '\n';
+  vcp::systemd::print_error("vcpd: " + error.message);
   return status;
 }
 
@@ -239,21 +255,21 @@ int report(const vcp::Error& error, int status) {
 
 int main(int argc, char** argv) {
   const auto compiler_program = vcp::wasm::CompilerProgram::enter(argc, argv);
+  daemon_::Supervisor::hold_sighup();
   CLI::App app{"The coordinator of a mesh that runs WebAssembly tasks."};
   daemon_::Settings settings;
   daemon_::declare(app, settings);
   const auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (!outcome) return report(outcome.error(), 2);
   if (*outcome == vcp::Outcome::exit) return 0;
-  const auto server_options = daemon_::server_options(settings);
+  auto server_options = daemon_::server_options(settings);
   if (!server_options) return report(server_options.error(), 2);
   const auto options = daemon_::coordinator_options(settings);
   if (!options) return report(options.error(), 2);
-  const auto witnesses = daemon_::witness_options(settings);
+  auto witnesses = daemon_::witness_options(settings);
   if (!witnesses) return report(witnesses.error(), 2);
   if (settings.check_config) {
-    const Result<> usable =
-        server_options->tls ? vcp::http::check_tls(*server_options->tls) : Result<>();
+    const Result<> usable = load_certificates(*server_options, *witnesses);
     if (!usable) return report(usable.error(), 2);
     std::cout << "the configuration is right\n";
     const auto printed = vcp::finish_output(std::cout);
@@ -270,10 +286,17 @@ int main(int argc, char** argv) {
     const auto moved = move(settings);
     return moved ? 0 : report(moved.error(), 1);
   }
+  const Result<> loaded = load_certificates(*server_options, *witnesses);
+  if (!loaded) return report(loaded.error(), 1);
+  daemon_::Supervisor supervisor(
+      server_options->certificate,
+      daemon_::stop_timeout(daemon_::is_shared(settings),
+                            std::chrono::milliseconds(settings.drain_timeout_ms)));
   const auto result = run({.settings = settings,
                            .server = *server_options,
                            .coordinator = *options,
                            .witnesses = *witnesses,
-                           .compiler_program = compiler_program});
+                           .compiler_program = compiler_program,
+                           .supervisor = supervisor});
   return result ? 0 : report(result.error(), 1);
 }

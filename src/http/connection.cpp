@@ -22,6 +22,9 @@ constexpr std::int64_t kLingerMs = 5'000;
 constexpr std::size_t kHeadRoom = 2 * 1024;
 constexpr std::size_t kKeptBodyBytes = 64 * 1024;
 
+constexpr std::string_view kUseHttps =
+    "this port expects TLS, so use https instead of plain HTTP. Check the URL: is it https://?";
+
 }  // namespace
 
 Connection::Connection(std::shared_ptr<Context> context, std::unique_ptr<Transport> transport,
@@ -46,6 +49,10 @@ Async<void> Connection::run() {
   watch_.idle = true;  // a drain may end it: nothing has been asked yet
   const IoResult shaken = co_await transport_->handshake();
   watch_.idle = false;
+  if (std::get<0>(shaken) == kPlainHttp) {
+    refuse_head(400, kUseHttps);
+    co_await close();
+  }
   if (std::get<0>(shaken)) co_return;
   const Executor executor = co_await asio::this_coro::executor;
   bool open = true;

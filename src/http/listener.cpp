@@ -70,9 +70,8 @@ Async<void> run_connection(std::unique_ptr<Connection> connection) {
 
 }  // namespace
 
-Listener::Listener(Executor executor, std::shared_ptr<Context> context,
-                   std::shared_ptr<TlsContext> tls)
-    : context_(std::move(context)), acceptor_(executor), tls_(std::move(tls)) {}
+Listener::Listener(Executor executor, std::shared_ptr<Context> context)
+    : context_(std::move(context)), acceptor_(executor) {}
 
 Result<> Listener::open() {
   const ServerOptions& options = context_->options;
@@ -102,16 +101,6 @@ void Listener::stop() {
   }
 }
 
-void Listener::use(std::shared_ptr<TlsContext> tls) {
-  const std::scoped_lock lock(mutex_);
-  tls_ = std::move(tls);
-}
-
-std::shared_ptr<TlsContext> Listener::tls() const {
-  const std::scoped_lock lock(mutex_);
-  return tls_;
-}
-
 Async<void> Listener::accept(std::shared_ptr<Listener> self) {
   Timer rest(self->acceptor_.get_executor());
   for (;;) {
@@ -138,17 +127,17 @@ void Listener::serve(Socket socket) {
   boost::system::error_code error;
   const Endpoint remote = socket.remote_endpoint(error);
   if (error) return;  // gone already
-  std::shared_ptr<TlsContext> tls_now = tls();
+  const std::shared_ptr<Certificate>& certificate = context_->options.certificate;
   const std::size_t open = context_->sweeper->size();
   const std::size_t most = context_->options.max_connections;
-  if (open >= most && !tls_now) return turn_away(std::move(socket));
+  if (open >= most && !certificate) return turn_away(std::move(socket));
   if (open >= most + kRefusedOverTls) return;
   socket.set_option(asio::ip::tcp::no_delay(true), error);
   const Executor executor = acceptor_.get_executor();
   const int descriptor = socket.native_handle();
   std::unique_ptr<Transport> transport =
-      tls_now ? make_tls_transport(std::move(socket), std::move(tls_now))
-              : make_plain_transport(std::move(socket));
+      certificate ? make_tls_transport(std::move(socket), certificate->context())
+                  : make_plain_transport(std::move(socket));
   auto connection = std::make_unique<Connection>(context_, std::move(transport), descriptor,
                                                  describe_peer(remote), open >= most);
   asio::co_spawn(executor, run_connection(std::move(connection)), asio::detached);

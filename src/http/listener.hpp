@@ -19,7 +19,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
  public:
   using Endpoint = asio::ip::tcp::endpoint;
 
-  Listener(Executor executor, std::shared_ptr<Context> context, std::shared_ptr<TlsContext> tls);
+  Listener(Executor executor, std::shared_ptr<Context> context);
 
   /// Binds and listens; `io` with the reason if the address cannot be had.
   [[nodiscard]] Result<> open();
@@ -30,9 +30,6 @@ class Listener : public std::enable_shared_from_this<Listener> {
   /// No connection is taken from now on. Any thread.
   void stop();
 
-  /// For connections to come. Any thread.
-  void use(std::shared_ptr<TlsContext> tls);
-
   [[nodiscard]] Endpoint endpoint() const { return endpoint_; }
 
  private:
@@ -40,13 +37,11 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   [[nodiscard]] static Async<void> accept(std::shared_ptr<Listener> self);
   void serve(Socket socket);
-  [[nodiscard]] std::shared_ptr<TlsContext> tls() const;
 
   const std::shared_ptr<Context> context_;
   Endpoint endpoint_;
-  mutable std::mutex mutex_;  ///< for what follows
+  std::mutex mutex_;  ///< for what follows
   Acceptor acceptor_;
-  std::shared_ptr<TlsContext> tls_;
   bool stopped_ = false;
 };
 

@@ -41,11 +41,10 @@ Result<std::unique_ptr<Server>> Server::listen(asio::io_context& io, ServerOptio
                                                std::function<void(const Observation&)> observe) {
   Result<Router> router = Router::make(std::move(routes));
   if (!router) return std::unexpected(std::move(router.error()));
-  std::shared_ptr<TlsContext> tls;
-  if (options.tls) {
-    Result<std::shared_ptr<TlsContext>> loaded = load_tls(*options.tls);
+  if (options.tls && !options.certificate) {
+    Result<std::shared_ptr<Certificate>> loaded = Certificate::load(*options.tls);
     if (!loaded) return std::unexpected(std::move(loaded.error()));
-    tls = std::move(*loaded);
+    options.certificate = std::move(*loaded);
   }
   const Executor executor = io.get_executor();
   auto sweeper = std::make_shared<Sweeper>(executor, sweep_period(options));
@@ -53,7 +52,7 @@ Result<std::unique_ptr<Server>> Server::listen(asio::io_context& io, ServerOptio
   auto context =
       std::make_shared<Context>(std::move(options), std::move(*router), std::move(authenticate),
                                 std::move(observe), std::move(sweeper), random);
-  auto listener = std::make_shared<Listener>(executor, context, std::move(tls));
+  auto listener = std::make_shared<Listener>(executor, context);
   Result<> opened = listener->open();
   if (!opened) return std::unexpected(std::move(opened.error()));
   auto state = std::make_shared<State>(std::move(context), std::move(listener));
@@ -72,7 +71,7 @@ Server::~Server() {
 std::string Server::url() const {
   const auto endpoint = state_->listener->endpoint();
   const std::string address = endpoint.address().to_string();
-  const std::string_view scheme = state_->context->options.tls ? "https://" : "http://";
+  const std::string_view scheme = state_->context->options.certificate ? "https://" : "http://";
   const std::string host = endpoint.address().is_v6() ? "[" + address + "]" : address;
   return std::string(scheme) + host + ":" + std::to_string(endpoint.port());
 }
@@ -97,15 +96,6 @@ Async<void> Server::drain(std::chrono::milliseconds at_most) {
     co_await step.async_wait(use_async);
   }
   sweeper.shutdown_all();
-}
-
-Result<> Server::reload_tls() {
-  const std::optional<TlsFiles>& files = state_->context->options.tls;
-  if (!files) return {};
-  Result<std::shared_ptr<TlsContext>> loaded = load_tls(*files);
-  if (!loaded) return std::unexpected(std::move(loaded.error()));
-  state_->listener->use(std::move(*loaded));
-  return {};
 }
 
 std::size_t Server::connections() const { return state_->context->sweeper->size(); }

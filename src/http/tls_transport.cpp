@@ -32,6 +32,14 @@ class TlsTransport final : public Transport {
   Async<IoResult> handshake() override {
     auto token = on_strand();
     co_await enter_strand();
+    char first = 0;
+    const asio::mutable_buffer into(&first, 1);
+    const IoResult peeked =
+        co_await stream_.next_layer().async_receive(into, Socket::message_peek, token);
+    if (std::get<0>(peeked)) co_return peeked;
+    // A request begins with its method, and a TLS handshake with the byte 22.
+    is_plain_ = first >= 'A' && first <= 'Z';
+    if (is_plain_) co_return IoResult{make_error_code(kPlainHttp), 0};
     const auto [error] = co_await stream_.async_handshake(asio::ssl::stream_base::server, token);
     co_return IoResult{error, 0};
   }
@@ -45,6 +53,7 @@ class TlsTransport final : public Transport {
   Async<IoResult> write_some(asio::const_buffer bytes) override {
     auto token = on_strand();
     co_await enter_strand();
+    if (is_plain_) co_return co_await stream_.next_layer().async_write_some(bytes, token);
     co_return co_await stream_.async_write_some(bytes, token);
   }
 
@@ -57,9 +66,11 @@ class TlsTransport final : public Transport {
   Async<void> end_sending() override {
     auto token = on_strand();
     co_await enter_strand();
-    // We say that we are done, and do not wait for the client to say so too: many never do.
-    ::SSL_set_shutdown(stream_.native_handle(), SSL_RECEIVED_SHUTDOWN);
-    co_await stream_.async_shutdown(token);
+    if (!is_plain_) {
+      // We say that we are done, and do not wait for the client to say so too: many never do.
+      ::SSL_set_shutdown(stream_.native_handle(), SSL_RECEIVED_SHUTDOWN);
+      co_await stream_.async_shutdown(token);
+    }
     boost::system::error_code ignored;
     stream_.next_layer().shutdown(Socket::shutdown_send, ignored);
   }
@@ -81,6 +92,7 @@ class TlsTransport final : public Transport {
   Strand strand_;
   std::shared_ptr<TlsContext> context_;
   asio::ssl::stream<Socket> stream_;
+  bool is_plain_ = false;  ///< the client sent plain HTTP, and gets its refusal unencrypted
 };
 
 constexpr std::size_t kMaxFileBytes = std::size_t{1} << 20;
@@ -95,8 +107,6 @@ Result<> use_file(std::string_view what, const std::string& file, Use use) {
   return fail(Code::invalid, std::string(what) + " " +
                                  (text ? file + ": " + error.message() : text.error().message));
 }
-
-}  // namespace
 
 Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
   using asio::ssl::context;
@@ -125,10 +135,27 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
   return loaded;
 }
 
-Result<> check_tls(const TlsFiles& files) {
-  const auto loaded = load_tls(files);
-  if (!loaded) return std::unexpected(loaded.error());
+}  // namespace
+
+Certificate::Certificate(TlsFiles files) : files_(std::move(files)) {}
+
+Result<std::shared_ptr<Certificate>> Certificate::load(TlsFiles files) {
+  std::shared_ptr<Certificate> certificate(new Certificate(std::move(files)));
+  if (const Result<> read = certificate->reload(); !read) return std::unexpected(read.error());
+  return certificate;
+}
+
+Result<> Certificate::reload() {
+  Result<std::shared_ptr<TlsContext>> loaded = load_tls(files_);
+  if (!loaded) return std::unexpected(std::move(loaded.error()));
+  const std::scoped_lock lock(mutex_);
+  context_ = std::move(*loaded);
   return {};
+}
+
+std::shared_ptr<TlsContext> Certificate::context() const {
+  const std::scoped_lock lock(mutex_);
+  return context_;
 }
 
 std::unique_ptr<Transport> make_tls_transport(Socket socket, std::shared_ptr<TlsContext> context) {

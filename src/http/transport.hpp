@@ -11,7 +11,7 @@
 
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
-#include "vcp/http/server.hpp"
+#include "vcp/http/tls.hpp"
 
 namespace vcp::http {
 
@@ -20,13 +20,16 @@ using Socket = asio::basic_stream_socket<asio::ip::tcp, Executor>;
 /// Why an operation ended, and how many bytes it moved.
 using IoResult = std::tuple<boost::system::error_code, std::size_t>;
 
+inline constexpr auto kPlainHttp = boost::system::errc::wrong_protocol_type;
+
 /// The bytes of one connection, plain or under TLS. One coroutine uses it; after open_duplex() one
 /// may read while another writes, on any threads.
 class Transport {
  public:
   virtual ~Transport() = default;
 
-  /// What precedes the first byte.
+  /// Negotiates TLS, if the transport has it. Fails with `kPlainHttp` if the client speaks plain
+  /// HTTP instead; the transport can then still send a refusal, unencrypted.
   [[nodiscard]] virtual Async<IoResult> handshake() = 0;
 
   [[nodiscard]] virtual Async<IoResult> read_some(asio::mutable_buffer into) = 0;
@@ -46,12 +49,6 @@ class Transport {
 };
 
 [[nodiscard]] std::unique_ptr<Transport> make_plain_transport(Socket socket);
-
-/// A certificate with its key, ready to serve.
-class TlsContext;
-
-/// `invalid` if a file cannot be read, is none, or the two do not belong together.
-[[nodiscard]] Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files);
 
 [[nodiscard]] std::unique_ptr<Transport> make_tls_transport(Socket socket,
                                                             std::shared_ptr<TlsContext> context);

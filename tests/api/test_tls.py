@@ -3,6 +3,7 @@
 
 import datetime
 import http.client
+import json
 import random
 import signal
 import ssl
@@ -74,11 +75,24 @@ def test_the_older_protocols_are_refused(secure):
         client.get("health")
 
 
-def test_a_request_in_the_clear_has_no_answer(secure):
-    with secure.raw() as connection:
-        connection.send(b"GET /api/v1/health HTTP/1.1\r\nHost: here\r\n\r\n")
-        assert b"HTTP/1.1 200" not in connection.read()
+@pytest.mark.parametrize(("method", "size"), [("GET", 0), ("DELETE", 0), ("POST", 4 << 20)])
+def test_a_request_in_the_clear_is_told_to_use_https(secure, method, size):
+    plain = http.client.HTTPConnection(secure.host, secure.port, timeout=20)
+    plain.request(method, "/api/v1/health", body=bytes(size))
+    answer = plain.getresponse()
+    assert (answer.status, answer.getheader("Content-Type")) == (400, "application/problem+json")
+    assert "use https" in json.load(answer)["detail"]
+    assert answer.will_close
     status(secure.anonymous.get("health"), 200)
+
+
+def test_a_client_that_stays_after_that_loses_its_place(start_daemon, identity, configuration):
+    daemon = start_daemon(args=["--config", configuration, "--max-connections", 1,
+                                "--idle-timeout-ms", 300], ca_file=identity.certificate)
+    with daemon.raw() as connection:
+        connection.send(b"G")
+        assert connection.response().status == 400
+        eventually(lambda: daemon.anonymous.get("health").status == 200, "a free place")
 
 
 def test_a_tls_listener_may_stand_on_any_address(make_daemon, identity, configuration):

@@ -126,10 +126,11 @@ TEST_F(Tls, OlderVersionsAreRefused) {
   EXPECT_FALSE(TlsClient(server.port(), TLS1_1_VERSION).connected());
 }
 
-TEST_F(Tls, PlainRequestIsNotAnswered) {
+TEST_F(Tls, PlainRequestIsRefused) {
   TestServer server({text_route("/a", "hello")}, options_);
   Client client(server.port());
-  EXPECT_EQ(client.ask(get("/a")).status, 0U);
+  EXPECT_EQ(client.ask(get("/a")).status, 400U);
+  EXPECT_TRUE(client.is_closed());
 }
 
 TEST_F(Tls, StreamsBothWays) {
@@ -176,10 +177,11 @@ TEST_F(Tls, ADrainDoesNotWaitForClientsToSayGoodbye) {
 }
 
 TEST_F(Tls, ReloadServesTheNewCertificateToNewConnections) {
+  options_.certificate = Certificate::load(files_).value();
   TestServer server({text_route("/a", "hello")}, options_);
   TlsClient before(server.port());
   write_certificate(files_, "second");
-  ASSERT_TRUE(server.server().reload_tls());
+  ASSERT_TRUE(options_.certificate->reload());
   TlsClient after(server.port());
   EXPECT_EQ(before.peer_name(), "first");
   EXPECT_EQ(after.peer_name(), "second");
@@ -188,15 +190,23 @@ TEST_F(Tls, ReloadServesTheNewCertificateToNewConnections) {
 }
 
 TEST_F(Tls, ReloadOfABadFileKeepsTheOldCertificate) {
+  options_.certificate = Certificate::load(files_).value();
   TestServer server({text_route("/a", "hello")}, options_);
   std::ofstream(files_.key) << "no key";
-  EXPECT_FALSE(server.server().reload_tls());
+  EXPECT_FALSE(options_.certificate->reload());
+  EXPECT_EQ(TlsClient(server.port()).peer_name(), "first");
+}
+
+TEST_F(Tls, ALoadedCertificateIsServedWithoutItsFiles) {
+  options_.certificate = Certificate::load(files_).value();
+  std::filesystem::remove(files_.key);
+  TestServer server({}, options_);
   EXPECT_EQ(TlsClient(server.port()).peer_name(), "first");
 }
 
 TEST_F(Tls, FilesAreCheckedWithoutAServer) {
-  EXPECT_TRUE(check_tls(files_));
-  const Result<> missing = check_tls({.certificate = files_.certificate, .key = "/nowhere"});
+  EXPECT_TRUE(Certificate::load(files_));
+  const auto missing = Certificate::load({.certificate = files_.certificate, .key = "/nowhere"});
   ASSERT_FALSE(missing);
   EXPECT_NE(missing.error().message.find("/nowhere"), std::string::npos);
 }

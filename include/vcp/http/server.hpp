@@ -22,6 +22,8 @@ struct TlsFiles {
   std::string key;          ///< PEM
 };
 
+class Certificate;
+
 /// Requests per second, with a burst of one second. 0: no limit.
 struct Rates {
   std::uint32_t per_token = 0;
@@ -33,6 +35,8 @@ struct ServerOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 8080;  ///< 0: any free port
   std::optional<TlsFiles> tls;
+  /// The files of `tls` if they are loaded already, so that the server does not read them again.
+  std::shared_ptr<Certificate> certificate = {};
   std::size_t max_header_bytes = 16 * 1024;
   std::size_t max_target_bytes = 8 * 1024;
   std::size_t max_connections = 10'000;
@@ -75,9 +79,6 @@ class Server {
   /// Stops accepting connections, ends waits and lets running requests
   /// finish. Returns when the last connection is closed or the time is up.
   [[nodiscard]] Async<void> drain(std::chrono::milliseconds at_most);
-
-  /// Reloads the certificate and its key. Existing connections keep the old ones.
-  [[nodiscard]] Result<> reload_tls();
 
   /// The number of open connections.
   [[nodiscard]] std::size_t connections() const;

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "lifecycle.hpp"
 
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/basic_signal_set.hpp>
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/co_spawn.hpp>
-#include <csignal>
 #include <iostream>
+#include <stop_token>
 #include <thread>
 
 #include "node_changes.hpp"
-#include "service/systemd.hpp"
 #include "vcp/api/api.hpp"
 #include "vcp/base/file.hpp"
 #include "vcp/base/logging.hpp"
@@ -23,14 +20,19 @@ namespace vcp::daemon {
 namespace {
 
 namespace fs = std::filesystem;
-using SignalSet = asio::basic_signal_set<Executor>;
 using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                          asio::wait_traits<std::chrono::steady_clock>, Executor>;
 
 constexpr std::chrono::milliseconds kBetweenLooksAtLead{50};
 
-/// Whoever leads no more has nothing to say: those who wait are to ask the next leader soon.
+/// After losing the lead, drain quickly so that clients retry at the new leader.
 constexpr std::chrono::milliseconds kDrainWithoutLead{500};
+
+/// With the 4.4 s that a standby waits for a silent leader, a takeover follows within 15 s.
+constexpr std::chrono::seconds kSharedStopTimeout{10};
+
+/// The local node's grace period and last reports, and closing the store, fit into this.
+constexpr std::chrono::seconds kStopTimeoutAfterDrain{35};
 
 void rethrow(const std::exception_ptr& thrown) {
   if (thrown) std::rethrow_exception(thrown);
@@ -51,7 +53,17 @@ std::string alarm_summary(const Witnesses& witnesses) {
   return text;
 }
 
+std::string failure_summary(const coordinator::Coordinator& coordinator) {
+  const std::optional<Error> failure = coordinator.failure();
+  return failure ? "cannot write: " + failure->message + "; " : "";
+}
+
 }  // namespace
+
+std::chrono::milliseconds stop_timeout(bool is_shared, std::chrono::milliseconds drain_timeout) {
+  if (is_shared) return kSharedStopTimeout;
+  return drain_timeout + kStopTimeoutAfterDrain;
+}
 
 Result<> make_data_dir(const fs::path& directory) {
   std::error_code error;
@@ -79,6 +91,7 @@ std::size_t Lifecycle::connections() const {
 }
 
 Result<End> Lifecycle::serve(const Serving& serving) {
+  const std::stop_callback on_signal(supervisor_.stop_token(), [this] { stop_.set(); });
   Result<End> outcome;
   asio::co_spawn(io_, live(serving), [&](const std::exception_ptr& thrown, Result<End> ended) {
     rethrow(thrown);
@@ -96,39 +109,54 @@ Result<End> Lifecycle::serve(const Serving& serving) {
 }
 
 Async<Result<End>> Lifecycle::live(const Serving& serving) {
+  if (supervisor_.is_stopping()) co_return End::told_to_stop;
   server_ = &serving.server;
-  asio::co_spawn(io_, watch_signals(serving.server), rethrow);
   const Result<> secured = co_await ensure_admin_token(serving.admin_token_file);
   if (!secured) co_return std::unexpected(secured.error());
+  start(serving);
+  co_await stop_.wait();
+  co_return co_await drain(serving);
+}
+
+void Lifecycle::start(const Serving& serving) {
+  std::function<std::string()> status = [this, &serving] {
+    return alarm_summary(serving.witnesses) + failure_summary(coordinator_) +
+           summary(coordinator_.statistics());
+  };
+  supervisor_.report_ready(status());
+  asio::co_spawn(io_, supervisor_.feed_watchdog(std::move(status)), rethrow);
   if (serving.local_agent) {
     asio::co_spawn(io_, run_local_agent(*serving.local_agent), rethrow);
   } else {
     local_agent_ended_.set();
   }
-  std::function<std::string()> status = [this, &serving] {
-    return alarm_summary(serving.witnesses) + summary(coordinator_.statistics());
-  };
-  asio::co_spawn(io_, inform_systemd(std::move(status)), rethrow);
   if (serving.lead) asio::co_spawn(io_, watch_lead(*serving.lead), rethrow);
   asio::co_spawn(io_, log_nodes(coordinator_.views().events), rethrow);
   serving.server.start();
   spdlog::info("vcpd {} serves {}", kVersion, serving.server.url());
   std::cout << "listening on " << serving.server.url() << std::endl;
-  systemd::notify("READY=1");
+}
 
-  co_await stop_.wait();
+/// Commits fail once the lead is lost, which ends the waits here. If a store hangs after SIGTERM
+/// instead, the supervisor ends the process.
+Async<Result<End>> Lifecycle::drain(const Serving& serving) {
+  const auto is_deposed = [&serving] { return serving.lead != nullptr && !serving.lead->holds(); };
   draining_ = true;
-  systemd::notify("STOPPING=1");
-  spdlog::info("stopping: no new requests");
+  if (supervisor_.is_stopping()) {
+    spdlog::info("stopping: no new requests");
+  } else {
+    supervisor_.report_busy("this coordinator has lost the lead, and steps down");
+  }
   if (serving.local_agent) serving.local_agent->stop();
   coordinator_.close();
-  const bool deposed = !told_to_stop_;
-  const auto drain_timeout = deposed ? kDrainWithoutLead : serving.drain_timeout;
-  co_await serving.server.drain(drain_timeout);
+  std::chrono::milliseconds timeout = serving.drain_timeout;
+  if (serving.lead) timeout = std::min(timeout, is_deposed() ? kDrainWithoutLead : kLeaderGrace);
+  co_await serving.server.drain(timeout);
   co_await local_agent_ended_.wait();
   const Result<> durable = co_await coordinator_.durable_now();
-  if (deposed) co_return told_to_stop_ ? End::told_to_stop : End::leads_no_more;
+  if (!supervisor_.is_stopping()) co_return End::leads_no_more;
   spdlog::info("stopped");
+  if (is_deposed()) co_return End::told_to_stop;
   // What failed earlier was taken back, so that all of the rest may well be durable.
   if (const auto failure = coordinator_.failure()) co_return std::unexpected(*failure);
   if (!durable) co_return std::unexpected(durable.error());
@@ -148,30 +176,6 @@ Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
   co_return replace_file(file, *secret);
 }
 
-/// SIGTERM and SIGINT stop, SIGHUP reads the certificate again.
-Async<void> Lifecycle::watch_signals(http::Server& server) {
-  SignalSet signals(io_.get_executor(), SIGTERM, SIGINT, SIGHUP);
-  while (true) {
-    const int number = co_await signals.async_wait(use_async);
-    if (number != SIGHUP) {
-      told_to_stop_ = true;
-      stop_.set();
-      continue;
-    }
-    timespec now{};
-    ::clock_gettime(CLOCK_MONOTONIC, &now);
-    const auto microseconds = std::uint64_t{1'000'000} * static_cast<std::uint64_t>(now.tv_sec) +
-                              static_cast<std::uint64_t>(now.tv_nsec) / 1'000;
-    systemd::notify("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(microseconds));
-    if (const Result<> reloaded = server.reload_tls(); !reloaded) {
-      spdlog::error("the old certificate stays: {}", reloaded.error().message);
-    } else {
-      spdlog::info("the certificate was read again");
-    }
-    systemd::notify("READY=1");
-  }
-}
-
 Async<void> Lifecycle::watch_lead(const store::SharedStore::Lead& lead) {
   Timer timer(io_.get_executor());
   while (lead.holds()) {
@@ -180,22 +184,6 @@ Async<void> Lifecycle::watch_lead(const store::SharedStore::Lead& lead) {
   }
   spdlog::warn("this coordinator does not lead any more");
   stop_.set();
-}
-
-Async<void> inform_systemd(std::function<std::string()> status) {
-  const std::chrono::microseconds watchdog = systemd::watchdog_timeout();
-  auto interval = std::chrono::microseconds(5'000'000);
-  if (watchdog.count() > 0) {
-    systemd::notify("WATCHDOG_USEC=" + std::to_string(watchdog.count()));
-    interval = std::min(interval, watchdog / 3);
-  }
-  const Executor executor = co_await asio::this_coro::executor;
-  while (true) {
-    const std::string state = "WATCHDOG=1\nSTATUS=" + status();
-    systemd::notify(state);
-    Timer timer(executor, interval);
-    co_await timer.async_wait(use_async);
-  }
 }
 
 Async<void> Lifecycle::run_local_agent(agent::Agent& agent) {

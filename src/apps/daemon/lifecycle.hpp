@@ -5,9 +5,9 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <optional>
 
+#include "supervisor.hpp"
 #include "vcp/agent/agent.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
@@ -19,6 +19,14 @@
 #include "witnesses.hpp"
 
 namespace vcp::daemon {
+
+/// The longest time that a stopping leader gives running requests and the tasks of its local node.
+/// No other coordinator can serve meanwhile.
+inline constexpr std::chrono::milliseconds kLeaderGrace{7'000};
+
+/// Returns how long after SIGTERM the process ends at the latest.
+[[nodiscard]] std::chrono::milliseconds stop_timeout(bool is_shared,
+                                                     std::chrono::milliseconds drain_timeout);
 
 /// Creates the directory for this user alone, or finds that it can be written.
 [[nodiscard]] Result<> make_data_dir(const std::filesystem::path& directory);
@@ -39,15 +47,11 @@ struct Serving {
 /// Why serving came to its end.
 enum class End : std::uint8_t { told_to_stop, leads_no_more };
 
-/// Tells systemd how things are, and feeds its watchdog from inside the event loop, for ever.
-Async<void> inform_systemd(std::function<std::string()> status);
-
-/// From the first request to the last: signals, the announcements to systemd, its watchdog, and
-/// the drain.
+/// Runs a coordinator that has loaded its mesh, from the first request to the end of the drain.
 class Lifecycle {
  public:
-  Lifecycle(asio::io_context& io, coordinator::Coordinator& coordinator)
-      : io_(io), coordinator_(coordinator) {}
+  Lifecycle(asio::io_context& io, coordinator::Coordinator& coordinator, Supervisor& supervisor)
+      : io_(io), coordinator_(coordinator), supervisor_(supervisor) {}
 
   /// Serves until SIGTERM or SIGINT, or until this coordinator leads no more; then drains. Runs the
   /// io_context.
@@ -59,15 +63,16 @@ class Lifecycle {
  private:
   Async<Result<End>> live(const Serving& serving);
   Async<Result<>> ensure_admin_token(const std::filesystem::path& file);
-  Async<void> watch_signals(http::Server& server);
+  void start(const Serving& serving);
+  Async<Result<End>> drain(const Serving& serving);
   Async<void> watch_lead(const store::SharedStore::Lead& lead);
   Async<void> run_local_agent(agent::Agent& agent);
 
   asio::io_context& io_;
   coordinator::Coordinator& coordinator_;
+  Supervisor& supervisor_;
   std::atomic<http::Server*> server_ = nullptr;
   std::atomic<bool> draining_ = false;
-  std::atomic<bool> told_to_stop_ = false;
   Signal stop_;
   Signal local_agent_ended_;
 };

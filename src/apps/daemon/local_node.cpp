@@ -196,6 +196,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
       .threads = std::min(options.slots, cores),
       .engine = node->engine_.name()};
   agent_options.memory_mb = memory_mb;
+  if (options.grace) agent_options.grace = *options.grace;
   agent_options.cache_directory = options.data_dir / "fetched";
   agent_options.cache_bytes = disk_bytes / 2;
   agent::Execute execute = [run = node->proofs_->after(agent::wasm_execute(

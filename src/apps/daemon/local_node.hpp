@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <memory>
+#include <optional>
 
 #include "vcp/agent/agent.hpp"
 #include "vcp/agent/link.hpp"
@@ -49,6 +51,7 @@ struct LocalNodeOptions {
   std::uint64_t disk_mb = 0;
   std::uint64_t module_bytes = 0;  ///< of one module, at most
   std::filesystem::path data_dir;
+  std::optional<std::chrono::milliseconds> grace = {};  ///< in place of the agent's default
 };
 
 /// The node that vcpd itself is, named "local": the same agent as in vcp-node, through the same

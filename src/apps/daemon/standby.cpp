@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "standby.hpp"
 
-#include <boost/asio/basic_signal_set.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
-#include <csignal>
+#include <functional>
 #include <iostream>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "lifecycle.hpp"
-#include "service/systemd.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::daemon {
 namespace {
-
-using Signals = asio::basic_signal_set<Executor>;
 
 std::string whereabouts(const store::SharedStore& store) {
   const std::string leader = store.leader();
@@ -42,26 +37,6 @@ std::vector<http::Route> routes(const store::SharedStore& store) {
           })};
 }
 
-/// SIGTERM and SIGINT end the wait, SIGHUP reads the certificate again.
-Async<void> watch_signals(http::Server& server, std::jthread& election) {
-  const Executor executor = co_await asio::this_coro::executor;
-  Signals signals(executor, SIGTERM, SIGINT, SIGHUP);
-  while (true) {
-    const int number = co_await signals.async_wait(use_async);
-    if (number != SIGHUP) {
-      election.request_stop();
-      continue;
-    }
-    const Result<> reloaded = server.reload_tls();
-    if (!reloaded) spdlog::error("the old certificate stays: {}", reloaded.error().message);
-  }
-}
-
-/// Nothing feeds the watchdog of systemd while the store is read; inform_systemd sets it back.
-void allow_loading() {
-  if (systemd::watchdog_timeout().count() > 0) systemd::notify("WATCHDOG_USEC=900000000");
-}
-
 }  // namespace
 
 std::string lead_metrics(bool leads, std::uint64_t position) {
@@ -77,7 +52,9 @@ std::string lead_metrics(bool leads, std::uint64_t position) {
 
 Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(store::SharedStore& store,
                                                            http::ServerOptions& options,
-                                                           std::string url) {
+                                                           std::string url,
+                                                           Supervisor& supervisor) {
+  if (supervisor.is_stopping()) return nullptr;
   asio::io_context io(1);
   http::ServerOptions standing_by = options;
   standing_by.unavailable = [&store](std::string_view path) -> std::optional<std::string> {
@@ -93,23 +70,23 @@ Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(store::SharedStore& s
   }
   if (url.empty()) url = listens;
 
+  std::function<std::string()> status = [&store] { return whereabouts(store); };
+  supervisor.report_ready(status());
+  asio::co_spawn(io, supervisor.feed_watchdog(std::move(status)), asio::detached);
   Result<std::unique_ptr<store::SharedStore::Lead>> lead;
-  std::jthread election([&](const std::stop_token& stop) {
-    lead = store.stand_by(url, stop);
+  std::jthread election([&] {
+    lead = store.stand_by(url, supervisor.stop_token());
     io.stop();
   });
-  asio::co_spawn(io, watch_signals(**server, election), asio::detached);
-  std::function<std::string()> status = [&store] { return whereabouts(store); };
-  asio::co_spawn(io, inform_systemd(std::move(status)), asio::detached);
   (*server)->start();
   spdlog::info("standing by on {}", listens);
   std::cout << "listening on " << listens << std::endl;
-  systemd::notify("READY=1");
   io.run();
   election.join();
+  if (supervisor.is_stopping()) return nullptr;  // This gives up a lead that was just won.
   if (lead && *lead) {
     spdlog::info("this coordinator leads");
-    allow_loading();
+    supervisor.report_busy("this coordinator leads, and loads the mesh");
   }
   return lead;
 }

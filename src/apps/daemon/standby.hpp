@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "supervisor.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/http/server.hpp"
 #include "vcp/store/shared.hpp"
@@ -16,7 +17,8 @@ namespace vcp::daemon {
 /// where others find this coordinator; if empty, where it listens. `options` get the port that was
 /// taken, so that it stays the same.
 [[nodiscard]] Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(
-    store::SharedStore& store, http::ServerOptions& options, std::string url);
+    store::SharedStore& store, http::ServerOptions& options, std::string url,
+    Supervisor& supervisor);
 
 /// For /metrics, of those who stand by and of the leader.
 [[nodiscard]] std::string lead_metrics(bool leads, std::uint64_t position);

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/client/backoff.hpp"
@@ -32,6 +33,15 @@ Result<log::Proof> consistency_proof(const coordinator::ReceiptLog& receipts,
 
 }  // namespace
 
+Result<> open_witness_clients(WitnessOptions& options) {
+  for (const WitnessAddress& address : options.addresses) {
+    auto client = WitnessClient::open(address, options.ca_file, options.timeout);
+    if (!client) return fail(client.error().code, "ca_file: " + client.error().message);
+    options.clients.push_back(std::move(*client));
+  }
+  return {};
+}
+
 Witnesses::Witnesses(const WitnessOptions& options, const coordinator::ReceiptLog& log,
                      std::function<bool()> leads)
     : log_(log),
@@ -43,11 +53,10 @@ Result<std::unique_ptr<Witnesses>> Witnesses::start(const WitnessOptions& option
                                                     const coordinator::ReceiptLog& log,
                                                     std::function<bool()> leads) {
   std::unique_ptr<Witnesses> started(new Witnesses(options, log, std::move(leads)));
-  for (const WitnessAddress& address : options.addresses) {
-    auto client = WitnessClient::open(address, options.ca_file, options.timeout);
-    if (!client) return fail(client.error().code, "ca_file: " + client.error().message);
+  VCP_CHECK(options.clients.size() == options.addresses.size());
+  for (std::size_t index = 0; index < options.addresses.size(); ++index) {
     started->witnesses_.push_back(
-        {.client = std::move(*client), .status = {.name = address.key.name}});
+        {.client = options.clients[index], .status = {.name = options.addresses[index].key.name}});
   }
   for (std::size_t index = 0; index < options.addresses.size(); ++index) {
     started->threads_.emplace_back(

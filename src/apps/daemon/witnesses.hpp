@@ -27,17 +27,23 @@ inline constexpr std::size_t kMaxWitnesses = 32;
 struct WitnessOptions {
   std::vector<WitnessAddress> addresses;
   std::string ca_file;
-  std::chrono::milliseconds interval;  ///< between checkpoints that are sent
-  std::chrono::milliseconds timeout;   ///< of one request
+  std::chrono::milliseconds interval;                        ///< between checkpoints that are sent
+  std::chrono::milliseconds timeout;                         ///< of one request
+  std::vector<std::shared_ptr<WitnessClient>> clients = {};  ///< one for each address
 };
+
+/// Creates `options.clients`. They last as long as the process, so that a takeover does not depend
+/// on reading `ca_file` again.
+[[nodiscard]] Result<> open_witness_clients(WitnessOptions& options);
 
 /// Sends the log's checkpoints to its witnesses and keeps their cosignatures, in memory only:
 /// after a restart, the witnesses cosign the first checkpoint, which covers every receipt.
 /// Each witness has a thread, so it can delay neither the server nor another witness. Thread-safe.
 class Witnesses {
  public:
-  /// Starts sending. `log` must outlive the result. `leads` tells whether no other coordinator
-  /// can have continued the log; if one can, a larger tree is no reason for an alarm.
+  /// Starts sending with `options.clients`. `log` must outlive the result. `leads` tells whether no
+  /// other coordinator can have continued the log; if one can, a larger tree is no reason for an
+  /// alarm.
   [[nodiscard]] static Result<std::unique_ptr<Witnesses>> start(const WitnessOptions& options,
                                                                 const coordinator::ReceiptLog& log,
                                                                 std::function<bool()> leads);
@@ -55,7 +61,7 @@ class Witnesses {
   using Entry = CosignedCheckpoints::Entry;
 
   struct Witness {
-    std::unique_ptr<WitnessClient> client;  ///< used only by the witness's thread
+    std::shared_ptr<WitnessClient> client;  ///< used only by the witness's thread
     api::WitnessStatus status;
     std::optional<Code> failure = {};  ///< of the last request; a change is logged
     Clock::time_point refresh_at = {};

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "vcp/base/async.hpp"
+#include "vcp/http/tls.hpp"
+
+namespace vcp::daemon {
+
+/// Handles signals and reports to systemd for the whole life of the process, while event loops come
+/// and go with the lead. Thread-safe.
+///
+/// SIGHUP reloads the certificate. SIGTERM and SIGINT request a stop, and end the process with
+/// status 0 if it has not ended by itself in time, or at once if it was never ready. That is as
+/// safe as a crash: everything that was acknowledged is durable.
+class Supervisor {
+ public:
+  /// Keeps SIGHUP pending until there is a Supervisor. Call it first thing in main().
+  static void hold_sighup();
+
+  /// Blocks the signals in this thread and in those that it starts later, so no other thread may
+  /// exist yet. `certificate` is null without TLS.
+  Supervisor(std::shared_ptr<http::Certificate> certificate,
+             std::chrono::milliseconds stop_timeout);
+
+  [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
+  [[nodiscard]] bool is_stopping() const { return stop_.stop_requested(); }
+
+  /// Reports that the process answers requests, as a leader or as a standby.
+  void report_ready(std::string_view status);
+
+  /// Reports work without an event loop, and extends the watchdog until the next report_ready().
+  void report_busy(std::string_view status);
+
+  /// Feeds the watchdog and updates the status, for as long as the calling event loop runs.
+  Async<void> feed_watchdog(std::function<std::string()> status);
+
+ private:
+  void watch_signals(const std::stop_token& ended);
+  void reload();
+  void begin_stop();
+  void report_alive(std::string_view status);
+
+  const std::shared_ptr<http::Certificate> certificate_;
+  const std::chrono::milliseconds stop_timeout_;
+  const std::chrono::microseconds watchdog_;  ///< zero if there is none
+  std::stop_source stop_;
+
+  std::mutex mutex_;  ///< guards the flags, and keeps the reports in order
+  bool was_ready_ = false;
+  bool is_busy_ = false;
+
+  std::jthread thread_;
+};
+
+}  // namespace vcp::daemon
