@@ -2,6 +2,7 @@
 #include "given_files.hpp"
 
 #include <algorithm>
+#include <map>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -64,31 +65,53 @@ class GivenFiles {
   mesh::TaskFiles files_{.list = {}, .contents = std::vector<mesh::Payload>(1)};
 };
 
-/// Whether a task can leave the file; `path` is empty for all that it leaves.
-Result<> check_lender(const mesh::Task& task, const std::string& path, const std::string& pointer) {
-  if (!task.spec->keeps_files()) {
+/// Checks that a task, or a set if `task` is null, can leave the file. `path` is empty for all
+/// files.
+Result<> check_lender(const mesh::TaskPtr& task, const std::string& path,
+                      const std::string& pointer) {
+  if (!task) {
+    if (path.empty()) return {};
+    return fail_field(pointer + "/from_path", "is for files of a task, not of a set");
+  }
+  if (!task->spec->keeps_files()) {
     return fail_field(pointer + "/from", "keeps no files: it was submitted without files_bytes");
   }
-  if (path.empty() || !is_final(task.status) || task.written_file(path) != nullptr) return {};
+  if (path.empty() || !is_final(task->status) || task->written_file(path) != nullptr) return {};
   return fail_field(pointer + "/from_path", "the task left no such file");
 }
 
-Result<BorrowedFiles> find_lender(State& api, const std::string& owner, GivenFile given,
+/// Finds the task that files come from. It is null for a set.
+Result<mesh::TaskPtr> find_lender(State& api, const std::string& owner, const mesh::WorkId& id,
                                   const std::string& pointer) {
-  const auto id = mesh::WorkId::parse(*given.from).value_or(mesh::WorkId());
   const auto set = api.views().sets.find({id.bytes});
-  const auto task = set ? Result<mesh::TaskPtr>() : api.views().tasks.find({id.bytes});
-  if (!task) return std::unexpected(task.error());
+  auto task = set ? Result<mesh::TaskPtr>() : api.views().tasks.find({id.bytes});
+  if (!task) return task;
   const bool is_known =
       set ? set->spec.owner == owner : *task != nullptr && (*task)->spec->owner == owner;
   if (!is_known) return fail_field(pointer + "/from", "there is no such task or set");
-  if (set && !given.from_path.empty()) {
-    return fail_field(pointer + "/from_path", "is for files of a task, not of a set");
+  return task;
+}
+
+mesh::WorkId lender_id(const GivenFile& file) {
+  return mesh::WorkId::parse(*file.from).value_or(mesh::WorkId());
+}
+
+/// Checks the files that come from other tasks. Each of those is read once, because its record can
+/// list thousands of files.
+Result<> check_borrowed(State& api, const std::string& owner, const std::vector<GivenFile>& files) {
+  std::map<mesh::WorkId, std::vector<std::size_t>> by_lender;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (files[i].from) by_lender[lender_id(files[i])].push_back(i);
   }
-  const Result<> good = set ? Result<>() : check_lender(**task, given.from_path, pointer);
-  if (!good) return std::unexpected(good.error());
-  return BorrowedFiles{
-      .path = std::move(given.path), .from = id, .from_path = std::move(given.from_path)};
+  for (const auto& [id, indexes] : by_lender) {
+    const auto lender = find_lender(api, owner, id, json::pointer("/files", indexes.front()));
+    if (!lender) return std::unexpected(lender.error());
+    for (const std::size_t i : indexes) {
+      Result<> good = check_lender(*lender, files[i].from_path, json::pointer("/files", i));
+      if (!good) return good;
+    }
+  }
+  return {};
 }
 
 /// Has the task wait for those whose files it reads.
@@ -106,15 +129,16 @@ void borrow(std::vector<BorrowedFiles> files, mesh::TaskSpec& spec) {
 }  // namespace
 
 Result<> take_files(State& api, const Principal& who, Submission& submission) {
+  if (Result<> good = check_borrowed(api, who.owner, submission.files); !good) return good;
   GivenFiles files(api.views().blobs);
   std::vector<BorrowedFiles> borrowed;
   for (std::size_t i = 0; i < submission.files.size(); ++i) {
     GivenFile& given = submission.files[i];
     const std::string pointer = json::pointer("/files", i);
     if (given.from) {
-      auto files_there = find_lender(api, who.owner, std::move(given), pointer);
-      if (!files_there) return std::unexpected(files_there.error());
-      borrowed.push_back(std::move(*files_there));
+      const mesh::WorkId from = lender_id(given);
+      borrowed.push_back(
+          {.path = std::move(given.path), .from = from, .from_path = std::move(given.from_path)});
     } else if (const Result<> added = files.add(who.owner, std::move(given), pointer); !added) {
       return added;
     }

@@ -289,8 +289,13 @@ Async<void> serve_lines(Exchange& exchange, ProcessGroup process, std::size_t ma
                    pipeline.written.set();
                  });
   // A body that breaks off ends the connection; what was read of it counts.
-  const Result<> read = co_await read_lines(pipeline, max_line_bytes);
-  if (!read) spdlog::info("a batch broke off: {}", read.error().message);
+  try {
+    const Result<> read = co_await read_lines(pipeline, max_line_bytes);
+    if (!read) spdlog::info("a batch broke off: {}", read.error().message);
+  } catch (const std::exception&) {
+    // The groups under way refer to the pipeline, so it must outlive them even without memory.
+    pipeline.answers.fail(error_of(std::current_exception()));
+  }
   co_await pipeline.under_way.below(1, 1);
   pipeline.answers.close();
   co_await pipeline.written.wait();

@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <memory>
+#include <utility>
 
 namespace vcp::api {
 namespace {
@@ -23,18 +25,47 @@ std::string folded(std::string_view path) {
   return {reinterpret_cast<const char*>(mapped), static_cast<std::size_t>(length)};
 }
 
+/// A path as it was given, and its key in the set. Both have the same number of names.
+struct SpelledPath {
+  std::string_view key;
+  std::string_view path;
+};
+
+std::string_view take_name(std::string_view& rest, char separator) {
+  const std::string_view name = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(name.size() + 1, rest.size()));
+  return name;
+}
+
+/// Returns the file or folder of `known` that `added` collides with, or nothing.
+std::string_view find_clash(SpelledPath added, SpelledPath known) {
+  const std::string_view whole = known.path;
+  while (take_name(added.key, '\0') == take_name(known.key, '\0')) {
+    const std::size_t begin = whole.size() - known.path.size();
+    const std::string_view name = take_name(known.path, '/');
+    const bool is_same = take_name(added.path, '/') == name;
+    if (!is_same || added.path.empty() || known.path.empty()) {
+      return whole.substr(0, begin + name.size());
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string PathSet::add(std::string_view path) {
-  for (std::size_t end = 0; end < path.size(); ++end) {
-    end = std::min(path.find('/', end), path.size());
-    const bool is_folder = end < path.size();
-    const std::string_view part = path.substr(0, end);
-    const auto [known, fresh] =
-        names_.try_emplace(folded(part), Name{.path = std::string(part), .is_folder = is_folder});
-    const bool same = known->second.is_folder && is_folder && known->second.path == part;
-    if (!fresh && !same) return known->second.path;
+  std::string key = folded(path);
+  std::ranges::replace(key, '/', '\0');
+  // No path shares more folders with the new one than one of its two neighbours does.
+  const auto next = paths_.lower_bound(key);
+  const auto first = next == paths_.begin() ? next : std::prev(next);
+  const auto last = next == paths_.end() ? next : std::next(next);
+  for (auto known = first; known != last; ++known) {
+    const std::string_view clash =
+        find_clash({.key = key, .path = path}, {.key = known->first, .path = known->second});
+    if (!clash.empty()) return std::string(clash);
   }
+  paths_.emplace_hint(next, std::move(key), path);
   return {};
 }
 

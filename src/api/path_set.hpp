@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
 namespace vcp::api {
 
@@ -11,15 +11,14 @@ namespace vcp::api {
 /// differ only in case or in their Unicode form, or a file where another one needs a folder.
 class PathSet {
  public:
-  /// The path that it collides with. Empty, and the path is added, if there is none.
+  /// Returns the file or folder that a valid path collides with. If there is none, adds the path
+  /// and returns an empty string.
   [[nodiscard]] std::string add(std::string_view path);
 
  private:
-  struct Name {
-    std::string path;
-    bool is_folder;
-  };
-  std::unordered_map<std::string, Name> names_;  // by their folded form
+  /// Whole paths by their folded form, in which NUL separates names so that keys sort name by name.
+  /// Folders have no entries, because those would take memory quadratic in a path's length.
+  std::map<std::string, std::string> paths_;
 };
 
 }  // namespace vcp::api

@@ -104,6 +104,18 @@ void Core::State::release_successors(const WorkId& id, std::string failure) {
   released.push_back({.tasks = std::move(waiting.mapped()), .failure = std::move(failure)});
 }
 
+/// Returns whether something that the task comes after has not ended. The search resumes where the
+/// last one stopped, so that thousands of predecessors that end one by one take linear time. It
+/// wraps around because a set that has ended can be reopened.
+bool Core::State::still_waits(HeldTask& held) {
+  const std::vector<WorkId>& work = held.record->spec->after->work;
+  for (std::size_t left = work.size(); left > 0; --left) {
+    if (is_open(work[held.awaited])) return true;
+    held.awaited = static_cast<std::uint32_t>((held.awaited + 1) % work.size());
+  }
+  return false;
+}
+
 void Core::State::go_on_with_released() {
   for (std::size_t left = kMaxReleased; left > 0 && !released.empty(); --left) {
     Released& first = released.front();
@@ -116,8 +128,7 @@ void Core::State::go_on_with_released() {
     const After& after = *held->record->spec->after;
     if (!failure.empty() && after.on_failure == AfterFailure::cancel) {
       cancel(*held, failure + ", which it was to come after");
-    } else if (std::ranges::none_of(after.work,
-                                    [this](const WorkId& each) { return is_open(each); })) {
+    } else if (!still_waits(*held)) {
       begin(*held);
     }
   }

@@ -88,6 +88,7 @@ struct HeldTask : Held<Task> {
   Line* line = nullptr;           ///< where it waits to be placed, if it does
   Time not_before;                ///< the record's, by the clock that nobody sets
   std::uint32_t handed_back = 0;  ///< so many times
+  std::uint32_t awaited = 0;  ///< the position in `after` of what was last found not to have ended
 };
 
 struct HeldSet : Held<Set> {
@@ -298,6 +299,7 @@ struct Core::State {
   void begin(HeldTask& held);
   void take_answers_of(HeldTask& held, const Task& equal, Reused reused);
   void release_successors(const WorkId& id, std::string failure);
+  [[nodiscard]] bool still_waits(HeldTask& held);
   void go_on_with_released();
 
   // Runs that quorums did without (late.cpp).

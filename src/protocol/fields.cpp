@@ -179,6 +179,12 @@ std::optional<Fields> Fields::object(std::string_view name) {
 }
 
 std::vector<std::string_view> Fields::unread() const {
+  // The caller looks up each name, which takes time quadratic in their number.
+  constexpr std::size_t kMaxFreeMembers = 256;
+  if (members_.size() > kMaxFreeMembers) {
+    errors_.add(own_pointer(), fmt::format("must have at most {} members", kMaxFreeMembers));
+    return {};
+  }
   std::vector<std::string_view> names;
   for (const Member& member : members_) {
     if (!member.read) names.push_back(member.name);
