@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <iterator>
 #include <optional>
+#include <unordered_map>
 
 #include "vcp/base/encoding.hpp"
 #include "vcp/base/text.hpp"
@@ -200,9 +201,11 @@ Result<> check_names(const Cells& names, std::size_t line) {
                  "column 1 has no name; name it, or leave it out if it only numbers the rows "
                  "(in pandas, index=False; in R, row.names = FALSE)");
   }
+  std::unordered_map<std::string_view, std::size_t> uses;
+  for (const std::string& name : names) ++uses[name];
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (names[i].empty()) return wrong(line, "column " + std::to_string(i + 1) + " has no name");
-    if (std::ranges::count(names, names[i]) > 1) {
+    if (uses[names[i]] > 1) {
       return wrong(line, "several columns are called '" + names[i] + "'");
     }
   }
@@ -259,17 +262,21 @@ Result<Csv> read_csv(std::string_view bytes) {
   return csv;
 }
 
+void append_csv_cell(std::string& out, std::string_view cell) {
+  const bool plain = cell.find_first_of(",;\t\"\r\n") == std::string_view::npos;
+  if (plain && trimmed(cell) == cell) {
+    out.append(cell);
+    return;
+  }
+  out.push_back('"');
+  for (const char c : cell) out.append(c == '"' ? 2 : 1, c);
+  out.push_back('"');
+}
+
 void append_csv(std::string& out, const std::vector<std::string>& cells) {
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (i > 0) out.push_back(',');
-    const bool plain = cells[i].find_first_of(",;\t\"\r\n") == std::string::npos;
-    if (plain && trimmed(cells[i]) == cells[i]) {
-      out.append(cells[i]);
-      continue;
-    }
-    out.push_back('"');
-    for (const char c : cells[i]) out.append(c == '"' ? 2 : 1, c);
-    out.push_back('"');
+    append_csv_cell(out, cells[i]);
   }
   out.push_back('\n');
 }

@@ -23,6 +23,9 @@ struct Csv {
 /// Anything that is not clear is `invalid`, with its line. read_numbers() interprets the cells.
 [[nodiscard]] Result<Csv> read_csv(std::string_view bytes);
 
+/// Appends a cell without a separator, in quotes if it needs them.
+void append_csv_cell(std::string& out, std::string_view cell);
+
 /// Appends a row, with quotes where a cell needs them.
 void append_csv(std::string& out, const std::vector<std::string>& cells);
 

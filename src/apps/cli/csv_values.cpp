@@ -98,15 +98,24 @@ bool may_be_pair(std::string_view cell) {
          cell.find_first_not_of("0123456789,") == std::string_view::npos;
 }
 
+/// Replaces no-break spaces with ordinary ones.
+std::string with_plain_blanks(std::string_view text) {
+  constexpr std::string_view kFixedBlank = "\u00A0";
+  std::string plain;
+  while (!text.empty()) {
+    const bool is_fixed = text.starts_with(kFixedBlank);
+    plain.push_back(is_fixed ? ' ' : text.front());
+    text.remove_prefix(is_fixed ? kFixedBlank.size() : 1);
+  }
+  return plain;
+}
+
 /// Such as 5%, $12, (1.25), 1.25- or 12 000, of which most programs read a part or nothing.
 bool is_formatted_number(std::string cell) {
   constexpr std::array<std::string_view, 6> kMarks{"%", "$", "\u20AC", "\u00A3", "(", ")"};
-  constexpr std::string_view kFixedBlank = "\u00A0";
   if (is_plain_number(cell) || has_decimal_comma(cell)) return false;
   if (has_typographic_minus(cell)) return true;
-  for (std::size_t at = 0; (at = cell.find(kFixedBlank, at)) != std::string::npos;) {
-    cell.replace(at, kFixedBlank.size(), " ");
-  }
+  cell = with_plain_blanks(cell);
   for (const std::string_view mark : kMarks) {
     if (const std::size_t at = cell.find(mark); at != std::string::npos)
       cell.erase(at, mark.size());

@@ -40,6 +40,12 @@ std::optional<FolderEntry> FolderEntry::find(
   return std::nullopt;
 }
 
+std::optional<FolderEntry> FolderEntry::parent(std::string folder_name) const {
+  OwnedDescriptor above = open_entry(folder, "..", O_RDONLY | O_DIRECTORY);
+  if (!above) return std::nullopt;
+  return FolderEntry{.folder = std::move(above), .name = std::move(folder_name)};
+}
+
 std::optional<struct stat> FolderEntry::status() const {
   struct stat status{};
   if (::fstatat(folder.get(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return std::nullopt;

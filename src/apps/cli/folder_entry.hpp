@@ -49,6 +49,9 @@ struct FolderEntry {
       const OwnedDescriptor& root, const std::string& path,
       const std::function<bool(const FolderEntry&, const std::string&)>& make_folder = {});
 
+  /// Returns the entry of the folder that has this one, without a new walk from the root.
+  [[nodiscard]] std::optional<FolderEntry> parent(std::string folder_name) const;
+
   [[nodiscard]] std::optional<struct stat> status() const;
 
   /// Passes the content of a regular file to `take` in parts, for as long as that returns true.

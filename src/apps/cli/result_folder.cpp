@@ -37,12 +37,13 @@ bool has_path_below(const std::map<std::string, Value>& files, const std::string
   return first != files.end() && first->first.starts_with(folder + "/");
 }
 
-/// Removes the folders on a path that have become empty.
-void remove_empty_parents(const OwnedDescriptor& root, const std::string& path) {
-  for (fs::path parent = fs::path(path).parent_path(); !parent.empty();
-       parent = parent.parent_path()) {
-    const auto entry = FolderEntry::find(root, parent.string());
-    if (!entry || !entry->remove_empty_folder()) return;
+/// Removes the folders on the path of a removed file that have become empty.
+void remove_empty_parents(const FolderEntry& file, std::string_view path) {
+  std::optional<FolderEntry> parent;
+  for (std::size_t end = path.rfind('/'); end != std::string_view::npos; end = path.rfind('/')) {
+    path = path.substr(0, end);
+    parent = (parent ? *parent : file).parent(std::string(path.substr(path.rfind('/') + 1)));
+    if (!parent || !parent->remove_empty_folder()) return;
   }
 }
 
@@ -218,7 +219,7 @@ void ResultFolder::remove_earlier(const std::string& prefix) {
   while (next != earlier_.files.end() && next->first.starts_with(prefix)) {
     const std::string& path = next->first;
     const auto entry = FolderEntry::find(root_, path);
-    if (entry && remove_if_unchanged(*entry, path)) remove_empty_parents(root_, path);
+    if (entry && remove_if_unchanged(*entry, path)) remove_empty_parents(*entry, path);
     const auto left = entry ? entry->status() : std::nullopt;
     // A changed result stays in the record, so that no later run overwrites it.
     next = left && S_ISREG(left->st_mode) ? std::next(next) : earlier_.files.erase(next);

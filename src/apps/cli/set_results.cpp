@@ -3,9 +3,12 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdint>
 #include <filesystem>
 #include <iterator>
 #include <optional>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "cli/csv.hpp"
@@ -50,60 +53,78 @@ class TaskTable {
   TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
 
   void add(const json::Value& task, std::string value) {
-    Row row{.head = {text_at(task, "set_index")},
+    Row row{.head = {{0, text_at(task, "set_index")}},
             .tail = {text_at(task, "status"), text_at(task, "failure.reason"), std::move(value)}};
     if (const auto parameters = task.find("parameters")) {
       for (const json::Item& item : *parameters) {
-        const std::size_t column = column_of(item.name);
-        row.head.resize(std::max(row.head.size(), column + 1));
-        row.head[column] = item.value.as_string().value_or("");
+        row.head.emplace_back(column_of(item.name), item.value.as_string().value_or(""));
       }
     }
+    std::ranges::sort(row.head);
+    filled_cells_ += row.head.size();
     rows_.push_back(std::move(row));
   }
 
-  [[nodiscard]] std::string take_text() {
+  /// Fails with `too_large` if the tasks have so few parameters in common that it would be huge.
+  [[nodiscard]] Result<std::string> take_text() {
+    const std::uint64_t empty_cells = std::uint64_t{rows_.size()} * names_.size() - filled_cells_;
+    if (empty_cells > kMaxEmptyCells) {
+      return fail(Code::too_large,
+                  "the tasks have " + std::to_string(columns_.size()) +
+                      " different parameters, so their table would have more than a billion empty "
+                      "cells; `vcp sets tasks` lists the parameters of each task");
+    }
+    Row heading{.head = {}, .tail = {"status", "failure", last_}};
     for (const std::string& name : names_) {
+      heading.head.emplace_back(heading.head.size(), name);
       // Every sweep over a folder has the parameter `file`, and cannot rename it.
       if (name == "file" || (name != "status" && name != "failure" && name != last_)) continue;
       print_warning("the table of results has two columns called '" + name +
                     "': the first is the parameter");
     }
     std::string text;
-    append(text, {.head = names_, .tail = {"status", "failure", last_}});
+    append(text, std::move(heading));
     for (Row& row : rows_) append(text, std::move(row));
     rows_.clear();
     return text;
   }
 
  private:
+  static constexpr std::uint64_t kMaxEmptyCells = 1'000'000'000;
+
   struct Row {
-    std::vector<std::string> head;  ///< the index and the parameters
+    /// The index and the parameters, sorted by their columns. Tasks that were submitted through the
+    /// API may each have other parameters, so most columns can be empty.
+    std::vector<std::pair<std::size_t, std::string>> head;
     std::vector<std::string> tail;
   };
 
-  /// Tasks that were submitted through the API may each have other parameters.
   std::size_t column_of(std::string_view parameter) {
-    const auto found = std::find(names_.begin() + 1, names_.end(), parameter);
-    const auto column = static_cast<std::size_t>(found - names_.begin());
-    if (column == names_.size()) names_.emplace_back(parameter);
-    return column;
+    const auto [entry, is_new] = columns_.try_emplace(std::string(parameter), names_.size());
+    if (is_new) names_.emplace_back(parameter);
+    return entry->second;
   }
 
   void append(std::string& text, Row row) const {
-    std::vector<std::string> cells = std::move(row.head);
-    cells.resize(names_.size());
-    std::ranges::move(row.tail, std::back_inserter(cells));
-    if (!raw_) {
-      for (std::string& cell : cells) cell = escape_formula(std::move(cell));
+    std::size_t column = 0;
+    for (auto& [next, cell] : row.head) {
+      text.append(next - column, ',');
+      column = next;
+      append_csv_cell(text, raw_ ? cell : escape_formula(std::move(cell)));
     }
-    append_csv(text, cells);
+    text.append(names_.size() - column, ',');
+    if (!raw_) {
+      for (std::string& cell : row.tail) cell = escape_formula(std::move(cell));
+    }
+    append_csv(text, row.tail);
   }
 
   std::string last_;
   bool raw_;
   std::vector<std::string> names_{"index"};
+  std::unordered_map<std::string, std::size_t> columns_;  // of the parameters
   std::vector<Row> rows_;
+  std::uint64_t filled_cells_ = 0;  // in the heads of the rows
 };
 
 /// "007" or "007-north.csv": in the order of the set, and told apart by the file that it read.
@@ -147,7 +168,10 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
     return folder.write_file(name.append(kOutputEnding), **output);
   };
   Result<> written = for_each_task(session, set, "", write);
-  if (written) written = folder.write_file(kIndexFile, table.take_text());
+  if (!written) return written;
+  const Result<std::string> index = table.take_text();
+  if (!index) return std::unexpected(index.error());
+  written = folder.write_file(kIndexFile, *index);
   return written ? folder.finish(EarlierResults::remove) : written;
 }
 
@@ -167,7 +191,9 @@ Result<> write_table(Session& session, const std::string& set, const SetTarget& 
   };
   const Result<> read = for_each_task(session, set, "", add);
   if (!read) return read;
-  return write_file(target.csv, table.take_text(), kFileMode);
+  const Result<std::string> text = table.take_text();
+  if (!text) return std::unexpected(text.error());
+  return write_file(target.csv, *text, kFileMode);
 }
 
 }  // namespace

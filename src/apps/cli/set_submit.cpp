@@ -66,6 +66,9 @@ Result<> add_table(Combinations& all, const std::string& path) {
   if (!bytes) return std::unexpected(bytes.error());
   auto csv = read_csv(*bytes);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
+  if (const Result<> room = all.check_room(csv->names.size()); !room) {
+    return fail(Code::invalid, path + ": has too many columns: " + room.error().message);
+  }
   auto warnings = read_numbers(*csv);
   if (!warnings) return fail(warnings.error().code, path + ": " + warnings.error().message);
   std::ranges::move(find_odd_rows(*csv), std::back_inserter(*warnings));
@@ -109,6 +112,9 @@ bool uses_run(const Submission& pattern) {
 Result<Combinations> combine(const SweepArguments& arguments, FreeTable parameters,
                              bool has_count) {
   Combinations all;
+  if (const Result<> room = all.check_room(parameters.size()); !room) {
+    return fail(Code::invalid, arguments.file + ": " + room.error().message);
+  }
   for (auto& [name, values] : parameters) {
     if (values.empty()) {
       return fail(Code::invalid,

@@ -18,6 +18,11 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::uint64_t kMaxTasks = 1'000'000;
+/// The server's limit for a task. Checking it here keeps the searches by name short.
+constexpr std::size_t kMaxParameters = 64;
+/// Many placeholders times a long value could fill the memory. This is four times the largest
+/// request that a server takes by default.
+constexpr std::size_t kMaxInsertedBytes = std::size_t{64} << 20;
 constexpr std::string_view kIndex = "index";
 constexpr std::string_view kRun = "run";
 
@@ -154,8 +159,9 @@ bool ends_in_string(std::string_view text, bool in_string) {
   return in_string;
 }
 
+/// Adds the size of the values that it inserts to `inserted`.
 Result<std::string> fill_text(std::string_view text, const Parameters& parameters,
-                              std::uint32_t index, bool is_json) {
+                              std::uint32_t index, bool is_json, std::size_t& inserted) {
   std::string filled;
   std::size_t copied = 0;
   bool in_string = false;
@@ -176,6 +182,12 @@ Result<std::string> fill_text(std::string_view text, const Parameters& parameter
                   std::string(text.substr(braces->begin, braces->end - braces->begin)) + ": '" +
                       value + "' is not a " + (braces->format->type == 'd' ? "whole " : "") +
                       "number");
+    }
+    inserted += value.size();
+    if (inserted > kMaxInsertedBytes) {
+      return fail(Code::invalid, "the values of its placeholders have more than " +
+                                     std::to_string(kMaxInsertedBytes >> 20) +
+                                     " MiB; put long text into a file and name that in input");
     }
     const std::string_view before = text.substr(copied, braces->begin - copied);
     copied = braces->end;
@@ -203,8 +215,19 @@ std::vector<std::string*> template_members(Submission& submission) {
 
 }  // namespace
 
+Result<> Combinations::check_room(std::size_t more) const {
+  std::size_t count = more;
+  for (const List& list : lists_) count += list.names.size();
+  if (count <= kMaxParameters) return {};
+  return fail(Code::invalid,
+              "a task can have at most " + std::to_string(kMaxParameters) + " parameters, not " +
+                  std::to_string(count) +
+                  "; put the values of each task into a file and name that in input");
+}
+
 Result<> Combinations::add(std::vector<std::string> names,
                            std::vector<std::vector<std::string>> rows) {
+  if (Result<> room = check_room(names.size()); !room) return room;
   for (const std::string& name : names) {
     const bool taken =
         name == kIndex || name == kRun || std::ranges::any_of(lists_, [&name](const List& list) {
@@ -249,13 +272,15 @@ Parameters Combinations::at(std::uint32_t index) const {
 
 Result<std::string> fill_in(const std::string& text, const Parameters& parameters,
                             std::uint32_t index) {
-  return fill_text(text, parameters, index, false);
+  std::size_t inserted = 0;
+  return fill_text(text, parameters, index, false, inserted);
 }
 
 Result<Submission> fill_in(Submission pattern, const Parameters& parameters, std::uint32_t index) {
+  std::size_t inserted = 0;
   for (std::string* text : template_members(pattern)) {
     const bool is_json = text == &pattern.inputs || text == &pattern.args;
-    Result<std::string> filled = fill_text(*text, parameters, index, is_json);
+    Result<std::string> filled = fill_text(*text, parameters, index, is_json, inserted);
     if (!filled) return std::unexpected(filled.error());
     *text = std::move(*filled);
   }

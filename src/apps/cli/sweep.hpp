@@ -20,7 +20,11 @@ using Parameters = std::vector<std::pair<std::string, std::string>>;
 /// Lists whose every combination is a task. The last one changes fastest.
 class Combinations {
  public:
-  /// Of rows that belong together; `invalid` if a name is taken.
+  /// Fails with `invalid` if a task could not have so many more parameters.
+  [[nodiscard]] Result<> check_room(std::size_t more) const;
+
+  /// Adds rows whose values belong together. Fails with `invalid` if a name is taken, or if there
+  /// are too many.
   [[nodiscard]] Result<> add(std::vector<std::string> names,
                              std::vector<std::vector<std::string>> rows);
 

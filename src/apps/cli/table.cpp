@@ -27,7 +27,10 @@ std::string Table::render(std::size_t width, bool colours) const {
     for (std::size_t i = 0; i < row.size(); ++i) {
       begins.push_back(line.size());
       line += row[i];
-      if (i + 1 < row.size()) line.append(widths[i] - width_of(row[i]) + 2, ' ');
+      if (i + 1 == row.size()) break;
+      // One very wide cell must not cost its width in every row that is cut anyway.
+      const std::size_t padding = widths[i] - width_of(row[i]) + 2;
+      line.append(width == 0 ? padding : std::min(padding, width), ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
     line = cut(line, width);
