@@ -7,6 +7,7 @@ import json
 from base64 import b64decode
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any, ClassVar
 
 from .checks.basics import entry
@@ -127,6 +128,10 @@ class Answer(Row):
         files: list[dict[str, Any]] = self.task.data["result"].get("files", [])
         return files
 
+    @cached_property
+    def _listed_by_path(self) -> dict[str, dict[str, Any]]:
+        return {file["path"]: file for file in self.listed_files}
+
     @property
     def files(self) -> Mapping[str, Content]:
         """These files by their paths, each fetched and compared with its hash when it is read.
@@ -157,7 +162,7 @@ class _Files(Mapping[str, bytes]):
     def __init__(self, answer: Answer, fetch: Callable[[Answer, str], bytes]) -> None:
         self._answer = answer
         self._fetch = fetch
-        self._paths = {file["path"]: None for file in answer.listed_files}
+        self._paths = answer._listed_by_path
 
     def __getitem__(self, path: str) -> bytes:
         if path not in self._paths:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import json
 from base64 import b64decode
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from .checks.basics import Json, described, entry
@@ -96,11 +96,12 @@ def _content_of(file: Json, sizes: Mapping[str, int]) -> Json:
     return described(file["text"].encode() if "text" in file else b64decode(file["base64"]))
 
 
-def lent(wanted: Json, written: Iterable[Json]) -> list[Json]:
-    """The files that an item of a submission's `files` takes from those that a task wrote."""
+def lent(wanted: Json, written: Mapping[str, Json]) -> list[Json]:
+    """The files that an item of a submission's `files` takes from those that a task wrote, which
+    are given by their paths."""
     if path := wanted.get("from_path"):
-        return [{**file, "path": wanted["path"]} for file in written if file["path"] == path]
-    return [{**file, "path": f"{wanted['path']}/{file['path']}"} for file in written]
+        return [{**written[path], "path": wanted["path"]}] if path in written else []
+    return [{**file, "path": f"{wanted['path']}/{path}"} for path, file in written.items()]
 
 
 def reported(task: Json, receipt: Json) -> Json:

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any
@@ -71,8 +72,11 @@ def _name_of(path: LocalPath) -> str:
 def _files_in(top: Path) -> list[Path]:
     """The files below a folder, also behind links. Warns of everything that it leaves out."""
     files: list[Path] = []
-    folders = [(top, [top.resolve()])]  # each with the real paths of the folders that led to it
-    for folder, way in folders:
+    # Each has the real paths of the folders whose links led to it.
+    folders: deque[tuple[Path, tuple[Path, ...]]] = deque([(top, ())])
+    found = 1
+    while folders:
+        folder, way = folders.popleft()
         for path in folder.iterdir():
             if path.is_file():
                 if path.name != RECORD:
@@ -80,12 +84,22 @@ def _files_in(top: Path) -> list[Path]:
             elif not path.is_dir():
                 what = "neither a file nor a folder" if path.exists() else "a broken link"
                 warn(f"{path} is not sent: it is {what}")
-            elif any(passed.is_relative_to(path.resolve()) for passed in way):
+            elif (onward := _way_into(path, way)) is None:
                 warn(f"{path} is not sent: it is a link to a folder that contains it")
             else:
-                folders.append((path, [*way, path.resolve()]))
-        if len(folders) > MAX_FOLDERS:
+                folders.append((path, onward))
+                found += 1
+        if found > MAX_FOLDERS:
             raise ValueError(f"{top} has more than {MAX_FOLDERS} folders, counting linked ones")
     if not files:
         warn(f"{top} is not sent: it has no files")
     return sorted(files)
+
+
+def _way_into(folder: Path, way: tuple[Path, ...]) -> tuple[Path, ...] | None:
+    """Extends `way` if the folder is a link. Returns None if following it would never end."""
+    if os.name != "nt" and not folder.is_symlink():  # A junction of Windows is no symbolic link.
+        return way
+    onward = (*way, folder.parent.resolve())
+    target = folder.resolve()
+    return None if any(passed.is_relative_to(target) for passed in onward) else onward

@@ -108,19 +108,19 @@ class ReceiptSource:
         asked["sources"] = [id for id in tasks if id in linked or await self._get(f"/tasks/{id}")]
         own = request.own_files(sizes)
         if own is not None and None not in written.values():
-            borrowed = (lent(file, written[file["from"]] or ()) for file in request.borrowed)
-            asked["files"] = sum(borrowed, own)
+            borrowed = (lent(file, written[file["from"]] or {}) for file in request.borrowed)
+            asked["files"] = own + [file for files in borrowed for file in files]
         return asked
 
-    async def _written(self, task_id: str, evidence: Json | None) -> list[Json] | None:
-        """The files that a task wrote, if they can be had and are those of its receipt."""
+    async def _written(self, task_id: str, evidence: Json | None) -> dict[str, Json] | None:
+        """The files that a task wrote, by path, if they can be had and are those of its receipt."""
         if evidence is None:
             return None
         task = await self._get(f"/tasks/{task_id}")
         with suppress(*MALFORMED):
             files: list[Json] = (task or {})["result"]["files"]
             if summary(files) == evidence["receipt"]["output_files"]:
-                return files
+                return {file["path"]: file for file in files}
         return None
 
     async def _get(self, path: str) -> Json | None:

@@ -6,11 +6,12 @@ from __future__ import annotations
 import functools
 import json
 import os
+import stat
 import uuid
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from hashlib import sha256
-from itertools import count
+from itertools import accumulate, count
 from pathlib import Path
 from typing import IO
 
@@ -31,6 +32,7 @@ class ResultFolder:
         self._written: set[str] = set()  # by this process
         self._is_cleaned = False
         self._has_warned = False
+        self._has_stale_lines = False  # in the record, of files that were removed
         self._read_record()
         self._write_record()
 
@@ -59,18 +61,23 @@ class ResultFolder:
         `inputs`. Then warns, once, of everything but the paths that were just `saved`."""
         if remove_earlier and not self._is_cleaned:
             self._is_cleaned = True
-            self._remove_earlier("", inputs)
+            self._remove_earlier(self._recorded, inputs)
+        if self._has_stale_lines:
+            self._write_record()
         if not self._has_warned and (others := self._leftovers(saved)):
             self._has_warned = True
             warn(f"{self._root} also holds files that are not from this task: {_named(others)}")
 
     def _make_parents(self, path: str) -> Path:
         names = _names_in(path)
-        for end in range(1, len(names)):
-            folder = self._root.joinpath(*names[:end])
+        for parent in accumulate(names[:-1], lambda above, name: f"{above}/{name}"):
+            # This runs for every folder of every file, and a Path costs time for each of its names.
+            if _ensure_folder(os.path.join(self._root, parent)):
+                continue
+            folder = self._root / parent
             if folder.is_symlink():
                 _set_aside(folder, "is a link")
-            elif self._is_unchanged("/".join(names[:end])):
+            elif self._is_unchanged(parent):
                 folder.unlink()
             elif folder.exists() and not folder.is_dir():
                 _set_aside(folder, "is not a folder")
@@ -82,7 +89,7 @@ class ResultFolder:
             _set_aside(place, "is a link")
         elif place.is_dir():
             # If other files remain, replacing it fails: a program must not move the user's folders.
-            self._remove_earlier(path + "/", ())
+            self._remove_earlier(self._files_below(place), ())
         elif place.exists() and not place.is_file():
             _set_aside(place, "is not a file")
         elif place.exists() and (found := _digest_of(place)) != digest:
@@ -91,22 +98,28 @@ class ResultFolder:
             elif found not in self._recorded[path]:
                 _set_aside(place, "was changed after an earlier run wrote it")
 
-    def _remove_earlier(self, prefix: str, inputs: Collection[str]) -> None:
-        removed = [
+    def _files_below(self, place: Path) -> Iterator[str]:
+        for folder, _, names in os.walk(place):
+            for name in names:
+                yield Path(folder, name).relative_to(self._root).as_posix()
+
+    def _remove_earlier(self, paths: Iterable[str], inputs: Collection[str]) -> None:
+        removed = sorted(
             path
-            for path in sorted(self._recorded.keys() - self._written)
-            if path.startswith(prefix)
+            for path in paths
+            if path in self._recorded
+            and path not in self._written
             and self._recorded[path].isdisjoint(inputs)
             and self._is_unchanged(path)
-        ]
+        )
         for path in removed:
             (self._root / path).unlink()
             del self._recorded[path]
             with suppress(OSError):  # It is not empty.
-                for folder in Path(path).parents[:-1]:
-                    (self._root / folder).rmdir()
+                for folder in _parents_of(path):
+                    os.rmdir(os.path.join(self._root, folder))
         if removed:
-            self._write_record()
+            self._has_stale_lines = True
             warn(f"{self._root}: removed results of an earlier run: {_named(removed)}")
 
     def _is_unchanged(self, path: str) -> bool:
@@ -117,10 +130,19 @@ class ResultFolder:
 
     def _leftovers(self, saved: Collection[str]) -> list[str]:
         """A folder without any of the saved files counts as one entry."""
-        folders = {Path(), *(folder for path in saved for folder in Path(path).parents)}
-        known = {Path(RECORD), *folders, *map(Path, saved)}
-        found = (folder / name for folder in folders for name in os.listdir(self._root / folder))
-        return sorted(path.as_posix() for path in found if path not in known)
+        folders = {""}
+        for path in saved:
+            for folder in _parents_of(path):
+                if folder in folders:
+                    break
+                folders.add(folder)
+        known = {RECORD, *folders, *saved}
+        found = (
+            f"{folder}/{name}" if folder else name
+            for folder in folders
+            for name in os.listdir(os.path.join(self._root, folder))
+        )
+        return sorted(path for path in found if path not in known)
 
     def _read_record(self) -> None:
         record = self._root / RECORD
@@ -140,6 +162,7 @@ class ResultFolder:
         if record.is_symlink() or (record.exists() and not record.is_file()):
             _set_aside(record, "is not a file")
         record.unlink(missing_ok=True)  # It may be a hard link.
+        self._has_stale_lines = False
         if self._recorded:
             with record.open("xb") as out:
                 for path, digests in self._recorded.items():
@@ -174,6 +197,23 @@ def _names_in(path: str) -> list[str]:
     if any(name in ("", ".", "..") or "\0" in name or Path(name).name != name for name in names):
         raise ValueError(f"{path!r} leaves its folder")
     return names
+
+
+def _parents_of(path: str) -> Iterator[str]:
+    """Yields the folders on a relative path, the innermost first."""
+    while path := path.rpartition("/")[0]:
+        yield path
+
+
+def _ensure_folder(path: str) -> bool:
+    """Creates a folder if nothing has its name. Returns False if something else is in the way."""
+    try:
+        return stat.S_ISDIR(os.lstat(path).st_mode)
+    except FileNotFoundError:
+        with suppress(FileExistsError):
+            os.mkdir(path)
+            return True
+    return False
 
 
 def _set_aside(place: Path, why: str) -> None:

@@ -7,7 +7,7 @@ import json
 import os
 import ssl
 from base64 import b64encode
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Union
 
@@ -20,6 +20,7 @@ Input = Union[None, bytes, str, "os.PathLike[str]", IO[bytes], IO[str]]
 Prepared = tuple[dict[str, Any], Input]  # a submission, and its input apart
 
 DEFAULT_SERVER = "http://127.0.0.1:8080"
+BATCH_BYTES = 8 * 1024 * 1024  # A request ends with the line that reaches this size.
 INLINE_BYTES = 64 * 1024  # what is larger becomes a blob
 
 VERIFY: dict[str, dict[str, Any]] = {
@@ -150,6 +151,16 @@ def with_input(body: dict[str, Any], content: bytes) -> dict[str, Any]:
     return {**body, "input": b64encode(content).decode()} if content else body
 
 
-def lines(bodies: Sequence[dict[str, Any]]) -> bytes:
-    """Encodes a batch as NDJSON."""
-    return b"".join(json.dumps(body).encode() + b"\n" for body in bodies)
+def batches(bodies: Iterable[dict[str, Any]]) -> Iterator[list[bytes]]:
+    """Encodes submissions as lines of NDJSON, and groups them into requests of a bounded size.
+    Every line repeats the options, so all of them together can be huge."""
+    lines: list[bytes] = []
+    size = 0
+    for body in bodies:
+        lines.append(json.dumps(body).encode() + b"\n")
+        size += len(lines[-1])
+        if size >= BATCH_BYTES:
+            yield lines
+            lines, size = [], 0
+    if lines:
+        yield lines

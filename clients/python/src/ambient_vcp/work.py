@@ -37,7 +37,7 @@ from .submission import (
     Input,
     Prepared,
     Program,
-    lines,
+    batches,
     read_input,
     read_program,
     with_input,
@@ -213,29 +213,43 @@ class Work:
         self, ready: list[Ready], read: Callable[[TaskInfo], T]
     ) -> list[AsyncTask[T]]:
         tasks = []
-        with self.waiting.making() as connection:
-            outcomes = await self.post([body for body, _ in ready])
-            for outcome, (_, request) in zip(outcomes, ready, strict=False):
-                if "task_id" in outcome:
-                    tasks.append(self.waiting.add(outcome["task_id"], read, connection))
-                    tasks[-1]._request = request
-        problems = [outcome["problem"] for outcome in outcomes if "problem" in outcome]
-        if problems:
+        requests = (request for _, request in ready)
+        try:
+            for lines in batches(body for body, _ in ready):
+                with self.waiting.making() as connection:
+                    outcomes = await self._post_lines(lines)
+                    for outcome, request in zip(outcomes, requests, strict=False):
+                        if "task_id" in outcome:
+                            tasks.append(self.waiting.add(outcome["task_id"], read, connection))
+                            tasks[-1]._request = request
+                for outcome in outcomes:
+                    if "problem" in outcome:
+                        raise ApiError(outcome["problem"])
+        except Exception:
             await self.cancel(tasks)
-            raise ApiError(problems[0])
+            raise
         return tasks
 
     async def post(self, bodies: list[dict[str, Any]]) -> list[dict[str, Any]]:
-        """Posts submissions, and returns the outcome of each."""
+        """Posts submissions, and returns the outcome of each. Those after a problem may be left
+        out."""
+        outcomes: list[dict[str, Any]] = []
+        for lines in batches(bodies):
+            outcomes += await self._post_lines(lines)
+            if any("problem" in outcome for outcome in outcomes):
+                break
+        return outcomes
+
+    async def _post_lines(self, lines: list[bytes]) -> list[dict[str, Any]]:
         headers = {"Content-Type": "application/x-ndjson", **once()}
-        content = lines(bodies)
+        content = b"".join(lines)
         for pause in (*SOON, *LATER, None):
             answer = await self._api.request(
                 "POST", "/tasks/batch", content=content, headers=headers, timeout=300
             )
             outcomes = [json.loads(line) for line in answer.text.splitlines()]
-            if len(outcomes) != len(bodies) and not any("problem" in each for each in outcomes):
-                raise MeshError(f"{len(bodies)} tasks were sent, but {len(outcomes)} confirmed")
+            if len(outcomes) != len(lines) and not any("problem" in each for each in outcomes):
+                raise MeshError(f"{len(lines)} tasks were sent, but {len(outcomes)} confirmed")
             busy = [each for each in outcomes if each.get("problem", {}).get("status") in BUSY]
             if pause is None or not busy:
                 break
