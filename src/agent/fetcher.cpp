@@ -40,7 +40,13 @@ Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, Ledger& ledger
 
 /// What the lease still lacks, if anything.
 std::optional<Digest> Fetcher::attach_what_is_here(Held& held) {
-  for (const Digest& id : held.lease.contents()) {
+  // This is called after each download, so it must not look at thousands of contents every time.
+  if (held.lacking.empty()) {
+    held.lacking = held.lease.contents();
+    std::ranges::reverse(held.lacking);
+  }
+  for (; !held.lacking.empty(); held.lacking.pop_back()) {
+    const Digest& id = held.lacking.back();
     auto& file = held.files[id];
     if (!file) file = cache_.find(id);
     if (!file) return id;

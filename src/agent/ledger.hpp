@@ -29,6 +29,7 @@ struct Held {
 
   Lease lease;
   std::unordered_map<Digest, std::shared_ptr<const CachedFile>> files;  ///< what it refers to
+  std::vector<Digest> lacking;  ///< what is not in `files` yet, the next to fetch last
   std::stop_source stop;
   LiveLog log;  ///< so far
 

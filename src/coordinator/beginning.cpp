@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <new>
 #include <optional>
 #include <span>
 #include <utility>
@@ -46,15 +47,21 @@ class Borrowing {
   }
 
   /// `not_found` if a file is not there, `invalid` if a task cannot have all of them.
-  Result<> add_borrowed(const mesh::TaskSpec& spec, const SetRegistry& sets) {
+  Result<> add_borrowed(const mesh::TaskSpec& spec, const SetRegistry& sets) try {
     if (!spec.borrowed) return {};
-    for (const BorrowedFiles& wanted : *spec.borrowed) {
-      const bool is_set = sets.find({wanted.from.bytes}) != nullptr;
-      const Result<> added = is_set ? add_set(wanted) : add_of_task(wanted);
+    // Each task or set is read once, because a record can list thousands of files.
+    std::map<mesh::WorkId, Wanted> by_lender;
+    for (const BorrowedFiles& wanted : *spec.borrowed) by_lender[wanted.from].push_back(&wanted);
+    for (const auto& [id, wanted] : by_lender) {
+      const bool is_set = sets.find({id.bytes}) != nullptr;
+      const Result<> added = is_set ? add_set(id, wanted) : add_task(id, wanted);
       if (!added) return added;
     }
     std::ranges::sort(files_.list, {}, &TaskFile::path);
     return keep_small();
+  } catch (const std::bad_alloc&) {
+    // Without an error nothing would try again, and the task would stay pending.
+    return fail(Code::unavailable, "out of memory");
   }
 
   [[nodiscard]] const TaskFiles& files() const { return files_; }
@@ -72,38 +79,53 @@ class Borrowing {
   }
 
  private:
-  Result<> add_of_task(const BorrowedFiles& wanted) {
-    const auto lender = lender_ && lender_->id.bytes == wanted.from.bytes
-                            ? Result<TaskPtr>(lender_)
-                            : tasks_.find({wanted.from.bytes});
-    if (!lender) return std::unexpected(lender.error());
-    lender_ = *lender;
-    if (lender_ && lender_->next && !lender_->spec->keep_state) {
-      return fail(Code::not_found, "task " + wanted.from.to_string() +
+  using Wanted = std::vector<const BorrowedFiles*>;
+
+  Result<> add_task(const mesh::WorkId& id, const Wanted& wanted) {
+    const Result<TaskPtr> found = tasks_.find({id.bytes});
+    if (!found) return std::unexpected(found.error());
+    const TaskPtr& lender = *found;
+    if (lender && lender->next && !lender->spec->keep_state) {
+      return fail(Code::not_found, "task " + id.to_string() +
                                        " was continued; its files are those of the run " +
-                                       lender_->spec->set->set.to_string());
+                                       lender->spec->set->set.to_string());
     }
-    if (lender_) add_source(*lender_);
-    if (wanted.from_path.empty()) return add_all(*lender, wanted.path);
-    const TaskFile* const file = *lender ? (*lender)->written_file(wanted.from_path) : nullptr;
-    if (file != nullptr) return add_file(**lender, *file, wanted.path);
+    if (lender) add_source(*lender);
+    for (const BorrowedFiles* const files : wanted) {
+      if (const Result<> added = add_of_task(lender, *files); !added) return added;
+    }
+    return {};
+  }
+
+  Result<> add_of_task(const TaskPtr& lender, const BorrowedFiles& wanted) {
+    if (wanted.from_path.empty()) return add_all(lender, wanted.path);
+    const TaskFile* const file = lender ? lender->written_file(wanted.from_path) : nullptr;
+    if (file != nullptr) return add_file(*lender, *file, wanted.path);
     return fail(Code::not_found, "task " + wanted.from.to_string() + " left no file " +
                                      json::quote(wanted.from_path));
   }
 
-  Result<> add_set(const BorrowedFiles& wanted) {
+  Result<> add_set(const mesh::WorkId& id, const Wanted& wanted) {
     for (std::optional<std::uint32_t> next = 0; next;) {
-      const auto page = tasks_.list_set({wanted.from.bytes}, *next, {}, kPage);
+      const auto page = tasks_.list_set({id.bytes}, *next, {}, kPage);
       if (!page) return std::unexpected(page.error());
       for (const TaskPtr& task : page->tasks) {
-        if (task->next) continue;  // the next segment has its files
-        add_source(*task);
-        const bool is_run = task->spec->segments.has_value();
-        const std::string folder =
-            is_run ? wanted.path : wanted.path + "/" + std::to_string(task->spec->set->index);
-        if (const Result<> added = add_all(task, folder); !added) return added;
+        if (const Result<> added = add_of_set(task, wanted); !added) return added;
       }
       next = page->next;
+    }
+    return {};
+  }
+
+  Result<> add_of_set(const TaskPtr& task, const Wanted& wanted) {
+    if (task->next) return {};  // the next segment has its files
+    add_source(*task);
+    const mesh::TaskResult* const result = task->result();
+    if (result == nullptr || !result->written || result->written->files.list.empty()) return {};
+    const bool is_run = task->spec->segments.has_value();
+    const std::string below = is_run ? "" : "/" + std::to_string(task->spec->set->index);
+    for (const BorrowedFiles* const files : wanted) {
+      if (const Result<> added = add_all(task, files->path + below); !added) return added;
     }
     return {};
   }
@@ -202,7 +224,6 @@ class Borrowing {
   TaskFiles files_;
   std::size_t known_ = 0;  // contents that the task had already; the next has the small files
   std::vector<Contents::Pin> pins_;
-  TaskPtr lender_;                                   // the last one
   std::map<TaskId, std::optional<Digest>> sources_;  // with their receipts
   std::uint64_t sources_omitted_ = 0;
 };

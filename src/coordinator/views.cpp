@@ -21,6 +21,21 @@ constexpr std::size_t kMaxLooks = 10'000;
 /// Bytes of records that one call may read from the store.
 constexpr std::size_t kMaxRead = 16 << 20;
 
+/// Estimates the size of a task's record from the parts that can take megabytes.
+std::size_t record_bytes(const Task& task) {
+  std::size_t bytes = 0;
+  const auto add = [&bytes](const auto& files) {
+    for (const auto& file : files) bytes += sizeof file + file.path.size();
+  };
+  if (task.spec->files) add(task.spec->files->list);
+  if (task.spec->borrowed) add(*task.spec->borrowed);
+  for (const mesh::Answer& answer : task.answers) {
+    bytes += answer.result->log.size();
+    if (answer.result->written) add(answer.result->written->files.list);
+  }
+  return bytes;
+}
+
 class Stopwatch {
  public:
   [[nodiscard]] double seconds() const {
@@ -201,10 +216,12 @@ Result<SetPage> TaskStore::list_set(const mesh::SetId& set, std::uint32_t first,
   if (!scanned) return std::unexpected(scanned.error());
   SetPage page;
   std::uint32_t index = first;
+  std::size_t read = 0;
   for (const TaskId& id : ids) {
-    if (page.tasks.size() == limit) break;
+    if (page.tasks.size() == limit || read > kMaxRead) break;
     const Result<TaskPtr> task = find(id);
     if (!task) return std::unexpected(task.error());
+    if (*task) read += record_bytes(**task);
     if (*task && (!status || (*task)->status == *status)) page.tasks.push_back(*task);
     ++index;
   }

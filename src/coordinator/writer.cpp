@@ -2,6 +2,7 @@
 #include "vcp/coordinator/writer.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
 #include "reuse.hpp"
 #include "stored.hpp"
@@ -105,9 +106,10 @@ namespace {
 /// Whether what a task comes after is there, as far as the core does not know any more.
 Result<> check_ended(const TaskStore& tasks, const mesh::Core& core, const mesh::TaskSpec& spec) {
   const mesh::After& after = *spec.after;
+  std::unordered_set<TaskId> checked;  // Reading a record again can cost megabytes.
   for (std::size_t i = 0; i < after.work.size(); ++i) {
     const TaskId id{after.work[i].bytes};
-    if (core.find_set({id.bytes}) || core.find_task(id)) continue;
+    if (core.find_set({id.bytes}) || core.find_task(id) || !checked.insert(id).second) continue;
     const Result<TaskPtr> task = tasks.find(id);
     if (!task) return std::unexpected(task.error());
     const std::string pointer = "/after/" + std::to_string(i);

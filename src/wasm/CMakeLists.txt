@@ -28,6 +28,7 @@ vcp_module(
           throws.cpp
           ticker.cpp
           trap.cpp
+          tree_node.cpp
           wasi.cpp
           wasi_descriptors.cpp
           wasi_directories.cpp

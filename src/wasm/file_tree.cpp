@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -45,81 +46,85 @@ bool is_within(const TreeNodePtr& node, const TreeNodePtr& directory) {
   return false;
 }
 
-/// Calls `visit` with each node below a directory and its path from there. Without recursion: how
-/// deep a program nests directories is bounded by their number alone.
+/// Calls `visit` with each regular file below a directory and its path from there. A program can
+/// nest directories 20,000 deep, so this neither recurses nor copies paths.
 template <class Visit>
-void walk(const TreeNodePtr& from, const Visit& visit) {
-  std::vector<std::pair<std::string, TreeNodePtr>> left{{"", from}};
-  while (!left.empty()) {
-    const auto [path, directory] = std::move(left.back());
-    left.pop_back();
-    for (const auto& [name, node] : directory->entries) {
-      std::string below = path.empty() ? name : path + "/" + name;
-      if (node->is(FileType::directory)) left.emplace_back(below, node);
-      visit(std::move(below), node);
+void for_each_file(const TreeNode& from, const Visit& visit) {
+  struct Pending {
+    std::size_t offset;  ///< of its name in the path
+    std::string_view name;
+    const TreeNodePtr* node;
+  };
+  std::vector<Pending> left;
+  std::string path;
+  const auto enter = [&](const TreeNode& directory) {
+    const std::size_t offset = path.size();
+    for (const auto& [name, node] : directory.entries | std::views::reverse) {
+      left.push_back({offset, name, &node});
     }
+    for (const GivenLeaf& file : directory.below.files | std::views::reverse) {
+      left.push_back({offset, file.path.substr(directory.below.offset), &file.node});
+    }
+  };
+  for (enter(from); !left.empty();) {
+    const Pending next = left.back();
+    left.pop_back();
+    path.resize(next.offset);
+    path += next.name;
+    const TreeNodePtr& node = *next.node;
+    if (node->is(FileType::regular)) visit(path, node);
+    path += '/';
+    enter(*node);
   }
 }
 
+/// Returns whether another of the sorted files needs a directory where this one is.
+bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
+  const std::string prefix = std::string(file.path) + '/';
+  const auto next =
+      std::ranges::lower_bound(sorted, std::string_view(prefix), {}, &InputFile::path);
+  return next != sorted.end() && next->path.starts_with(prefix);
+}
+
 }  // namespace
-
-std::uint64_t TreeNode::size() const {
-  if (stored) return stored->size();
-  return is(FileType::link) ? target.size() : given.size();
-}
-
-wasi::FileState TreeNode::state() const {
-  constexpr std::uint64_t kDevice = 2;  // files of the machine are on 1, the streams on 0
-  return {.device = kDevice,
-          .inode = inode,
-          .type = std::to_underlying(type),
-          .links = links,
-          .size = size(),
-          .accessed = accessed,
-          .modified = modified,
-          .changed = changed};
-}
-
-Result<std::size_t> TreeNode::read(std::uint64_t offset, std::span<char> out) const {
-  if (stored) return stored->read(offset, out);
-  return offset < given.size() ? given.copy(out.data(), out.size(), offset) : 0;
-}
 
 FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
                    std::shared_ptr<Storage> storage)
     : storage_(std::move(storage)),
       most_bytes_(output ? output->bytes : 0),
-      root_(std::make_shared<TreeNode>()),
       now_(ProgramClock::kRealtimeStartNs) {
-  root_->type = FileType::directory;
-  root_->inode = ++inodes_;
-  root_->accessed = root_->modified = root_->changed = now_;
-  const auto enter = [this](const TreeNodePtr& directory, std::string_view name) {
-    const auto known = directory->entries.find(name);
-    if (known == directory->entries.end()) return add(directory, name, FileType::directory);
-    if (known->second->is(FileType::directory)) return known->second;
-    directory->entries.erase(known);  // a file cannot stand where others need a directory
-    return add(directory, name, FileType::directory);
-  };
-  // In the order of paths, so that numbers do not depend on how the files were listed.
-  std::vector<InputFile> sorted(files.begin(), files.end());
-  std::ranges::sort(sorted, {}, &InputFile::path);
-  for (const InputFile& file : sorted) {
-    TreeNodePtr directory = root_;
-    std::string_view path = file.path;
-    for (std::size_t end = path.find('/'); end != std::string_view::npos; end = path.find('/')) {
-      directory = enter(directory, path.substr(0, end));
-      path.remove_prefix(end + 1);
-    }
-    add(directory, path, FileType::regular)->given = file.bytes;
-  }
+  root_ = make_node(FileType::directory, ++inodes_, now_);
+  root_->writable = output && output->path.empty();
+  number_given({files.begin(), files.end()});
+  root_->below = {.files = given_};
+  expand(root_);
   if (!output) return;
-  output_ = output->path.empty() ? root_ : enter(root_, output->path);
+
+  output_ = output->path.empty() ? root_ : find_entry(root_, output->path);
+  if (output_ == nullptr || !output_->is(FileType::directory)) {
+    root_->entries.erase(output->path);
+    output_ = add(root_, output->path, FileType::directory);
+  }
   output_->writable = true;
-  walk(output_, [](const std::string&, const TreeNodePtr& node) {
-    node->writable = node->is(FileType::directory);
-  });
   most_names_ = names_ + kMaxNewNames;
+}
+
+/// Numbers files and their directories in the order of paths, so that the numbers do not depend on
+/// how the files were listed. Programs see them, so they must be the same in every release.
+void FileTree::number_given(std::vector<InputFile> files) {
+  std::ranges::sort(files, {}, &InputFile::path);
+  std::string_view previous;
+  for (const InputFile& file : files) {
+    const auto own = std::ranges::mismatch(file.path, previous).in1;
+    const auto new_names = static_cast<std::size_t>(std::count(own, file.path.end(), '/') + 1);
+    const auto depth = static_cast<std::uint64_t>(std::ranges::count(file.path, '/') + 1);
+    inodes_ += new_names;
+    names_ += new_names;
+    if (std::exchange(previous, file.path) == file.path || is_displaced(file, files)) continue;
+    TreeNodePtr node = make_node(FileType::regular, inodes_, now_);
+    node->given = file.bytes;
+    given_.push_back({.path = file.path, .inode_base = inodes_ - depth, .node = std::move(node)});
+  }
 }
 
 FileTree::~FileTree() {
@@ -156,8 +161,7 @@ FileTree::Found<FileTree::Place> FileTree::find(const TreeNodePtr& from, std::st
 
     if (const Errno flaw = check_name(name); flaw != Errno::success) return std::unexpected(flaw);
     const TreeNodePtr& directory = trail.back();
-    const auto entry = directory->entries.find(name);
-    TreeNodePtr node = entry == directory->entries.end() ? nullptr : entry->second;
+    TreeNodePtr node = find_entry(directory, name);
     const bool follows =
         !last || last_link == LastLink::follow || (slash && last_link == LastLink::keep);
     if (node && node->is(FileType::link) && follows) {
@@ -176,10 +180,7 @@ FileTree::Found<FileTree::Place> FileTree::find(const TreeNodePtr& from, std::st
 }
 
 TreeNodePtr FileTree::add(const TreeNodePtr& directory, std::string_view name, FileType type) {
-  auto node = std::make_shared<TreeNode>();
-  node->type = type;
-  node->inode = ++inodes_;
-  node->accessed = node->modified = node->changed = now_;
+  TreeNodePtr node = make_node(type, ++inodes_, now_);
   if (type == FileType::directory) node->parent = directory;
   directory->entries.emplace(name, node);
   ++names_;
@@ -240,7 +241,7 @@ Errno FileTree::remove(const Place& place, bool directory) {
   if (place.node->is(FileType::directory) != directory) {
     return directory ? Errno::not_a_directory : Errno::is_a_directory;
   }
-  if (!place.node->entries.empty()) return Errno::not_empty;
+  if (place.node->has_entries()) return Errno::not_empty;
   --place.node->links;
   --names_;
   place.node->changed = now_;
@@ -273,17 +274,16 @@ Result<> FileTree::resize(TreeNode& file, std::uint64_t size) {
 
 std::string FileTree::path_of(const TreeNode& node) const {
   std::string found;
-  walk(root_, [&](std::string path, const TreeNodePtr& each) {
-    if (each.get() == &node && found.empty()) found = std::move(path);
+  for_each_file(*root_, [&](const std::string& path, const TreeNodePtr& each) {
+    if (each.get() == &node && found.empty()) found = path;
   });
   return found.empty() ? "a file that it removed" : "/" + found;
 }
 
 Result<> FileTree::take_over() {
   std::vector<TreeNodePtr> given;
-  walk(output_, [&given](const std::string&, const TreeNodePtr& node) {
-    if (node->is(FileType::regular)) given.push_back(node);
-  });
+  for_each_file(*output_,
+                [&given](const std::string&, const TreeNodePtr& node) { given.push_back(node); });
   for (const TreeNodePtr& node : given) {
     const std::string_view content = std::exchange(node->given, {});
     node->stored = std::make_shared<StoredFile>(storage_);
@@ -296,18 +296,21 @@ Result<> FileTree::take_over() {
 Result<OutputFiles> FileTree::written() const {
   std::vector<OutputFiles::File> files;
   if (output_ == nullptr) return OutputFiles({});
-  walk(output_, [&](std::string path, const TreeNodePtr& node) {
-    if (node->stored) files.push_back({std::move(path), node->stored});
+  std::size_t count = 0;
+  std::string_view flaw;
+  for_each_file(*output_, [&](const std::string& path, const TreeNodePtr& node) {
+    if (!node->stored) return;
+    ++count;
+    // A path that is too long can have megabytes, so it is not copied.
+    if (flaw.empty()) flaw = path_flaw(path);
+    if (flaw.empty()) files.push_back({path, node->stored});
   });
-  if (files.size() > kMaxTaskFiles) {
-    return fail(Code::too_large, fmt::format("it left {} files, which is more than {}",
-                                             files.size(), kMaxTaskFiles));
+  if (count > kMaxTaskFiles) {
+    return fail(Code::too_large,
+                fmt::format("it left {} files, which is more than {}", count, kMaxTaskFiles));
   }
-  for (const OutputFiles::File& file : files) {
-    if (const std::string_view flaw = path_flaw(file.path); !flaw.empty()) {
-      return fail(Code::too_large, fmt::format("it left a file whose path {}", flaw));
-    }
-  }
+  if (!flaw.empty())
+    return fail(Code::too_large, fmt::format("it left a file whose path {}", flaw));
   std::ranges::sort(files, {}, &OutputFiles::File::path);
   return OutputFiles(std::move(files));
 }

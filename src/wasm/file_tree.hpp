@@ -4,44 +4,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "storage.hpp"
+#include "tree_node.hpp"
 #include "vcp/wasm/files.hpp"
 #include "wasi_types.hpp"
 
 namespace vcp::wasm {
-
-/// A file, directory or link of a FileTree. It lives as long as it has a name or is open.
-struct TreeNode {
-  wasi::FileType type = wasi::FileType::regular;
-  bool writable = false;
-  std::uint64_t inode = 0;
-  std::uint64_t links = 1;  ///< its names
-  std::uint64_t accessed = 0;
-  std::uint64_t modified = 0;
-  std::uint64_t changed = 0;
-
-  std::map<std::string, std::shared_ptr<TreeNode>, std::less<>> entries = {};  ///< of a directory
-  std::weak_ptr<TreeNode> parent = {};                                         ///< of a directory
-  std::string target = {};                                                     ///< of a link
-  std::string_view given = {};              ///< the content of a file that was there at first
-  std::shared_ptr<StoredFile> stored = {};  ///< that of a file that the program made
-
-  [[nodiscard]] bool is(wasi::FileType wanted) const { return type == wanted; }
-  [[nodiscard]] std::uint64_t size() const;
-  [[nodiscard]] wasi::FileState state() const;
-
-  /// Fills `out` from `offset`; fewer bytes at the end of the file. Errors are the disk's.
-  [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<char> out) const;
-};
-
-using TreeNodePtr = std::shared_ptr<TreeNode>;
 
 /// The files of a command: those that it was given, and one directory that it may change. Only
 /// contents are on this machine's disk; names, numbers, order and times are ours, so that they are
@@ -110,6 +85,7 @@ class FileTree {
   [[nodiscard]] Result<OutputFiles> written() const;
 
  private:
+  void number_given(std::vector<InputFile> files);
   TreeNodePtr add(const TreeNodePtr& directory, std::string_view name, wasi::FileType type);
   [[nodiscard]] Result<> may_grow(const TreeNode& file, std::uint64_t size) const;
   [[nodiscard]] std::string path_of(const TreeNode& node) const;
@@ -117,6 +93,7 @@ class FileTree {
 
   std::shared_ptr<Storage> storage_;
   std::uint64_t most_bytes_;
+  std::vector<GivenLeaf> given_;  // sorted by path; directories refer to parts of it
   TreeNodePtr root_;
   TreeNodePtr output_;  // null if nothing may be written
   std::uint64_t now_;

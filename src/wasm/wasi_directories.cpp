@@ -140,12 +140,11 @@ Errno read_entries(Call& call, const Descriptor& directory, Entries& entries) {
 }
 
 Errno read_entries(Call& call, const TreeNodePtr& directory, Entries& entries) {
-  const TreeNodePtr parent = directory->parent.lock();
   Errno error = entries.add({".", directory->inode, FileType::directory});
   if (error == Errno::success) {
-    error = entries.add({"..", (parent ? parent : directory)->inode, FileType::directory});
+    error = entries.add({"..", directory->inode_above(), FileType::directory});
   }
-  for (const auto& [name, node] : directory->entries) {
+  for (const auto& [name, node] : list_entries(*directory)) {
     if (error != Errno::success || call.stopped()) break;
     error = entries.add({name, node->inode, node->type});
   }

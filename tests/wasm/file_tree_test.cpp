@@ -8,8 +8,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -105,6 +108,76 @@ class FileTreeOfOutput : public DataDirectory {
     });
   }
 };
+
+/// Numbers every file and directory when the sorted paths first name it.
+std::map<std::string, std::uint64_t> expected_inodes(const std::set<std::string>& files) {
+  std::map<std::string, std::uint64_t> inodes{{".", 1}};
+  for (const std::string& path : files) {
+    for (std::size_t end = 0; end != std::string::npos;) {
+      end = path.find('/', end + 1);
+      inodes.try_emplace("./" + path.substr(0, end), inodes.size() + 1);
+    }
+  }
+  return inodes;
+}
+
+/// Lists all that is below a directory, and checks that each name is found as it is listed.
+void list_inodes(const TreeNodePtr& directory, const std::string& path,
+                 std::map<std::string, std::uint64_t>& inodes) {
+  inodes[path] = directory->inode;
+  for (const auto& [name, listed] : list_entries(*directory)) {
+    const TreeNodePtr node = find_entry(directory, name);
+    ASSERT_NE(node, nullptr);
+    EXPECT_EQ(node->inode, listed->inode);
+    if (node->is(FileType::directory)) {
+      EXPECT_EQ(node->inode_above(), directory->inode);
+    }
+    EXPECT_EQ(find_entry(directory, name + "!"), nullptr);
+    list_inodes(node, path + "/" + name, inodes);
+  }
+}
+
+TEST_F(FileTreeOfOutput, NumbersGivenFilesInTheOrderOfTheirPaths) {
+  // Some sort before the slash and some after it.
+  constexpr std::array<std::string_view, 4> kNames{"a", "a.b", "a0", "b"};
+  SeededRandom random(3);
+  std::set<std::string> paths;
+  while (paths.size() < 200) {
+    std::string path;
+    for (std::uint64_t left = random.below(5); left > 0; --left) {
+      path.append(kNames[random.below(kNames.size())]).append("/");
+    }
+    paths.insert(path.append(kNames[random.below(kNames.size())]).append(".txt"));
+  }
+  std::vector<InputFile> files;
+  files.reserve(paths.size());
+  for (const std::string& path : paths) files.push_back({.path = path, .bytes = path});
+  std::ranges::reverse(files);
+  const FileTree given(files, OutputDirectory{.path = "a0", .storage = outside, .bytes = 1},
+                       Storage::create(outside).value());
+  std::map<std::string, std::uint64_t> inodes;
+  list_inodes(given.root(), ".", inodes);
+  EXPECT_EQ(inodes, expected_inodes(paths));
+}
+
+TEST_F(FileTreeOfOutput, GivenStateCanBeChangedAndFreesItsBytes) {
+  const std::vector<InputFile> files{{.path = "state/a/b/c", .bytes = "123"},
+                                     {.path = "state/d/e", .bytes = "4"}};
+  FileTree state(files, OutputDirectory{.path = "state", .storage = outside, .bytes = 4},
+                 Storage::create(outside).value());
+  ASSERT_TRUE(state.take_over());
+  const auto place = [&state](std::string_view path) {
+    return FileTree::find(state.root(), path, FileTree::LastLink::change).value();
+  };
+  EXPECT_EQ(state.remove(place("state/d"), true), Errno::not_empty);
+  EXPECT_EQ(state.rename(place("state/d"), place("state/moved")), Errno::success);
+  EXPECT_EQ(state.remove(place("state/a/b/c"), false), Errno::success);
+  EXPECT_TRUE(state.write(*place("state/moved/e").node, 1, "567"));
+  const OutputFiles left = state.written().value();
+  ASSERT_EQ(left.count(), 1U);
+  EXPECT_EQ(left.path(0), "moved/e");
+  EXPECT_EQ(left.size(0), 4U);
+}
 
 TEST_F(FileTreeOfOutput, ChangesAndFindsNamesAsLinuxDoes) {
   const Model model(data);

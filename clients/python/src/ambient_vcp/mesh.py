@@ -271,7 +271,7 @@ class AsyncMesh:
         """One of the files that the program left below `/out`. Raises ReceiptError if it does not
         have the hash that the answer lists."""
         content = (await self.request("GET", _path_of(answer, path))).content
-        listed = next((file for file in answer.listed_files if file["path"] == path), None)
+        listed = answer._listed_by_path.get(path)
         answer._check_file(listed, {"path": path, **described(content)})
         return content
 
