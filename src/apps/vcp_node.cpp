@@ -31,6 +31,8 @@
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/compiler.hpp"
 #include "vcp/wasm/engine.hpp"
+#include "vcp/wasm/process_limits.hpp"
+#include "vcp/wasm/self_test.hpp"
 
 namespace {
 
@@ -72,6 +74,10 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
   auto data = node::training_data(settings);
   if (!data) return std::unexpected(data.error());
 
+  options.memory_mb =
+      vcp::wasm::memory_for_tasks_mb(options.memory_mb, options.registration.threads);
+  options.registration.capabilities.memory_gb = static_cast<double>(options.memory_mb) / 1024;
+
   auto engine = vcp::wasm::Engine::create();
   if (!engine) return std::unexpected(engine.error());
   options.registration.engine = engine->name();
@@ -84,6 +90,9 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
                                      {.cpu = std::chrono::seconds(settings.max_compile_sec)});
   auto modules = vcp::wasm::ModuleCache::open(*engine, compiler, cache_options);
   if (!modules) return std::unexpected(modules.error());
+  const vcp::wasm::SandboxUse use{.threads = options.registration.threads,
+                                  .directories = data->directories};
+  if (auto tested = vcp::wasm::test_sandbox(*engine, compiler, use); !tested) return tested;
 
   asio::io_context io(1);
   vcp::SystemClock clock;
@@ -124,7 +133,7 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
 }
 
 int report(const vcp::Error& error, int status) {
-  vcp::systemd::print_error("vcp-node: " + error.message);
+  vcp::systemd::print_error("vcp-node: " + vcp::wasm::with_limits_named(error.message));
   if (error.fields.size() < 2) return status;  // the message has named the only one
   for (const auto& [pointer, detail] : error.fields) {
     vcp::systemd::print_error("  " + pointer + ": " + detail);
@@ -153,6 +162,7 @@ int main(int argc, char** argv) {
     return printed ? 0 : report(printed.error(), 1);
   }
   std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may end before this program does
+  std::signal(SIGHUP, SIG_IGN);   // until node::serve logs it
   vcp::agent::Machine machine(settings.sensors);
   auto options = outcome ? node::to_options(settings, machine)
                          : Result<vcp::agent::AgentOptions>(std::unexpected(outcome.error()));

@@ -21,9 +21,13 @@ vcp_module(
           inspect.cpp
           linear_memory.cpp
           module_info.cpp
+          process_limits.cpp
+          process_setup.cpp
           run.cpp
           scalar.cpp
+          self_test.cpp
           session.cpp
+          stack.cpp
           storage.cpp
           throws.cpp
           ticker.cpp

@@ -53,7 +53,7 @@ void Call::stop(Status status, std::string detail) {
 
 void Call::check_time() {
   if (memory.host_failed) {
-    stop(Status::host_failure, "this machine has no memory to give, though the limit allows it");
+    stop(Status::host_failure, {});  // Run::finish adds the detail.
   } else if (memory.over_exceptions) {
     stop(Status::out_of_memory, {});
   } else if (invocation.stop.stop_requested()) {

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "child_process.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <spawn.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "descriptor.hpp"
@@ -23,43 +22,11 @@ namespace vcp::wasm {
 namespace {
 
 constexpr std::size_t kMessageBytes = 2'000;
+constexpr std::size_t kReceiveBytes = std::size_t{64} << 10;
 
 std::unexpected<Error> unavailable(std::string_view what, int error) {
   return fail(Code::unavailable,
               fmt::format("{}: {}", what, std::generic_category().message(error)));
-}
-
-bool write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return lseek(fd, 0, SEEK_SET) == 0;
-}
-
-std::string read_file(int fd) {
-  struct stat status{};
-  if (fstat(fd, &status) != 0) return {};
-  std::string bytes(static_cast<std::size_t>(status.st_size), '\0');
-  std::size_t done = 0;
-  while (done < bytes.size()) {
-    const ssize_t count =
-        pread(fd, bytes.data() + done, bytes.size() - done, static_cast<off_t>(done));
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) break;
-    done += static_cast<std::size_t>(count);
-  }
-  bytes.resize(done);
-  return bytes;
-}
-
-/// Keeps the end of a long message too, because Wasmtime names the cause last.
-std::string read_message(int fd) {
-  LogBuffer message(kMessageBytes);
-  message.append(read_file(fd));
-  return with_cut_shown(std::move(message).take());
 }
 
 std::vector<char*> pointers(const std::vector<std::string>& strings) {
@@ -70,7 +37,7 @@ std::vector<char*> pointers(const std::vector<std::string>& strings) {
   return all;
 }
 
-/// The actions and attributes of posix_spawn: three descriptors, default signals, nothing blocked.
+/// The actions and attributes of posix_spawn: three descriptors and default signal actions.
 class SpawnSetup {
  public:
   SpawnSetup(int input, int output, int message) {
@@ -82,6 +49,8 @@ class SpawnSetup {
     posix_spawnattr_init(&attributes_);
     sigset_t signals;
     sigemptyset(&signals);
+    // Blocked from the start, so that there is no moment at which they could end the child.
+    for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) sigaddset(&signals, signal);
     posix_spawnattr_setsigmask(&attributes_, &signals);
     sigfillset(&signals);
     posix_spawnattr_setsigdefault(&attributes_, &signals);
@@ -94,11 +63,9 @@ class SpawnSetup {
   SpawnSetup(const SpawnSetup&) = delete;
   SpawnSetup& operator=(const SpawnSetup&) = delete;
 
-  [[nodiscard]] int spawn(pid_t& child, const std::string& program,
-                          const std::vector<std::string>& arguments,
-                          const std::vector<std::string>& environment) const {
-    return posix_spawn(&child, program.c_str(), &actions_, &attributes_, pointers(arguments).data(),
-                       pointers(environment).data());
+  [[nodiscard]] int spawn(pid_t& child, const ChildCommand& command) const {
+    return posix_spawn(&child, command.program.c_str(), &actions_, &attributes_,
+                       pointers(command.arguments).data(), pointers(command.environment).data());
   }
 
  private:
@@ -106,54 +73,119 @@ class SpawnSetup {
   posix_spawnattr_t attributes_;
 };
 
-/// Waits until the child has ended; whether it did so before the deadline.
-bool wait_until(pid_t child, std::chrono::milliseconds deadline) {
-  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, child, 0)));
-  const auto end = std::chrono::steady_clock::now() + deadline;
-  for (;;) {
-    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
-        end - std::chrono::steady_clock::now());
-    if (process.get() < 0 || left.count() <= 0) return false;
-    pollfd event{process.get(), POLLIN, 0};
-    const int ready = poll(&event, 1, static_cast<int>(left.count()));
-    if (ready > 0) return true;
-    if (ready < 0 && errno != EINTR) return false;
+/// A running child and this side of its standard descriptors. Destroying it kills the child.
+class Child {
+ public:
+  explicit Child(const ChildCommand& command)
+      : command_(command),
+        unsent_(command.input),
+        deadline_(std::chrono::steady_clock::now() + command.timeout) {}
+  ~Child() {
+    if (pid_ == 0) return;
+    kill(pid_, SIGKILL);
+    while (waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
+    }
   }
-}
+  Child(const Child&) = delete;
+  Child& operator=(const Child&) = delete;
+
+  Result<> start() {
+    std::vector<Descriptor> theirs;
+    for (Descriptor* ours : {&input_, &output_, &message_}) {
+      std::array<int, 2> ends{};
+      if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+        return unavailable("cannot create sockets for the compiler process", errno);
+      }
+      *ours = Descriptor(ends[0]);
+      theirs.emplace_back(ends[1]);
+    }
+    const SpawnSetup setup(theirs[0].get(), theirs[1].get(), theirs[2].get());
+    pid_t started = 0;
+    if (const int error = setup.spawn(started, command_); error != 0) {
+      return unavailable("cannot start " + command_.program, error);
+    }
+    pid_ = started;
+    return {};
+  }
+
+  /// Sends the input and receives the outputs until the child closes them or exceeds a limit.
+  Result<> communicate(const std::stop_token& stop) {
+    const std::stop_callback killed(stop, [this] { kill(pid_, SIGKILL); });
+    while ((output_.get() >= 0 || message_.get() >= 0) && !over_limit()) {
+      std::array<pollfd, 3> events{
+          {{input_.get(), POLLOUT, 0}, {output_.get(), POLLIN, 0}, {message_.get(), POLLIN, 0}}};
+      constexpr int kPollMs = 100;
+      if (poll(events.data(), events.size(), kPollMs) < 0 && errno != EINTR) {
+        return unavailable("cannot wait for " + command_.program, errno);
+      }
+      if (events[0].revents != 0) send_input();
+      if (events[1].revents != 0) result_.output += receive(output_);
+      if (events[2].revents != 0) kept_message_.append(receive(message_));
+    }
+    return {};
+  }
+
+  /// Waits for the exit status, which follows the closing of the outputs within moments.
+  Result<ChildResult> finish(const std::stop_token& stop) {
+    while (!over_limit() && !stop.stop_requested()) {
+      int status = 0;
+      const pid_t ended = waitpid(pid_, &status, WNOHANG);
+      if (ended != 0) {
+        pid_ = 0;
+        if (ended < 0) return unavailable("cannot wait for " + command_.program, errno);
+        result_.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+        result_.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
+        break;
+      }
+      std::this_thread::sleep_for(std::chrono::microseconds(200));
+    }
+    if (pid_ != 0) result_.signal = SIGKILL;  // The destructor sends it.
+    result_.message = with_cut_shown(std::move(kept_message_).take());
+    return std::move(result_);
+  }
+
+ private:
+  bool over_limit() {
+    result_.timed_out = std::chrono::steady_clock::now() >= deadline_;
+    result_.wrote_too_much = result_.output.size() > command_.output_bytes;
+    return result_.timed_out || result_.wrote_too_much;
+  }
+
+  void send_input() {
+    const ssize_t sent =
+        send(input_.get(), unsent_.data(), unsent_.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (sent > 0) unsent_.remove_prefix(static_cast<std::size_t>(sent));
+    if (sent < 0 || unsent_.empty()) input_ = Descriptor(-1);
+  }
+
+  /// Returns what has arrived, and closes the socket at its end.
+  std::string_view receive(Descriptor& socket) {
+    const ssize_t count = recv(socket.get(), buffer_.data(), buffer_.size(), MSG_DONTWAIT);
+    if (count > 0) return {buffer_.data(), static_cast<std::size_t>(count)};
+    if (count == 0 || (errno != EAGAIN && errno != EINTR)) socket = Descriptor(-1);
+    return {};
+  }
+
+  const ChildCommand& command_;
+  std::string_view unsent_;
+  std::chrono::steady_clock::time_point deadline_;
+  pid_t pid_ = 0;  ///< 0 unless there is a child to wait for
+  Descriptor input_{-1};
+  Descriptor output_{-1};
+  Descriptor message_{-1};
+  std::vector<char> buffer_ = std::vector<char>(kReceiveBytes);
+  LogBuffer kept_message_{kMessageBytes};  ///< keeps the end too: Wasmtime names the cause last
+  ChildResult result_;
+};
 
 }  // namespace
 
-Result<ChildResult> run_child(const std::string& program, const std::vector<std::string>& arguments,
-                              const std::vector<std::string>& environment, std::string_view input,
-                              std::chrono::milliseconds deadline, const std::stop_token& stop) {
-  const Descriptor source(memfd_create("vcp-input", MFD_CLOEXEC));
-  const Descriptor output(memfd_create("vcp-output", MFD_CLOEXEC));
-  const Descriptor message(memfd_create("vcp-message", MFD_CLOEXEC));
-  if (source.get() < 0 || output.get() < 0 || message.get() < 0) {
-    return unavailable("no file in memory", errno);
-  }
-  if (!write_all(source.get(), input)) return unavailable("no file in memory", errno);
-
-  pid_t child = 0;
-  const SpawnSetup setup(source.get(), output.get(), message.get());
-  if (const int error = setup.spawn(child, program, arguments, environment); error != 0) {
-    return unavailable("cannot start " + program, error);
-  }
-  ChildResult result;
-  {
-    const std::stop_callback killed(stop, [child] { kill(child, SIGKILL); });
-    result.timed_out = !wait_until(child, deadline);
-  }
-  if (result.timed_out) kill(child, SIGKILL);
-  int status = 0;
-  while (waitpid(child, &status, 0) < 0) {
-    if (errno != EINTR) return unavailable("cannot wait for " + program, errno);
-  }
-  result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-  result.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
-  result.output = read_file(output.get());
-  result.message = read_message(message.get());
-  return result;
+Result<ChildResult> run_child(const ChildCommand& command, const std::stop_token& stop) {
+  Child child(command);
+  if (const Result<> started = child.start(); !started) return std::unexpected(started.error());
+  if (const Result<> done = child.communicate(stop); !done) return std::unexpected(done.error());
+  return child.finish(stop);
 }
 
 }  // namespace vcp::wasm

@@ -12,23 +12,34 @@
 
 namespace vcp::wasm {
 
-/// How a child process ended, and what it wrote.
-struct ChildResult {
-  bool timed_out = false;  ///< killed at the deadline
-  int signal = 0;          ///< the signal that ended it, or 0
-  int exit_code = 0;
-  std::string output;   ///< its standard output
-  std::string message;  ///< the beginning of its standard error
+/// A program to run, and when to kill it.
+struct ChildCommand {
+  std::string program;
+  std::vector<std::string> arguments;
+  std::vector<std::string> environment;
+  std::string_view input;  ///< its standard input
+  std::chrono::milliseconds timeout;
+  std::size_t output_bytes;  ///< the most that it may write to its standard output
 };
 
-/// Runs a program to its end: `input` is its standard input, a file in memory, and so are its
-/// outputs, so that nothing has to be pumped while it runs. It inherits no other descriptor. Killed
-/// at the deadline, and on a request to `stop`. `unavailable` if it cannot be started.
-[[nodiscard]] Result<ChildResult> run_child(const std::string& program,
-                                            const std::vector<std::string>& arguments,
-                                            const std::vector<std::string>& environment,
-                                            std::string_view input,
-                                            std::chrono::milliseconds deadline,
+/// How a child process ended, and what it wrote.
+struct ChildResult {
+  bool timed_out = false;       ///< killed at the timeout
+  bool wrote_too_much = false;  ///< killed for its output
+  int signal = 0;               ///< the signal that ended it, or 0
+  int exit_code = 0;
+  std::string output;   ///< its standard output
+  std::string message;  ///< the beginning and the end of its standard error
+};
+
+/// Runs a program to its end, or kills it on a request to `stop`. Fails with `unavailable` if it
+/// cannot be started.
+///
+/// The child inherits only its three standard descriptors. They are sockets, which need no recent
+/// kernel and are not subject to `ulimit -f`. It does not react to SIGTERM, SIGINT, SIGHUP or
+/// SIGQUIT: terminals and service managers send these to all processes of a group, and it is for
+/// the parent to decide what becomes of the work.
+[[nodiscard]] Result<ChildResult> run_child(const ChildCommand& command,
                                             const std::stop_token& stop = {});
 
 }  // namespace vcp::wasm

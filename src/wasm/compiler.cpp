@@ -7,11 +7,14 @@
 #include <cmath>
 #include <csignal>
 #include <ctime>
+#include <thread>
 #include <utility>
 
 #include "child_process.hpp"
 #include "compiler_child.hpp"
 #include "foreign.hpp"
+#include "process_setup.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -25,6 +28,11 @@ constexpr std::chrono::seconds kLeastDeadline{180};
 
 constexpr std::uint64_t kLeastMemory = std::uint64_t{4} << 30;
 constexpr std::uint64_t kMemoryPerByte = 64;
+
+/// An input of this size is compiled in less time than it takes to measure the machine.
+constexpr std::size_t kTinyBytes = 256;
+
+constexpr std::chrono::milliseconds kRetryDelay{100};
 
 /// Steps of arithmetic that a machine is measured by, and what they take that one.
 constexpr int kSteps = 10'000'000;
@@ -62,8 +70,56 @@ CompileLimits settle(CompileLimits limits, std::size_t bytes) {
   return limits;
 }
 
-/// What the end of a compiler process means, if it was not a success. That machine code could not
-/// be made says something of this machine too; another one may be faster or have more memory.
+bool is_crash(int signal) {
+  return signal == SIGABRT || signal == SIGSEGV || signal == SIGBUS || signal == SIGILL ||
+         signal == SIGTRAP;
+}
+
+bool failed_to_allocate(const ChildResult& result) {
+  return result.signal == SIGABRT &&
+         (result.message.contains("memory allocation of") || result.message.contains("bad_alloc"));
+}
+
+/// Whether the child inherits a lower limit on memory than the one that it sets itself.
+bool inherits_less_memory(const CompileLimits& limits) {
+  return std::min(limit_on(Resource::address_space).value_or(UINT64_MAX),
+                  limit_on(Resource::data).value_or(UINT64_MAX)) < limits.memory_bytes;
+}
+
+/// Whether a second attempt would end in the same way: the child has answered, or has exceeded one
+/// of its own limits.
+bool is_final(const ChildResult& result, const CompileLimits& limits) {
+  if (result.timed_out || result.wrote_too_much || result.signal == SIGXCPU) return true;
+  if (failed_to_allocate(result)) return !inherits_less_memory(limits);
+  return result.signal == 0 && (result.exit_code == 0 || result.exit_code == kRefusedExitCode);
+}
+
+/// The code for an exceeded limit. Another machine may be able to compile the module. Merely
+/// reading it takes so little that the module is to blame, unless `this_machine` is.
+Code code_for_limit(CompilerTask task, bool this_machine) {
+  if (task == CompilerTask::compile) return Code::too_large;
+  return this_machine ? Code::unavailable : Code::invalid;
+}
+
+std::unexpected<Error> explain_crash(const ChildResult& result, CompilerTask task,
+                                     const CompileLimits& limits) {
+  if (inherits_less_memory(limits)) {
+    return fail(
+        code_for_limit(task, true),
+        fmt::format("the compiler gave up, probably for lack of memory{}: {}",
+                    describe_limits({Resource::address_space, Resource::data}), result.message));
+  }
+  if (std::string named = with_limits_named(result.message);
+      named != result.message && !failed_to_allocate(result)) {
+    return fail(Code::unavailable, "the compiler gave up: " + named);
+  }
+  return fail(
+      code_for_limit(task, failed_to_allocate(result)),
+      fmt::format("the compiler gave up; it may have needed more than {} bytes of memory: {}",
+                  limits.memory_bytes, result.message));
+}
+
+/// Says why a compiler process did not succeed.
 std::unexpected<Error> explain(const ChildResult& result, CompilerTask task,
                                const CompileLimits& limits) {
   if (result.exit_code == kRefusedExitCode) return fail(Code::invalid, result.message);
@@ -71,39 +127,51 @@ std::unexpected<Error> explain(const ChildResult& result, CompilerTask task,
     return fail(Code::unavailable,
                 fmt::format("compilation was killed after {} s", limits.wall.count()));
   }
-  const Code beyond = task == CompilerTask::compile ? Code::too_large : Code::invalid;
-  switch (result.signal) {
-    case SIGXCPU:
-      return fail(beyond, fmt::format("compilation takes more than {} s of processor time",
-                                      limits.cpu.count()));
-    case SIGXFSZ:
-      return fail(beyond,
-                  fmt::format("the machine code has more than {} bytes", limits.artifact_bytes));
-    case SIGABRT:
-    case SIGSEGV:
-    case SIGBUS:
-    case SIGILL:
-    case SIGTRAP:
-      return fail(beyond, fmt::format("the compiler gave up; it may have needed more than {} bytes "
-                                      "of memory: {}",
-                                      limits.memory_bytes, result.message));
-    default:
-      return fail(Code::unavailable,
-                  fmt::format("the compiler process ended with code {}, signal {}: {}",
-                              result.exit_code, result.signal, result.message));
+  if (result.wrote_too_much) {
+    return fail(code_for_limit(task, false),
+                fmt::format("the machine code has more than {} bytes", limits.artifact_bytes));
   }
+  if (result.signal == SIGXCPU) {
+    const auto own = static_cast<std::uint64_t>(limits.cpu.count());
+    const std::uint64_t seconds = std::min(own, limit_on(Resource::processor_time).value_or(own));
+    return fail(code_for_limit(task, seconds < own),
+                fmt::format("compilation takes more than {} s of processor time{}", seconds,
+                            describe_limits({Resource::processor_time})));
+  }
+  if (is_crash(result.signal)) return explain_crash(result, task, limits);
+  const std::string how =
+      result.signal == 0 ? fmt::format("ended with code {}: {}", result.exit_code, result.message)
+                         : fmt::format(
+                               "was killed by signal {}, perhaps because the machine or its "
+                               "control group is out of memory",
+                               result.signal);
+  return fail(Code::unavailable, "the compiler process " + how +
+                                     describe_limits({Resource::address_space, Resource::data,
+                                                      Resource::processor_time}));
 }
 
 Result<std::string> run(const CompilerProgram& program, const CompileLimits& asked,
                         CompilerTask task, std::string_view input, const std::stop_token& stop) {
-  const CompileLimits limits = settle(asked, input.size());
-  auto result = run_child(program.path(), child_arguments(task, limits), child_environment(limits),
-                          input, limits.wall, stop);
-  if (!result) return std::unexpected(std::move(result.error()));
-  if (stop.stop_requested()) return fail(Code::unavailable, "compilation was stopped");
-  if (result->timed_out || result->signal != 0 || result->exit_code != 0) {
-    return explain(*result, task, limits);
+  CompileLimits limits = settle(asked, input.size());
+  const auto attempt = [&] {
+    return run_child({.program = program.path(),
+                      .arguments = child_arguments(task, limits, input.size()),
+                      .environment = child_environment(limits),
+                      .input = input,
+                      .timeout = limits.wall,
+                      .output_bytes = limits.artifact_bytes},
+                     stop);
+  };
+  auto result = attempt();
+  if (!stop.stop_requested() && !(result && is_final(*result, limits))) {
+    // The child was killed from outside, or lacked threads or memory. One thread needs the least.
+    std::this_thread::sleep_for(kRetryDelay);
+    limits.threads = 1;
+    result = attempt();
   }
+  if (stop.stop_requested()) return fail(Code::unavailable, "compilation was stopped");
+  if (!result) return fail(Code::unavailable, with_limits_named(std::move(result.error().message)));
+  if (result->signal != 0 || result->exit_code != 0) return explain(*result, task, limits);
   return std::move(result->output);
 }
 
@@ -111,12 +179,13 @@ Result<std::string> run(const CompilerProgram& program, const CompileLimits& ask
 
 std::chrono::seconds compile_time(std::size_t module_bytes) {
   const double mebibytes = static_cast<double>(module_bytes) / (1 << 20);
-  return std::chrono::seconds(
-      std::lround(slowness() * (kLeastSeconds + kSecondsPerMiB * mebibytes)));
+  const double factor = module_bytes <= kTinyBytes ? 1 : slowness();
+  return std::chrono::seconds(std::lround(factor * (kLeastSeconds + kSecondsPerMiB * mebibytes)));
 }
 
 CompilerProgram CompilerProgram::enter(int argc, char** argv) {
   if (is_compiler_child()) run_compiler_child(argc, argv);
+  prepare_process();
   return CompilerProgram("/proc/self/exe");
 }
 

@@ -2,14 +2,13 @@
 #include "compiler_child.hpp"
 
 #include <fmt/format.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <cstdlib>
@@ -19,6 +18,7 @@
 
 #include "configuration.hpp"
 #include "data_segments.hpp"
+#include "stack.hpp"
 #include "throws.hpp"
 #include "vcp/base/cgroup.hpp"
 
@@ -35,50 +35,72 @@ struct Order {
   CompilerTask task;
   std::uint64_t cpu_seconds;
   std::uint64_t memory_bytes;
-  std::uint64_t output_bytes;
+  std::uint64_t input_bytes;
+  MemoryLayout layout;
+  bool parallel;
+  pid_t parent;
 };
 
 void write_or_exit(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = write(fd, bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
     if (written <= 0) _exit(EXIT_FAILURE);
     bytes.remove_prefix(static_cast<std::size_t>(written));
   }
 }
 
 /// Ends the process without destructors: nothing here outlives it.
-[[noreturn]] void exit_refusing(std::string_view reason) {
+[[noreturn]] void exit_with(int code, std::string_view reason) {
   write_or_exit(STDERR_FILENO, reason);
-  _exit(kRefusedExitCode);
+  _exit(code);
 }
 
 void check(wasmtime_error_t* error) {
-  if (error != nullptr) exit_refusing(message(*error));
+  if (error != nullptr) exit_with(kRefusedExitCode, message(*error));
 }
 
-void set_limit(__rlimit_resource resource, std::uint64_t soft, std::uint64_t hard) {
-  const rlimit limit{soft, hard};
-  if (setrlimit(resource, &limit) != 0) _exit(EXIT_FAILURE);
+/// Never raises a limit that was inherited, which only a privileged process could do.
+void lower_limit(decltype(RLIMIT_AS) resource, rlim_t soft, rlim_t hard) {
+  rlimit limit{RLIM_INFINITY, RLIM_INFINITY};
+  getrlimit(resource, &limit);
+  limit = {std::min(soft, limit.rlim_cur), std::min(hard, limit.rlim_max)};
+  if (setrlimit(resource, &limit) != 0) {
+    exit_with(EXIT_FAILURE, fmt::format("setrlimit failed: {}", std::strerror(errno)));
+  }
 }
 
 /// The kernel keeps these however busy the compiler is. The process dies with its parent.
 void confine(const Order& order) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != order.parent) _exit(EXIT_FAILURE);  // It died before the line above.
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  set_limit(RLIMIT_CPU, order.cpu_seconds, order.cpu_seconds + 1);
-  set_limit(RLIMIT_CORE, 0, 0);
-  set_limit(RLIMIT_FSIZE, order.output_bytes, order.output_bytes);
-  if (!kSanitized) set_limit(RLIMIT_AS, order.memory_bytes, order.memory_bytes);
+  lower_limit(RLIMIT_CPU, order.cpu_seconds, order.cpu_seconds + 1);
+  lower_limit(RLIMIT_CORE, 0, 0);
+  lower_limit(RLIMIT_FSIZE, 0, 0);
+  if (!kSanitized) lower_limit(RLIMIT_AS, order.memory_bytes, order.memory_bytes);
 }
 
-std::string_view map_input() {
-  struct stat status{};
-  if (fstat(STDIN_FILENO, &status) != 0) _exit(EXIT_FAILURE);
-  const auto size = static_cast<std::size_t>(status.st_size);
-  if (size == 0) return {};
-  void* bytes = mmap(nullptr, size, PROT_READ, MAP_PRIVATE, STDIN_FILENO, 0);
-  if (bytes == MAP_FAILED) _exit(EXIT_FAILURE);
-  return {static_cast<const char*>(bytes), size};
+/// Reads exactly that much, so that input that was cut short is not taken for an invalid module.
+std::string read_exactly(std::size_t size) {
+  std::string bytes(size, '\0');
+  for (std::size_t done = 0; done < size;) {
+    const ssize_t count = read(STDIN_FILENO, bytes.data() + done, size - done);
+    if (count < 0 && errno == EINTR) continue;
+    if (count <= 0) exit_with(EXIT_FAILURE, "its input ended early");
+    done += static_cast<std::size_t>(count);
+  }
+  return bytes;
+}
+
+/// Wasmtime reports a failed system call or allocation in the same way as an invalid module. An
+/// error can quote names from the module, so its words count only if the module is valid.
+void check_compiled(wasmtime_error_t* error, wasm_engine_t* engine, std::string_view binary) {
+  if (error == nullptr) return;
+  const std::string reason = message(*error);
+  const bool of_system = reason.contains("(os error ") || reason.contains("out of memory");
+  if (of_system) check(wasmtime_module_validate(engine, as_bytes(binary), binary.size()));
+  exit_with(of_system ? EXIT_FAILURE : kRefusedExitCode, reason);
 }
 
 void compile(wasm_engine_t* engine, std::string_view binary) {
@@ -87,20 +109,25 @@ void compile(wasm_engine_t* engine, std::string_view binary) {
   const auto charged = charge_for_throws(binary);
   if (charged) binary = *charged;
   wasmtime_module_t* module = nullptr;
-  check(wasmtime_module_new(engine, as_bytes(binary), binary.size(), &module));
+  check_compiled(wasmtime_module_new(engine, as_bytes(binary), binary.size(), &module), engine,
+                 binary);
   ByteVector artifact;
-  check(wasmtime_module_serialize(module, artifact.get()));
+  check_compiled(wasmtime_module_serialize(module, artifact.get()), engine, binary);
   write_or_exit(STDOUT_FILENO, artifact.view());
 }
 
-void run(CompilerTask task, std::string_view input) {
-  if (task == CompilerTask::wat_to_wasm) {
+void run(const Order& order, std::string_view input) {
+  if (order.task == CompilerTask::wat_to_wasm) {
     ByteVector binary;
     check(wasmtime_wat2wasm(input.data(), input.size(), binary.get()));
     return write_or_exit(STDOUT_FILENO, binary.view());
   }
-  wasm_engine_t* engine = wasm_engine_new_with_config(make_configuration().release());
-  if (task == CompilerTask::validate) {
+  ConfigPtr config = make_configuration(order.layout);
+#ifdef WASMTIME_FEATURE_PARALLEL_COMPILATION
+  wasmtime_config_parallel_compilation_set(config.get(), order.parallel);
+#endif
+  wasm_engine_t* engine = wasm_engine_new_with_config(config.release());
+  if (order.task == CompilerTask::validate) {
     check(wasmtime_module_validate(engine, as_bytes(input), input.size()));
   } else {
     compile(engine, input);
@@ -116,10 +143,16 @@ std::uint64_t number(const char* text) {
 
 }  // namespace
 
-std::vector<std::string> child_arguments(CompilerTask task, const CompileLimits& limits) {
-  return {"vcp-compiler", std::to_string(std::to_underlying(task)),
-          std::to_string(limits.cpu.count()), std::to_string(limits.memory_bytes),
-          std::to_string(limits.artifact_bytes)};
+std::vector<std::string> child_arguments(CompilerTask task, const CompileLimits& limits,
+                                         std::size_t input_bytes) {
+  return {"vcp-compiler",
+          std::to_string(std::to_underlying(task)),
+          std::to_string(limits.cpu.count()),
+          std::to_string(limits.memory_bytes),
+          std::to_string(input_bytes),
+          std::to_string(std::to_underlying(memory_layout())),
+          limits.threads > 1 ? "1" : "0",
+          std::to_string(getpid())};
 }
 
 std::vector<std::string> child_environment(const CompileLimits& limits) {
@@ -143,11 +176,17 @@ std::vector<std::string> child_environment(const CompileLimits& limits) {
 bool is_compiler_child() { return std::getenv(kChildVariable) != nullptr; }
 
 void run_compiler_child(int argc, char** argv) {
-  if (argc != 5) _exit(EXIT_FAILURE);
-  const Order order{static_cast<CompilerTask>(number(argv[1])), number(argv[2]), number(argv[3]),
-                    number(argv[4])};
+  if (argc != 8) _exit(EXIT_FAILURE);
+  const Order order{.task = static_cast<CompilerTask>(number(argv[1])),
+                    .cpu_seconds = number(argv[2]),
+                    .memory_bytes = number(argv[3]),
+                    .input_bytes = number(argv[4]),
+                    .layout = static_cast<MemoryLayout>(number(argv[5])),
+                    .parallel = number(argv[6]) != 0,
+                    .parent = static_cast<pid_t>(number(argv[7]))};
   confine(order);
-  run(order.task, map_input());
+  set_thread_stacks();
+  with_enough_stack([&order] { run(order, read_exactly(order.input_bytes)); });
   _exit(EXIT_SUCCESS);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,8 @@ inline constexpr int kRefusedExitCode = 10;
 
 /// The command line and the environment that make a program a compiler process.
 [[nodiscard]] std::vector<std::string> child_arguments(CompilerTask task,
-                                                       const CompileLimits& limits);
+                                                       const CompileLimits& limits,
+                                                       std::size_t input_bytes);
 [[nodiscard]] std::vector<std::string> child_environment(const CompileLimits& limits);
 
 /// Whether this process was started with that environment.

@@ -2,12 +2,14 @@
 #include "configuration.hpp"
 
 #include <fmt/format.h>
+#include <sys/mman.h>
 
 #include <array>
 #include <string_view>
 #include <utility>
 
 #include "vcp/base/hash.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -95,26 +97,46 @@ std::string instruction_set() {
   return text;
 }
 
+/// Some kernels and emulators have a small address space without a limit that says so.
+bool can_reserve_memory() {
+  constexpr std::size_t kBytes = 2 * (kMemoryReservationBytes + kMemoryGuardBytes);
+  void* range = mmap(nullptr, kBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (range == MAP_FAILED) return false;
+  munmap(range, kBytes);
+  return true;
+}
+
 }  // namespace
 
-ConfigPtr make_configuration() {
+MemoryLayout memory_layout() {
+  // Any limit counts, because the reservations that are needed grow with the number of threads.
+  static const MemoryLayout kLayout = !limit_on(Resource::address_space) && can_reserve_memory()
+                                          ? MemoryLayout::reserved
+                                          : MemoryLayout::compact;
+  return kLayout;
+}
+
+ConfigPtr make_configuration(MemoryLayout layout) {
+  const bool compact = layout == MemoryLayout::compact;
   ConfigPtr config(wasm_config_new());
   for (const Setting& setting : kSettings) setting.set(config.get(), setting.on);
   wasmtime_config_max_wasm_stack_set(config.get(), kWasmStackBytes);
-  wasmtime_config_memory_reservation_set(config.get(), kMemoryReservationBytes);
-  wasmtime_config_memory_guard_size_set(config.get(), kMemoryGuardBytes);
+  wasmtime_config_memory_reservation_set(config.get(), compact ? 0 : kMemoryReservationBytes);
+  wasmtime_config_memory_guard_size_set(config.get(), compact ? 0 : kMemoryGuardBytes);
+  if (compact) wasmtime_config_memory_may_move_set(config.get(), true);
   wasmtime_config_strategy_set(config.get(), WASMTIME_STRATEGY_CRANELIFT);
   wasmtime_config_cranelift_opt_level_set(config.get(), WASMTIME_OPT_LEVEL_SPEED);
   return config;
 }
 
-std::string engine_name() {
+std::string engine_name(MemoryLayout layout) {
   std::string configuration =
       fmt::format("host={} stack={} reservation={} guard={}", kHostRevision, kWasmStackBytes,
                   kMemoryReservationBytes, kMemoryGuardBytes);
   for (const Setting& setting : kSettings) {
     configuration += fmt::format(" {}={}", setting.name, setting.on);
   }
+  if (layout == MemoryLayout::compact) configuration += " compact";
   return fmt::format("wasmtime-{}/{}/{}", VCP_WASMTIME_VERSION,
                      sha256(configuration).hex().substr(0, 16), instruction_set());
 }

@@ -16,10 +16,19 @@ inline constexpr std::size_t kWasmStackBytes = 512 * 1024;
 inline constexpr std::uint64_t kMemoryReservationBytes = std::uint64_t{4} << 30;
 inline constexpr std::uint64_t kMemoryGuardBytes = std::uint64_t{32} << 20;
 
-/// The configuration that both sides share: the one that compiles and the one that runs.
-[[nodiscard]] ConfigPtr make_configuration();
+/// How linear memories are laid out. Results and gas are the same in both, the machine code is not.
+enum class MemoryLayout : std::uint8_t {
+  reserved,  ///< each in a range of kMemoryReservationBytes and kMemoryGuardBytes
+  compact,   ///< each takes only its size and moves when it grows; the code checks every access
+};
 
-/// See Engine::name.
-[[nodiscard]] std::string engine_name();
+/// Returns the layout of this process: `compact` if its address space is limited.
+[[nodiscard]] MemoryLayout memory_layout();
+
+/// The configuration that both sides share: the one that compiles and the one that runs.
+[[nodiscard]] ConfigPtr make_configuration(MemoryLayout layout);
+
+/// See Engine::name. It differs between layouts, which keeps their machine code apart in the cache.
+[[nodiscard]] std::string engine_name(MemoryLayout layout);
 
 }  // namespace vcp::wasm

@@ -7,13 +7,14 @@
 #include "compiler_child.hpp"
 #include "configuration.hpp"
 #include "engine_state.hpp"
+#include "vcp/wasm/process_limits.hpp"
 #include "wasi.hpp"
 
 namespace vcp::wasm {
 namespace {
 
 EnginePtr make_engine(MemoryPool& memories) {
-  ConfigPtr config = make_configuration();
+  ConfigPtr config = make_configuration(memory_layout());
   memories.install(*config);
   return EnginePtr(wasm_engine_new_with_config(config.release()));
 }
@@ -21,10 +22,11 @@ EnginePtr make_engine(MemoryPool& memories) {
 }  // namespace
 
 Engine::State::State()
-    : engine(make_engine(memories)),
+    : memories(memory_layout()),
+      engine(make_engine(memories)),
       linker(wasmtime_linker_new(engine.get())),
       ticker(*engine),
-      name(engine_name()) {
+      name(engine_name(memory_layout())) {
   define_wasi(*linker);
   define_abort(*linker);
 }
@@ -51,7 +53,8 @@ Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
   if (const ErrorPtr error(wasmtime_module_deserialize(state_->engine.get(), as_bytes(artifact),
                                                        artifact.size(), &module));
       error != nullptr) {
-    return fail(Code::internal, "machine code of another engine: " + message(*error));
+    return fail(Code::internal,
+                with_limits_named("the machine code cannot be loaded: " + message(*error)));
   }
   auto state = std::make_unique<CompiledModule::State>();
   state->engine = state_;

@@ -9,6 +9,7 @@
 #include "engine_state.hpp"
 #include "run.hpp"
 #include "scalar.hpp"
+#include "stack.hpp"
 #include "vcp/wasm/engine.hpp"
 #include "wasi.hpp"
 
@@ -165,8 +166,10 @@ Outcome Engine::execute(const CompiledModule& module, const Invocation& invocati
   if (auto refused = refusal_of(compiled.info, invocation)) return std::move(*refused);
   const auto start = Call::Clock::now();
   const Ticker::Running ticking(compiled.engine->ticker);
-  Outcome outcome =
-      Execution(*compiled.engine->engine, compiled.info, *compiled.instance_pre, invocation).run();
+  Outcome outcome = with_enough_stack([&] {
+    return Execution(*compiled.engine->engine, compiled.info, *compiled.instance_pre, invocation)
+        .run();
+  });
   outcome.execution_time =
       std::chrono::duration_cast<std::chrono::microseconds>(Call::Clock::now() - start);
   return outcome;

@@ -9,6 +9,7 @@
 
 #include "configuration.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -20,7 +21,37 @@ constexpr std::size_t kMaxFreeSlots = 64;
 /// counts where the system does not promise more memory than it has.
 constexpr std::size_t kKeptBytes = std::size_t{1} << 20;
 
+/// What memories leave to the rest of a limited process, which could not survive a failed
+/// allocation.
+constexpr std::size_t kHeadroomBytes = std::size_t{32} << 20;
+
 thread_local MemoryUse* current_use = nullptr;
+
+/// Changes how much of a reserved slot is accessible. Returns whether the system agreed.
+bool resize_reserved(MemoryPool::Slot& slot, std::size_t bytes) {
+  VCP_CHECK(bytes <= kMemoryReservationBytes);
+  const std::size_t from = std::min(slot.accessible, bytes);
+  const std::size_t to = std::max(slot.accessible, bytes);
+  const int access = bytes > slot.accessible ? PROT_READ | PROT_WRITE : PROT_NONE;
+  if (from != to && mprotect(slot.base + from, to - from, access) != 0) return false;
+  slot.accessible = bytes;
+  return true;
+}
+
+/// An empty memory needs an address too.
+std::size_t mapped_bytes(std::size_t accessible) { return std::max<std::size_t>(accessible, 1); }
+
+/// Maps a compact slot or enlarges it. Returns whether the system agreed.
+bool grow_compact(MemoryPool::Slot& slot, std::size_t bytes) {
+  constexpr int kAnonymous = MAP_PRIVATE | MAP_ANONYMOUS;
+  void* base =
+      slot.base == nullptr
+          ? mmap(nullptr, mapped_bytes(bytes), PROT_READ | PROT_WRITE, kAnonymous, -1, 0)
+          : mremap(slot.base, mapped_bytes(slot.accessible), mapped_bytes(bytes), MREMAP_MAYMOVE);
+  if (base == MAP_FAILED) return false;
+  slot = {.base = static_cast<std::uint8_t*>(base), .accessible = bytes};
+  return true;
+}
 
 /// What Wasmtime knows as one linear memory: the program's, or the heap of its exceptions.
 struct LinearMemory {
@@ -52,14 +83,14 @@ struct LinearMemory {
 std::uint8_t* get_memory(void* env, std::size_t* size, std::size_t* capacity) {
   const auto* memory = static_cast<const LinearMemory*>(env);
   *size = memory->slot.accessible;
-  *capacity = kMemoryReservationBytes;
+  *capacity = memory->pool->layout() == MemoryLayout::compact ? *size : kMemoryReservationBytes;
   return memory->slot.base;
 }
 
 wasmtime_error_t* grow_memory(void* env, std::size_t new_size) {
   auto* memory = static_cast<LinearMemory*>(env);
   if (!memory->may_have(new_size)) return wasmtime_error_new("beyond the task's memory limit");
-  if (!MemoryPool::resize(memory->slot, new_size)) {
+  if (!memory->pool->grow(memory->slot, new_size)) {
     memory->use->host_failed = true;
     return wasmtime_error_new("the system gives no more memory");
   }
@@ -72,9 +103,9 @@ void delete_memory(void* env) { delete static_cast<LinearMemory*>(env); }
 wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t minimum, std::size_t,
                              std::size_t reserved, std::size_t guard,
                              wasmtime_linear_memory_t* out) {
-  VCP_CHECK(current_use != nullptr && reserved == kMemoryReservationBytes &&
-            guard == kMemoryGuardBytes);
   auto* pool = static_cast<MemoryPool*>(env);
+  VCP_CHECK(current_use != nullptr &&
+            reserved + guard == (pool->layout() == MemoryLayout::compact ? 0 : kSlotBytes));
   const MemoryPool::Slot slot = pool->acquire(minimum);
   if (slot.base == nullptr) {
     current_use->host_failed = true;
@@ -108,6 +139,7 @@ void MemoryPool::install(wasm_config_t& config) {
 
 MemoryPool::Slot MemoryPool::acquire(std::size_t bytes) {
   Slot slot;
+  if (layout_ == MemoryLayout::compact) return grow(slot, bytes) ? slot : Slot{};
   {
     const std::lock_guard lock(mutex_);
     if (!free_.empty()) {
@@ -120,15 +152,19 @@ MemoryPool::Slot MemoryPool::acquire(std::size_t bytes) {
     if (base == MAP_FAILED) return {};
     slot.base = static_cast<std::uint8_t*>(base);
   }
-  if (resize(slot, bytes)) return slot;
+  if (resize_reserved(slot, bytes)) return slot;
   munmap(slot.base, kSlotBytes);
   return {};
 }
 
 void MemoryPool::release(Slot slot) {
+  if (layout_ == MemoryLayout::compact) {
+    munmap(slot.base, mapped_bytes(slot.accessible));
+    return;
+  }
   const bool cleared =
       slot.accessible == 0 || madvise(slot.base, slot.accessible, MADV_DONTNEED) == 0;
-  if (cleared && resize(slot, std::min(slot.accessible, kKeptBytes))) {
+  if (cleared && resize_reserved(slot, std::min(slot.accessible, kKeptBytes))) {
     const std::lock_guard lock(mutex_);
     if (free_.size() < kMaxFreeSlots) {
       free_.push_back(slot);
@@ -138,14 +174,11 @@ void MemoryPool::release(Slot slot) {
   munmap(slot.base, kSlotBytes);
 }
 
-bool MemoryPool::resize(Slot& slot, std::size_t bytes) {
-  VCP_CHECK(bytes <= kMemoryReservationBytes);
-  const std::size_t from = std::min(slot.accessible, bytes);
-  const std::size_t to = std::max(slot.accessible, bytes);
-  const int access = bytes > slot.accessible ? PROT_READ | PROT_WRITE : PROT_NONE;
-  if (from != to && mprotect(slot.base + from, to - from, access) != 0) return false;
-  slot.accessible = bytes;
-  return true;
+bool MemoryPool::grow(Slot& slot, std::size_t bytes) const {
+  const auto spare = spare_memory_bytes();
+  if (spare && *spare < bytes - slot.accessible + kHeadroomBytes) return false;
+  return layout_ == MemoryLayout::compact ? grow_compact(slot, bytes)
+                                          : resize_reserved(slot, bytes);
 }
 
 }  // namespace vcp::wasm

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <vector>
 
+#include "configuration.hpp"
 #include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
@@ -37,11 +38,11 @@ struct MemoryUse {
 };
 
 /// Gives Wasmtime its linear memories, in place of its own allocator, because a host learns of a
-/// `memory.grow` that failed only here. Keeps address ranges for the next call: a reservation costs
-/// more than clearing what was touched. Any thread.
+/// `memory.grow` that failed only here. In the reserved layout it keeps address ranges for the next
+/// call: a reservation costs more than clearing what was touched. Any thread.
 class MemoryPool {
  public:
-  MemoryPool() = default;
+  explicit MemoryPool(MemoryLayout layout) : layout_(layout) {}
   ~MemoryPool();
   MemoryPool(const MemoryPool&) = delete;
   MemoryPool& operator=(const MemoryPool&) = delete;
@@ -59,10 +60,13 @@ class MemoryPool {
   [[nodiscard]] Slot acquire(std::size_t bytes);
   void release(Slot slot);
 
-  /// Changes how much is accessible; whether the system agreed.
-  [[nodiscard]] static bool resize(Slot& slot, std::size_t bytes);
+  /// Makes `bytes` accessible, which moves a compact slot. Returns whether the system agreed.
+  [[nodiscard]] bool grow(Slot& slot, std::size_t bytes) const;
+
+  [[nodiscard]] MemoryLayout layout() const { return layout_; }
 
  private:
+  MemoryLayout layout_;
   std::mutex mutex_;
   std::vector<Slot> free_;
 };

@@ -8,6 +8,7 @@
 #include "file_tree.hpp"
 #include "trap.hpp"
 #include "vcp/base/kept_log.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -92,7 +93,10 @@ Outcome Run::finish() {
   settle_gas(outcome);
   if (call_.memory.host_failed) {
     outcome.status = Status::host_failure;
-    outcome.detail = "this machine has no memory to give, though the limit allows it";
+    outcome.detail = "this machine has no memory to give, though the task's limit allows it" +
+                     describe_limits({Resource::address_space, Resource::data});
+  } else if (outcome.status == Status::host_failure) {
+    outcome.detail = with_limits_named(std::move(outcome.detail));
   }
   outcome.exit_code = call_.wasi.exit_code;
   outcome.clock_ns = call_.wasi.clock.elapsed_ns();

@@ -10,6 +10,7 @@
 
 #include "engine_state.hpp"
 #include "run.hpp"
+#include "stack.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -81,7 +82,7 @@ struct Session::State {
                                    info.memory_min_bytes, limits.memory_bytes));
     } else {
       define();
-      instantiate(*compiled.module);
+      with_enough_stack([&] { instantiate(*compiled.module); });
     }
   }
 
@@ -144,7 +145,7 @@ std::optional<std::int32_t> Session::call(std::string_view function,
   std::array<wasmtime_val_raw_t, kMaxParameters> values{};
   std::ranges::transform(arguments, values.begin(),
                          [](std::int32_t value) { return wasmtime_val_raw_t{.i32 = value}; });
-  if (!run.call(function, values)) return std::nullopt;
+  if (!with_enough_stack([&] { return run.call(function, values); })) return std::nullopt;
   return type->results.empty() ? 0 : values[0].i32;
 }
 

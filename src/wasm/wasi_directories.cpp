@@ -47,9 +47,15 @@ void open_directories(Call& call) {
   for (const Directory& directory : call.invocation.directories) {
     const long host = syscall(SYS_openat2, AT_FDCWD, directory.path.c_str(), &how, sizeof how);
     if (host < 0) {
-      return call.stop(Status::host_failure,
-                       fmt::format("this machine cannot open its directory for {}: {}",
-                                   directory.name, std::generic_category().message(errno)));
+      const int error = errno;
+      const bool missing = error == ENOSYS || error == EPERM;
+      return call.stop(
+          Status::host_failure,
+          fmt::format("this machine cannot open its directory for {}: {}{}", directory.name,
+                      std::generic_category().message(error),
+                      missing ? "; directories need the system call openat2, which the kernel has "
+                                "since Linux 5.6 and a container may block"
+                              : ""));
     }
     call.wasi.descriptors.emplace_back(
         OpenDirectory{.location = Descriptor(static_cast<int>(host)), .name = directory.name});

@@ -24,6 +24,14 @@ vcp_test(
   wasi_test.cpp)
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
+# Under a limit on the address space, memories have the compact layout. Sanitizers cannot run there.
+if(NOT VCP_SANITIZED)
+  add_test(NAME unit.wasm_compact
+           COMMAND sh -c "ulimit -v 8000000 && exec \"$@\"" sh $<TARGET_FILE:test_wasm> --gtest_brief=1
+                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*)
+  set_tests_properties(unit.wasm_compact PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
+endif()
+
 vcp_test_program(wasi_suite LONG LINKS vcp::wasm
                  SOURCES main.cpp sandbox.cpp command.cpp data_directory.cpp wasi_suite_test.cpp)
 target_include_directories(test_wasi_suite PRIVATE "${CMAKE_SOURCE_DIR}/src/wasm")

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "sandbox.hpp"
+#include "vcp/wasm/self_test.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -117,6 +121,62 @@ TEST(Compiler, ProgramThatIsNoCompilerIsUnavailable) {
   const auto artifact = Compiler(CompilerProgram::at("/bin/true")).compile("anything");
   ASSERT_FALSE(artifact);
   EXPECT_EQ(artifact.error().code, Code::unavailable);
+}
+
+/// A shell script in place of the compiler.
+class ScriptedCompiler : public testing::Test {
+ protected:
+  void TearDown() override {
+    std::filesystem::remove(path_);
+    std::filesystem::remove(path_ + ".tried");
+  }
+
+  Compiler running(const std::string& script) {
+    std::ofstream(path_) << "#!/bin/sh\n" << script << '\n';
+    std::filesystem::permissions(path_, std::filesystem::perms::owner_all);
+    return Compiler(CompilerProgram::at(path_));
+  }
+
+ private:
+  std::string path_ = testing::TempDir() + "scripted-compiler-" + std::to_string(getpid());
+};
+
+TEST_F(ScriptedCompiler, OneThatIsKilledOnceIsStartedAgain) {
+  const Compiler killed =
+      running(R"([ -e "$0.tried" ] || { : >"$0.tried"; kill -KILL $$; }; echo code)");
+  EXPECT_EQ(killed.compile("anything").value_or(""), "code\n");
+}
+
+TEST_F(ScriptedCompiler, OneThatIsAlwaysKilledDoesNotBlameTheModule) {
+  const Compiler killed = running("kill -KILL $$");
+  EXPECT_EQ(killed.validate("anything").error().code, Code::unavailable);
+  EXPECT_EQ(killed.compile("anything").error().code, Code::unavailable);
+}
+
+TEST_F(ScriptedCompiler, OneWithoutMemoryDoesNotBlameTheModule) {
+  const Compiler aborted = running("echo memory allocation of 8 bytes failed >&2; kill -ABRT $$");
+  EXPECT_EQ(aborted.validate("anything").error().code, Code::unavailable);
+  EXPECT_EQ(aborted.compile("anything").error().code, Code::too_large);
+}
+
+TEST_F(ScriptedCompiler, OneWithoutThreadsDoesNotBlameTheModule) {
+  const auto valid =
+      running("echo Resource temporarily unavailable >&2; kill -ABRT $$").validate("anything");
+  ASSERT_FALSE(valid);
+  EXPECT_EQ(valid.error().code, Code::unavailable);
+  EXPECT_THAT(valid.error().message, HasSubstr("TasksMax"));
+}
+
+TEST_F(ScriptedCompiler, OneThatDoesNotReadItsInputIsNotWaitedFor) {
+  EXPECT_FALSE(running("exit 1").validate(std::string(std::size_t{4} << 20, 'x')));
+}
+
+TEST(SelfTest, PassesHere) { EXPECT_TRUE(test_sandbox(engine(), compiler(), {.threads = 2})); }
+
+TEST(SelfTest, SaysWhyItFails) {
+  const auto tested = test_sandbox(engine(), Compiler(CompilerProgram::at("/nonexistent")), {});
+  ASSERT_FALSE(tested);
+  EXPECT_THAT(tested.error().message, HasSubstr("cannot start /nonexistent"));
 }
 
 }  // namespace

@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "vcp/agent/wasm_execute.hpp"
+#include "vcp/base/cgroup.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/coordinator/handover.hpp"
+#include "vcp/wasm/self_test.hpp"
 
 namespace vcp::daemon {
 
@@ -151,6 +153,20 @@ void LocalLink::interrupt() {
 
 // --- The node
 
+Result<> check_sandbox(const wasm::CompilerProgram& program, std::uint32_t local_slots) {
+  const auto engine = wasm::Engine::create();
+  if (!engine) return std::unexpected(engine.error());
+  const Result<> tested = wasm::test_sandbox(
+      *engine, wasm::Compiler(program), {.threads = std::min(local_slots, usable_processors())});
+  if (tested) return {};
+  if (local_slots > 0) {
+    return fail(Code::unavailable,
+                tested.error().message + "; set local_slots to 0 to coordinate only");
+  }
+  spdlog::error("uploads of modules and rechecks of results may fail: {}", tested.error().message);
+  return {};
+}
+
 LocalNode::LocalNode(Coordinator& coordinator, wasm::Engine engine)
     : link_(coordinator, NodeId{std::string(kId)}), engine_(std::move(engine)) {}
 
@@ -183,6 +199,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
     spdlog::warn("local_memory_mb is {}, and there are {} MB here: its tasks get {}",
                  options.memory_mb, all, memory_mb);
   }
+  memory_mb = wasm::memory_for_tasks_mb(memory_mb, std::min(options.slots, cores));
 
   agent::AgentOptions agent_options;
   agent_options.registration = {

@@ -54,6 +54,12 @@ struct LocalNodeOptions {
   std::optional<std::chrono::milliseconds> grace = {};  ///< in place of the agent's default
 };
 
+/// Tests the sandbox at start-up, before a standby could be elected. Fails if it does not work and
+/// `local_slots` asks for a local node. A coordinator that only coordinates logs an error instead,
+/// because it can still serve the modules that it has.
+[[nodiscard]] Result<> check_sandbox(const wasm::CompilerProgram& program,
+                                     std::uint32_t local_slots);
+
 /// The node that vcpd itself is, named "local": the same agent as in vcp-node, through the same
 /// leases.
 class LocalNode {

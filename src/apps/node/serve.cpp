@@ -54,6 +54,16 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
   }
 }
 
+/// SIGHUP comes from a closed terminal or from a habit of reloading; neither should end a node.
+Async<void> log_hangups() {
+  auto executor = co_await asio::this_coro::executor;
+  asio::basic_signal_set<Executor> hangups(executor, SIGHUP);
+  while (true) {
+    co_await hangups.async_wait(use_async);
+    spdlog::info("SIGHUP is ignored: restart the node to change its settings");
+  }
+}
+
 }  // namespace
 
 Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder) {
@@ -65,9 +75,11 @@ Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder) {
     signals.clear();  // the next one ends the program at once
     agent.stop();
   });
-  asio::co_spawn(io, keep_informed(agent, recorder), [](std::exception_ptr thrown) {
+  const auto rethrow = [](const std::exception_ptr& thrown) {
     if (thrown) std::rethrow_exception(thrown);
-  });
+  };
+  asio::co_spawn(io, log_hangups(), rethrow);
+  asio::co_spawn(io, keep_informed(agent, recorder), rethrow);
   Result<> result;
   asio::co_spawn(io, agent.run(), [&](std::exception_ptr thrown, Result<> value) {
     if (thrown) std::rethrow_exception(thrown);
