@@ -146,8 +146,9 @@ Result<> make_directory(const std::filesystem::path& path) {
     return make_directory(path);
   }
   const int error = errno;
-  std::error_code ignored;
-  if (error == EEXIST && std::filesystem::is_directory(path, ignored)) return {};
+  std::error_code unknown;
+  if (error == EEXIST && std::filesystem::is_directory(path, unknown)) return {};
+  if (unknown == std::errc::permission_denied) return system_failure(EACCES, "enter", path);
   return system_failure(error, "create the directory", path);
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdio>
 #include <system_error>
 #include <utility>
@@ -68,6 +69,14 @@ fs::path file_name(std::uint64_t first) {
   return name.data();
 }
 
+/// The number of the record that a file was created for; 0 if `file_name` did not name it.
+std::uint64_t first_record_of(const fs::path& path) {
+  const std::string name = path.filename().string();
+  std::uint64_t number = 0;
+  std::from_chars(name.data(), name.data() + name.size(), number, 16);
+  return file_name(number) == name ? number : 0;
+}
+
 /// The files of the log in the order in which they were written; none if there is no directory.
 Result<std::vector<fs::path>> list_files(const fs::path& directory) {
   std::vector<fs::path> files;
@@ -120,6 +129,9 @@ Result<LogEnd> read_log(const fs::path& directory, const LogSecret& secret, std:
   if (!files) return std::unexpected(files.error());
   LogEnd end{.last = covered};
   for (const fs::path& path : *files) {
+    // Even a file without a complete record proves that all records before its first were synced.
+    end.hole = first_record_of(path) > end.last + 1;
+    if (end.hole) return end;
     const Result<std::string> bytes = read_whole(path);
     if (!bytes) return std::unexpected(bytes.error());
     LogReader reader(secret, *bytes);

@@ -2,10 +2,13 @@
 #include "manifest.hpp"
 
 #include <fcntl.h>
+#include <rocksdb/file_system.h>
 
+#include <algorithm>
 #include <charconv>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "log_tail.hpp"
 #include "vcp/base/file.hpp"
@@ -16,10 +19,17 @@ namespace {
 constexpr std::string_view kPrefix = "MANIFEST-";
 constexpr std::size_t kMaxNameBytes = 64;
 
+/// Opens a file that every database has. Its absence is damage; no other failure is.
+Result<File> open_required(const std::filesystem::path& path) {
+  Result<File> file = File::open(path, O_RDONLY);
+  if (!file && file.error().code == Code::not_found) file.error().code = Code::corrupt;
+  return file;
+}
+
 /// The name of the list in use, as the file CURRENT has it.
 Result<std::string> current_name(const std::filesystem::path& store) {
-  const Result<File> current = File::open(store / "CURRENT", O_RDONLY);
-  if (!current) return fail(Code::corrupt, current.error().message);
+  const Result<File> current = open_required(store / "CURRENT");
+  if (!current) return std::unexpected(current.error());
   Result<std::string> name = current->read_at(0, kMaxNameBytes);
   if (!name) return name;
   if (!name->starts_with(kPrefix) || !name->ends_with('\n')) {
@@ -42,6 +52,46 @@ Result<Manifest> read_list(const File& file, std::uint64_t number, std::uint64_t
   return Manifest{.number = number, .size = bytes->size(), .digest = sha256(*bytes)};
 }
 
+/// Reads the first `size` bytes of a file.
+class FilePrefix final : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  FilePrefix(std::unique_ptr<rocksdb::FSSequentialFile> file, std::uint64_t size)
+      : FSSequentialFileOwnerWrapper(std::move(file)), left_(size) {}
+
+  rocksdb::IOStatus Read(std::size_t length, const rocksdb::IOOptions& options,
+                         rocksdb::Slice* result, char* scratch,
+                         rocksdb::IODebugContext* context) override {
+    const auto allowed = static_cast<std::size_t>(std::min<std::uint64_t>(length, left_));
+    rocksdb::IOStatus status = target()->Read(allowed, options, result, scratch, context);
+    if (status.ok()) left_ -= result->size();
+    return status;
+  }
+
+ private:
+  std::uint64_t left_;
+};
+
+class HidingTail final : public rocksdb::FileSystemWrapper {
+ public:
+  HidingTail(const std::shared_ptr<rocksdb::FileSystem>& files, InvalidTail tail)
+      : FileSystemWrapper(files), tail_(std::move(tail)) {}
+
+  [[nodiscard]] const char* Name() const override { return "HidingTail"; }
+
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* context) override {
+    rocksdb::IOStatus status = target()->NewSequentialFile(path, options, file, context);
+    if (status.ok() && std::filesystem::path(path).filename() == tail_.file.filename()) {
+      *file = std::make_unique<FilePrefix>(std::move(*file), tail_.begin);
+    }
+    return status;
+  }
+
+ private:
+  InvalidTail tail_;
+};
+
 }  // namespace
 
 Result<Manifest> read_manifest(const std::filesystem::path& store) {
@@ -53,6 +103,10 @@ Result<Manifest> read_manifest(const std::filesystem::path& store) {
   if (!size) return std::unexpected(size.error());
   const Result<Manifest> manifest = read_list(*file, number_in(*name), *size);
   if (const Result<> synced = file->sync(); !synced) return std::unexpected(synced.error());
+  // RocksDB may have just renamed CURRENT, and the mark must not be ahead of the disk.
+  if (const Result<> synced = sync_directory(store); !synced) {
+    return std::unexpected(synced.error());
+  }
   return manifest;
 }
 
@@ -60,9 +114,9 @@ Result<> check_manifest(const std::filesystem::path& store, const Manifest& know
   const Result<std::string> name = current_name(store);
   if (!name) return std::unexpected(name.error());
   const std::uint64_t number = number_in(*name);
+  const Result<File> file = open_required(store / *name);
+  if (!file) return std::unexpected(file.error());
   if (number > known.number) return {};
-  const Result<File> file = File::open(store / *name, O_RDONLY);
-  if (!file) return fail(Code::corrupt, file.error().message);
   const Result<Manifest> found = read_list(*file, number, known.size);
   if (!found) return std::unexpected(found.error());
   const bool same = number == known.number && found->digest == known.digest;
@@ -70,30 +124,20 @@ Result<> check_manifest(const std::filesystem::path& store, const Manifest& know
   return {};
 }
 
-Result<std::string> cut_unfinished(const std::filesystem::path& store) {
+Result<std::optional<InvalidTail>> find_invalid_tail(const std::filesystem::path& store) {
   const Result<std::string> name = current_name(store);
   if (!name) return std::unexpected(name.error());
   const Result<LogTail> tail = read_log_tail(store / *name);
+  if (!tail && tail.error().code == Code::not_found) {
+    return fail(Code::corrupt, tail.error().message);
+  }
   if (!tail) return std::unexpected(tail.error());
-  if (!tail->damaged || tail->goes_on) return std::string();
-  const Result<File> file = File::open(store / *name, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  const Result<std::uint64_t> size = file->size();
-  if (!size) return std::unexpected(size.error());
-  Result<std::string> cut = file->read_at(tail->end, *size - tail->end);
-  if (!cut) return cut;
-  std::error_code error;
-  std::filesystem::resize_file(store / *name, tail->end, error);
-  if (error) return fail(Code::io, (store / *name).string() + ": " + error.message());
-  return cut;
+  if (!tail->damaged) return std::nullopt;
+  return InvalidTail{.file = store / *name, .begin = tail->end};
 }
 
-Result<> put_back(const std::filesystem::path& store, std::string_view cut) {
-  const Result<std::string> name = current_name(store);
-  if (!name) return std::unexpected(name.error());
-  Result<File> file = File::open(store / *name, O_WRONLY | O_APPEND);
-  if (!file) return std::unexpected(file.error());
-  return file->write(cut);
+std::unique_ptr<rocksdb::Env> hiding(const InvalidTail& tail, const rocksdb::Env& base) {
+  return rocksdb::NewCompositeEnv(std::make_shared<HidingTail>(base.GetFileSystem(), tail));
 }
 
 }  // namespace vcp::store

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <rocksdb/env.h>
+
 #include <cstdint>
 #include <filesystem>
-#include <string>
-#include <string_view>
+#include <memory>
+#include <optional>
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
@@ -27,12 +29,22 @@ struct Manifest {
 /// out, and deletes, the table files that are not in it.
 [[nodiscard]] Result<> check_manifest(const std::filesystem::path& store, const Manifest& known);
 
-/// Cuts the last record off the list if it is not whole, and gives what was cut. RocksDB refuses
-/// such a list, though it was only being written as the power failed: nothing is done on the
-/// strength of a record before it is synced.
-[[nodiscard]] Result<std::string> cut_unfinished(const std::filesystem::path& store);
+/// The part of a manifest from its first invalid record on.
+struct InvalidTail {
+  std::filesystem::path file;
+  std::uint64_t begin = 0;
+};
 
-/// Puts back what was cut.
-[[nodiscard]] Result<> put_back(const std::filesystem::path& store, std::string_view cut);
+/// Finds the invalid tail of the manifest in use, if it has one. Valid records may follow an
+/// invalid one: RocksDB writes a record for each table before it syncs, and a power failure can
+/// lose any of their sectors.
+[[nodiscard]] Result<std::optional<InvalidTail>> find_invalid_tail(
+    const std::filesystem::path& store);
+
+/// Returns an environment in which the manifest ends before `tail`, and that is otherwise `base`.
+/// The file is not changed, so a store that is then refused stays as it was. RocksDB begins a new
+/// manifest when it opens a database for writing.
+[[nodiscard]] std::unique_ptr<rocksdb::Env> hiding(const InvalidTail& tail,
+                                                   const rocksdb::Env& base);
 
 }  // namespace vcp::store

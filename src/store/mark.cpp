@@ -54,6 +54,17 @@ Manifest decode_manifest(std::string_view bytes) {
   return manifest;
 }
 
+/// Whether the bytes are what a crash can leave of a mark that is being written for the first time:
+/// each of its parts is either empty or as in a new store.
+bool is_unfinished_first(std::string_view file) {
+  std::string first = seal(kCommitMagic, std::string(kCommitBytes, '\0'));
+  first.resize(kManifestOffset);
+  first += seal(kManifestMagic, encode(Manifest{}));
+  return std::ranges::equal(
+      file, std::string_view(first).substr(0, file.size()),
+      [](char found, char written) { return found == written || found == '\0'; });
+}
+
 }  // namespace
 
 Result<Mark> Mark::open(const std::filesystem::path& path) {
@@ -74,13 +85,15 @@ Mark::Mark(std::filesystem::path path, File file)
 Result<std::optional<Mark::Contents>> Mark::read() const {
   const Result<std::string> bytes = file_.read_at(0, kFileBytes);
   if (!bytes) return std::unexpected(bytes.error());
-  if (bytes->empty()) return std::nullopt;
-  const auto damaged = fail(Code::corrupt, path_.string() + " is damaged");
-  if (bytes->size() < kFileBytes) return damaged;
-  const auto commit = unseal(*bytes, kCommitOffset, kCommitMagic, kCommitBytes);
-  const auto manifest = unseal(*bytes, kManifestOffset, kManifestMagic, kManifestBytes);
-  if (!commit || !manifest) return damaged;
-  return Contents{.commit = read_u64(*commit), .manifest = decode_manifest(*manifest)};
+  if (bytes->size() == kFileBytes) {
+    const auto commit = unseal(*bytes, kCommitOffset, kCommitMagic, kCommitBytes);
+    const auto manifest = unseal(*bytes, kManifestOffset, kManifestMagic, kManifestBytes);
+    if (commit && manifest) {
+      return Contents{.commit = read_u64(*commit), .manifest = decode_manifest(*manifest)};
+    }
+  }
+  if (is_unfinished_first(*bytes)) return std::nullopt;
+  return fail(Code::corrupt, path_.string() + " is damaged");
 }
 
 Result<> Mark::write_commit(std::uint64_t number) {

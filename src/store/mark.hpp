@@ -31,7 +31,7 @@ class Mark {
     Manifest manifest{};
   };
 
-  /// Nothing if the file is empty, as it is when new; `corrupt` if it is damaged.
+  /// Nothing if the file is new, or its first write was interrupted; `corrupt` if it is damaged.
   [[nodiscard]] Result<std::optional<Contents>> read() const;
 
   [[nodiscard]] Result<> write_commit(std::uint64_t number);

@@ -10,7 +10,10 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <initializer_list>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "ingestion.hpp"
@@ -61,6 +64,22 @@ std::vector<rocksdb::ColumnFamilyDescriptor> column_families() {
   return families;
 }
 
+bool mentions(std::string_view message, std::initializer_list<int> errors) {
+  return std::ranges::any_of(errors, [message](int error) {
+    return message.contains(std::generic_category().message(error));
+  });
+}
+
+/// RocksDB reports some failed system calls as corruption, for example when it compares the sizes
+/// of the table files with the manifest. Only the text shows the cause then.
+Code code_of(const rocksdb::Status& status, std::string_view message) {
+  if (status.IsNoSpace() || mentions(message, {ENOSPC, EDQUOT, EFBIG})) return Code::no_space;
+  if (mentions(message, {EACCES, EPERM, EROFS, EMFILE, ENFILE, ENOMEM})) return Code::io;
+  const bool is_damage = status.IsCorruption() || status.IsPathNotFound() || status.IsNotFound() ||
+                         status.IsInvalidArgument() || status.IsNotSupported();
+  return is_damage ? Code::corrupt : Code::io;
+}
+
 Error not_opened(const rocksdb::Status& status, const std::filesystem::path& path) {
   return to_error(status, "the store in " + path.string() + " does not open");
 }
@@ -82,7 +101,7 @@ rocksdb::Status open_into(std::unique_ptr<rocksdb::DB>& owner, Open open) {
 }  // namespace
 
 Database::Database(Database&& other) noexcept
-    : db(std::move(other.db)), tables(std::exchange(other.tables, {})) {}
+    : env(std::move(other.env)), db(std::move(other.db)), tables(std::exchange(other.tables, {})) {}
 
 Database::~Database() {
   for (rocksdb::ColumnFamilyHandle* table : tables) {
@@ -173,10 +192,8 @@ Result<std::unique_ptr<rocksdb::DB>> open_meta(const std::filesystem::path& path
 }
 
 Error to_error(const rocksdb::Status& status, std::string_view what) {
-  Code code = Code::corrupt;
-  if (status.IsIOError() && !status.IsPathNotFound()) code = Code::io;
-  if (status.IsNoSpace()) code = Code::no_space;
-  return {.code = code, .message = std::string(what) + ": " + status.ToString()};
+  const std::string message = status.ToString();
+  return {.code = code_of(status, message), .message = std::string(what) + ": " + message};
 }
 
 }  // namespace vcp::store

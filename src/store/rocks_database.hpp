@@ -25,6 +25,7 @@ struct Database {
 
   [[nodiscard]] rocksdb::ColumnFamilyHandle* operator[](Table table) const;
 
+  std::shared_ptr<rocksdb::Env> env;  ///< keeps the environment of `db` alive, if it has its own
   std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> tables;
 };
@@ -50,7 +51,8 @@ struct Database {
 [[nodiscard]] Result<std::unique_ptr<rocksdb::DB>> open_meta(const std::filesystem::path& path,
                                                              const rocksdb::DBOptions& options);
 
-/// `what`, and what RocksDB says: `no_space`, `io`, or `corrupt` for all that speaks of damage.
+/// Returns `what` with RocksDB's message. The code is `no_space` for a full disk, `io` for any
+/// other refusal by the system, and `corrupt` only for damaged or missing files.
 [[nodiscard]] Error to_error(const rocksdb::Status& status, std::string_view what);
 
 [[nodiscard]] inline rocksdb::Slice to_slice(std::string_view bytes) {

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/store/rocksdb.hpp"
 
+#include <fcntl.h>
+
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
-#include <system_error>
 #include <utility>
 
 #include "commit_chain.hpp"
 #include "commit_log.hpp"
 #include "inspection.hpp"
+#include "manifest.hpp"
 #include "mark.hpp"
 #include "rocks_backend.hpp"
 #include "rocks_database.hpp"
@@ -52,8 +55,10 @@ Result<> create(const fs::path& store) {
 }
 
 /// A store is created where there was none, not where one has gone.
-Result<> may_create(const fs::path& store, const Marked& marked) {
-  const bool is_new = marked && (!*marked || (*marked)->manifest.number == 0);
+Result<> may_create(const fs::path& store, const fs::path& log, const Marked& marked) {
+  const Result<File> old_log = File::open(log, O_PATH);
+  if (!old_log && old_log.error().code != Code::not_found) return std::unexpected(old_log.error());
+  const bool is_new = !old_log && marked && (!*marked || (*marked)->manifest.number == 0);
   if (is_new) return {};
   return fail(Code::corrupt, store.string() + " is missing, although there was a store");
 }
@@ -110,16 +115,26 @@ class Opening {
 
   Result<std::unique_ptr<Backend>> run() {
     Result<std::unique_ptr<Backend>> opened = open_checked();
-    if (!opened && !cut_.empty()) {
-      const Result<> as_before = put_back(store_, cut_);
-      if (!as_before) spdlog::error("{}", as_before.error().message);
+    if (!tail_) return opened;
+    const std::string invalid =
+        tail_->file.string() + " is invalid from byte " + std::to_string(tail_->begin);
+    if (opened) {
+      spdlog::warn("{}, as after a power failure; that part was ignored", invalid);
+    } else if (opened.error().code == Code::corrupt) {
+      opened.error().message = invalid + ", and without that part " + opened.error().message;
     }
     return opened;
   }
 
  private:
   Result<std::unique_ptr<Backend>> open_checked() {
-    const Result<Inspection> found = exists() ? look() : create_new();
+    if (!marked_ && marked_.error().code != Code::corrupt) return std::unexpected(marked_.error());
+    // Opened for reading, because RocksDB takes a directory that it cannot list for a missing one.
+    const Result<File> existing = File::open(store_, O_RDONLY | O_DIRECTORY);
+    if (!existing && existing.error().code != Code::not_found) {
+      return std::unexpected(existing.error());
+    }
+    const Result<Inspection> found = existing ? look() : create_new();
     if (!found) return std::unexpected(found.error());
     const auto watch = std::make_shared<TableWatch>(mark_);
     Result<Database> database = open(*found, watch);
@@ -140,15 +155,29 @@ class Opening {
                                           *applied);
   }
 
-  [[nodiscard]] bool exists() const {
-    std::error_code error;
-    return fs::exists(store_, error);
+  /// Only damage can be accepted. What cannot be read now may be complete.
+  [[nodiscard]] bool accepts(const Error& error) const {
+    return accept_loss_ && error.code == Code::corrupt;
+  }
+
+  /// Has RocksDB read the manifest only up to its first invalid record. The mark may be too old to
+  /// tell whether that record had been synced, so the checks that follow decide: nothing is lost if
+  /// all table files of the earlier state exist and the log continues from that state.
+  Result<> hide_invalid_tail() {
+    Result<std::optional<InvalidTail>> tail = find_invalid_tail(store_);
+    if (!tail) return std::unexpected(tail.error());
+    tail_ = std::move(*tail);
+    if (!tail_) return {};
+    env_ = hiding(*tail_, *options_.env);
+    options_.env = env_.get();
+    return {};
   }
 
   Result<Inspection> look() {
     files_ = check_files(store_, marked_);
-    if (!files_ && !accept_loss_) return std::unexpected(files_.error());
-    if (Result<std::string> cut = cut_unfinished(store_)) cut_ = std::move(*cut);
+    if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
+    if (const Result<> hidden = hide_invalid_tail(); !hidden)
+      return std::unexpected(hidden.error());
     Result<Inspection> found = inspect(store_, log_, options_);
     if (!found && !accept_loss_) found = look_without_last_record(std::move(found.error()));
     if (!found || accept_loss_) return found;
@@ -164,15 +193,17 @@ class Opening {
     if (error.code != Code::corrupt) return std::unexpected(std::move(error));
     options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     const Result<Inspection> found = inspect(store_, log_, options_);
+    if (!found && found.error().code != Code::corrupt) return found;
     const Result<bool> is_all = found ? ends_unfinished(store_, found->log) : false;
-    if (!is_all || !*is_all) return std::unexpected(std::move(error));
+    if (!is_all) return std::unexpected(is_all.error());
+    if (!*is_all) return std::unexpected(std::move(error));
     spdlog::warn("ignoring the store's last record, which is incomplete, as after a power failure");
     return found;
   }
 
   Result<Inspection> create_new() {
-    files_ = may_create(store_, marked_);
-    if (!files_ && !accept_loss_) return std::unexpected(files_.error());
+    files_ = may_create(store_, log_, marked_);
+    if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
     // The mark first: a store without one is refused.
     if (const Result<> set = mark_->set({}); !set) {
       return std::unexpected(set.error());
@@ -180,7 +211,7 @@ class Opening {
     if (const Result<> created = create(store_); !created) {
       return std::unexpected(created.error());
     }
-    marked_ = mark_->read();
+    marked_ = Mark::Contents{};
     return inspect(store_, log_, options_);
   }
 
@@ -190,7 +221,9 @@ class Opening {
     rocksdb::DBOptions options = options_;
     options.listeners.push_back(std::move(watch));
     if (accept_loss_) options.wal_filter = &chain;
-    return open_database(store_, options);
+    Result<Database> database = open_database(store_, options);
+    if (database) database->env = env_;
+    return database;
   }
 
   /// Before anything is written that an older version cannot read; RocksDB has moved into table
@@ -245,14 +278,15 @@ class Opening {
   Marked marked_;
   bool accept_loss_;
   bool is_copy_;
-  Result<> files_;   // what check_files or may_create said
-  std::string cut_;  // off the list of table files
+  Result<> files_;  // what check_files or may_create said
+  std::optional<InvalidTail> tail_;
+  std::shared_ptr<rocksdb::Env> env_;  // hides `tail_`
   rocksdb::DBOptions options_ = database_options();
 };
 
 /// Adds to damage what a person can do about it.
 Error advise(Error error, const RocksOptions& options) {
-  if (error.code != Code::corrupt) return error;
+  if (error.code != Code::corrupt || options.is_copy) return error;
   error.message += options.accept_data_loss
                        ? ". Not even --accept-data-loss can open it: restore a backup."
                        : ". Restore a backup, or start with --accept-data-loss to continue with "

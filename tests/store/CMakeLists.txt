@@ -12,7 +12,9 @@ vcp_test(
   full_disk_test.cpp
   local_backends.cpp
   log_tail_test.cpp
-  rocksdb_test.cpp)
+  refused_access_test.cpp
+  rocksdb_test.cpp
+  torn_manifest_test.cpp)
 target_link_libraries(test_store PRIVATE PkgConfig::ROCKSDB)
 
 if(VCP_WITH_POSTGRESQL)
