@@ -36,6 +36,66 @@ std::unexpected<Error> invalid(std::string_view subject, std::string_view proble
   return fail(Code::invalid, std::string(subject) + ": " + std::string(problem));
 }
 
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  std::ranges::transform(lower, lower.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return lower;
+}
+
+/// Returns whether the text looks like a database's URL or connection string, however malformed,
+/// or like another URL with a password.
+bool may_have_password(std::string_view text) {
+  const std::string lower = lower_case(text);
+  const std::size_t colon = lower.find(':');
+  const std::size_t at = lower.rfind('@');
+  const std::size_t scheme = lower.find("postgres");
+  const std::size_t keyword = std::min(lower.find("password"), lower.find("pwd"));
+  return (at != std::string::npos && (colon < at || scheme < at)) ||
+         (scheme < colon && colon != std::string::npos) ||
+         lower.find('=', keyword) != std::string::npos;
+}
+
+/// Returns the value, or at most its scheme if it may have a password. Where the password of a
+/// malformed URL begins and ends cannot be known.
+std::string without_password(std::string_view value) {
+  if (!may_have_password(value)) return std::string(value);
+  const std::size_t end = value.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789+");
+  const bool has_scheme = end != std::string_view::npos && value.substr(end).starts_with("://");
+  return std::string(has_scheme ? value.substr(0, end + 3) : "") + "***";
+}
+
+void replace_in(std::string& text, std::string_view old, std::string_view by) {
+  for (std::size_t at = text.find(old); at != std::string::npos;
+       at = text.find(old, at + by.size())) {
+    text.replace(at, old.size(), by);
+  }
+}
+
+/// Removes from an error the values that may have a password.
+void hide_passwords(Error& error, const Texts& values) {
+  for (const std::string& value : values) {
+    if (may_have_password(value)) replace_in(error.message, value, without_password(value));
+  }
+}
+
+/// The same for the arguments of a program. The shell splits a URL at a blank in its password, so
+/// the arguments between such a value and the next flag are hidden too.
+void hide_passwords_in_arguments(Error& error, const Texts& arguments) {
+  bool follows_password = false;
+  for (const std::string& argument : arguments) {
+    const bool is_flag = argument.starts_with("--");
+    const std::size_t equals = is_flag ? argument.find('=') : std::string::npos;
+    const std::string value = equals == std::string::npos ? argument : argument.substr(equals + 1);
+    if (follows_password && !is_flag) {
+      replace_in(error.message, "'" + value + "'", "'***'");
+      if (value.starts_with('-')) replace_in(error.message, value, "***");
+    }
+    hide_passwords(error, {value});
+    follows_password = may_have_password(value) || (follows_password && !is_flag);
+  }
+}
+
 /// The shortest text that reads back as `value`.
 std::string shortest(double value) {
   std::array<char, 32> digits;
@@ -120,7 +180,7 @@ void read_as_decimal(CLI::App& app) {
 }
 
 /// Gives the option values that came from `subject`, and so checks, converts and stores them.
-Result<> assign(CLI::Option& option, const Texts& values, std::string_view subject) {
+Result<> try_assign(CLI::Option& option, const Texts& values, std::string_view subject) {
   try {
     for (const std::string& value : values) option.add_result(value);
     option.run_callback();
@@ -133,6 +193,12 @@ Result<> assign(CLI::Option& option, const Texts& values, std::string_view subje
     const std::string_view message = error.what();
     return invalid(subject, message.starts_with(flag) ? message.substr(flag.size()) : message);
   }
+}
+
+Result<> assign(CLI::Option& option, const Texts& values, std::string_view subject) {
+  Result<> assigned = try_assign(option, values, subject);
+  if (!assigned) hide_passwords(assigned.error(), values);
+  return assigned;
 }
 
 /// The options of an app that are settings, by their names in snake_case.
@@ -280,11 +346,14 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(" \t\r") + 1 - first);
 }
 
+std::string_view line_of(std::string_view text, std::size_t line) {
+  for (; line > 1; --line) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+  return text.substr(0, text.find('\n'));
+}
+
 /// What is wrong with a line that TOML cannot read, where its value lacks quotes: " (…)", or
 /// nothing.
-std::string quoting_advice(std::string_view text, std::size_t line) {
-  for (; line > 1; --line) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
-  text = text.substr(0, text.find('\n'));
+std::string quoting_advice(std::string_view text) {
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return {};
   std::string value(trimmed(text.substr(equals + 1, text.find(" #") - equals - 1)));
@@ -293,12 +362,19 @@ std::string quoting_advice(std::string_view text, std::size_t line) {
     if (value.ends_with(quote)) value.erase(value.size() - quote.size());
   }
   if (value.empty() || value.find_first_of("\"'\\[]{}=") != std::string::npos) return {};
-  std::string word = value;
-  std::ranges::transform(word, word.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::string word = lower_case(value);
   constexpr std::array<std::string_view, 6> kBooleans{"true", "false", "yes", "no", "on", "off"};
   if (std::ranges::find(kBooleans, word) != kBooleans.end()) return " (write true or false)";
   return " (text needs quotes: " + std::string(trimmed(text.substr(0, equals))) + " = \"" + value +
          "\")";
+}
+
+/// Explains a syntax error in `line`. TOML's own message may quote a part of the line.
+std::string syntax_problem(const toml::parse_error& error, std::string_view line) {
+  if (!may_have_password(line)) return std::string(error.description()) + quoting_advice(line);
+  return "is not valid TOML (text needs quotes, and between double quotes \\ and \" need a \\ "
+         "before "
+         "them); the line is not shown, because it may contain a password";
 }
 
 /// A TOML file applied to the settings that nothing has set before.
@@ -318,8 +394,8 @@ class SettingsFile {
     try {
       return apply_table(toml::parse(*text, path_), {});
     } catch (const toml::parse_error& error) {
-      return fail(Code::malformed, at(error.source()) + ": " + std::string(error.description()) +
-                                       quoting_advice(*text, error.source().begin.line));
+      const std::string_view line = line_of(*text, error.source().begin.line);
+      return fail(Code::malformed, at(error.source()) + ": " + syntax_problem(error, line));
     }
   }
 
@@ -487,23 +563,6 @@ class SettingsFile {
   std::map<std::string, toml::source_index> lines_;
 };
 
-/// The value, if it is a URL without the passwords that may be in it.
-std::string without_password(std::string value) {
-  const std::size_t user = value.find("://");
-  if (user == std::string::npos) return value;
-  const std::size_t path = std::min(value.find('/', user + 3), value.size());
-  const std::size_t at = value.rfind('@', path);
-  const std::size_t colon = value.find(':', user + 3);
-  if (at != std::string::npos && colon < at) value.replace(colon + 1, at - colon - 1, "***");
-  constexpr std::string_view kParameter = "password=";
-  const std::size_t parameter = value.find(kParameter);
-  if (parameter != std::string::npos) {
-    const std::size_t from = parameter + kParameter.size();
-    value.replace(from, std::min(value.find('&', from), value.size()) - from, "***");
-  }
-  return value;
-}
-
 }  // namespace
 
 Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
@@ -516,7 +575,8 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
   const Settings settings(app);
   const Requirements requirements(settings);
   const Texts arguments(argv + std::min(argc, 1), argv + argc);
-  const Result<Outcome> outcome = parse_flags(app, arguments, requirements, out);
+  Result<Outcome> outcome = parse_flags(app, arguments, requirements, out);
+  if (!outcome) hide_passwords_in_arguments(outcome.error(), arguments);
   if (outcome != Outcome::run) return outcome;
 
   Result<> done = read_environment(settings, environment);
