@@ -28,9 +28,6 @@ void describe(Visitor& visit, const WitnessStatus& r) {
 
 namespace {
 
-/// With less room than this on its disk the server does not call itself ready.
-constexpr std::uintmax_t kLeastSpace = 2 << 20;
-
 /// Of the probes of an orchestrator.
 struct ProbeAnswer {
   std::string_view status = {};
@@ -108,14 +105,8 @@ std::vector<Schema> system_schemas() {
 Handled get_liveness(State&, Request&) { return respond(ProbeAnswer{.status = "ok"}); }
 
 Handled get_readiness(State& api, Request&) {
-  if (const auto failure = api.coordinator().failure()) {
-    // What exactly is wrong names files, and stands in the log.
-    return fail(Code::unavailable, failure->code == Code::no_space
-                                       ? "the store cannot be written: the disk is full"
-                                       : "the store cannot be written");
-  }
-  if (const Result<> room = api.coordinator().has_room(kLeastSpace); !room) {
-    return fail(Code::unavailable, room.error().message);
+  if (const Result<> writable = api.coordinator().can_write(); !writable) {
+    return fail(Code::unavailable, writable.error().message);
   }
   if (api.services.draining()) return fail(Code::unavailable, "the server is shutting down");
   return respond(ProbeAnswer{.status = "ready"});

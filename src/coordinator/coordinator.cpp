@@ -2,17 +2,26 @@
 #include "vcp/coordinator/coordinator.hpp"
 
 #include "loop.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/coordinator/restored.hpp"
 
 namespace vcp::coordinator {
 
 using mesh::TaskPtr;
 
+namespace {
+
+/// With less room than this beside its reserve, a disk counts as full.
+constexpr std::uint64_t kLeastSpace = 2 << 20;
+
+}  // namespace
+
 // --- Life
 
 Coordinator::Coordinator(asio::io_context& io, store::Backend& backend, store::ContentStore& files,
                          const Clock& clock, Random& random, Options options, Observer observer)
-    : disk_reserve_bytes_(options.disk_reserve_bytes),
+    : backend_(backend),
+      disk_reserve_bytes_(options.disk_reserve_bytes),
       parts_{
           .clock = clock,
           .random = random,
@@ -51,7 +60,9 @@ Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
       std::make_unique<Loop>(coordinator->parts_, io, backend, options, observer, *last_commit);
   const Result<> loaded = coordinator->loop_->load();
   if (!loaded) return std::unexpected(loaded.error());
-  if (const Result<> swept = coordinator->parts_.contents.remove_all_unused(); !swept) {
+  const Result<> swept = coordinator->parts_.contents.remove_all_unused();
+  // If a database cannot list its content now, the unused part can wait for the next start.
+  if (!swept && swept.error().code != Code::unavailable && swept.error().code != Code::no_space) {
     return std::unexpected(swept.error());
   }
   coordinator->loop_->start();
@@ -59,6 +70,7 @@ Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
 }
 
 void Coordinator::close() {
+  backend_.prepare_to_stop();
   loop_->close();
   parts_.live_logs.close();
 }
@@ -207,10 +219,30 @@ Result<> Coordinator::has_room(std::uint64_t bytes) const {
   const auto disk = parts_.contents.disk();
   if (!disk) return {};
   const std::uint64_t reserve = std::min<std::uint64_t>(disk_reserve_bytes_, disk->capacity / 20);
-  if (disk->available >= reserve && disk->available - reserve >= bytes) return {};
-  return fail(Code::no_space, "the disk is full: " + std::to_string(disk->available) +
-                                  " bytes are free, and " + std::to_string(reserve) +
-                                  " are reserved for results and for freeing space");
+  const std::uint64_t room = disk->available - std::min<std::uint64_t>(disk->available, reserve);
+  if (room >= kLeastSpace && is_disk_full_ && is_disk_full_.exchange(false)) {
+    spdlog::info("the disk has room again: {} bytes are free", disk->available);
+  }
+  if (disk->available >= reserve && room >= bytes) return {};
+  std::string message = "the disk is full: " + std::to_string(disk->available) +
+                        " bytes are free, and " + std::to_string(reserve) +
+                        " are reserved for results and for freeing space";
+  // One request that is too large for the disk does not make it full.
+  if (room < kLeastSpace && !is_disk_full_.exchange(true)) {
+    spdlog::warn("{}; submissions and uploads are refused until there is room", message);
+  }
+  return fail(Code::no_space, std::move(message));
+}
+
+Result<> Coordinator::can_write() const {
+  if (std::optional<Error> outage = backend_.outage()) return std::unexpected(std::move(*outage));
+  if (const std::optional<Error> failed = failure()) {
+    // What exactly is wrong names files, and stands in the log.
+    return fail(failed->code, failed->code == Code::no_space
+                                  ? "the store cannot be written: the disk is full"
+                                  : "the store cannot be written");
+  }
+  return has_room(kLeastSpace);
 }
 
 Statistics Coordinator::statistics() const { return loop_->statistics(); }

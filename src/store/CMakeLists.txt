@@ -15,9 +15,12 @@ vcp_module(
           mark.cpp
           memory.cpp
           postgresql/copying.cpp
+          postgresql/database_error.cpp
           postgresql/follower.cpp
+          postgresql/health.cpp
           postgresql/leadership.cpp
           postgresql/replica.cpp
+          postgresql/retrier.cpp
           postgresql/shared_log.cpp
           rocks_backend.cpp
           rocks_database.cpp
@@ -30,12 +33,20 @@ vcp_module(
 if(VCP_WITH_POSTGRESQL)
   target_sources(
     vcp_store
-    PRIVATE postgresql/connection.cpp
+    PRIVATE postgresql/connecting.cpp
+            postgresql/connection.cpp
+            postgresql/connection_pool.cpp
             postgresql/database_contents.cpp
+            postgresql/database_url.cpp
+            postgresql/log_parts.cpp
+            postgresql/pacing.cpp
             postgresql/postgres_tables.cpp
+            postgresql/probe.cpp
+            postgresql/renewals.cpp
             postgresql/schema.cpp
             postgresql/shared_store.cpp
             postgresql/snapshot.cpp
+            postgresql/snapshots.cpp
             postgresql/term.cpp)
   target_link_libraries(vcp_store PRIVATE PkgConfig::LIBPQ)
 else()

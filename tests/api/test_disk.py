@@ -120,6 +120,20 @@ def test_a_full_disk_refuses_and_loses_nothing(disk, make_daemon):
 
 
 @pytest.mark.root
+def test_reaching_the_reserve_is_logged_once_and_so_is_its_end(disk, make_daemon):
+    daemon = make_daemon(data_dir=disk / "data").start()
+    ballast = fill(disk, leave=2**21)
+    for _ in range(3):
+        problem(daemon.admin.send("POST", "blobs", BYTES, b"more"), 507)
+        problem(daemon.anonymous.get("/readyz"), 503)
+    ballast.unlink()
+    for _ in range(3):
+        status(daemon.anonymous.get("/readyz"), 200)
+    assert daemon.log().count("the disk is full") == 1
+    assert daemon.log().count("the disk has room again") == 1
+
+
+@pytest.mark.root
 def test_a_daemon_that_could_not_write_ends_with_1(disk, make_daemon):
     daemon = make_daemon(data_dir=disk / "data").start()
     client = daemon.submitter()

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "database.hpp"
 
+#include "postgresql/database_error.hpp"
+
 namespace vcp::sim {
 
 void Database::set_standby(bool there) {
@@ -36,7 +38,7 @@ Result<Database::Outcome> Database::resign(std::uint64_t term) {
 
 Result<Database::Outcome> Database::append(Position row, std::string_view batch) {
   if (leader_.term != row.term || log_.size() < row.number) return Outcome::refused;
-  if (log_.size() > row.number) return fail(Code::unavailable, "there is a row of that number");
+  if (log_.size() > row.number) return store::database_error("there is a row of that number");
   log_.push_back({.position = row, .batch = std::string(batch)});
   return changed();
 }

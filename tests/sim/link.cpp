@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "postgresql/database_error.hpp"
+
 namespace vcp::sim {
 namespace {
 
@@ -87,7 +89,7 @@ Result<T> Link::ask(std::function<Result<T>()> transaction) {
     thread_.wait_until(schedule_.steady() + kAskPatience);
     exchange->waits = false;
   }
-  if (thread_.ending() || !exchange->answer) return fail(Code::unavailable, "no answer in time");
+  if (thread_.ending() || !exchange->answer) return store::database_error("no answer in time");
   return *exchange->answer;
 }
 

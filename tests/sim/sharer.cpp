@@ -7,7 +7,6 @@ namespace vcp::sim {
 namespace {
 
 constexpr Duration kLongestSilence{10'000};
-constexpr Duration kLongestSilenceOfCommit{5'000};
 constexpr Duration kBetweenLooksAtLead{100};
 
 }  // namespace
@@ -25,9 +24,7 @@ Sharer::Sharer(const Ground& ground, std::string name, Database& database,
       renewing_link_(ground.schedule, ground.random, database, weather, outage_, renewing_,
                      [this](Duration) { return leadership_->holds(); }),
       committing_link_(ground.schedule, ground.random, database, weather, outage_, committing_,
-                       [this](Duration silence) {
-                         return leadership_->holds() && silence < kLongestSilenceOfCommit;
-                       }),
+                       [this](Duration silence) { return retrier_->keeps_waiting(silence); }),
       server_(
           ground.schedule, ground.server_random, ground.files, ground.options,
           [this] {
@@ -63,10 +60,12 @@ void Sharer::stand_by() {
 
 void Sharer::lead(std::uint64_t term, store::BootClock::time_point begun) {
   leadership_.emplace(renewing_, term, begun);
-  log_.emplace(committing_link_, committing_, replica_, *leadership_, [](std::size_t) {});
+  retrier_.emplace(committing_, *leadership_, health_.emplace());
+  log_.emplace(committing_link_, *retrier_, replica_, *leadership_, [](std::size_t) {});
   renewing_.start(
       [this] {
-        while (leadership_->holds() && !renewing_.ending()) {
+        // The real leader waits for a probe before it ends a term in which a commit has failed.
+        while (leadership_->holds() && !log_->has_failed() && !renewing_.ending()) {
           static_cast<void>(leadership_->renew(renewing_link_));
           renewing_.sleep(store::kBetweenRenewals);
         }

@@ -7,8 +7,10 @@
 
 #include "link.hpp"
 #include "postgresql/follower.hpp"
+#include "postgresql/health.hpp"
 #include "postgresql/leadership.hpp"
 #include "postgresql/replica.hpp"
+#include "postgresql/retrier.hpp"
 #include "postgresql/shared_log.hpp"
 #include "site.hpp"
 
@@ -85,6 +87,8 @@ class Sharer {
   Link renewing_link_;
   Link committing_link_;
   std::optional<store::Leadership> leadership_;
+  std::optional<store::Health> health_;
+  std::optional<store::Retrier> retrier_;
   std::optional<store::SharedLog> log_;
   Server server_;
   bool up_ = false;

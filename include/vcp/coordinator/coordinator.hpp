@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <boost/asio/async_result.hpp>
 #include <cstdint>
 #include <functional>
@@ -131,6 +132,9 @@ class Coordinator {
   /// before anything is taken that does not end what is there.
   [[nodiscard]] Result<> has_room(std::uint64_t bytes = 0) const;
 
+  /// Why writes cannot succeed at the moment, in words for clients; success if they can.
+  [[nodiscard]] Result<> can_write() const;
+
   /// `follow` is called on the writer when the wall clock was set, with by how much. For those who
   /// keep times to come in their records. Before anything runs.
   void on_clock_set(std::function<void(Writer&, Duration)> follow);
@@ -161,7 +165,9 @@ class Coordinator {
   template <class T, class Start>
   [[nodiscard]] static Async<T> suspend(Start start);
 
+  store::Backend& backend_;
   const std::uint64_t disk_reserve_bytes_;
+  mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
   Parts parts_;
   std::unique_ptr<Loop> loop_;
 };

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <stop_token>
 #include <string>
 
@@ -18,7 +19,10 @@
 namespace vcp::store {
 
 class BootClock;
+class ConnectionPool;
+class Health;
 class Replica;
+struct Leader;
 
 /// The records and contents of a mesh in a PostgreSQL database, which several coordinators share.
 /// One of them leads, and alone can read and write; the others follow what it commits.
@@ -46,14 +50,20 @@ class SharedStore {
   };
 
   /// Looks at the database without changing it. Fails like `open`.
-  [[nodiscard]] static Result<Summary> inspect(const std::string& database);
+  [[nodiscard]] static Result<Summary> inspect(const std::string& database,
+                                               const std::stop_token& stop = {});
+
+  /// Fails with `invalid` if the URL does not parse. Does not connect.
+  [[nodiscard]] static Result<> check_url(const std::string& database);
 
   /// Fails if the program was built without PostgreSQL.
   [[nodiscard]] static Result<> check_built();
 
   /// Connects, and creates the tables if there are none. Fails, with words for a person, if the
   /// database cannot be used, or a newer version wrote it. `random` may be used from any thread.
-  [[nodiscard]] static Result<std::unique_ptr<SharedStore>> open(Options options, Random& random);
+  /// A request to stop makes it fail at once.
+  [[nodiscard]] static Result<std::unique_ptr<SharedStore>> open(Options options, Random& random,
+                                                                 const std::stop_token& stop = {});
   ~SharedStore();
 
   /// What the leader has. Once it is gone, another coordinator leads at once.
@@ -90,6 +100,9 @@ class SharedStore {
   /// Where the leader was found last; empty if nobody leads. Any thread.
   [[nodiscard]] std::string leader() const;
 
+  /// Why the database cannot be used at the moment, in words for clients. Any thread.
+  [[nodiscard]] std::optional<Error> outage() const;
+
   /// The last row of the log that this coordinator has. Any thread.
   [[nodiscard]] std::uint64_t position() const;
 
@@ -98,9 +111,13 @@ class SharedStore {
 
   SharedStore(Options options, Random& random);
 
+  [[nodiscard]] Result<> note_leader(const Leader& leader, const Leader& before);
+
   const Options options_;
   Random& random_;
   const std::unique_ptr<BootClock> clock_;
+  const std::unique_ptr<Health> health_;
+  std::shared_ptr<ConnectionPool> pool_;  // shared, so that a build without it can destroy this
   std::unique_ptr<Replica> replica_;
   mutable std::mutex mutex_;
   std::string leader_;

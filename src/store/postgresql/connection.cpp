@@ -5,10 +5,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "postgresql/database_error.hpp"
 #include "vcp/base/big_endian.hpp"
 
 namespace vcp::store {
@@ -17,13 +20,38 @@ namespace {
 constexpr int kAskPatienceMs = 50;
 constexpr int kBinary = 1;
 
-/// What the database said, on one line.
-std::unexpected<Error> refused(std::string_view said) {
-  std::string message = "the database: ";
-  for (const char c : said.substr(0, said.find_last_not_of("\n ") + 1)) {
-    message += c == '\n' || c == '\t' ? ' ' : c;
-  }
-  return fail(Code::unavailable, std::move(message));
+// Sets every parameter that this code relies on, whatever the server, the database, the role, the
+// URL or PGOPTIONS say. Those that the server's version lacks are left out.
+constexpr const char* kSetParameters =
+    "select set_config(name, value, false) from (values"
+    // A commit is confirmed only when it is on the disks of the primary and its synchronous
+    // standby, or else with a warning.
+    " ('synchronous_commit', case current_setting('synchronous_commit')"
+    "  when 'remote_apply' then 'remote_apply' else 'on' end),"
+    " ('client_min_messages', 'warning'),"
+    // A statement must see what the transaction committed that it has waited for.
+    " ('default_transaction_isolation', 'read committed'),"
+    " ('default_transaction_deferrable', 'off'),"
+    // Large writes and reads take as long as the line needs. This side limits each silence.
+    " ('transaction_timeout', '0'), ('idle_session_timeout', '0'), ('exit_on_error', 'off'),"
+    // Shorter than that limit, so that the error names the cause.
+    " ('lock_timeout', '3s'),"
+    // A coordinator that is frozen or gone must not keep its locks and connections.
+    " ('idle_in_transaction_session_timeout', '10s'),"
+    " ('client_connection_check_interval',"
+    "  case when version() like '%linux%' then '2s' else '0' end),"
+    " ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'),"
+    " ('tcp_keepalives_count', '3'), ('tcp_user_timeout', '60000'),"
+    // Compiling a statement would take longer than running it.
+    " ('jit', 'off')"
+    ") as wanted (name, value) where current_setting(name, true) is not null";
+
+/// Leaves out the error's detail, which may quote a row.
+std::unexpected<Error> error_of(const PGresult* result) {
+  const char* const message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+  const char* const sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+  return database_error(message != nullptr ? message : PQresultErrorMessage(result),
+                        sqlstate != nullptr ? sqlstate : "");
 }
 
 void note_warning(void* warned, const PGresult* notice) {
@@ -69,18 +97,20 @@ std::string_view Connection::Rows::bytes(int row, int column) const {
           static_cast<std::size_t>(PQgetlength(result_.get(), row, column))};
 }
 
-Connection::Connection(PGconn* connection, Patience patience)
-    : connection_(connection), patience_(std::move(patience)) {}
+Connection::Connection(LibpqConnection connection, Patience patience)
+    : connection_(std::move(connection)), patience_(std::move(patience)) {}
 
 Result<Connection> Connection::open(const std::string& url, Patience patience) {
-  // Of a name that comes twice the last one counts: the URL may change what stands before it.
-  constexpr std::array kNames = {
-      "fallback_application_name", "target_session_attrs", "dbname",
-      "connect_timeout",           "client_encoding",      static_cast<const char*>(nullptr)};
-  const std::array<const char*, kNames.size()> values = {"vcpd", "read-write", url.c_str(),
-                                                         "2",    "UTF8",       nullptr};
-  Connection made(PQconnectdbParams(kNames.data(), values.data(), 1), std::move(patience));
-  if (PQstatus(made.connection_.get()) != CONNECTION_OK) return made.failure();
+  Endpoint last;
+  return open(url, std::move(patience), last);
+}
+
+Result<Connection> Connection::open(const std::string& url, Patience patience, Endpoint& last) {
+  const Result<DatabaseUrl> parsed = DatabaseUrl::parse(url);
+  if (!parsed) return std::unexpected(parsed.error());
+  Result<LibpqConnection> connected = connect_to_primary(*parsed, last, patience);
+  if (!connected) return std::unexpected(connected.error());
+  Connection made(std::move(*connected), std::move(patience));
   if (const Result<> ready = made.set_up(); !ready) return std::unexpected(ready.error());
   return made;
 }
@@ -88,17 +118,9 @@ Result<Connection> Connection::open(const std::string& url, Patience patience) {
 Result<> Connection::set_up() {
   PQsetNoticeReceiver(connection_.get(), note_warning, warned_.get());
   if (PQsetnonblocking(connection_.get(), 1) != 0) return failure();
-  // Whoever was stopped in the middle of a transaction must not hold others up, and a commit that
-  // was confirmed must be on disk whatever the database's own settings are. A statement that waits
-  // for a lock ends soon after we have gone, or those that we give up would use up the connections.
-  const Result<Rows> set =
-      run("select set_config('idle_in_transaction_session_timeout', '10s', false),"
-          " set_config('client_connection_check_interval',"
-          " case when version() like '%linux%' then '2s' else '0' end, false),"
-          " set_config('synchronous_commit', case current_setting('synchronous_commit')"
-          " when 'off' then 'on' else current_setting('synchronous_commit') end, false)");
-  if (!set) return std::unexpected(set.error());
-  return {};
+  // By itself and first, because a short timeout could cancel the longer statement.
+  const Result<> unlimited = execute("set statement_timeout = 0");
+  return unlimited ? execute(kSetParameters) : unlimited;
 }
 
 Result<Connection::Rows> Connection::run(const char* statement, Values values) {
@@ -111,11 +133,25 @@ Result<Connection::Rows> Connection::run(const char* statement, Values values) {
   return rows;
 }
 
+Result<> Connection::execute(const char* statement, Values values) {
+  const Result<Rows> rows = run(statement, values);
+  if (!rows) return std::unexpected(rows.error());
+  return {};
+}
+
+Result<> Connection::commit(const char* statement, Values values) {
+  if (Result<> done = execute(statement, values); !done) return done;
+  if (warned()) return standby_did_not_confirm();
+  return {};
+}
+
 Result<> Connection::for_each(const char* statement, Values values,
                               const std::function<Result<>(const Rows&)>& visit) {
   if (const Result<> sent = send(statement, values); !sent) return sent;
   if (PQsetSingleRowMode(connection_.get()) != 1) return failure();
   while (true) {
+    // Rows that keep coming make no silence, and must not delay a stop either.
+    if (!patience_({})) return database_error("the query was abandoned");
     const Result<PGresult*> result = next_result();
     if (!result) return std::unexpected(result.error());
     if (*result == nullptr) return {};
@@ -125,12 +161,8 @@ Result<> Connection::for_each(const char* statement, Values values,
   }
 }
 
-Result<> Connection::begin_pipeline() {
-  if (PQenterPipelineMode(connection_.get()) != 1) return failure();
-  return {};
-}
-
 Result<> Connection::send(const char* statement, Values values) {
+  *warned_ = false;
   const Parameters parameters(values);
   const int sent = PQsendQueryParams(connection_.get(), statement, static_cast<int>(values.size()),
                                      nullptr, parameters.data.data(), parameters.sizes.data(),
@@ -138,24 +170,6 @@ Result<> Connection::send(const char* statement, Values values) {
   if (sent != 1) return failure();
   return flush();
 }
-
-Result<> Connection::end_pipeline() {
-  if (PQpipelineSync(connection_.get()) != 1) return failure();
-  if (const Result<> sent = flush(); !sent) return sent;
-  // A null stands between the results of two statements; that of the last one is the sync's own.
-  while (true) {
-    const Result<PGresult*> result = next_result();
-    if (!result) return std::unexpected(result.error());
-    if (*result == nullptr) continue;
-    const bool is_last = PQresultStatus(*result) == PGRES_PIPELINE_SYNC;
-    PQclear(*result);
-    if (is_last) break;
-  }
-  if (PQexitPipelineMode(connection_.get()) != 1) return failure();
-  return {};
-}
-
-bool Connection::warned() { return std::exchange(*warned_, false); }
 
 /// Sends what is in libpq's buffer, so that this never holds more than one statement.
 Result<> Connection::flush() {
@@ -177,9 +191,8 @@ Result<PGresult*> Connection::next_result() {
   }
   PGresult* const result = PQgetResult(connection_.get());
   const ExecStatusType status = result == nullptr ? PGRES_TUPLES_OK : PQresultStatus(result);
-  if (status == PGRES_FATAL_ERROR || status == PGRES_BAD_RESPONSE ||
-      status == PGRES_PIPELINE_ABORTED) {
-    const auto error = refused(PQresultErrorMessage(result));
+  if (status == PGRES_FATAL_ERROR || status == PGRES_BAD_RESPONSE) {
+    const auto error = error_of(result);
     PQclear(result);
     return error;
   }
@@ -192,13 +205,14 @@ Result<> Connection::wait(short events) {
   while (true) {
     const int ready = ::poll(&socket, 1, kAskPatienceMs);
     if (ready > 0) return {};
-    if (ready < 0 && errno != EINTR) return refused(std::strerror(errno));
-    if (!patience_(std::chrono::steady_clock::now() - since)) return refused("no answer in time");
+    if (ready < 0 && errno != EINTR) return database_error(std::generic_category().message(errno));
+    if (!patience_(std::chrono::steady_clock::now() - since))
+      return database_error("no answer in time");
   }
 }
 
 std::unexpected<Error> Connection::failure() const {
-  return refused(PQerrorMessage(connection_.get()));
+  return database_error(PQerrorMessage(connection_.get()));
 }
 
 }  // namespace vcp::store

@@ -4,7 +4,6 @@
 #include <libpq-fe.h>
 
 #include <array>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,14 +11,15 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
-#include "postgresql/shared_tables.hpp"
+#include "postgresql/connecting.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::store {
 
-/// A connection to PostgreSQL. Every error is `unavailable`, with the words of the database; the
-/// connection is of no more use then. One thread at a time.
+/// A connection to PostgreSQL. After an error, which is a `database_error`, it is of no more use.
+/// One thread at a time.
 class Connection {
  public:
   /// A `bigint`, a `text` or a `bytea` for a statement, which is over before what it refers to.
@@ -54,37 +54,35 @@ class Connection {
     std::unique_ptr<PGresult, Clear> result_;
   };
 
-  /// Asked from time to time while the database says nothing, with for how long: whether to go on
-  /// waiting.
-  using Patience = std::function<bool(std::chrono::steady_clock::duration silence)>;
-
+  /// Connects, and sets the session's parameters. Fails with `invalid` if the URL does not parse.
+  /// For `last`, see `connect_to_primary`.
   [[nodiscard]] static Result<Connection> open(const std::string& url, Patience patience);
+  [[nodiscard]] static Result<Connection> open(const std::string& url, Patience patience,
+                                               Endpoint& last);
+
+  void set_patience(Patience patience) { patience_ = std::move(patience); }
 
   /// Runs one statement.
   [[nodiscard]] Result<Rows> run(const char* statement, Values values = {});
+
+  /// Runs a statement whose rows are not needed.
+  [[nodiscard]] Result<> execute(const char* statement, Values values = {});
+
+  /// Runs a statement that commits, and fails if the synchronous standby may not have the commit.
+  [[nodiscard]] Result<> commit(const char* statement, Values values = {});
 
   /// Runs a statement and calls `visit` with each row as it comes, so that not all are in memory at
   /// once. An error of `visit` ends it, and the connection.
   [[nodiscard]] Result<> for_each(const char* statement, Values values,
                                   const std::function<Result<>(const Rows&)>& visit);
 
-  /// Between `begin_pipeline` and `end_pipeline` statements are only sent, and the database works
-  /// on them meanwhile. The first error of any of them is that of `end_pipeline`.
-  [[nodiscard]] Result<> begin_pipeline();
-  [[nodiscard]] Result<> send(const char* statement, Values values);
-  [[nodiscard]] Result<> end_pipeline();
-
-  /// Whether the database gave a warning since the last call: so it does when it confirms a commit
-  /// that its standby may not have.
-  [[nodiscard]] bool warned();
+  /// Whether the last statement gave a warning, as a commit does that the standby may not have.
+  [[nodiscard]] bool warned() const { return *warned_; }
 
  private:
-  struct Close {
-    void operator()(PGconn* connection) const { PQfinish(connection); }
-  };
+  Connection(LibpqConnection connection, Patience patience);
 
-  Connection(PGconn* connection, Patience patience);
-
+  [[nodiscard]] Result<> send(const char* statement, Values values);
   [[nodiscard]] Result<> set_up();
   [[nodiscard]] Result<> flush();
   [[nodiscard]] Result<PGresult*> next_result();
@@ -92,7 +90,7 @@ class Connection {
   [[nodiscard]] std::unexpected<Error> failure() const;
 
   std::unique_ptr<bool> warned_ = std::make_unique<bool>(false);  // libpq keeps its address
-  std::unique_ptr<PGconn, Close> connection_;
+  LibpqConnection connection_;
   Patience patience_;
 };
 

@@ -2,63 +2,49 @@
 #include "postgresql/database_contents.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
-#include <utility>
+#include <vector>
 
+#include "postgresql/database_error.hpp"
 #include "vcp/base/file.hpp"
 
 namespace vcp::store {
-namespace {
 
-/// At least one piece, so that empty content is there too.
-Result<> send_pieces(Connection& connection, const Digest& digest, const File& file) {
-  if (Result<> begun = connection.begin_pipeline(); !begun) return begun;
-  std::uint64_t offset = 0;
-  for (std::uint64_t number = 0;; ++number) {
-    const Result<std::string> piece = file.read_at(offset, kPieceBytes);
-    if (!piece) return std::unexpected(piece.error());
-    if (piece->empty() && number > 0) return connection.end_pipeline();
-    const Result<> sent =
-        connection.send("insert into vcp_content values ($1, $2, $3) on conflict do nothing",
-                        {digest.view(), number, *piece});
-    if (!sent) return sent;
-    offset += piece->size();
+/// The right to change one content. Two transactions for the same one would wait for each other's
+/// locks in the database, and time out.
+class DatabaseContents::Claim {
+ public:
+  Claim(DatabaseContents& contents, const Digest& digest) : contents_(contents), digest_(digest) {
+    std::unique_lock lock(contents_.mutex_);
+    contents_.released_.wait(lock, [this] { return contents_.claimed_.insert(digest_).second; });
   }
-}
+  ~Claim() {
+    const std::lock_guard lock(contents_.mutex_);
+    contents_.claimed_.erase(digest_);
+    contents_.released_.notify_all();
+  }
+  Claim(const Claim&) = delete;
+  Claim& operator=(const Claim&) = delete;
 
-/// The change counts only if this coordinator leads until it is complete.
-Result<> commit_as_leader(Connection& connection, std::uint64_t term) {
-  const auto leads = connection.run("select from vcp_mesh where term = $1 for key share", {term});
-  if (!leads) return std::unexpected(leads.error());
-  if (leads->count() == 0)
-    return fail(Code::unavailable, "this coordinator does not lead any more");
-  (void)connection.warned();
-  const auto committed = connection.run("commit");
-  if (!committed) return std::unexpected(committed.error());
-  if (connection.warned())
-    return fail(Code::unavailable, "the database's standby did not confirm it");
-  return {};
-}
-
-}  // namespace
+ private:
+  DatabaseContents& contents_;
+  const Digest digest_;
+};
 
 Result<> DatabaseContents::put(const Digest& digest, const File& file) {
-  return with_connection([&](Connection& connection) -> Result<> {
-    const auto there =
-        connection.run("select from vcp_content where digest = $1 and number = 0", {digest.view()});
-    if (!there) return std::unexpected(there.error());
-    if (there->count() == 1) return {};
-    if (const auto begun = connection.run("begin"); !begun) return std::unexpected(begun.error());
-    if (Result<> sent = send_pieces(connection, digest, file); !sent) return sent;
-    return commit_as_leader(connection, leadership_.term());
+  const Claim claim(*this, digest);
+  return run(Work::upload, [&](Connection& connection) {
+    // A removal that got no answer may still commit, so what is there cannot be relied on.
+    const Result<> settled = is_leftover(digest) ? erase(connection, digest) : Result<>();
+    return settled ? insert(connection, digest, file) : settled;
   });
 }
 
 Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
                                                            std::uint64_t number) {
   std::optional<std::string> bytes;
-  const Result<> read = with_connection([&](Connection& connection) -> Result<> {
+  if (is_leftover(digest)) return bytes;
+  const Result<> read = run(Work::download, [&](Connection& connection) -> Result<> {
+    if (retrier_.is_overdue()) return fail(Code::unavailable, "the server is shutting down");
     const auto found = connection.run(
         "select piece from vcp_content where digest = $1 and number = $2", {digest.view(), number});
     if (!found) return std::unexpected(found.error());
@@ -70,17 +56,34 @@ Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
 }
 
 Result<> DatabaseContents::remove(const Digest& digest) {
-  return with_connection([&](Connection& connection) -> Result<> {
-    if (const auto begun = connection.run("begin"); !begun) return std::unexpected(begun.error());
-    const auto removed =
-        connection.run("delete from vcp_content where digest = $1", {digest.view()});
-    if (!removed) return std::unexpected(removed.error());
-    return commit_as_leader(connection, leadership_.term());
-  });
+  const Claim claim(*this, digest);
+  // Uploads wait for a removal, so it is not even tried while removals are known to fail.
+  if (!retrier_.health().error(Work::removal) &&
+      run(Work::removal, [&](Connection& connection) { return erase(connection, digest); })) {
+    return {};
+  }
+  if (!leadership_.holds()) return lead_lost();
+  const std::lock_guard lock(mutex_);
+  leftovers_.insert(digest);
+  return {};
+}
+
+Result<> DatabaseContents::remove_leftovers(const Patience& patience) {
+  std::unique_lock lock(mutex_);
+  const std::vector<Digest> leftovers(leftovers_.begin(), leftovers_.end());
+  lock.unlock();
+  for (const Digest& digest : leftovers) {
+    const Claim claim(*this, digest);
+    if (!is_leftover(digest)) continue;  // it was stored again
+    Result<> erased =
+        pool_.use(patience, [&](Connection& connection) { return erase(connection, digest); });
+    if (!erased) return erased;
+  }
+  return {};
 }
 
 Result<> DatabaseContents::for_each(const std::function<void(const Digest&)>& visit) {
-  return with_connection([&](Connection& connection) {
+  return run(Work::download, [&](Connection& connection) {
     return connection.for_each("select digest from vcp_content where number = 0", {},
                                [&](const Connection::Rows& row) -> Result<> {
                                  Digest digest;
@@ -92,32 +95,57 @@ Result<> DatabaseContents::for_each(const std::function<void(const Digest&)>& vi
   });
 }
 
-Result<> DatabaseContents::with_connection(const std::function<Result<>(Connection&)>& work) {
-  Result<> done = fail(Code::unavailable, "this coordinator does not lead any more");
-  while (leadership_.holds()) {
-    Result<Connection> connection = take_connection();
-    done = connection ? work(*connection) : std::unexpected(connection.error());
-    if (done) {
-      const std::lock_guard lock(mutex_);
-      idle_.push_back(std::move(*connection));
-      return done;
-    }
-    if (done.error().code != Code::unavailable) return done;
-    std::this_thread::sleep_for(kBetweenAttempts);
-  }
-  return done;
+Result<> DatabaseContents::run(Work work, const std::function<Result<>(Connection&)>& attempt) {
+  const Patience patience = [this](auto silence) { return retrier_.keeps_waiting(silence); };
+  return retrier_.run(work, [&] { return pool_.use(patience, attempt); });
 }
 
-Result<Connection> DatabaseContents::take_connection() {
-  {
-    const std::lock_guard lock(mutex_);
-    if (!idle_.empty()) {
-      Connection connection = std::move(idle_.back());
-      idle_.pop_back();
-      return connection;
-    }
-  }
-  return Connection::open(database_, [this](auto) { return leadership_.holds(); });
+/// Content that is there is committed too, since its standby may not have confirmed it yet. Pieces
+/// differ in size from one attempt to the next, so a conflict with another attempt must fail.
+Result<> DatabaseContents::insert(Connection& connection, const Digest& digest, const File& file) {
+  const Result<std::uint64_t> size = file.size();
+  if (!size) return std::unexpected(size.error());
+  if (Result<> begun = connection.execute("begin"); !begun) return begun;
+  const auto there =
+      connection.run("select from vcp_content where digest = $1 and number = 0", {digest.view()});
+  if (!there) return std::unexpected(there.error());
+  if (there->count() == 1) return commit_as_leader(connection);
+  std::uint64_t number = 0;
+  const Result<> sent =
+      Pace(pacer_).in_steps(*size, [&](std::uint64_t offset, std::size_t length) -> Result<> {
+        const Result<std::string> piece = file.read_at(offset, length);
+        if (!piece) return std::unexpected(piece.error());
+        return connection.execute("insert into vcp_content values ($1, $2, $3)",
+                                  {digest.view(), number++, *piece});
+      });
+  return sent ? commit_as_leader(connection) : sent;
+}
+
+Result<> DatabaseContents::erase(Connection& connection, const Digest& digest) {
+  const Deletion pieces{
+      .table = "vcp_content", .key = "number", .column = "piece", .condition = "digest = $1"};
+  Result<> done = connection.execute("begin");
+  if (done) done = delete_in_steps(connection, pacer_, pieces, digest.view());
+  if (done) done = commit_as_leader(connection);
+  if (!done) return done;
+  const std::lock_guard lock(mutex_);
+  leftovers_.erase(digest);
+  return {};
+}
+
+/// The change counts only if this coordinator leads until it is complete.
+Result<> DatabaseContents::commit_as_leader(Connection& connection) {
+  const auto leads =
+      connection.run("select from vcp_mesh where term = $1 for key share", {leadership_.term()});
+  if (!leads) return std::unexpected(leads.error());
+  if (leads->count() == 1) return connection.commit("commit");
+  leadership_.lose();
+  return lead_lost();
+}
+
+bool DatabaseContents::is_leftover(const Digest& digest) {
+  const std::lock_guard lock(mutex_);
+  return leftovers_.contains(digest);
 }
 
 }  // namespace vcp::store

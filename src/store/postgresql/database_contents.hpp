@@ -1,41 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <condition_variable>
 #include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <vector>
+#include <unordered_set>
 
-#include "postgresql/connection.hpp"
+#include "postgresql/connection_pool.hpp"
 #include "postgresql/leadership.hpp"
+#include "postgresql/pacing.hpp"
+#include "postgresql/retrier.hpp"
 #include "vcp/store/content.hpp"
 
 namespace vcp::store {
 
-/// Contents in pieces in the database, for whoever leads. Each thread that comes has a connection
-/// of its own meanwhile, and these are kept.
+/// Content in pieces in the database, for the leader. Each change is one transaction, so content is
+/// there completely or not at all.
 class DatabaseContents final : public ContentOrigin {
  public:
-  DatabaseContents(std::string database, const Leadership& leadership)
-      : database_(std::move(database)), leadership_(leadership) {}
+  DatabaseContents(ConnectionPool& pool, Pacer& pacer, Leadership& leadership, Retrier& retrier)
+      : pool_(pool), pacer_(pacer), leadership_(leadership), retrier_(retrier) {}
 
   [[nodiscard]] Result<> put(const Digest& digest, const File& file) override;
   [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
                                                          std::uint64_t number) override;
+
+  /// If the database fails, the content counts as removed and is left to `remove_leftovers`.
   [[nodiscard]] Result<> remove(const Digest& digest) override;
   [[nodiscard]] Result<> for_each(const std::function<void(const Digest&)>& visit) override;
 
- private:
-  /// Has `work` done with a connection; again with another one, as long as this coordinator leads,
-  /// if the database did not confirm it.
-  [[nodiscard]] Result<> with_connection(const std::function<Result<>(Connection&)>& work);
-  [[nodiscard]] Result<Connection> take_connection();
+  /// Tries once to delete what `remove` could not.
+  [[nodiscard]] Result<> remove_leftovers(const Patience& patience);
 
-  const std::string database_;
-  const Leadership& leadership_;
+ private:
+  class Claim;
+
+  [[nodiscard]] Result<> run(Work work, const std::function<Result<>(Connection&)>& attempt);
+  [[nodiscard]] Result<> insert(Connection& connection, const Digest& digest, const File& file);
+  [[nodiscard]] Result<> erase(Connection& connection, const Digest& digest);
+  [[nodiscard]] Result<> commit_as_leader(Connection& connection);
+  [[nodiscard]] bool is_leftover(const Digest& digest);
+
+  ConnectionPool& pool_;
+  Pacer& pacer_;
+  Leadership& leadership_;
+  Retrier& retrier_;
+
   std::mutex mutex_;
-  std::vector<Connection> idle_;
+  std::condition_variable released_;
+  std::unordered_set<Digest> claimed_;
+  std::unordered_set<Digest> leftovers_;
 };
 
 }  // namespace vcp::store

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "postgresql/database_error.hpp"
 #include "postgresql/leadership.hpp"
 #include "vcp/base/logging.hpp"
 
@@ -17,7 +18,7 @@ Follower::Follower(SharedTables& tables, const BootClock& clock, Random& random,
       url_(std::move(url)),
       check_(std::move(check)) {}
 
-Result<bool> Follower::look() {
+Result<bool> Follower::look(bool may_lead) {
   Result<Leader> leader = tables_.leader();
   if (!leader) return std::unexpected(leader.error());
   const BootClock::time_point now = clock_.now();
@@ -25,6 +26,7 @@ Result<bool> Follower::look() {
   if (!since_ || leader->term != last_.term || leader->beat != last_.beat) since_ = now;
   last_ = std::move(*leader);
   if (const Result<> followed = follow(); !followed) return std::unexpected(followed.error());
+  if (!may_lead) return false;
   const Result<std::uint64_t> own = replica_.own_term();
   if (!own) return std::unexpected(own.error());
   const bool is_vacant = last_.url.empty() || (last_.term != 0 && *own == last_.term);
@@ -72,7 +74,8 @@ Result<bool> Follower::take_over() {
   const Result<SharedTables::Outcome> taken = tables_.take_over(last_, term, url_);
   if (!taken) return std::unexpected(taken.error());
   // What its standby did not confirm is asked for again: the term is known as our own.
-  if (*taken != SharedTables::Outcome::confirmed) return false;
+  if (*taken == SharedTables::Outcome::unconfirmed) return standby_did_not_confirm();
+  if (*taken == SharedTables::Outcome::refused) return false;
   last_.term = term;
   // Of the old term nothing can come any more, but something may have come.
   if (const Result<> followed = follow(); !followed) return std::unexpected(followed.error());

@@ -26,7 +26,7 @@ class Follower {
 
   /// Takes in what is new; to be called every `kBetweenLooks`. True if this coordinator leads now,
   /// with all that was acknowledged in its copy.
-  [[nodiscard]] Result<bool> look();
+  [[nodiscard]] Result<bool> look(bool may_lead = true);
 
   /// The term that it leads, and when it asked for that.
   [[nodiscard]] std::uint64_t term() const { return last_.term; }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "postgresql/leadership.hpp"
 
-#include <utility>
+#include "postgresql/database_error.hpp"
 
 namespace vcp::store {
 
@@ -10,9 +10,11 @@ Result<> Leadership::renew(SharedTables& tables) {
   const BootClock::time_point sent = clock_.now();
   const Result<SharedTables::Outcome> renewed = tables.renew(term_);
   if (!renewed) return std::unexpected(renewed.error());
-  if (*renewed == SharedTables::Outcome::refused) lose();
   // Without its standby's word the database may forget the renewal, and the right is not longer.
-  if (*renewed == SharedTables::Outcome::confirmed && until != BootClock::time_point::min()) {
+  if (*renewed == SharedTables::Outcome::unconfirmed) return standby_did_not_confirm();
+  if (*renewed == SharedTables::Outcome::refused) {
+    lose();
+  } else if (until != BootClock::time_point::min()) {
     until_.compare_exchange_strong(until, sent + kRightLasts);
   }
   return {};

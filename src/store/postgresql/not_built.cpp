@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // SharedStore in a build without libpq, where none can be opened.
 #include "postgresql/boot_clock.hpp"
+#include "postgresql/health.hpp"
 #include "postgresql/replica.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/store/shared.hpp"
@@ -11,13 +12,15 @@ Result<> SharedStore::check_built() {
   return fail(Code::invalid, "this program was built without PostgreSQL (VCP_WITH_POSTGRESQL=OFF)");
 }
 
-Result<std::unique_ptr<SharedStore>> SharedStore::open(Options, Random&) {
+Result<std::unique_ptr<SharedStore>> SharedStore::open(Options, Random&, const std::stop_token&) {
   return std::unexpected(check_built().error());
 }
 
-Result<SharedStore::Summary> SharedStore::inspect(const std::string&) {
+Result<SharedStore::Summary> SharedStore::inspect(const std::string&, const std::stop_token&) {
   return std::unexpected(check_built().error());
 }
+
+Result<> SharedStore::check_url(const std::string&) { return check_built(); }
 
 SharedStore::~SharedStore() = default;
 
@@ -26,6 +29,8 @@ const Backend& SharedStore::copy() const { VCP_UNREACHABLE("no SharedStore exist
 Result<> SharedStore::depose(std::string_view) { VCP_UNREACHABLE("no SharedStore exists"); }
 
 std::uint64_t SharedStore::position() const { VCP_UNREACHABLE("no SharedStore exists"); }
+
+std::optional<Error> SharedStore::outage() const { VCP_UNREACHABLE("no SharedStore exists"); }
 
 std::string SharedStore::leader() const { VCP_UNREACHABLE("no SharedStore exists"); }
 

@@ -3,7 +3,9 @@
 
 #include <utility>
 
+#include "postgresql/log_parts.hpp"
 #include "postgresql/schema.hpp"
+#include "postgresql/snapshot.hpp"
 
 namespace vcp::store {
 namespace {
@@ -20,7 +22,21 @@ constexpr const char* kInsert =
 constexpr const char* kRenew =
     "update vcp_mesh set beat = (random() * 9e15)::bigint where term = $1 returning beat";
 
+/// The speed of the line is measured again after this time.
+constexpr std::chrono::seconds kStepIsValidFor{2};
+
 }  // namespace
+
+PostgresTables::PostgresTables(ConnectionPool& pool, Patience patience, Pacer* pacer)
+    : pool_(pool),
+      patience_(std::move(patience)),
+      pacer_(pacer),
+      connection_(pool.take_idle(patience_)) {}
+
+void PostgresTables::release() {
+  if (connection_) pool_.give_back(std::move(*connection_));
+  connection_.reset();
+}
 
 Result<Leader> PostgresTables::leader() {
   const auto row =
@@ -54,27 +70,62 @@ Result<SharedTables::Outcome> PostgresTables::resign(std::uint64_t term) {
 }
 
 Result<SharedTables::Outcome> PostgresTables::append(Position row, std::string_view batch) {
-  return change(kInsert, {row.term, row.number, batch});
+  if (!needs_parts(batch)) return change(kInsert, {row.term, row.number, batch});
+  if (const auto begun = run("begin"); !begun) return std::unexpected(begun.error());
+  if (const Result<> sent = write_parts(row, batch); !sent) return std::unexpected(sent.error());
+  const auto inserted = run(kInsert, {row.term, row.number, length_marker(batch.size())});
+  if (!inserted) return std::unexpected(inserted.error());
+  return end_transaction(inserted->count() == 1);
 }
 
 Result<SharedTables::Outcome> PostgresTables::settle(Position row, std::string_view batch) {
   if (const auto begun = run("begin"); !begun) return std::unexpected(begun.error());
+  Result<bool> there = has(row);
+  if (!there) return std::unexpected(there.error());
+  // The parts come before the lock, which holds up the renewals that pace them.
+  const bool in_parts = !*there && needs_parts(batch);
+  if (in_parts) {
+    if (const Result<> sent = write_parts(row, batch); !sent) return std::unexpected(sent.error());
+  }
   // Waits for the statement of a connection that broke, should the database still be at it.
   const auto leads = run("select from vcp_mesh where term = $1 for update", {row.term});
   if (!leads) return std::unexpected(leads.error());
-  const Result<bool> there = has(row);
+  if (!*there) there = has(row);
   if (!there) return std::unexpected(there.error());
-  bool written = leads->count() == 1 && *there;
-  if (!written) {
-    const auto inserted = run(kInsert, {row.term, row.number, batch});
+  if (leads->count() == 0) return end_transaction(false);
+  if (!*there) {
+    const std::string marker = length_marker(batch.size());
+    const auto inserted = run(kInsert, {row.term, row.number, in_parts ? marker : batch});
     if (!inserted) return std::unexpected(inserted.error());
-    written = inserted->count() == 1;
+    if (inserted->count() == 0) return end_transaction(false);
   }
   const auto renewed = run(kRenew, {row.term});
   if (!renewed) return std::unexpected(renewed.error());
-  const Result<Outcome> committed = change("commit", {});
-  if (!committed || *committed == Outcome::unconfirmed) return committed;
-  return written ? Outcome::confirmed : Outcome::refused;
+  return end_transaction(true);
+}
+
+std::size_t PostgresTables::step_bytes() const {
+  return std::chrono::steady_clock::now() < step_expires_ ? step_bytes_ : 0;
+}
+
+bool PostgresTables::needs_parts(std::string_view batch) const {
+  return pacer_ != nullptr && batch.size() > kFirstStepBytes && batch.size() > step_bytes();
+}
+
+Result<> PostgresTables::write_parts(Position row, std::string_view batch) {
+  Pace pace(*pacer_, step_bytes());
+  Result<> sent =
+      use([&](Connection& connection) { return insert_parts(connection, pace, row, batch); });
+  step_bytes_ = sent ? pace.step_bytes() : 0;
+  step_expires_ = std::chrono::steady_clock::now() + kStepIsValidFor;
+  return sent;
+}
+
+/// Commits if the row was written. Otherwise its parts must not stay in the next leader's way.
+Result<SharedTables::Outcome> PostgresTables::end_transaction(bool is_written) {
+  Result<Outcome> ended = change(is_written ? "commit" : "rollback", {});
+  if (!ended || *ended == Outcome::unconfirmed) return ended;
+  return is_written ? Outcome::confirmed : Outcome::refused;
 }
 
 Result<bool> PostgresTables::has(Position row) {
@@ -85,11 +136,11 @@ Result<bool> PostgresTables::has(Position row) {
 }
 
 Result<> PostgresTables::rows_after(std::uint64_t number, const VisitRow& visit) {
-  return for_each("select position, term, batch from vcp_log where position > $1 order by position",
-                  {number}, [&visit](const Connection::Rows& row) {
-                    return visit({.number = row.number(0, 0), .term = row.number(0, 1)},
-                                 row.bytes(0, 2));
-                  });
+  return use([&](Connection& connection) {
+    return connection.for_each(kSelectRowsAfter, {number}, [&visit](const Connection::Rows& row) {
+      return visit({.number = row.number(0, 0), .term = row.number(0, 1)}, row.bytes(0, 2));
+    });
+  });
 }
 
 Result<Position> PostgresTables::snapshot(
@@ -100,13 +151,13 @@ Result<Position> PostgresTables::snapshot(
   const auto from =
       run("select position, vcp_log.term from vcp_log join vcp_mesh on position = snapshot");
   if (!from) return std::unexpected(from.error());
-  if (from->count() != 1) return fail(Code::corrupt, "the database has no row for its snapshot");
+  if (from->count() != 1) {
+    connection_.reset();
+    return fail(Code::corrupt, "the database has no row for its snapshot");
+  }
   const Position row{.number = from->number(0, 0), .term = from->number(0, 1)};
   Result<> read = begin(row);
-  if (read) {
-    read = for_each("select piece from vcp_snapshot order by number", {},
-                    [&visit](const Connection::Rows& piece) { return visit(piece.bytes(0, 0)); });
-  }
+  if (read) read = use([&](Connection& connection) { return read_snapshot(connection, visit); });
   if (!read) {
     connection_.reset();  // and the transaction with it
     return std::unexpected(read.error());
@@ -116,36 +167,38 @@ Result<Position> PostgresTables::snapshot(
 }
 
 Result<Connection::Rows> PostgresTables::run(const char* statement, Connection::Values values) {
-  if (const Result<> connected = connect(); !connected) return std::unexpected(connected.error());
-  Result<Connection::Rows> rows = connection_->run(statement, values);
-  if (!rows) connection_.reset();
+  Connection::Rows rows(nullptr);
+  const Result<> done = use([&](Connection& connection) -> Result<> {
+    Result<Connection::Rows> found = connection.run(statement, values);
+    if (!found) return std::unexpected(found.error());
+    rows = std::move(*found);
+    return {};
+  });
+  if (!done) return std::unexpected(done.error());
   return rows;
-}
-
-Result<> PostgresTables::for_each(const char* statement, Connection::Values values,
-                                  const std::function<Result<>(const Connection::Rows&)>& visit) {
-  if (Result<> connected = connect(); !connected) return connected;
-  Result<> done = connection_->for_each(statement, values, visit);
-  if (!done) connection_.reset();
-  return done;
 }
 
 /// A statement that gives a row if it changes something.
 Result<SharedTables::Outcome> PostgresTables::change(const char* statement,
                                                      Connection::Values values) {
-  if (connection_) (void)connection_->warned();
   const auto rows = run(statement, values);
   if (!rows) return std::unexpected(rows.error());
-  if (connection_->warned()) return Outcome::unconfirmed;
+  if (!connection_ || connection_->warned()) return Outcome::unconfirmed;
   return rows->count() == 0 ? Outcome::refused : Outcome::confirmed;
 }
 
-Result<> PostgresTables::connect() {
-  if (connection_) return {};
-  Result<Connection> opened = Connection::open(database_, patience_);
-  if (!opened) return std::unexpected(opened.error());
-  connection_.emplace(std::move(*opened));
-  return {};
+Result<> PostgresTables::use(const std::function<Result<>(Connection&)>& work) {
+  if (!connection_) {
+    Result<Connection> taken = pool_.take(patience_);
+    if (!taken) return std::unexpected(taken.error());
+    connection_.emplace(std::move(*taken));
+  }
+  Result<> done = work(*connection_);
+  if (!done) {
+    connection_.reset();
+    pool_.close_idle();
+  }
+  return done;
 }
 
 }  // namespace vcp::store

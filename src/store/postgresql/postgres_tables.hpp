@@ -1,20 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <optional>
 #include <string>
 
-#include "postgresql/connection.hpp"
+#include "postgresql/connection_pool.hpp"
+#include "postgresql/pacing.hpp"
 #include "postgresql/shared_tables.hpp"
 
 namespace vcp::store {
 
-/// The shared tables in PostgreSQL; schema.cpp creates them. Connects when it is first used, and
-/// again after an error.
+/// The shared tables in PostgreSQL; schema.cpp creates them. Keeps one connection of the pool, and
+/// replaces it after an error.
 class PostgresTables final : public SharedTables {
  public:
-  PostgresTables(std::string database, Connection::Patience patience)
-      : database_(std::move(database)), patience_(std::move(patience)) {}
+  /// Without a pacer, each batch is written at once, however large it is.
+  PostgresTables(ConnectionPool& pool, Patience patience, Pacer* pacer = nullptr);
+  ~PostgresTables() override { release(); }
+  PostgresTables(const PostgresTables&) = delete;
+  PostgresTables& operator=(const PostgresTables&) = delete;
+
+  /// Gives the connection back to the pool.
+  void release();
+
+  /// Runs `work` with the connection.
+  [[nodiscard]] Result<> use(const std::function<Result<>(Connection&)>& work);
 
   [[nodiscard]] Result<Leader> leader() override;
   [[nodiscard]] Result<Outcome> take_over(const Leader& last, std::uint64_t term,
@@ -31,14 +43,18 @@ class PostgresTables final : public SharedTables {
 
  private:
   [[nodiscard]] Result<Connection::Rows> run(const char* statement, Connection::Values values = {});
-  [[nodiscard]] Result<> for_each(const char* statement, Connection::Values values,
-                                  const std::function<Result<>(const Connection::Rows&)>& visit);
   [[nodiscard]] Result<Outcome> change(const char* statement, Connection::Values values);
-  [[nodiscard]] Result<> connect();
+  [[nodiscard]] std::size_t step_bytes() const;
+  [[nodiscard]] bool needs_parts(std::string_view batch) const;
+  [[nodiscard]] Result<> write_parts(Position row, std::string_view batch);
+  [[nodiscard]] Result<Outcome> end_transaction(bool is_written);
 
-  const std::string database_;
-  const Connection::Patience patience_;
+  ConnectionPool& pool_;
+  const Patience patience_;
+  Pacer* const pacer_;
   std::optional<Connection> connection_;
+  std::size_t step_bytes_ = 0;  // as the last batch in parts found it
+  std::chrono::steady_clock::time_point step_expires_;
 };
 
 }  // namespace vcp::store

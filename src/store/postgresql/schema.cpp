@@ -3,6 +3,7 @@
 #include "postgresql/schema.hpp"
 
 #include <array>
+#include <string>
 
 namespace vcp::store {
 namespace {
@@ -31,6 +32,7 @@ constexpr std::array kStatements = {
 Result<> create(Connection& connection) {
   for (const char* statement : kStatements) {
     if (const auto done = connection.run(statement); !done) {
+      if (done.error().code == Code::no_space) return std::unexpected(done.error());
       return fail(Code::forbidden,
                   "cannot create the tables: " + done.error().message +
                       " (the role needs a schema of its own, first in its search_path)");
@@ -52,7 +54,8 @@ Result<> prepare_schema(Connection& connection) {
                                    ": create one with the encoding UTF8");
   }
   // One coordinator at a time, or two that start together would both create them.
-  for (const char* statement : {"begin", "select pg_advisory_xact_lock(8122018)"}) {
+  for (const char* statement :
+       {"begin", "set local lock_timeout = 0", "select pg_advisory_xact_lock(8122018)"}) {
     if (const auto done = connection.run(statement); !done) return std::unexpected(done.error());
   }
   const auto there = connection.run("select coalesce(to_regclass('vcp_mesh')::text, '')");
@@ -62,8 +65,8 @@ Result<> prepare_schema(Connection& connection) {
   }
   const auto schema = connection.run("select schema from vcp_mesh");
   if (!schema) return fail(Code::forbidden, schema.error().message);
-  const auto committed = connection.run("commit");
-  if (!committed) return std::unexpected(committed.error());
+  if (schema->count() != 1) return fail(Code::unavailable, std::string(kBeingRestored));
+  if (Result<> committed = connection.commit("commit"); !committed) return committed;
   return check_schema(schema->number(0, 0));
 }
 

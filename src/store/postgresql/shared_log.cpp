@@ -3,14 +3,15 @@
 
 #include <utility>
 
+#include "postgresql/database_error.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 
-SharedLog::SharedLog(SharedTables& tables, const BootClock& clock, Replica& replica,
+SharedLog::SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica,
                      Leadership& leadership, std::function<void(std::size_t)> committed)
     : tables_(tables),
-      clock_(clock),
+      retrier_(retrier),
       replica_(replica),
       leadership_(leadership),
       committed_(std::move(committed)) {}
@@ -19,30 +20,39 @@ Result<> SharedLog::commit(const Batch& batch) {
   if (failure_) return std::unexpected(*failure_);
   const Position next{.number = replica_.position().number + 1, .term = leadership_.term()};
   Result<> done = append(next, batch.encoded());
-  if (done) done = replica_.apply(batch, next);
   if (done) {
-    committed_(batch.bytes());
-    return done;
+    done = replica_.apply(batch, next);
+    if (done) {
+      committed_(batch.bytes());
+      return done;
+    }
+    spdlog::error("cannot write this coordinator's copy of the records: {}", done.error().message);
+    leadership_.lose();  // others may be able to write
   }
   failure_ = done.error();
-  leadership_.lose();  // others may be able to write
+  has_failed_ = true;
   return done;
 }
 
-/// Returns once the row is in the log and on its standby, or this coordinator leads no more.
+/// Succeeds once the row is in the log and on its standby.
 Result<> SharedLog::append(Position row, std::string_view batch) {
   using Outcome = SharedTables::Outcome;
-  Result<Outcome> outcome = leadership_.holds() ? tables_.append(row, batch) : Outcome::refused;
-  for (bool told = false; !outcome || *outcome == Outcome::unconfirmed;) {
-    if (!std::exchange(told, true)) {
-      spdlog::warn("it is not known whether the database has a commit: {}",
-                   outcome ? "its standby did not confirm it" : outcome.error().message);
-    }
-    clock_.sleep(kBetweenAttempts);
-    outcome = leadership_.holds() ? tables_.settle(row, batch) : Outcome::refused;
-  }
-  if (*outcome == Outcome::confirmed) return {};
-  return fail(Code::unavailable, "this coordinator does not lead any more");
+  bool was_sent = false;
+  return retrier_.run(Work::commit, [&]() -> Result<> {
+    const Result<Outcome> outcome =
+        std::exchange(was_sent, true) ? tables_.settle(row, batch) : tables_.append(row, batch);
+    if (!outcome) return std::unexpected(outcome.error());
+    if (*outcome == Outcome::unconfirmed) return standby_did_not_confirm();
+    if (*outcome == Outcome::confirmed) return {};
+    leadership_.lose();
+    return lead_lost();
+  });
+}
+
+std::optional<Error> SharedLog::outage() const {
+  std::optional<Error> outage = retrier_.health().outage();
+  if (!outage && !leadership_.holds()) return lead_lost().error();
+  return outage;
 }
 
 Result<std::optional<std::string>> SharedLog::get(Table table, std::string_view key) const {

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 
-#include "postgresql/boot_clock.hpp"
 #include "postgresql/leadership.hpp"
 #include "postgresql/replica.hpp"
+#include "postgresql/retrier.hpp"
 #include "postgresql/shared_tables.hpp"
 #include "vcp/store/backend.hpp"
 
@@ -20,11 +21,11 @@ namespace vcp::store {
 class SharedLog final : public Backend {
  public:
   /// The copy has all rows of the log. `committed` hears how many bytes each row has.
-  SharedLog(SharedTables& tables, const BootClock& clock, Replica& replica, Leadership& leadership,
+  SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica, Leadership& leadership,
             std::function<void(std::size_t)> committed);
 
-  /// `unavailable` once this coordinator leads no more; whether the batch is in the log is unknown
-  /// then, and whoever leads next knows it.
+  /// After a failure it is unknown whether the batch is in the log; the next term finds out. If the
+  /// database is the cause, the lead is kept, so that reads go on and writes are told the reason.
   [[nodiscard]] Result<> commit(const Batch& batch) override;
   [[nodiscard]] Result<std::optional<std::string>> get(Table table,
                                                        std::string_view key) const override;
@@ -34,16 +35,22 @@ class SharedLog final : public Backend {
   [[nodiscard]] Result<> copy_to(
       const std::filesystem::path& directory,
       const std::function<Result<>(std::uint64_t)>& may_write) const override;
+  [[nodiscard]] std::optional<Error> outage() const override;
+  void prepare_to_stop() override { retrier_.prepare_to_stop(); }
+
+  /// Whether a commit has failed, so that no more can succeed in this term. Any thread.
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:
   [[nodiscard]] Result<> append(Position row, std::string_view batch);
 
   SharedTables& tables_;
-  const BootClock& clock_;
+  Retrier& retrier_;
   Replica& replica_;
   Leadership& leadership_;
   const std::function<void(std::size_t)> committed_;
   std::optional<Error> failure_;
+  std::atomic<bool> has_failed_ = false;
 };
 
 }  // namespace vcp::store

@@ -2,13 +2,16 @@
 #include <condition_variable>
 #include <utility>
 
-#include "postgresql/connection.hpp"
+#include "postgresql/connection_pool.hpp"
+#include "postgresql/database_error.hpp"
+#include "postgresql/database_url.hpp"
 #include "postgresql/follower.hpp"
+#include "postgresql/health.hpp"
 #include "postgresql/postgres_tables.hpp"
+#include "postgresql/probe.hpp"
 #include "postgresql/replica.hpp"
 #include "postgresql/schema.hpp"
 #include "postgresql/term.hpp"
-#include "vcp/base/logging.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace vcp::store {
@@ -17,16 +20,36 @@ namespace {
 /// A database that says nothing for so long is asked anew.
 constexpr std::chrono::seconds kLongestSilence{10};
 
-Result<Connection> connect_briefly(const std::string& database) {
-  return Connection::open(database, [](auto silence) { return silence < kLongestSilence; });
+Patience until_stopped(std::stop_token stop) {
+  return [stop = std::move(stop)](auto silence) {
+    return !stop.stop_requested() && silence < kLongestSilence;
+  };
+}
+
+/// Returns whether commits can succeed, as far as is known. A term that began without that would
+/// only end again.
+bool can_commit(PostgresTables& tables, Health& health) {
+  const std::optional<Error> error = health.error(Work::commit);
+  if (!error) return true;
+  const Result<> probed =
+      tables.use([&](Connection& connection) { return probe(connection, Work::commit, *error); });
+  if (probed) health.succeeded(Work::commit);
+  return probed.has_value();
 }
 
 }  // namespace
 
 Result<> SharedStore::check_built() { return {}; }
 
-Result<SharedStore::Summary> SharedStore::inspect(const std::string& database) {
-  Result<Connection> connection = connect_briefly(database);
+Result<> SharedStore::check_url(const std::string& database) {
+  const Result<DatabaseUrl> url = DatabaseUrl::parse(database);
+  if (!url) return std::unexpected(url.error());
+  return {};
+}
+
+Result<SharedStore::Summary> SharedStore::inspect(const std::string& database,
+                                                  const std::stop_token& stop) {
+  Result<Connection> connection = Connection::open(database, until_stopped(stop));
   if (!connection) return std::unexpected(connection.error());
   const auto tables = connection->run("select where to_regclass('vcp_mesh') is not null");
   if (!tables) return std::unexpected(tables.error());
@@ -41,13 +64,12 @@ Result<SharedStore::Summary> SharedStore::inspect(const std::string& database) {
   return Summary{.is_empty = mesh->number(0, 2) == 0, .note = std::string(mesh->bytes(0, 1))};
 }
 
-Result<std::unique_ptr<SharedStore>> SharedStore::open(Options options, Random& random) {
-  Result<Connection> connection = connect_briefly(options.database);
-  if (!connection) return std::unexpected(connection.error());
-  if (const Result<> ready = prepare_schema(*connection); !ready) {
+Result<std::unique_ptr<SharedStore>> SharedStore::open(Options options, Random& random,
+                                                       const std::stop_token& stop) {
+  std::unique_ptr<SharedStore> store(new SharedStore(std::move(options), random));
+  if (const Result<> ready = store->pool_->use(until_stopped(stop), prepare_schema); !ready) {
     return std::unexpected(ready.error());
   }
-  std::unique_ptr<SharedStore> store(new SharedStore(std::move(options), random));
   Result<std::unique_ptr<Replica>> replica =
       RocksReplica::open(store->options_.directory, store->options_.set_aside);
   if (!replica) return std::unexpected(replica.error());
@@ -56,7 +78,11 @@ Result<std::unique_ptr<SharedStore>> SharedStore::open(Options options, Random& 
 }
 
 SharedStore::SharedStore(Options options, Random& random)
-    : options_(std::move(options)), random_(random), clock_(std::make_unique<BootClock>()) {}
+    : options_(std::move(options)),
+      random_(random),
+      clock_(std::make_unique<BootClock>()),
+      health_(std::make_unique<Health>()),
+      pool_(std::make_shared<ConnectionPool>(options_.database)) {}
 
 SharedStore::~SharedStore() = default;
 
@@ -65,14 +91,14 @@ std::uint64_t SharedStore::position() const { return replica_->applied(); }
 const Backend& SharedStore::copy() const { return replica_->records(); }
 
 Result<> SharedStore::depose(std::string_view line) {
-  Result<Connection> connection = connect_briefly(options_.database);
-  if (!connection) return std::unexpected(connection.error());
-  // Nobody holds the new term, so the next leader waits until the old one's lease has expired.
-  const auto done = connection->run("update vcp_mesh set note = note || $1::text, term = $2",
-                                    {line, random_.next() | 1U});
-  if (!done) return std::unexpected(done.error());
-  return {};
+  return pool_->use(until_stopped({}), [&](Connection& connection) {
+    // Nobody holds the new term, so the next leader waits until the old one's lease has expired.
+    return connection.commit("update vcp_mesh set note = note || $1::text, term = $2",
+                             {line, random_.next() | 1U});
+  });
 }
+
+std::optional<Error> SharedStore::outage() const { return health_->outage(); }
 
 std::string SharedStore::leader() const {
   const std::lock_guard lock(mutex_);
@@ -81,39 +107,48 @@ std::string SharedStore::leader() const {
 
 Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::string& url,
                                                                  const std::stop_token& stop) {
-  PostgresTables tables(options_.database, [&stop](auto silence) {
-    return !stop.stop_requested() && silence < kLongestSilence;
+  PostgresTables tables(*pool_, until_stopped(stop));
+  pool_->close_idle();
+  Leader before;
+  Follower follower(tables, *clock_, random_, *replica_, url, [&](const Leader& leader) {
+    return note_leader(leader, std::exchange(before, leader));
   });
-  Follower follower(tables, *clock_, random_, *replica_, url,
-                    [&](const Leader& leader) -> Result<> {
-                      {
-                        const std::lock_guard lock(mutex_);
-                        leader_ = leader.url;
-                      }
-                      if (Result<> known = check_schema(leader.schema); !known) return known;
-                      return options_.check_note(leader.note);
-                    });
   std::mutex mutex;
   std::condition_variable_any never;
-  for (bool told = false; !stop.stop_requested();) {
-    Result<bool> leads = follower.look();
+  while (!stop.stop_requested()) {
+    Result<bool> leads = follower.look(can_commit(tables, *health_));
     if (leads && !*leads && options_.caught_up) {
       if (const Result<> noted = options_.caught_up(); !noted)
         leads = std::unexpected(noted.error());
     }
     if (leads && *leads) {
-      return std::make_unique<Term>(options_, *clock_, *replica_, follower.term(),
-                                    follower.begun());
+      tables.release();  // for the first renewal, which then need not connect
+      return std::make_unique<Term>(*this, follower.term(), follower.begun());
     }
-    if (!leads) {
-      if (leads.error().code != Code::unavailable) return std::unexpected(leads.error());
-      if (!told) spdlog::warn("{}", leads.error().message);
+    if (!leads && !stop.stop_requested()) {
+      const Error& error = leads.error();
+      if (error.code != Code::unavailable && !is_database_error(error)) {
+        return std::unexpected(error);
+      }
+      health_->failed(Work::lead, error);
     }
-    told = !leads;
     std::unique_lock lock(mutex);
     never.wait_for(lock, stop, kBetweenLooks, [] { return false; });
   }
   return nullptr;
+}
+
+Result<> SharedStore::note_leader(const Leader& leader, const Leader& before) {
+  {
+    const std::lock_guard lock(mutex_);
+    leader_ = leader.url;
+  }
+  // Reading proves little, but a renewal by the leader shows that the database takes writes.
+  const bool has_renewed =
+      before.term != 0 && leader.term == before.term && leader.beat != before.beat;
+  if (has_renewed) health_->reset();
+  if (Result<> known = check_schema(leader.schema); !known) return known;
+  return options_.check_note(leader.note);
 }
 
 }  // namespace vcp::store

@@ -11,7 +11,7 @@
 
 namespace vcp::store {
 
-/// What is large goes to the database in pieces of about this size.
+/// What is large goes to the database in pieces of at most this size.
 inline constexpr std::size_t kPieceBytes = 1 << 20;
 
 /// What the database did not answer is tried again after so long.
@@ -35,7 +35,7 @@ struct Leader {
 };
 
 /// The tables that coordinators share, as electing a leader and committing need them. Each call is
-/// one transaction. An error is `unavailable` if the database did not answer: then the transaction
+/// one transaction. After a `database_error` the transaction
 /// may have happened, or may still happen. One thread at a time.
 class SharedTables {
  public:

@@ -1,142 +1,102 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "postgresql/term.hpp"
 
-#include <algorithm>
 #include <chrono>
-#include <utility>
+#include <condition_variable>
+#include <mutex>
+#include <optional>
 
+#include "postgresql/database_error.hpp"
+#include "postgresql/probe.hpp"
 #include "postgresql/schema.hpp"
-#include "postgresql/snapshot.hpp"
-#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 namespace {
 
-constexpr std::chrono::seconds kBetweenSnapshots{5};
-
-/// After so long a commit is asked for on a new connection: something on the way may have forgotten
-/// the old one, while renewals get through.
-constexpr std::chrono::seconds kLongestSilenceOfCommit{5};
+constexpr std::chrono::seconds kBetweenProbes{1};
 
 }  // namespace
 
-SharedStore::Term::Term(const Options& options, const BootClock& clock, Replica& replica,
-                        std::uint64_t term, BootClock::time_point begun)
-    : options_(options),
-      replica_(replica),
-      leadership_(clock, term, begun),
-      committing_(options.database,
-                  [this](auto silence) {
-                    return leadership_.holds() && silence < kLongestSilenceOfCommit;
-                  }),
-      log_(committing_, clock, replica, leadership_,
-           [this](std::size_t bytes) {
-             const std::lock_guard lock(mutex_);
-             log_bytes_ += bytes;
-             grown_.notify_one();
-           }),
-      contents_(options.database, leadership_),
-      snapshots_([this](const std::stop_token& stop) { make_snapshots(stop); }),
-      renewals_([this](const std::stop_token& stop) { renew_until_ended(stop); }) {}
-
-SharedStore::Term::~Term() {
-  snapshots_ = {};
-  renewals_ = {};
-  PostgresTables tables(options_.database, [](auto silence) { return silence < kRightLasts; });
-  leadership_.resign(tables);
-}
-
-void SharedStore::Term::renew_until_ended(const std::stop_token& stop) {
-  const auto goes_on = [&] { return leadership_.holds() && !stop.stop_requested(); };
-  PostgresTables tables(options_.database, [&](auto) { return goes_on(); });
-  std::mutex mutex;
-  std::condition_variable_any never;
-  for (bool told = false; goes_on();) {
-    const Result<> renewed = leadership_.renew(tables);
-    if (!renewed && !told && !stop.stop_requested()) {
-      spdlog::warn("cannot renew the lead: {}", renewed.error().message);
-    }
-    told = !renewed;
-    std::unique_lock lock(mutex);
-    never.wait_for(lock, stop, kBetweenRenewals, [] { return false; });
-  }
-  if (!stop.stop_requested()) leadership_.lose();
-}
+SharedStore::Term::Term(SharedStore& store, std::uint64_t term, BootClock::time_point begun)
+    : pool_(*store.pool_),
+      health_(*store.health_),
+      leadership_(*store.clock_, term, begun),
+      retrier_(*store.clock_, leadership_, health_),
+      renewals_(pool_, leadership_, health_),
+      pacer_([this] { return flush(); }),
+      committing_(pool_, patience(), &pacer_),
+      log_(committing_, retrier_, *store.replica_, leadership_,
+           [this](std::size_t bytes) { snapshots_.add_to_log(bytes); }),
+      contents_(pool_, pacer_, leadership_, retrier_),
+      snapshots_(pool_, pacer_, leadership_, health_, *store.replica_,
+                 store.options_.snapshot_after_bytes),
+      recovery_([this](const std::stop_token& stop) { recover_until_ended(stop); }) {}
 
 Result<> SharedStore::Term::set_note(std::string_view note) {
-  return set("update vcp_mesh set note = $1 where term = $2", note);
+  return set("update vcp_mesh set note = $1 where term = $2 returning term", note);
 }
 
 Result<> SharedStore::Term::set_whole(bool whole) {
-  return set("update vcp_mesh set schema = $1 where term = $2", whole ? kSchema : kNotWhole);
+  return set("update vcp_mesh set schema = $1 where term = $2 returning term",
+             whole ? kSchema : kNotWhole);
 }
 
 Result<> SharedStore::Term::set(const char* statement, const Connection::Value& value) {
-  Result<Connection> connection =
-      Connection::open(options_.database, [this](auto) { return leadership_.holds(); });
-  if (!connection) return std::unexpected(connection.error());
-  const auto done = connection->run(statement, {value, leadership_.term()});
-  if (!done) return std::unexpected(done.error());
-  return {};
-}
-
-/// One whenever the log has grown as large as the last snapshot: so they cost no more than the log.
-void SharedStore::Term::make_snapshots(const std::stop_token& stop) {
-  const auto goes_on = [&] { return leadership_.holds() && !stop.stop_requested(); };
-  bool is_counted = false;
-  while (goes_on()) {
-    if (is_counted && !wait_until_due(stop)) return;
-    Result<Connection> connection =
-        Connection::open(options_.database, [&](auto) { return goes_on(); });
-    Result<> done;
-    if (!connection) {
-      done = std::unexpected(connection.error());
-    } else {
-      done = is_counted ? make_snapshot(*connection) : count_log(*connection);
-    }
-    if (done) {
-      is_counted = true;
-    } else if (goes_on()) {
-      spdlog::warn("cannot make a snapshot: {}", done.error().message);
-      std::unique_lock lock(mutex_);
-      grown_.wait_for(lock, stop, kBetweenSnapshots, [] { return false; });
-    }
-  }
-}
-
-bool SharedStore::Term::wait_until_due(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
-  return grown_.wait(lock, stop, [this] {
-    return log_bytes_ >= std::max(options_.snapshot_after_bytes, snapshot_bytes_);
+  Result<> done = retrier_.run(Work::commit, [&] {
+    return pool_.use(patience(), [&](Connection& connection) -> Result<> {
+      const auto changed = connection.run(statement, {value, leadership_.term()});
+      if (!changed) return std::unexpected(changed.error());
+      if (connection.warned()) return standby_did_not_confirm();
+      if (changed->count() == 0) return lead_lost();
+      return {};
+    });
   });
+  if (!done) leadership_.lose();
+  return done;
 }
 
-/// What other leaders have left.
-Result<> SharedStore::Term::count_log(Connection& connection) {
-  const auto bytes = connection.run(
-      "select coalesce((select sum(length(batch)) from vcp_log, vcp_mesh"
-      " where position > snapshot), 0)::bigint,"
-      " coalesce((select sum(length(piece)) from vcp_snapshot), 0)::bigint");
-  if (!bytes) return std::unexpected(bytes.error());
-  const std::lock_guard lock(mutex_);
-  log_bytes_ += bytes->number(0, 0);
-  snapshot_bytes_ = bytes->number(0, 1);
-  return {};
-}
-
-Result<> SharedStore::Term::make_snapshot(Connection& connection) {
-  std::uint64_t covered = 0;
-  {
-    const std::lock_guard lock(mutex_);
-    covered = log_bytes_;
+Result<Renewals::Duration> SharedStore::Term::flush() {
+  if (is_ending_ || retrier_.is_overdue()) {
+    return fail(Code::unavailable, "the server is shutting down");
   }
-  const Result<std::uint64_t> bytes =
-      write_snapshot(connection, log_, replica_.applied(), leadership_.term());
-  if (!bytes) return std::unexpected(bytes.error());
-  const std::lock_guard lock(mutex_);
-  log_bytes_ -= covered;
-  snapshot_bytes_ = *bytes;
-  return {};
+  if (const Result<> flushed = renewals_.flush(); !flushed) return std::unexpected(flushed.error());
+  return renewals_.round_trip();
+}
+
+Patience SharedStore::Term::patience() const {
+  return [this](auto silence) { return !is_ending_ && retrier_.keeps_waiting(silence); };
+}
+
+/// A load balancer sends no requests to a server that is not ready, so only probes can tell that an
+/// outage is over.
+void SharedStore::Term::recover_until_ended(const std::stop_token& stop) {
+  std::mutex mutex;
+  std::condition_variable_any never;
+  while (leadership_.holds() && !stop.stop_requested()) {
+    recover(Work::commit);
+    // The server's memory is ahead of the log after a failed commit. A new term loads it again.
+    if (log_.has_failed() && !health_.error(Work::commit) && !retrier_.is_overdue()) {
+      leadership_.lose();
+    }
+    recover(Work::upload);
+    recover(Work::download);
+    recover(Work::removal);
+    std::unique_lock lock(mutex);
+    never.wait_for(lock, stop, kBetweenProbes, [] { return false; });
+  }
+}
+
+void SharedStore::Term::recover(Work work) {
+  const std::optional<Error> error = retrier_.given_up(work);
+  if (work == Work::removal) {
+    const Result<> removed = contents_.remove_leftovers(patience());
+    if (removed && error) health_.succeeded(work);
+    return;
+  }
+  if (!error || is_ending_) return;
+  const Result<> probed = pool_.use(
+      patience(), [&](Connection& connection) { return probe(connection, work, *error); });
+  if (probed) health_.succeeded(work);
 }
 
 }  // namespace vcp::store

@@ -1,28 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <condition_variable>
+#include <atomic>
 #include <cstdint>
-#include <functional>
-#include <mutex>
+#include <stop_token>
 #include <string_view>
 #include <thread>
 
+#include "postgresql/connection_pool.hpp"
 #include "postgresql/database_contents.hpp"
+#include "postgresql/health.hpp"
 #include "postgresql/leadership.hpp"
+#include "postgresql/pacing.hpp"
 #include "postgresql/postgres_tables.hpp"
+#include "postgresql/renewals.hpp"
 #include "postgresql/replica.hpp"
+#include "postgresql/retrier.hpp"
 #include "postgresql/shared_log.hpp"
+#include "postgresql/snapshots.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace vcp::store {
 
-/// What this coordinator has while it leads, and the snapshots that it makes.
+/// What this coordinator has while it leads. It also probes for the end of an outage.
 class SharedStore::Term final : public Lead {
  public:
-  Term(const Options& options, const BootClock& clock, Replica& replica, std::uint64_t term,
-       BootClock::time_point begun);
-  ~Term() override;
+  Term(SharedStore& store, std::uint64_t term, BootClock::time_point begun);
+  ~Term() override { is_ending_ = true; }
 
   [[nodiscard]] Backend& records() override { return log_; }
   [[nodiscard]] ContentOrigin& contents() override { return contents_; }
@@ -32,25 +36,23 @@ class SharedStore::Term final : public Lead {
 
  private:
   [[nodiscard]] Result<> set(const char* statement, const Connection::Value& value);
-  void renew_until_ended(const std::stop_token& stop);
-  void make_snapshots(const std::stop_token& stop);
-  [[nodiscard]] bool wait_until_due(const std::stop_token& stop);
-  [[nodiscard]] Result<> count_log(Connection& connection);
-  [[nodiscard]] Result<> make_snapshot(Connection& connection);
+  [[nodiscard]] Result<Renewals::Duration> flush();
+  [[nodiscard]] Patience patience() const;
+  void recover_until_ended(const std::stop_token& stop);
+  void recover(Work work);
 
-  const Options& options_;
-  Replica& replica_;
+  ConnectionPool& pool_;
+  Health& health_;
+  std::atomic<bool> is_ending_ = false;
   Leadership leadership_;
+  Retrier retrier_;
+  Renewals renewals_;  // before the other users of the pool, to get the follower's connection
+  Pacer pacer_;
   PostgresTables committing_;
   SharedLog log_;
   DatabaseContents contents_;
-
-  std::mutex mutex_;
-  std::condition_variable_any grown_;
-  std::uint64_t log_bytes_ = 0;  // since the last snapshot
-  std::uint64_t snapshot_bytes_ = 0;
-  std::jthread snapshots_;  // these last: they end before the rest goes
-  std::jthread renewals_;
+  Snapshots snapshots_;
+  std::jthread recovery_;
 };
 
 }  // namespace vcp::store

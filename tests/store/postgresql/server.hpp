@@ -38,6 +38,12 @@ class PostgresServer {
     return connection && connection->run(statement.c_str());
   }
 
+  /// Returns the first value of a query, which must be text.
+  static std::string text(const std::string& url, const std::string& statement) {
+    Connection connection = Connection::open(url, [](auto) { return true; }).value();
+    return std::string(connection.run(statement.c_str()).value().bytes(0, 0));
+  }
+
   /// As a crash of the database, and what its supervisor does then.
   void crash_and_restart() {
     ::kill(process_, SIGQUIT);

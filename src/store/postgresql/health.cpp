@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "postgresql/health.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "postgresql/database_error.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::store {
+namespace {
+
+constexpr std::array<std::string_view, kKindsOfWork> kWorkNames = {
+    "hold or follow the lead", "commit",         "store content",
+    "fetch content",           "remove content", "make a snapshot"};
+
+/// Clients cannot write while one of these fails. Their failures make one outage together.
+constexpr std::array kWrites = {Work::commit, Work::lead, Work::upload};
+
+bool is_write(Work work) { return std::ranges::find(kWrites, work) != kWrites.end(); }
+
+}  // namespace
+
+void Health::failed(Work work, const Error& error) { note(work, error, false); }
+
+void Health::gave_up(Work work, const Error& error) { note(work, error, true); }
+
+void Health::note(Work work, const Error& error, bool is_lasting) {
+  const std::lock_guard lock(mutex_);
+  State& state = states_[std::to_underlying(work)];
+  if (!state.is_logged && !has_write_error()) {
+    spdlog::warn("cannot {}: {}", kWorkNames[std::to_underlying(work)], error.message);
+    state.is_logged = true;
+  }
+  state.is_lasting = is_lasting || state.error.has_value();
+  state.error = for_clients(error);
+}
+
+void Health::succeeded(Work work) {
+  const std::lock_guard lock(mutex_);
+  const State before = std::exchange(states_[std::to_underlying(work)], {});
+  if (!before.error) return;
+  if (is_write(work)) {
+    if (!has_write_error()) spdlog::info("the database works again");
+  } else if (before.is_logged) {
+    spdlog::info("the database works again: can {}", kWorkNames[std::to_underlying(work)]);
+  }
+}
+
+void Health::reset() {
+  for (std::size_t work = 0; work < kKindsOfWork; ++work) succeeded(static_cast<Work>(work));
+}
+
+std::optional<Error> Health::error(Work work) const {
+  const std::lock_guard lock(mutex_);
+  const State& state = states_[std::to_underlying(work)];
+  return state.is_lasting ? state.error : std::nullopt;
+}
+
+std::optional<Error> Health::outage() const {
+  for (const Work work : kWrites) {
+    if (std::optional<Error> found = error(work)) return found;
+  }
+  return std::nullopt;
+}
+
+bool Health::has_write_error() const {
+  return std::ranges::any_of(
+      kWrites, [this](Work work) { return states_[std::to_underlying(work)].error.has_value(); });
+}
+
+}  // namespace vcp::store

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "postgresql/retrier.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "postgresql/database_error.hpp"
+
+namespace vcp::store {
+namespace {
+
+constexpr BootClock::duration kLongestPause{1'000};
+constexpr BootClock::duration kLongestSilenceWhenOverdue{1'000};
+
+}  // namespace
+
+Result<> Retrier::run(Work work, const std::function<Result<>()>& attempt) {
+  if (!leadership_.holds()) return lead_lost();
+  State& state = states_[std::to_underlying(work)];
+  const std::optional<Error> known = health_.error(work);
+  if (known && clock_.now() < state.refused_until.load()) return std::unexpected(*known);
+  Result<> done = attempt_once(work, attempt);
+  if (!done && !known && is_database_error(done.error())) {
+    ++state.retrying;
+    done = retry(work, attempt, done.error());
+    --state.retrying;
+  }
+  if (!done) return std::unexpected(for_clients(done.error()));
+  return done;
+}
+
+Result<> Retrier::retry(Work work, const std::function<Result<>()>& attempt, Error error) {
+  const BootClock::time_point until = clock_.now() + kRetryFor;
+  BootClock::duration pause = kBetweenAttempts;
+  // A full disk does not go away in seconds, and each attempt would fill it further.
+  while (error.code != Code::no_space && leadership_.holds() && !is_overdue() &&
+         clock_.now() + pause < until) {
+    health_.failed(work, error);
+    // In slices, because the requests that wait must be answered soon after the lead is lost.
+    for (auto slices = pause / kBetweenAttempts; slices > 0 && leadership_.holds(); --slices) {
+      clock_.sleep(kBetweenAttempts);
+    }
+    pause = std::min(2 * pause, kLongestPause);
+    if (!leadership_.holds()) break;
+    Result<> done = attempt_once(work, attempt);
+    if (done) health_.succeeded(work);
+    if (done) return done;
+    if (!is_database_error(done.error())) {
+      health_.gave_up(work, error);  // a probe finds out whether the database works again
+      return done;
+    }
+    error = std::move(done.error());
+  }
+  health_.gave_up(work, error);
+  return std::unexpected(std::move(error));
+}
+
+/// After a slow failure, work is refused for as long as that took. Otherwise each request in the
+/// queue of a thread would wait for the timeouts of all before it.
+Result<> Retrier::attempt_once(Work work, const std::function<Result<>()>& attempt) {
+  const BootClock::time_point begun = clock_.now();
+  Result<> done = attempt();
+  if (!done) {
+    const BootClock::time_point now = clock_.now();
+    states_[std::to_underlying(work)].refused_until = now + std::min(now - begun, kLongestSilence);
+  }
+  return done;
+}
+
+std::optional<Error> Retrier::given_up(Work work) const {
+  if (states_[std::to_underlying(work)].retrying > 0) return std::nullopt;
+  return health_.error(work);
+}
+
+bool Retrier::keeps_waiting(std::chrono::steady_clock::duration silence) const {
+  return leadership_.holds() &&
+         silence < (is_overdue() ? kLongestSilenceWhenOverdue : kLongestSilence);
+}
+
+void Retrier::prepare_to_stop() {
+  BootClock::time_point never = BootClock::time_point::max();
+  stop_at_.compare_exchange_strong(never, clock_.now() + kStopGrace);
+}
+
+}  // namespace vcp::store

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "postgresql/snapshots.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "postgresql/log_parts.hpp"
+#include "postgresql/snapshot.hpp"
+
+namespace vcp::store {
+namespace {
+
+constexpr std::chrono::seconds kLongestSilenceOfSnapshot{10};
+constexpr std::chrono::seconds kBetweenSnapshots{5};
+
+}  // namespace
+
+Snapshots::Snapshots(ConnectionPool& pool, Pacer& pacer, const Leadership& leadership,
+                     Health& health, Replica& replica, std::uint64_t after_bytes)
+    : pool_(pool),
+      pacer_(pacer),
+      leadership_(leadership),
+      health_(health),
+      replica_(replica),
+      after_bytes_(after_bytes),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void Snapshots::add_to_log(std::size_t bytes) {
+  const std::lock_guard lock(mutex_);
+  log_bytes_ += bytes;
+  grown_.notify_one();
+}
+
+void Snapshots::run(const std::stop_token& stop) {
+  const auto goes_on = [&] { return leadership_.holds() && !stop.stop_requested(); };
+  const Patience patience = [&](auto silence) {
+    return goes_on() && silence < kLongestSilenceOfSnapshot;
+  };
+  bool is_counted = false;
+  while (goes_on()) {
+    if (is_counted && !wait_until_due(stop)) return;
+    const Result<> done = pool_.use(patience, [&](Connection& connection) {
+      return is_counted ? write(connection) : count(connection);
+    });
+    if (done) {
+      health_.succeeded(Work::snapshot);
+      is_counted = true;
+    } else if (goes_on()) {
+      health_.gave_up(Work::snapshot, done.error());
+      std::unique_lock lock(mutex_);
+      grown_.wait_for(lock, stop, kBetweenSnapshots, [] { return false; });
+    }
+  }
+}
+
+bool Snapshots::wait_until_due(const std::stop_token& stop) {
+  std::unique_lock lock(mutex_);
+  return grown_.wait(lock, stop,
+                     [this] { return log_bytes_ >= std::max(after_bytes_, snapshot_bytes_); });
+}
+
+/// Counts what other leaders have left.
+Result<> Snapshots::count(Connection& connection) {
+  const Result<std::uint64_t> log = log_bytes_after_snapshot(connection);
+  if (!log) return std::unexpected(log.error());
+  const auto snapshot =
+      connection.run("select coalesce(sum(length(piece)), 0)::bigint from vcp_snapshot");
+  if (!snapshot) return std::unexpected(snapshot.error());
+  const std::lock_guard lock(mutex_);
+  log_bytes_ += *log;
+  snapshot_bytes_ = snapshot->number(0, 0);
+  return {};
+}
+
+Result<> Snapshots::write(Connection& connection) {
+  std::unique_lock lock(mutex_);
+  const std::uint64_t covered = log_bytes_;
+  lock.unlock();
+  const Result<std::uint64_t> bytes = write_snapshot(connection, pacer_, replica_.records(),
+                                                     replica_.applied(), leadership_.term());
+  if (!bytes) return std::unexpected(bytes.error());
+  lock.lock();
+  log_bytes_ -= covered;
+  snapshot_bytes_ = *bytes;
+  return {};
+}
+
+}  // namespace vcp::store

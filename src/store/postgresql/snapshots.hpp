@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <stop_token>
+#include <thread>
+
+#include "postgresql/connection_pool.hpp"
+#include "postgresql/health.hpp"
+#include "postgresql/leadership.hpp"
+#include "postgresql/pacing.hpp"
+#include "postgresql/replica.hpp"
+
+namespace vcp::store {
+
+/// Writes a snapshot, on a thread of its own, whenever the log has grown as large as the last one
+/// and by at least `after_bytes`. Snapshots therefore cost no more than the log.
+class Snapshots {
+ public:
+  Snapshots(ConnectionPool& pool, Pacer& pacer, const Leadership& leadership, Health& health,
+            Replica& replica, std::uint64_t after_bytes);
+
+  /// Notes that the log has grown. Any thread.
+  void add_to_log(std::size_t bytes);
+
+ private:
+  void run(const std::stop_token& stop);
+  [[nodiscard]] bool wait_until_due(const std::stop_token& stop);
+  [[nodiscard]] Result<> count(Connection& connection);
+  [[nodiscard]] Result<> write(Connection& connection);
+
+  ConnectionPool& pool_;
+  Pacer& pacer_;
+  const Leadership& leadership_;
+  Health& health_;
+  Replica& replica_;
+  const std::uint64_t after_bytes_;
+
+  std::mutex mutex_;
+  std::condition_variable_any grown_;
+  std::uint64_t log_bytes_ = 0;  // since the last snapshot
+  std::uint64_t snapshot_bytes_ = 0;
+  std::jthread thread_;  // last, because it uses the rest
+};
+
+}  // namespace vcp::store

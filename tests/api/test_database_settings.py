@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The database's URL and settings: its password stays secret, dead addresses do no harm, and no
+setting lets a write be acknowledged without the standby."""
+
+import socket
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from harness.programs import Daemon, Programs
+from harness.shared import Database, ready
+from harness.wait import eventually
+
+# Each password has "Sesame" in it. libpq takes some for a host, a port or the name of a database.
+MISTYPED = [
+    "postgresql://vcp:Sesame@127.0.0.1/vcp",
+    "postgresql://vcp:k3/Sesame@127.0.0.1/vcp",
+    "postgresql://vcp:Sesame/k3@127.0.0.1/vcp",
+    "postgresql://vcp:k3@Sesame@127.0.0.1/vcp",
+    "postgresql://vcp:k3@Sesame/x@127.0.0.1/vcp",
+    "postgresql://vcp:k3@x?Sesame@127.0.0.1/vcp",
+    "postgresql://vcp:Sesame%zz@127.0.0.1/vcp",
+    "postgresql://vcp:Sesame@[::1/vcp",
+    "postgresql://vcp:Sesame127.0.0.1/vcp",
+    "postgresql://vcp@127.0.0.1/vcp?sslpassword=x&password=Sesame",
+    "postgresql://vcp@127.0.0.1/vcp?password=k3&Sesame",
+    "postgresql://vcp@127.0.0.1/vcp?pasword=Sesame",
+    "postgresql://vcp@127.0.0.1/vcp?sslmode=disable;password%3DSesame",
+    "postgresql+psycopg://vcp:Sesame@127.0.0.1/vcp",
+    "postgresql:/vcp:Sesame@127.0.0.1/vcp",
+    "vcp:Sesame@127.0.0.1/vcp",
+    "host=127.0.0.1 password = 'open Sesame'",
+]
+
+
+@pytest.fixture(scope="module")
+def database() -> Iterator[Database]:
+    running = Database("client_min_messages=error", "synchronous_commit=local", "fsync=off")
+    yield running
+    running.end()
+
+
+def said_by(programs: Programs, tmp_path: Path, *arguments: object, **variables: str) -> str:
+    """Runs vcpd, which must fail, with nothing but a closed port of this machine to connect to."""
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        variables |= {"PGHOSTADDR": "127.0.0.1", "PGPORT": str(closed.getsockname()[1])}
+        done = programs.run("vcpd", "--data-dir", tmp_path / "data", "--listen", "127.0.0.1:0",
+                            *arguments, env=variables)
+    assert done.returncode != 0
+    return str((done.stdout + done.stderr).decode())
+
+
+@pytest.mark.parametrize("url", MISTYPED)
+def test_the_password_of_a_mistyped_url_is_not_printed(programs: Programs, tmp_path: Path,
+                                                       url: str) -> None:
+    assert "Sesame" not in said_by(programs, tmp_path, f"--store={url}")
+    assert "Sesame" not in said_by(programs, tmp_path, VCP_STORE=url)
+
+
+@pytest.mark.parametrize("line", ["store = postgresql://vcp:Sesame@db/vcp",
+                                  "store = \u201cpostgresql://vcp:Sesame@db/vcp\u201d",
+                                  'store = "postgresql://vcp:a"Sesame@db/vcp"',
+                                  'store = "mysql://vcp:Sesame@db/vcp"'])
+def test_the_password_in_a_wrong_line_of_the_settings_is_not_printed(
+        programs: Programs, tmp_path: Path, line: str) -> None:
+    (tmp_path / "vcpd.toml").write_text(line + "\n", encoding="utf-8")
+    said = said_by(programs, tmp_path, "--config", tmp_path / "vcpd.toml", "--check-config")
+    assert "vcpd.toml:1" in said
+    assert "Sesame" not in said
+
+
+def test_a_password_that_the_shell_has_split_is_not_printed(programs: Programs,
+                                                            tmp_path: Path) -> None:
+    words = ["postgresql://vcp:open", "Sesame", "now@db/vcp"]
+    assert "Sesame" not in said_by(programs, tmp_path, "--store", *words)
+
+
+def test_the_server_does_not_get_to_repeat_a_misplaced_password(
+        programs: Programs, tmp_path: Path, database: Database) -> None:
+    url = database.url.replace("/postgres?", "/Sesame@db/vcp?")
+    done = programs.run("vcpd", "--data-dir", tmp_path / "data", "--store", url)
+    assert b"does not exist" in done.stderr
+    assert b"Sesame" not in done.stderr
+
+
+def test_dead_addresses_before_the_primary_do_not_keep_it_from_serving(
+        programs: Programs, tmp_path: Path, database: Database) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        port = silent.getsockname()[1]
+        url = database.store_of(tmp_path).replace("host=", "host=" + "127.0.0.1," * 3)
+        daemon = Daemon(programs, tmp_path, args=["--store", f"{url}&port={f'{port},' * 3}5432"])
+        ready(daemon.start())
+        uploaded = daemon.admin.send("POST", "blobs", "application/octet-stream", b"hello")
+        assert uploaded.status == 201
+        assert daemon.terminate() == 0
+    assert "does not lead any more" not in daemon.log()
+
+
+def test_no_setting_lets_a_write_be_acknowledged_without_the_standby(
+        programs: Programs, tmp_path: Path, database: Database) -> None:
+    daemon = ready(Daemon(programs, tmp_path, args=["--store", database.store_of(tmp_path)],
+                          env={"PGOPTIONS": "-c statement_timeout=1000"}).start())
+    admin = daemon.admin
+    database.query("alter system set synchronous_standby_names = 'absent'")
+    database.query("select pg_reload_conf()")
+    try:
+        eventually(lambda: database.query("select 1 from pg_stat_activity"
+                                          " where wait_event = 'SyncRep'"), "a renewal waits")
+        assert admin.post("tokens", json={"role": "reader", "owner": "ann"}).status == 503
+    finally:
+        database.query("alter system reset synchronous_standby_names")
+        database.query("select pg_reload_conf()")
+        programs.end(daemon)
