@@ -6,9 +6,12 @@ vcp_module(client
           client.cpp
           connecting.cpp
           http.cpp
+          lookout.cpp
           multi.cpp
           proxy.cpp
+          resumption.cpp
           session.cpp
+          tls_advice.cpp
           token.cpp
           transfer.cpp
           trust.cpp

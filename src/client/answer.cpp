@@ -102,6 +102,21 @@ std::optional<Error> refusal_of(const Response& response) {
   return error;
 }
 
+bool is_served(const Response& response) {
+  if (is_success(response)) return true;
+  const auto refusal = refusal_of(response);
+  return refusal && refusal->code != Code::unavailable;
+}
+
+bool asks_for_tls(const Response& response) {
+  // The words of vcpd, nginx, Apache and Go.
+  constexpr std::array<std::string_view, 2> kWords = {"plain HTTP", "HTTP request to an HTTPS"};
+  const auto is_said = [&response](std::string_view words) {
+    return response.body.contains(words);
+  };
+  return response.status == 400 && std::ranges::any_of(kWords, is_said);
+}
+
 std::string describe(const Response& response) {
   std::string text = std::to_string(response.status);
   std::string_view words = between(response.body, "<title>", "<");

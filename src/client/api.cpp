@@ -43,6 +43,28 @@ Error as_unreachable(Error error) {
 
 }  // namespace
 
+/// Why an attempt has failed.
+struct Api::Failure {
+  Error error;
+  bool is_refusal = false;  ///< the coordinator itself said so
+  std::optional<std::chrono::seconds> retry_after = {};
+
+  static Failure of(const Url& server, Result<Response> response) {
+    if (!response) return {.error = std::move(response.error())};
+    const auto refusal = refusal_of(*response);
+    return {.error = refusal ? *refusal : foreign_answer(server, *response),
+            .is_refusal = refusal.has_value(),
+            .retry_after = response->retry_after};
+  }
+};
+
+/// What the attempts of one call have done so far.
+struct Api::Progress {
+  bool sink_began = false;
+  bool sink_refused = false;
+  bool unanswered = false;  ///< a server may have carried the request out without saying so
+};
+
 bool may_pass(Code code) {
   return code == Code::io || code == Code::timed_out || code == Code::rate_limited ||
          code == Code::unavailable;
@@ -72,12 +94,11 @@ Async<Result<Response>> Api::call(Request request, const Sink& sink) {
 Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink) {
   if (!request.at_root) request.target.insert(0, kBasePath);
   request.bearer = token_;
-  bool sink_began = false;
-  bool sink_refused = false;
-  const Sink watched = [&sink_began, &sink_refused, sink](std::string_view part) {
-    sink_began = true;
+  Progress progress;
+  const Sink watched = [&progress, sink](std::string_view part) {
+    progress.sink_began = true;
     Result<> taken = (*sink)(part);
-    sink_refused = !taken;
+    progress.sink_refused = !taken;
     return taken;
   };
   const Sink* used_sink = nullptr;
@@ -85,28 +106,61 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
 
   Backoff backoff(random_, retries_.first_wait, retries_.longest_wait);
   for (int attempt = 1;; ++attempt) {
-    auto response = co_await send(request, used_sink);
-    if (response && is_success(*response)) co_return response;
-    std::optional<std::chrono::seconds> retry_after;
-    std::optional<Error> refusal;
-    if (response) {
-      retry_after = response->retry_after;
-      if (retry_after) alone_until_ = std::chrono::steady_clock::now() + *retry_after;
-      refusal = refusal_of(*response);
-    }
-    Error error = refusal    ? std::move(*refusal)
-                  : response ? foreign_answer(http_.url(), *response)
-                             : std::move(response.error());
-    bool again = attempt < retries_.attempts && may_pass(error.code) && may_repeat(request) &&
-                 !sink_began &&
-                 retry_after.value_or(std::chrono::seconds(0)) <= retries_.longest_retry_after;
+    auto response = co_await ask_in_turn(request, used_sink, progress);
+    if (response) co_return std::move(*response);
+    Failure& failure = response.error();
+    const auto retry_after = failure.retry_after;
+    if (retry_after) alone_until_ = std::chrono::steady_clock::now() + *retry_after;
+    const bool again =
+        attempt < retries_.attempts && may_pass(failure.error.code) && is_repeatable(request) &&
+        !progress.sink_began &&
+        retry_after.value_or(std::chrono::seconds(0)) <= retries_.longest_retry_after;
     if (!again) {
-      const bool is_final = refusal || sink_refused;
+      Error error = std::move(failure.error);
+      if (request.verb == Verb::del && error.code == Code::not_found && progress.unanswered) {
+        error.message += "; an earlier attempt got no answer, and may have deleted it";
+      }
+      const bool is_final = failure.is_refusal || progress.sink_refused;
       co_return std::unexpected(is_final ? std::move(error) : as_unreachable(std::move(error)));
     }
     Timer timer(executor_, backoff.next(retry_after));
     co_await timer.async_wait(use_async);
   }
+}
+
+/// If none of several servers serves the request, the error has the reasons of all, and no
+/// Retry-After: what one server or its proxy asks for must not delay the others.
+Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& request,
+                                                              const Sink* sink,
+                                                              Progress& progress) {
+  const std::uint64_t closed = http_.times_closed();
+  Failure of_all{.error = {.code = Code::invalid, .message = {}}};
+  for (std::size_t asked = 1;; ++asked) {
+    const Url& server = http_.url();
+    auto response = co_await send(request, sink);
+    if (response && is_success(*response)) co_return std::move(*response);
+    const bool served = response && is_served(*response);
+    Failure failure = Failure::of(server, std::move(response));
+    if (served || http_.server_count() == 1 || progress.sink_began ||
+        closed != http_.times_closed()) {
+      co_return std::unexpected(std::move(failure));
+    }
+    progress.unanswered = progress.unanswered || !failure.is_refusal;
+    if (may_pass(failure.error.code)) of_all.error.code = Code::unavailable;
+    if (asked > 1) of_all.error.message += "; ";
+    if (failure.is_refusal) of_all.error.message += server.origin() + ": ";
+    of_all.error.message += failure.error.message;
+    if (asked == http_.server_count() || !is_repeatable(request)) {
+      co_return std::unexpected(std::move(of_all));
+    }
+  }
+}
+
+/// A second DELETE does no harm, but is answered with 404. That is the price of reaching the
+/// leader.
+bool Api::is_repeatable(const Request& request) const {
+  return may_repeat(request) || retries_.all_repeatable ||
+         (request.verb == Verb::del && http_.server_count() > 1);
 }
 
 Async<Result<Response>> Api::send(const Request& request, const Sink* sink) {

@@ -3,12 +3,15 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <vector>
 
+#include "lookout.hpp"
 #include "multi.hpp"
 #include "proxy.hpp"
 #include "transfer.hpp"
 #include "trust.hpp"
+#include "vcp/client/answer.hpp"
 
 namespace vcp::client {
 
@@ -35,6 +38,21 @@ std::string target_of(std::string_view url) {
   return (url[start] == '?' ? "/" : "") + std::string(url.substr(start));
 }
 
+/// The coordinators of a mesh, and which of them to ask.
+struct Servers {
+  std::vector<Url> urls;
+  std::size_t current = 0;
+  std::uint64_t failovers = 0;
+
+  /// Turns from a server that has failed to its successor, or else to the next one. Does nothing if
+  /// another request has turned away from it already.
+  void turn_from(std::size_t failed, std::optional<std::size_t> successor) {
+    if (current != failed) return;
+    current = successor.value_or((failed + 1) % urls.size());
+    ++failovers;
+  }
+};
+
 }  // namespace
 
 bool may_repeat(const Request& request) {
@@ -45,9 +63,21 @@ class Http::Impl {
  public:
   Impl(Executor executor, std::vector<Url> servers, std::string ca_file)
       : executor_(executor),
-        servers_(std::move(servers)),
+        servers_(std::make_shared<Servers>(Servers{.urls = std::move(servers)})),
         ca_file_(std::move(ca_file)),
         multi_(std::make_shared<Multi>(executor)) {}
+
+  /// Trusts what `other` trusts.
+  Impl(const Impl& other, std::shared_ptr<Servers> servers, std::shared_ptr<Multi> multi)
+      : executor_(other.executor_),
+        servers_(std::move(servers)),
+        ca_file_(other.ca_file_),
+        authorities_(other.authorities_),
+        multi_(std::move(multi)) {}
+
+  [[nodiscard]] std::unique_ptr<Http> sibling() const {
+    return client_of(servers_, std::make_shared<Multi>(executor_));
+  }
 
   Result<> trust() {
     if (authorities_ != nullptr) return {};
@@ -58,15 +88,8 @@ class Http::Impl {
   }
 
   Async<Result<Response>> send(Request request, const Sink* sink) {
-    const Url server = url();
-    const unsigned closed = closed_;
-    auto response = co_await send_to_one(server, request, sink);
-    const bool failed = !response || response->status == 503;
-    // Unless it was broken off here, or another request has turned to the next server already.
-    if (failed && closed == closed_ && server == url()) {
-      std::ranges::rotate(servers_, servers_.begin() + 1);
-    }
-    co_return response;
+    if (servers_->urls.size() == 1) return send_to_one(url(), std::move(request), sink, nullptr);
+    return send_to_current(std::move(request), sink);
   }
 
   void close() {
@@ -74,16 +97,40 @@ class Http::Impl {
     for (Transfer* transfer : active_) transfer->break_off();
   }
 
-  [[nodiscard]] const Url& url() const { return servers_.front(); }
+  [[nodiscard]] const Url& url() const { return servers_->urls[servers_->current]; }
+  [[nodiscard]] const Servers& servers() const { return *servers_; }
+  [[nodiscard]] std::uint64_t times_closed() const { return closed_; }
 
  private:
+  [[nodiscard]] std::unique_ptr<Http> client_of(std::shared_ptr<Servers> servers,
+                                                std::shared_ptr<Multi> multi) const {
+    auto impl = std::make_unique<Impl>(*this, std::move(servers), std::move(multi));
+    return std::unique_ptr<Http>(new Http(std::move(impl)));
+  }
+
+  /// Sends to the current one of several servers, and turns to another if it does not serve.
+  Async<Result<Response>> send_to_current(Request request, const Sink* sink) {
+    const std::size_t asked = servers_->current;
+    const std::uint64_t closed = closed_;
+    const auto open_probe = [this](std::size_t server) {
+      return client_of(std::make_shared<Servers>(Servers{.urls = {servers_->urls[server]}}),
+                       multi_);
+    };
+    Lookout lookout(open_probe, servers_->urls.size(), asked);
+    auto response = co_await send_to_one(url(), std::move(request), sink, &lookout);
+    const bool served = response && is_served(*response);
+    if (!served && closed == closed_) servers_->turn_from(asked, lookout.successor());
+    co_return response;
+  }
+
   /// Follows redirects within the server.
-  Async<Result<Response>> send_to_one(const Url& server, Request request, const Sink* sink) {
+  Async<Result<Response>> send_to_one(const Url& server, Request request, const Sink* sink,
+                                      Lookout* lookout) {
     Url to = server;
     std::string target;
     for (int redirects = 0;; ++redirects) {
       std::string next;
-      auto response = co_await send_to(to, request, sink, next);
+      auto response = co_await send_to(to, request, sink, lookout, next);
       if (!response || next.empty()) co_return response;
       auto followed = follow(server, next, request.verb, response->status);
       if (!followed) co_return std::unexpected(std::move(followed.error()));
@@ -98,10 +145,11 @@ class Http::Impl {
 
   /// `redirect` comes back as where the answer sends the request.
   Async<Result<Response>> send_to(const Url& to, const Request& request, const Sink* sink,
-                                  std::string& redirect) {
+                                  Lookout* lookout, std::string& redirect) {
     Transfer transfer(multi_, executor_, to, request, sink);
     transfer.use_proxy(find_proxy(to, std::getenv));
     if (to.tls) transfer.trust(authorities_);
+    if (lookout != nullptr) transfer.watch_with(*lookout);
     active_.push_back(&transfer);
     auto response = co_await transfer.run();
     std::erase(active_, &transfer);
@@ -121,12 +169,12 @@ class Http::Impl {
   }
 
   Executor executor_;
-  std::vector<Url> servers_;  // the one to ask first
+  std::shared_ptr<Servers> servers_;  // shared with siblings
   std::string ca_file_;
   Authorities authorities_;  // once TLS needs them
   std::shared_ptr<Multi> multi_;
   std::vector<Transfer*> active_;
-  unsigned closed_ = 0;  // how often
+  std::uint64_t closed_ = 0;  // how often
 };
 
 Result<std::unique_ptr<Http>> Http::open(asio::io_context& io, Url server,
@@ -155,6 +203,11 @@ Async<Result<Response>> Http::send(const Request& request, const Sink& sink) {
 
 void Http::close() { impl_->close(); }
 
+std::unique_ptr<Http> Http::sibling() const { return impl_->sibling(); }
+
 const Url& Http::url() const { return impl_->url(); }
+std::size_t Http::server_count() const { return impl_->servers().urls.size(); }
+std::uint64_t Http::failovers() const { return impl_->servers().failovers; }
+std::uint64_t Http::times_closed() const { return impl_->times_closed(); }
 
 }  // namespace vcp::client

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "resumption.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/blocking.hpp"
@@ -14,20 +15,26 @@ namespace vcp::client {
 namespace {
 
 constexpr std::size_t kLargestPage = 1000;
+constexpr int kMaxResumptions = 5;
+
+/// A takeover may take ten seconds, and a new leader should be found soon after it.
+Retries retries_for(std::size_t servers, int attempts) {
+  if (servers == 1) return {.attempts = attempts};
+  return {.attempts = 4 * attempts, .longest_wait = std::chrono::seconds(2)};
+}
 
 }  // namespace
 
 Result<std::unique_ptr<Session>> Session::open(const SessionOptions& options) {
   auto servers = parse_urls(options.server);
   if (!servers) return std::unexpected(std::move(servers.error()));
-  // Until another one leads it may take ten seconds.
-  const int attempts = servers->size() == 1 ? options.attempts : 2 * options.attempts;
+  const Retries retries = retries_for(servers->size(), options.attempts);
   std::unique_ptr<Session> session(new Session());
   auto http = Http::open(session->io_, std::move(*servers), options.ca_file);
   if (!http) return std::unexpected(std::move(http.error()));
   session->http_ = std::move(*http);
   session->api_ = std::make_unique<Api>(session->io_, *session->http_, options.token,
-                                        session->random_, Retries{.attempts = attempts});
+                                        session->random_, retries);
   return session;
 }
 
@@ -95,9 +102,33 @@ Result<> Session::download(std::string target, const Sink& sink, std::chrono::se
                            std::uint64_t max_bytes) {
   const Request request{
       .target = std::move(target), .timeout = timeout, .max_body_bytes = max_bytes};
+  if (http_->server_count() > 1) return download_resuming(request, sink);
   auto answer = call(request, &sink);
   if (!answer) return std::unexpected(std::move(answer.error()));
   return {};
+}
+
+Result<> Session::download_resuming(Request request, const Sink& sink) {
+  Response head;
+  request.head = &head;
+  Resumption resumption(sink);
+  bool is_resumable = false;
+  const Sink take = [&](std::string_view part) {
+    // An event stream is different each time. Its reader knows where to continue.
+    if (head.content_type.starts_with("text/event-stream")) return sink(part);
+    Result<> taken = resumption.take(part);
+    is_resumable = taken.has_value();
+    return taken;
+  };
+  for (int resumed = 0;; ++resumed) {
+    is_resumable = false;
+    auto answer = call(request, &take);
+    if (answer) return resumption.finish();
+    if (!is_resumable || !may_pass(answer.error().code) || resumed == kMaxResumptions) {
+      return std::unexpected(std::move(answer.error()));
+    }
+    resumption.restart();
+  }
 }
 
 Result<std::vector<std::string>> Session::list(std::string target, std::size_t limit) {

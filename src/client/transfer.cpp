@@ -9,6 +9,7 @@
 #include <new>
 #include <utility>
 
+#include "tls_advice.hpp"
 #include "vcp/client/answer.hpp"
 
 namespace vcp::client {
@@ -17,6 +18,13 @@ namespace {
 
 /// For a name to be found, for an address to answer, and for TLS to begin.
 constexpr std::chrono::milliseconds kConnectTimeout{15'000};
+
+/// For an address to answer if there are other servers to try. TCP tries three times within it.
+constexpr std::chrono::milliseconds kFailoverConnectTimeout{4'000};
+
+/// After so much silence the other servers are asked whether they lead, and then so often.
+constexpr std::chrono::seconds kFirstLook{2};
+constexpr std::chrono::seconds kLookInterval{3};
 
 constexpr auto kToTuple = asio::as_tuple(use_async);
 
@@ -140,6 +148,10 @@ Async<Result<Response>> Transfer::run() {
   if (error_) co_return std::unexpected(std::move(*error_));
   if (*ended_ != CURLE_OK) co_return std::unexpected(error_of(*ended_));
   read_head();
+  if (!to_.tls && asks_for_tls(response_)) {
+    co_return fail(Code::invalid,
+                   "cannot reach " + to_.origin() + ": its port expects TLS" + scheme_advice(to_));
+  }
   co_return std::move(response_);
 }
 
@@ -150,16 +162,32 @@ Async<void> Transfer::perform() {
   last_moved_ = Clock::now();
   multi_->add(easy_, [this](CURLcode code) { end(code); });
   while (!ended_) {
-    const auto deadline = last_moved_ + request_.timeout;
-    timer_.expires_at(deadline);
+    timer_.expires_at(std::min(last_moved_ + request_.timeout, next_look()));
     co_await timer_.async_wait(kToTuple);
+    if (!ended_ && Clock::now() >= next_look()) co_await look_out();
     if (!ended_ && Clock::now() >= last_moved_ + request_.timeout) end(CURLE_OPERATION_TIMEDOUT);
   }
   multi_->remove(easy_);
 }
 
+Transfer::Clock::time_point Transfer::next_look() const {
+  if (lookout_ == nullptr) return Clock::time_point::max();
+  return std::max(last_moved_ + kFirstLook, last_look_ + kLookInterval);
+}
+
+/// The transfer goes on meanwhile, and its end breaks the look off.
+Async<void> Transfer::look_out() {
+  last_look_ = Clock::now();
+  const bool taken_over = co_await lookout_->look();
+  if (!taken_over || ended_ || last_moved_ > last_look_) co_return;
+  error_ = Error{.code = Code::timed_out,
+                 .message = to_.origin() + " does not answer, and another coordinator leads"};
+  end(CURLE_OPERATION_TIMEDOUT);
+}
+
 Async<void> Transfer::connect() {
-  const std::chrono::milliseconds patience = std::min(kConnectTimeout, request_.timeout);
+  const std::chrono::milliseconds patience =
+      std::min(lookout_ == nullptr ? kConnectTimeout : kFailoverConnectTimeout, request_.timeout);
   connecting_.emplace(timer_.get_executor());
   auto addresses = std::exchange(addresses_, {});
   auto connected = co_await connecting_->run(std::move(addresses), Clock::now() + patience);
@@ -177,6 +205,7 @@ Async<void> Transfer::connect() {
 void Transfer::end(CURLcode code) {
   ended_ = code;
   timer_.cancel();
+  if (lookout_ != nullptr) lookout_->break_off();
 }
 
 void Transfer::break_off() {
@@ -266,7 +295,10 @@ std::size_t Transfer::on_body(char* data, std::size_t /*one*/, std::size_t size,
 }
 
 Result<> Transfer::take(std::string_view part) {
-  if (body_bytes_ == 0) read_head();
+  if (body_bytes_ == 0) {
+    read_head();
+    if (request_.head != nullptr) *request_.head = response_;
+  }
   body_bytes_ += part.size();
   if (body_bytes_ > request_.max_body_bytes) {
     return fail(Code::too_large, "the answer of " + to_.origin() + " has more than " +
@@ -297,8 +329,11 @@ Error Transfer::error_of(CURLcode code) const {
                        proxy_refusal(response_.proxy, static_cast<unsigned>(connect_status))};
   }
   switch (code) {
-    case CURLE_PEER_FAILED_VERIFICATION:
-      return certificate_error();
+    case CURLE_PEER_FAILED_VERIFICATION: {
+      long verdict = X509_V_OK;
+      curl_easy_getinfo(easy_, CURLINFO_SSL_VERIFYRESULT, &verdict);
+      return {.code = Code::invalid, .message = certificate_problem(to_, verdict)};
+    }
     case CURLE_OPERATION_TIMEDOUT:
       return {.code = Code::timed_out, .message = to_.origin() + ": timed out"};
     case CURLE_UNSUPPORTED_PROTOCOL:
@@ -306,41 +341,12 @@ Error Transfer::error_of(CURLcode code) const {
       return {.code = Code::malformed, .message = to_.origin() + " does not speak HTTP: " + why};
     default: {
       // What each kind of server says to a client of the other kind.
-      const bool takes_other =
-          to_.tls ? why.contains("wrong version number") : code == CURLE_GOT_NOTHING;
-      const std::string advice = to_.tls ? "; is it http://?" : "; is it https://?";
+      const bool takes_other = to_.tls ? is_answer_without_tls(why) : code == CURLE_GOT_NOTHING;
       return {.code = Code::io,
-              .message = "cannot reach " + to_.origin() + ": " + why + (takes_other ? advice : "")};
+              .message = "cannot reach " + to_.origin() + ": " + why +
+                         (takes_other ? scheme_advice(to_) : "")};
     }
   }
-}
-
-Error Transfer::certificate_error() const {
-  long verdict = X509_V_OK;
-  curl_easy_getinfo(easy_, CURLINFO_SSL_VERIFYRESULT, &verdict);
-  std::string what = "the certificate of " + to_.origin() + " ";
-  switch (verdict) {
-    case X509_V_OK:
-    case X509_V_ERR_UNSPECIFIED:  // nothing that OpenSSL finds: libcurl compares the names itself
-      what += "was issued for another name";
-      break;
-    case X509_V_ERR_CERT_HAS_EXPIRED:
-      what += "has expired, by this machine's clock";
-      break;
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-      what += "is not valid yet, according to this machine's clock";
-      break;
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-      what += "is from an unknown authority; if you trust it, pass its file with --ca-file";
-      break;
-    default:
-      what += std::string("is not valid: ") + X509_verify_cert_error_string(verdict);
-  }
-  return {.code = Code::invalid, .message = std::move(what)};
 }
 
 }  // namespace vcp::client

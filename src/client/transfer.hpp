@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "connecting.hpp"
+#include "lookout.hpp"
 #include "multi.hpp"
 #include "proxy.hpp"
 #include "trust.hpp"
@@ -35,6 +36,9 @@ class Transfer {
   /// TLS needs it.
   void trust(const Authorities& authorities);
 
+  /// Gives the request up once it is silent and `lookout` finds that another server has taken over.
+  void watch_with(Lookout& lookout) { lookout_ = &lookout; }
+
   /// As Http::send(), but a redirect is a response.
   [[nodiscard]] Async<Result<Response>> run();
 
@@ -49,7 +53,9 @@ class Transfer {
   using Timer = asio::basic_waitable_timer<Clock, asio::wait_traits<Clock>, Executor>;
 
   Async<void> perform();
+  Async<void> look_out();
   Async<void> connect();
+  [[nodiscard]] Clock::time_point next_look() const;
   void set_request(const Request& request);
   void set_body(const Request& request);
   Result<std::size_t> give(std::span<char> out);
@@ -58,7 +64,6 @@ class Transfer {
   void read_head();
   Result<> take(std::string_view part);
   [[nodiscard]] Error error_of(CURLcode code) const;
-  [[nodiscard]] Error certificate_error() const;
 
   // Called by libcurl.
   static curl_socket_t open_socket(void* self, curlsocktype purpose, curl_sockaddr* address);
@@ -83,6 +88,8 @@ class Transfer {
   std::optional<Connecting> connecting_;
   curl_socket_t socket_ = CURL_SOCKET_BAD;  // for libcurl to go on with
 
+  Lookout* lookout_ = nullptr;
+  Clock::time_point last_look_;
   Clock::time_point last_moved_;
   curl_off_t moved_bytes_ = 0;
   std::uint64_t given_ = 0;  // of a body that libcurl calls for

@@ -9,6 +9,7 @@ vcp_test(
   cli_test.cpp
   connecting_test.cpp
   csv_values_test.cpp
+  failover_test.cpp
   http_test.cpp
   proxy_test.cpp
   sweep_test.cpp

@@ -240,7 +240,8 @@ TEST(Http, AServerThatIsNotThereIsAnIoError) {
 
 TEST(Http, OfSeveralServersTheNextOneIsAskedOnceOneDoesNotServe) {
   ScriptedServer standing_by({http_answer("503 Service Unavailable", "")});
-  ScriptedServer leading({http_answer("200 OK", "first"), http_answer("200 OK", "second")});
+  ScriptedServer leading(
+      {testing::api_answer("200 OK", "first"), testing::api_answer("200 OK", "second")});
   asio::io_context io;
   auto http = Http::open(io, *parse_urls(standing_by.url() + ", " + leading.url()));
   ASSERT_TRUE(http);

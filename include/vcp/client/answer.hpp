@@ -19,6 +19,13 @@ namespace vcp::client {
 /// only our API adds. Nothing if the response comes from something else.
 [[nodiscard]] std::optional<Error> refusal_of(const Response& response);
 
+/// Whether the coordinator has dealt with the request, by a success or by a refusal that another
+/// coordinator of the mesh would give too. If not, the next one should be asked.
+[[nodiscard]] bool is_served(const Response& response);
+
+/// Whether this is what a TLS port says to plain HTTP.
+[[nodiscard]] bool asks_for_tls(const Response& response);
+
 /// Describes an unknown response in one short line: its status and its visible text.
 [[nodiscard]] std::string describe(const Response& response);
 

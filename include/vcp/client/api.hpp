@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <expected>
 #include <string>
 #include <string_view>
 
@@ -18,11 +19,13 @@ namespace vcp::client {
 
 /// When to retry. Only repeatable requests are retried, after temporary
 /// failures (see may_pass), with back-off, jitter and the server's Retry-After.
+/// With several servers, one attempt asks each in turn, and a DELETE counts as repeatable.
 struct Retries {
   int attempts = 1;  ///< including the first
   std::chrono::milliseconds first_wait{200};
   std::chrono::milliseconds longest_wait{5'000};
   std::chrono::seconds longest_retry_after{60};  ///< give up if the server asks for a longer wait
+  bool all_repeatable = false;  ///< the caller sends only requests that can safely be repeated
 };
 
 /// Calls the Ambient VCP API, under /api/v1, with a token.
@@ -46,6 +49,13 @@ class Api {
   void set_token(std::string token) { token_ = std::move(token); }
 
  private:
+  struct Failure;
+  struct Progress;
+
+  [[nodiscard]] Async<std::expected<Response, Failure>> ask_in_turn(const Request& request,
+                                                                    const Sink* sink,
+                                                                    Progress& progress);
+  [[nodiscard]] bool is_repeatable(const Request& request) const;
   [[nodiscard]] Async<Result<Response>> call_with_retries(Request request, const Sink* sink);
   [[nodiscard]] Async<Result<Response>> send(const Request& request, const Sink* sink);
 

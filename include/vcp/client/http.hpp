@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,6 +20,8 @@ namespace vcp::client {
 
 enum class Verb : std::uint8_t { get, put, post, del };
 
+struct Response;
+
 /// One request. The views must live until it is answered.
 struct Request {
   Verb verb = Verb::get;
@@ -32,6 +35,7 @@ struct Request {
   /// How long the answer may take to begin, and later the longest pause in it.
   std::chrono::milliseconds timeout{30'000};
   std::uint64_t max_body_bytes = std::uint64_t{128} << 20;
+  Response* head = nullptr;  ///< if not null, gets the response's head once its body begins
 };
 
 /// Whether sending it twice does no more than sending it once: GET, PUT, and whatever carries an
@@ -56,14 +60,18 @@ using Sink = std::function<Result<>(std::string_view)>;
 class Http {
  public:
   /// Trusts the system's authorities, and those in `ca_file` (PEM) if one is named. Does not
-  /// connect yet. Once a server does not answer, or answers 503, requests go to the next one, in
-  /// turn.
+  /// connect yet. Once a server does not serve a request (see is_served), later requests go to the
+  /// next one. A request that is silent fails early if another server has taken over.
   [[nodiscard]] static Result<std::unique_ptr<Http>> open(asio::io_context& io,
                                                           std::vector<Url> servers,
                                                           const std::string& ca_file = {});
   [[nodiscard]] static Result<std::unique_ptr<Http>> open(asio::io_context& io, Url server,
                                                           const std::string& ca_file = {});
   ~Http();
+
+  /// Opens a client of the same servers that has connections of its own, for close() to break off.
+  /// When either client turns to another server, so does the other.
+  [[nodiscard]] std::unique_ptr<Http> sibling() const;
 
   /// Errors: `io` if the server cannot be reached or breaks off, `timed_out`, `too_large`;
   /// `malformed` if what it sends is no HTTP, and `invalid` for its certificate and for a redirect
@@ -81,6 +89,14 @@ class Http {
 
   /// The server that is asked next.
   [[nodiscard]] const Url& url() const;
+
+  [[nodiscard]] std::size_t server_count() const;
+
+  /// How often this client and its siblings have turned to another server.
+  [[nodiscard]] std::uint64_t failovers() const;
+
+  /// How often close() was called.
+  [[nodiscard]] std::uint64_t times_closed() const;
 
  private:
   class Impl;

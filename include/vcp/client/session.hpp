@@ -51,7 +51,8 @@ class Session {
   [[nodiscard]] Result<> remove(std::string target);
 
   /// Passes the body to `sink` in parts. `timeout` is the time
-  /// for the response to begin, and the longest pause in it.
+  /// for the response to begin, and the longest pause in it. With several
+  /// servers, a download that breaks off is continued, unless it is an event stream.
   [[nodiscard]] Result<> download(std::string target, const Sink& sink,
                                   std::chrono::seconds timeout = kTimeout,
                                   std::uint64_t max_bytes = kMaxBodyBytes);
@@ -66,6 +67,7 @@ class Session {
 
   Session() = default;
   [[nodiscard]] Result<Response> call(const Request& request, const Sink* sink = nullptr);
+  [[nodiscard]] Result<> download_resuming(Request request, const Sink& sink);
   [[nodiscard]] Result<std::string> body_of(Request request);
 
   asio::io_context io_{1};

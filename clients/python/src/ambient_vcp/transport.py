@@ -5,17 +5,34 @@ from __future__ import annotations
 
 import asyncio
 import uuid
+from contextlib import aclosing, suppress
+from dataclasses import dataclass
 from typing import Any
 
 import httpx
 
 from .errors import CLOSED, ApiError, MeshError, Unreachable
+from .failover import NETWORK_ERRORS, Coordinators, ResumedBody, WatchedBody
 from .submission import server_and_token, trust
+from .tls_advice import EXPECTS_TLS, asks_for_tls, explain
 
 # Worth another try: whoever answered, the coordinator could not.
 BUSY = (429, 502, 503, 504)
 SOON = (0.1, 0.3, 1.0, 3.0)  # seconds before each further try
 LATER = (10.0,) * 30  # only of a coordinator that has answered before: a wrong address is told soon
+# The same for several coordinators. A takeover may take ten seconds, and should be noticed soon.
+SOON_OF_SEVERAL = (0.1, 0.3, 1.0, *(2.0,) * 9)
+LATER_OF_SEVERAL = (2.0,) * 150
+LONGEST_RETRY_AFTER = 60.0  # Some proxies ask for an hour during a restart of seconds.
+
+
+@dataclass
+class _Failure:
+    """Why a coordinator did not serve a request."""
+
+    why: str
+    wait: float = 0.0  # that was asked for
+    leads: bool = False  # It is the right one to ask, but later.
 
 
 class Api:
@@ -23,22 +40,22 @@ class Api:
 
     def __init__(self, server: str | None, token: str | None, ca_file: str | None) -> None:
         servers, bearer = server_and_token(server, token)
-        self._servers = [one.strip().rstrip("/") for one in servers.split(",")]
+        context = trust(ca_file)
+        urls = [one.strip().rstrip("/") for one in servers.split(",")]
+        self._coordinators = Coordinators(urls, context)
+        self._several = len(self._coordinators.urls) > 1
         headers = {"Authorization": f"Bearer {bearer}"} if bearer else None
-        self._http = httpx.AsyncClient(
-            headers=headers,
-            verify=trust(ca_file),
-            timeout=60,
-        )
+        self._http = httpx.AsyncClient(headers=headers, verify=context, timeout=60)
         self._met = False
 
     @property
     def server(self) -> str:
         """The server that responded last, or is tried next."""
-        return self._servers[0]
+        return self._coordinators.current
 
     async def close(self) -> None:
         await self._http.aclose()
+        await self._coordinators.close()
 
     async def request(self, method: str, path: str, **options: Any) -> httpx.Response:
         """Sends a request relative to /api/v1 and returns the complete response. Raises ApiError
@@ -60,45 +77,104 @@ class Api:
         Tries the next coordinator if one does not respond or is only standing by. With `endless`,
         waits without limit for a coordinator that has responded before.
         """
-        keyed = "Idempotency-Key" in (options.get("headers") or {})
-        again = 0
-        asked = 0
+        # An upload is named by its content, so only other POSTs could create something twice.
+        if method.upper() == "POST" and options.get("content") is None:
+            options["headers"] = headers = httpx.Headers(options.get("headers"))
+            if "Idempotency-Key" not in headers:
+                headers.update(once())
+
+        async def send() -> httpx.Response:
+            return await self._send(method, base + path, options, read=read, endless=endless)
+
+        async def send_for_body() -> httpx.AsyncByteStream:
+            return _body_of(await send())
+
+        answer = await send()
+        # An event stream is different each time. Its reader knows where to continue.
+        is_download = method == "GET" and not _has_type(answer, "text/event-stream")
+        if self._several and is_download and not read:
+            answer.stream = ResumedBody(_body_of(answer), send_for_body)
+        return answer
+
+    async def _send(
+        self, method: str, path: str, options: dict[str, Any], *, read: bool, endless: bool
+    ) -> httpx.Response:
+        """Asks each coordinator in turn, and pauses after each round."""
+        soon, later = (SOON_OF_SEVERAL, LATER_OF_SEVERAL) if self._several else (SOON, LATER)
+        rounds = 0
         while True:
-            if self._http.is_closed:
-                raise MeshError(CLOSED)
+            reasons: dict[str, str] = {}
             wait = 0.0
-            server = self.server
-            try:
-                request = self._http.build_request(method, server + base + path, **options)
-                answer = await self._http.send(request, stream=not read)
-                # A key is in conflict for as long as the coordinator answers the try before.
-                if _is_final(answer) and not (answer.status_code == 409 and keyed and again):
-                    self._met = True
-                    if answer.is_success:
-                        return answer
-                    await answer.aread()
-                    raise ApiError(_problem(answer))
+            for _ in self._coordinators.urls:
+                server = self.server
+                outcome = await self._ask(server, method, path, options, read=read)
+                if not isinstance(outcome, _Failure):
+                    return outcome
+                reasons[server] = outcome.why
+                # What one coordinator's proxy asks for must not delay the others.
+                if outcome.leads or not self._several:
+                    wait = outcome.wait
+                    break
+                self._coordinators.turn_from(server)
+            pauses = soon + later if self._met else soon
+            if rounds >= len(pauses) and not (endless and self._met):
+                raise Unreachable(
+                    "; ".join(f"no answer from {url}: {why}" for url, why in reasons.items())
+                )
+            await asyncio.sleep(max(wait, pauses[min(rounds, len(pauses) - 1)]))
+            rounds += 1
+
+    async def _ask(
+        self, server: str, method: str, path: str, options: dict[str, Any], *, read: bool
+    ) -> httpx.Response | _Failure:
+        """Sends a request once. Raises ApiError if the coordinator refuses it for good."""
+        if self._http.is_closed:
+            raise MeshError(CLOSED)
+        request = self._http.build_request(method, server + path, **options)
+        try:
+            sending = self._http.send(request, stream=not read)
+            answer = await self._coordinators.unless_replaced(server, sending)
+            if self._several and not read:
+                answer.stream = WatchedBody(answer, server, self._coordinators)
+            if answer.is_success and not _has_type(answer, "text/html"):
+                self._met = True
+                return answer
+            async with aclosing(answer):
                 await answer.aread()
-                why = _problem(answer)["detail"]
-                wait = float(answer.headers.get("Retry-After", 0))
-            except httpx.TransportError as error:
-                why = str(error) or type(error).__name__
-            if server == self.server:  # no other request has turned to the next one
-                self._servers.append(self._servers.pop(0))
-            asked += 1
-            if asked % len(self._servers):
-                continue
-            pauses = SOON + LATER if self._met else SOON
-            if again >= len(pauses) and not (endless and self._met):
-                raise Unreachable(f"no answer from {self.server}: {why}")
-            await asyncio.sleep(max(wait, pauses[min(again, len(pauses) - 1)]))
-            again += 1
+        except NETWORK_ERRORS as error:
+            return _Failure(explain(server, error))
+        if asks_for_tls(answer):
+            return _Failure(EXPECTS_TLS)
+        problem = _problem(answer)
+        if answer.status_code in BUSY or self._is_from_proxy(answer, problem):
+            leads = answer.status_code == 429 and problem["error"] != "unknown"
+            return _Failure(problem["detail"], _retry_after(answer), leads)
+        self._met = True
+        # A key is in conflict for as long as the coordinator answers the try before.
+        if answer.status_code == 409 and "Idempotency-Key" in problem["detail"]:
+            return _Failure(problem["detail"], leads=True)
+        raise ApiError(problem)
+
+    def _is_from_proxy(self, answer: httpx.Response, problem: dict[str, Any]) -> bool:
+        """Whether to try again because something else has answered in the coordinator's place."""
+        has_no_body = answer.status_code == 304 or answer.request.method == "HEAD"
+        is_unknown = problem["error"] == "unknown" and not has_no_body
+        return _has_type(answer, "text/html") or (self._several and is_unknown)
 
 
-def _is_final(answer: httpx.Response) -> bool:
-    """Whether the response is final and from the coordinator, not from a proxy."""
-    kind = answer.headers.get("Content-Type", "")
-    return answer.status_code not in BUSY and not kind.startswith("text/html")
+def _has_type(answer: httpx.Response, media_type: str) -> bool:
+    return str(answer.headers.get("Content-Type", "")).startswith(media_type)
+
+
+def _body_of(answer: httpx.Response) -> httpx.AsyncByteStream:
+    assert isinstance(answer.stream, httpx.AsyncByteStream)
+    return answer.stream
+
+
+def _retry_after(answer: httpx.Response) -> float:
+    """The seconds that a response asks to wait. A date, as proxies may send, counts as none."""
+    seconds = answer.headers.get("Retry-After", "")
+    return min(float(seconds), LONGEST_RETRY_AFTER) if seconds.isdecimal() else 0.0
 
 
 def once() -> dict[str, str]:
@@ -108,9 +184,10 @@ def once() -> dict[str, str]:
 
 def _problem(answer: httpx.Response) -> dict[str, Any]:
     """The coordinator's error, or an error for a response from something else."""
-    if answer.headers.get("Content-Type", "").startswith("application/problem+json"):
-        problem = answer.json()
-        if isinstance(problem, dict) and {"status", "error", "detail"} <= problem.keys():
-            return problem
+    if _has_type(answer, "application/problem+json"):
+        with suppress(ValueError):
+            problem = answer.json()
+            if isinstance(problem, dict) and {"status", "error", "detail"} <= problem.keys():
+                return problem
     said = f"{answer.status_code} from something that is no coordinator"
     return {"status": answer.status_code, "error": "unknown", "detail": said}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "lookout.hpp"
+
+#include <chrono>
+#include <cstdint>
+
+namespace vcp::client {
+
+namespace {
+
+constexpr std::chrono::seconds kProbeTimeout{2};
+constexpr std::uint64_t kMaxProbeBytes = 64 << 10;
+
+}  // namespace
+
+Async<bool> Lookout::look() {
+  broken_off_ = false;
+  successor_.reset();
+  for (std::size_t step = 1; step < count_ && !broken_off_; ++step) {
+    const std::size_t other = (asked_ + step) % count_;
+    const bool other_leads = co_await is_ready(other);
+    if (!other_leads || broken_off_) continue;
+    const bool own_leads = co_await is_ready(asked_);
+    if (!own_leads && !broken_off_) successor_ = other;
+    break;
+  }
+  co_return successor_.has_value();
+}
+
+void Lookout::break_off() {
+  broken_off_ = true;
+  if (probe_) probe_->close();
+}
+
+Async<bool> Lookout::is_ready(std::size_t server) {
+  const Request request{
+      .target = "/readyz", .timeout = kProbeTimeout, .max_body_bytes = kMaxProbeBytes};
+  probe_ = open_(server);
+  const auto response = co_await probe_->send(request);
+  // A login page has the status 200 too.
+  co_return response && response->status == 200 && response->body.contains("\"ready\"");
+}
+
+}  // namespace vcp::client
