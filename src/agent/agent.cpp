@@ -39,6 +39,14 @@ constexpr seconds kLongestWaiting{5};
 /// How long results may still be handed in after the grace.
 constexpr seconds kReportGrace{5};
 
+/// How long a stopping node waits for its last heartbeat and results, and then for the registration
+/// that says that it leaves. With kReportGrace they stay below the 10 s that docs/node.md promises.
+constexpr seconds kLastCallsGrace{1};
+constexpr seconds kLeavingGrace{3};
+
+/// One request for leases may be lost to a proxy or a takeover. So many in a row are a fault.
+constexpr int kFailedPollsShown = 2;
+
 /// Below this, averaged over about half a minute, a machine is idle.
 constexpr double kIdleCpuPercent = 25;
 constexpr double kIdleNewestWeight = 0.07;
@@ -48,6 +56,13 @@ bool is_final(const Error& error) {
   return error.code == Code::unauthenticated || error.code == Code::forbidden ||
          error.code == Code::conflict || error.code == Code::invalid ||
          error.code == Code::malformed || error.code == Code::not_found;
+}
+
+/// Why the coordinator gives no work to a node with this status; empty if it does.
+std::string_view hindrance_of(std::string_view node_status) {
+  if (node_status == "draining") return "an administrator has drained it";
+  if (node_status == "safe_mode") return "the coordinator has put it in safe mode";
+  return {};
 }
 
 }  // namespace
@@ -74,6 +89,7 @@ class Agent::Impl {
   Async<Result<>> register_node();
   Async<void> register_again();
   Async<void> drain();
+  Async<void> leave();
 
   Load load() const;
   std::uint32_t admitted() const;
@@ -83,10 +99,14 @@ class Agent::Impl {
   milliseconds heartbeat_wait() const;
   void look_at_machine();
   void set_paused(std::string reason);
+  bool is_paused() const;
   void run_finished(Status status, bool first);
   void given_up(std::size_t leases);
   void progressed();
   void lost_registration();
+  void poll_failed(const Error& error, int in_a_row);
+  void polls_recovered();
+  std::string state() const;
 
   const Executor executor_;
   const AgentOptions options_;
@@ -120,6 +140,8 @@ class Agent::Impl {
   std::optional<milliseconds> lease_time_;
   std::string node_id_;
   std::string paused_;
+  std::string_view hindrance_;  // on the coordinator's side
+  std::string poll_failure_;    // why requests for leases keep failing
   std::optional<Error> refused_;
 
   Workers workers_;  // last: its threads use the rest
@@ -146,6 +168,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
                  .progressed = [this] { progressed(); },
                  .forgotten = [this] { lost_registration(); }}),
       log_sharing_(executor_, link_, ledger_, random_),
+      contact_(clock_),
       stop_wakeup_(executor_),
       room_wakeup_(executor_),
       touch_wakeup_(executor_),
@@ -165,7 +188,10 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
 Async<Result<>> Agent::Impl::run() {
   auto registered = co_await register_node();
   if (!registered) co_return registered;
-  if (stop_requested_) co_return Result<>();
+  if (stop_requested_) {
+    co_await leave();
+    co_return Result<>();
+  }
   start(watch());
   start(keep_in_touch());
   start(poll());
@@ -189,7 +215,8 @@ void Agent::Impl::start(Async<void> loop) {
 }
 
 void Agent::Impl::stop() {
-  stop_requested_ = true;
+  // A registration that is under way would keep run() waiting for a frozen coordinator.
+  if (!stop_requested_.exchange(true) && !registered_) link_.give_up_after(kLeavingGrace);
   stop_wakeup_.notify();
   touch_wakeup_.notify();
 }
@@ -211,6 +238,7 @@ Async<Result<>> Agent::Impl::register_node() {
       co_return Result<>();
     }
     if (is_final(registered.error())) co_return std::unexpected(std::move(registered.error()));
+    if (stop_requested_) break;
     contact_.failed("cannot register", registered.error());
     co_await touch_wakeup_.wait(std::max(backoff.next(), link_.asked_pause()));
   }
@@ -255,6 +283,7 @@ std::uint32_t Agent::Impl::admitted() const {
 
 Async<void> Agent::Impl::poll() {
   Backoff backoff(random_, milliseconds(100), seconds(2));
+  int failures = 0;
   while (stage_ == Stage::running) {
     std::uint32_t wanted = registered_ ? admitted() : 0;
     if (wanted == 0) {
@@ -266,18 +295,37 @@ Async<void> Agent::Impl::poll() {
       co_await pause_for(executor_, head_start);
       wanted = std::max(wanted, admitted());
     }
-    auto leases = co_await link_.lease(wanted, options_.poll_wait);
+    // Without a wait it shows at once that a fault is over.
+    const seconds poll_wait = failures < kFailedPollsShown ? options_.poll_wait : seconds(0);
+    auto leases = co_await link_.lease(wanted, poll_wait);
     if (leases) {
       backoff.reset();
+      if (std::exchange(failures, 0) > 0) polls_recovered();
       accept(std::move(*leases));
     } else if (stage_ == Stage::running) {
-      if (is_unknown_node(leases.error())) lost_registration();
-      spdlog::debug("cannot get leases: {}", leases.error().message);
+      poll_failed(leases.error(), ++failures);
       const auto wait = std::max(backoff.next(), link_.asked_pause());
       std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
       co_await pause_unless(executor_, wait, std::move(is_ending));
     }
   }
+}
+
+void Agent::Impl::poll_failed(const Error& error, int in_a_row) {
+  if (is_unknown_node(error)) lost_registration();
+  spdlog::debug("cannot get leases: {}", error.message);
+  if (in_a_row != kFailedPollsShown) return;
+  {
+    const std::scoped_lock lock(mutex_);
+    poll_failure_ = reason_of(error);
+  }
+  touch_wakeup_.notify();  // a heartbeat finds out whether the node is cut off
+}
+
+void Agent::Impl::polls_recovered() {
+  if (contact_.outage()) touch_wakeup_.notify();
+  const std::scoped_lock lock(mutex_);
+  poll_failure_.clear();
 }
 
 void Agent::Impl::accept(std::vector<Lease> leases) {
@@ -286,8 +334,8 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
     if (lease.lasts.count() > 0) shortest = std::min(shortest.value_or(lease.lasts), lease.lasts);
     if (auto held = ledger_.accept(std::move(lease))) fetcher_.provide(held);
   }
-  if (!summary().paused.empty()) ledger_.hand_back_not_begun();  // asked for before the pause
-  if (ledger_.has_finished()) reporter_.notify();                // what was handed back at once
+  if (is_paused()) ledger_.hand_back_not_begun();  // asked for before the pause
+  if (ledger_.has_finished()) reporter_.notify();  // what was handed back at once
   if (!shortest) return;
   auto before = heartbeat_wait();
   {
@@ -334,10 +382,12 @@ Async<void> Agent::Impl::keep_in_touch() {
     }
     Heartbeat beat = make_heartbeat();
     auto begin = Steady::now();
+    const std::uint64_t failovers = link_.failovers();
     auto reply = co_await link_.heartbeat(beat);
     if (reply) {
       std::chrono::duration<double, std::milli> latency = Steady::now() - begin;
-      {
+      // The time that a failover took is no latency, and could put the node into safe mode.
+      if (failovers == link_.failovers()) {
         std::scoped_lock lock(mutex_);
         latency_ms_ = latency_ms_ ? 0.7 * *latency_ms_ + 0.3 * latency.count() : latency.count();
       }
@@ -347,7 +397,7 @@ Async<void> Agent::Impl::keep_in_touch() {
       co_await touch_wakeup_.wait(heartbeat_wait());
     } else if (is_unknown_node(reply.error())) {
       lost_registration();
-    } else {
+    } else if (stage_ != Stage::stopped) {
       contact_.failed("cannot send a heartbeat", reply.error());
       auto wait = std::min(heartbeat_wait(), std::max(backoff.next(), link_.asked_pause()));
       co_await touch_wakeup_.wait(wait);
@@ -378,6 +428,8 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
     ledger_.cancel(epoch);
   }
   if (!reply.cancelled.empty()) room_wakeup_.notify();
+  const std::scoped_lock lock(mutex_);
+  hindrance_ = hindrance_of(reply.node_status);
 }
 
 /// A third of the time that leases last, so that two heartbeats may be lost.
@@ -421,10 +473,16 @@ void Agent::Impl::look_at_machine() {
   set_paused(std::move(reason));
 }
 
+bool Agent::Impl::is_paused() const {
+  const std::scoped_lock lock(mutex_);
+  return !paused_.empty();
+}
+
 void Agent::Impl::set_paused(std::string reason) {
   std::unique_lock lock(mutex_);
   if (reason == paused_) return;
-  spdlog::info("{}", reason.empty() ? "takes work" : "takes no work: " + reason);
+  const std::string resumes = contact_.outage() ? "is no longer paused" : "takes work";
+  spdlog::info("{}", reason.empty() ? resumes : "takes no work: " + reason);
   paused_ = std::move(reason);
   bool paused = !paused_.empty();
   lock.unlock();
@@ -466,22 +524,43 @@ Async<void> Agent::Impl::drain() {
 
   stage_ = Stage::stopped;
   touch_wakeup_.notify();
+  const auto calls_until = Steady::now() + kLastCallsGrace;
   while (loops_ > 0 || reporter_.is_active() || fetcher_.active() > 0) {
     reporter_.stop();
     link_.interrupt();  // again: a request may have begun just after the last time
     link_.give_up_files();
+    if (Steady::now() >= calls_until) link_.give_up_after(milliseconds(0));
     co_await settled_wakeup_.wait(milliseconds(100));
   }
+  co_await leave();
+}
 
-  // What was granted while the last request for leases broke off is placed again at once, instead
-  // of at its deadline.
+/// Tells the coordinator that the node is offline. As with every registration, what was granted
+/// while the last request for leases broke off is placed again at once, instead of at its deadline.
+Async<void> Agent::Impl::leave() {
   if (!registered_) co_return;
-  auto left_behind = co_await link_.register_node(options_.registration);
-  if (!left_behind) spdlog::debug("leaving: {}", left_behind.error().message);
+  Registration last = options_.registration;
+  last.leaving = true;
+  link_.give_up_after(kLeavingGrace);
+  const auto told = co_await link_.register_node(last);
+  if (told) co_return;
+  spdlog::info("the coordinator was not told that this node stops: {}", told.error().message);
+}
+
+std::string Agent::Impl::state() const {
+  if (stop_requested_) return "is stopping";
+  if (auto outage = contact_.outage()) return std::move(*outage);
+  if (!registered_) return "has not reached its coordinator yet";
+  const std::scoped_lock lock(mutex_);
+  if (!paused_.empty()) return "takes no work: " + paused_;
+  if (!hindrance_.empty()) return "takes no work: " + std::string(hindrance_);
+  if (!poll_failure_.empty()) return "takes no work: cannot get leases: " + poll_failure_;
+  return "takes work";
 }
 
 AgentSummary Agent::Impl::summary() const {
   AgentSummary summary{.registered = registered_,
+                       .state = state(),
                        .running = ledger_.running(),
                        .held = ledger_.size(),
                        .reported = reporter_.accepted()};

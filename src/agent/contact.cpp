@@ -1,26 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "contact.hpp"
 
+#include <cstddef>
+
 #include "vcp/base/logging.hpp"
+#include "vcp/base/plain_text.hpp"
+#include "vcp/base/utf8_text.hpp"
 
 namespace vcp::agent {
 
+namespace {
+
+/// A reason may contain a number that changes with each attempt.
+constexpr std::size_t kMaxLoggedReasons = 16;
+
+/// systemd ignores a notification of more than 4096 bytes.
+constexpr std::size_t kMaxReasonBytes = 2'000;
+
+}  // namespace
+
 void Contact::failed(std::string_view what, const Error& why) {
-  std::scoped_lock lock(mutex_);
-  if (lost_at_) {
-    spdlog::debug("{}: {}", what, why.message);
-    return;
+  const std::scoped_lock lock(mutex_);
+  const bool begins = !outage_;
+  if (begins) {
+    outage_ = Outage{.since = clock_.now(), .steady_since = std::chrono::steady_clock::now()};
   }
-  lost_at_ = Clock::now();
-  spdlog::warn("{}; retrying until the coordinator answers: {}", what, why.message);
+  outage_->reason = reason_of(why);
+  const bool is_news =
+      outage_->logged.size() < kMaxLoggedReasons && outage_->logged.insert(outage_->reason).second;
+  if (begins) {
+    spdlog::warn("{}; retrying until the coordinator answers: {}", what, why.message);
+  } else {
+    spdlog::log(is_news ? spdlog::level::warn : spdlog::level::debug, "{}: {}", what, why.message);
+  }
 }
 
 void Contact::made() {
-  std::scoped_lock lock(mutex_);
-  if (!lost_at_) return;
-  const auto silence = std::chrono::round<std::chrono::seconds>(Clock::now() - *lost_at_);
+  const std::scoped_lock lock(mutex_);
+  if (!outage_) return;
+  const auto silence = std::chrono::round<std::chrono::seconds>(std::chrono::steady_clock::now() -
+                                                                outage_->steady_since);
   spdlog::info("the coordinator is answering again after {} s", silence.count());
-  lost_at_.reset();
+  outage_.reset();
+}
+
+std::optional<std::string> Contact::outage() const {
+  const std::scoped_lock lock(mutex_);
+  if (!outage_) return std::nullopt;
+  return "has been cut off since " + to_rfc3339(outage_->since) + ": " + outage_->reason;
+}
+
+std::string reason_of(const Error& error) {
+  const std::string line = plain_text(error.message);
+  return std::string(utf8_prefix(line, kMaxReasonBytes));
 }
 
 }  // namespace vcp::agent

@@ -106,14 +106,16 @@ Async<void> Fetcher::work_off() {
 
 Async<Result<>> Fetcher::fetch(Digest content) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
-  const auto until = std::chrono::steady_clock::now() + kPatience;
+  // From the first failure on: a download may have run for longer when its coordinator fails.
+  std::optional<std::chrono::steady_clock::time_point> until;
   for (int attempt = 1;; ++attempt) {
     auto result = co_await try_fetch(content);
     if (result) co_return result;
+    if (!until) until = std::chrono::steady_clock::now() + kPatience;
     const Code code = result.error().code;
     const bool again = code == Code::corrupt
                            ? attempt < kAttempts
-                           : client::may_pass(code) && std::chrono::steady_clock::now() < until;
+                           : client::may_pass(code) && std::chrono::steady_clock::now() < *until;
     if (!again) co_return result;
     std::function<bool()> stopped = [this] {
       const std::scoped_lock lock(mutex_);

@@ -2,6 +2,7 @@
 #include "vcp/agent/http_link.hpp"
 
 #include <algorithm>
+#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <future>
@@ -49,6 +50,9 @@ constexpr std::chrono::minutes kLongestAskedPause{1};
 constexpr std::uint64_t kMaxLeasesBytes = std::uint64_t{256} << 20;
 constexpr std::uint64_t kMaxContentBytes = std::uint64_t{16} << 30;
 
+/// The agent repeats every call that fails, so each may as well go on to the next coordinator.
+constexpr client::Retries kOneAttempt{.attempts = 1, .all_repeatable = true};
+
 std::chrono::milliseconds asked_pause_of(const client::Api& calls) {
   return std::min<std::chrono::milliseconds>(calls.asked_pause(), kLongestAskedPause);
 }
@@ -67,34 +71,35 @@ auto read(const Result<Response>& answer, Parse parse) -> decltype(parse(answer-
 
 class HttpLink::Impl {
  public:
-  Impl(asio::io_context& io, std::unique_ptr<Http> http, std::unique_ptr<Http> waiting_http,
-       std::unique_ptr<Http> files_http, Identity identity, std::string node_id,
+  Impl(asio::io_context& io, std::unique_ptr<Http> http, Identity identity, std::string node_id,
        HttpLinkOptions options, Random& random)
       : io_(io),
         executor_(io.get_executor()),
         http_(std::move(http)),
-        waiting_http_(std::move(waiting_http)),
-        files_http_(std::move(files_http)),
+        waiting_http_(http_->sibling()),
+        files_http_(http_->sibling()),
         identity_(std::move(identity)),
         options_(std::move(options)),
         random_(random),
-        calls_(io, *http_, identity_.token(), random),
-        waiting_calls_(io, *waiting_http_, identity_.token(), random),
-        files_calls_(io, *files_http_, identity_.token(), random),
-        node_id_(std::move(node_id)) {}
+        calls_(io, *http_, identity_.token(), random, kOneAttempt),
+        waiting_calls_(io, *waiting_http_, identity_.token(), random, kOneAttempt),
+        files_calls_(io, *files_http_, identity_.token(), random, kOneAttempt),
+        node_id_(std::move(node_id)),
+        give_up_timer_(executor_) {}
 
-  /// A coordinator of release 0.1.0 refuses members that it does not know.
+  /// Older coordinators refuse members that they do not know: `leaving` up to release 0.2.0, and
+  /// `features` in 0.1.0.
   Async<Result<std::string>> register_node(const Registration& registration) {
-    auto registered = co_await try_to_register(registration);
-    if (registered || registered.error().code != Code::invalid || registration.features.empty()) {
-      co_return registered;
+    Registration sent = registration;
+    while (true) {
+      auto registered = co_await try_to_register(sent, !registration.leaving);
+      const bool is_plain = !sent.leaving && sent.features.empty();
+      if (registered || registered.error().code != Code::invalid || is_plain) co_return registered;
+      if (!std::exchange(sent.leaving, false)) sent.features.clear();
     }
-    Registration plain = registration;
-    plain.features.clear();
-    co_return co_await try_to_register(plain);
   }
 
-  Async<Result<std::string>> try_to_register(const Registration& registration) {
+  Async<Result<std::string>> try_to_register(const Registration& registration, bool may_join) {
     Registration named = registration;
     named.node_id = node_id_;
     std::string body = wire::registration_body(named);
@@ -103,7 +108,7 @@ class HttpLink::Impl {
       auto known = co_await post_registration(body, identity_.token(), no_key);
       if (known) co_return settle(*known);
       bool try_joining =
-          known.error().code == Code::unauthenticated && !options_.join_token.empty();
+          may_join && known.error().code == Code::unauthenticated && !options_.join_token.empty();
       if (!try_joining) co_return std::unexpected(std::move(known.error()));
     }
     if (options_.join_token.empty()) {
@@ -139,7 +144,7 @@ class HttpLink::Impl {
       plain_heartbeats_ = true;
       answer = co_await put_heartbeat(wire::heartbeat_body(beat, true));
     }
-    co_return read(answer, wire::parse_heartbeat_reply);
+    co_return with_url(read(answer, wire::parse_heartbeat_reply));
   }
 
   Async<Result<std::vector<Lease>>> lease(std::uint32_t max, std::chrono::seconds wait) {
@@ -149,7 +154,7 @@ class HttpLink::Impl {
                     .timeout = wait + kPollMargin,
                     .max_body_bytes = kMaxLeasesBytes};
     const auto answer = co_await waiting_calls_.call(std::move(request));
-    co_return read(answer, wire::parse_leases);
+    co_return with_url(read(answer, wire::parse_leases));
   }
 
   /// Coordinators up to release 0.2.0 refuse a result with `log_cut`, so it is sent again without.
@@ -209,7 +214,32 @@ class HttpLink::Impl {
     asio::post(executor_, [http = files_http_.get()] { http->close(); });
   }
 
+  void give_up_after(std::chrono::milliseconds time) {
+    asio::post(executor_, [this, time] {
+      give_up_timer_.expires_after(time);
+      give_up_timer_.async_wait([this](const boost::system::error_code& error) {
+        // A timer that was set again meanwhile is not due yet.
+        if (!error && give_up_timer_.expiry() <= std::chrono::steady_clock::now()) http_->close();
+      });
+    });
+  }
+
+  [[nodiscard]] std::uint64_t failovers() const { return http_->failovers(); }
+
  private:
+  using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
+                                           asio::wait_traits<std::chrono::steady_clock>, Executor>;
+
+  /// Names the coordinator in an error that does not: its own refusals leave the URL out.
+  template <class T>
+  [[nodiscard]] Result<T> with_url(Result<T> result) const {
+    if (result) return result;
+    const std::string origin = http_->url().origin();
+    std::string& message = result.error().message;
+    if (!message.contains(origin)) message.insert(0, origin + ": ");
+    return result;
+  }
+
   [[nodiscard]] std::string node_path() const {
     return "/nodes/" + client::percent_encode(node_id_);
   }
@@ -218,10 +248,8 @@ class HttpLink::Impl {
   /// `stop` to break off this one alone.
   Async<Result<>> post_update(const TrainingOrder& round, std::string_view update,
                               const std::stop_token& stop) {
-    auto opened = Http::open(io_, options_.coordinators, options_.ca_file);
-    if (!opened) co_return std::unexpected(std::move(opened.error()));
-    const std::shared_ptr<Http> http = std::move(*opened);
-    Api calls(io_, *http, identity_.token(), random_);
+    const std::shared_ptr<Http> http = http_->sibling();
+    Api calls(io_, *http, identity_.token(), random_, kOneAttempt);
     Wakeup stopped(executor_);
     const std::stop_callback break_off(stop, [this, &stopped, weak = std::weak_ptr(http)] {
       stopped.notify();
@@ -257,7 +285,7 @@ class HttpLink::Impl {
                     .content_type = kJson,
                     .idempotency_key = key};
     const auto answer = co_await calls_.call(std::move(request));
-    co_return read(answer, wire::parse_registered);
+    co_return with_url(read(answer, wire::parse_registered));
   }
 
   /// Goes by the name that the coordinator knows the token's owner by.
@@ -338,23 +366,19 @@ class HttpLink::Impl {
   Api waiting_calls_;
   Api files_calls_;
   std::string node_id_;  // empty until the coordinator has told it
+  Timer give_up_timer_;
 };
 
 Result<std::unique_ptr<HttpLink>> HttpLink::open(asio::io_context& io, HttpLinkOptions options,
                                                  Random& random) {
   auto http = Http::open(io, options.coordinators, options.ca_file);
   if (!http) return std::unexpected(std::move(http.error()));
-  auto waiting_http = Http::open(io, options.coordinators, options.ca_file);
-  if (!waiting_http) return std::unexpected(std::move(waiting_http.error()));
-  auto files_http = Http::open(io, options.coordinators, options.ca_file);
-  if (!files_http) return std::unexpected(std::move(files_http.error()));
   auto identity = Identity::open(options.data_dir);
   if (!identity) return std::unexpected(std::move(identity.error()));
   auto node_id = identity->name(options.node_id, options.host_name);
   if (!node_id) return std::unexpected(std::move(node_id.error()));
-  auto impl =
-      std::make_unique<Impl>(io, std::move(*http), std::move(*waiting_http), std::move(*files_http),
-                             std::move(*identity), std::move(*node_id), std::move(options), random);
+  auto impl = std::make_unique<Impl>(io, std::move(*http), std::move(*identity),
+                                     std::move(*node_id), std::move(options), random);
   return std::unique_ptr<HttpLink>(new HttpLink(std::move(impl)));
 }
 
@@ -387,5 +411,7 @@ Result<> HttpLink::send_update(const TrainingOrder& round, std::string_view upda
 std::chrono::milliseconds HttpLink::asked_pause() const { return impl_->asked_pause(); }
 void HttpLink::interrupt() { impl_->interrupt(); }
 void HttpLink::give_up_files() { impl_->give_up_files(); }
+void HttpLink::give_up_after(std::chrono::milliseconds time) { impl_->give_up_after(time); }
+std::uint64_t HttpLink::failovers() const { return impl_->failovers(); }
 
 }  // namespace vcp::agent

@@ -30,8 +30,13 @@ namespace {
 /// Nodes of a join token that was made without `max_nodes`.
 constexpr std::uint32_t kMaxJoined = 100'000;
 
+struct RegistrationRequest {
+  Registration node;
+  bool leaving = false;
+};
+
 /// A node that comes with its own token need not name itself.
-Registration read_registration(Fields& fields, const Principal& who) {
+RegistrationRequest read_registration(Fields& fields, const Principal& who) {
   protocol::Registration given{.slots = 0, .threads = 0};
   protocol::read_members(fields, given);
   if (!fields.has("node_id")) {
@@ -47,7 +52,8 @@ Registration read_registration(Fields& fields, const Principal& who) {
   if (given.slots == 0) given.slots = given.capabilities.cpu_cores;
   if (given.threads == 0) given.threads = given.slots;
   if (given.threads > given.slots) fields.fail("threads", "must not be more than slots");
-  return coordinator::to_registration(std::move(given), who.owner);
+  const bool leaving = given.leaving;
+  return {.node = coordinator::to_registration(std::move(given), who.owner), .leaving = leaving};
 }
 
 /// Refuses one more node to a join token that has as many as it may.
@@ -116,17 +122,17 @@ Async<Handled> post_node(State& api, Request& request) {
   auto registration = protocol::read_object(
       *body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
   if (!registration) co_return std::unexpected(registration.error());
-  const NodeId id = registration->id;
+  const NodeId id = registration->node.id;
   const auto once = once_of(request, sha256(request.body), id.value);
   if (!once) co_return std::unexpected(once.error());
   const Principal& who = request.principal;
-  if (const Result<> own = acts_for(who, registration->id.value); !own) {
+  if (const Result<> own = acts_for(who, id.value); !own) {
     co_return std::unexpected(own.error());
   }
-  if (registration->id.value == api.services.own_node) {
+  if (id.value == api.services.own_node) {
     co_return fail(Code::conflict, "the node " + api.services.own_node + " is the server itself");
   }
-  if (who.role == Role::join) registration->joined_with = token_of(who);
+  if (who.role == Role::join) registration->node.joined_with = token_of(who);
 
   const bool again = who.role == Role::node;
   std::string secret;
@@ -134,7 +140,8 @@ Async<Handled> post_node(State& api, Request& request) {
       [again, &who, &id, &secret, registration = std::move(*registration)](
           Coordinator::Writer& writer) mutable -> Result<Coordinator::Render> {
     if (const Result<> may = check_limit(writer, who); !may) return std::unexpected(may.error());
-    auto node = writer.core.register_node(writer.now, std::move(registration), again);
+    auto node = writer.core.register_node(writer.now, std::move(registration.node), again);
+    if (node && registration.leaving) node = writer.core.set_offline(writer.now, id);
     if (!node) return std::unexpected(node.error());
     if (!again) secret = renew_token(writer, id, (*node)->registration.owner);
     return [node = *node, again] {

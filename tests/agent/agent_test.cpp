@@ -340,5 +340,10 @@ TEST_F(AgentTest, LeavesNothingBehindThatItWasGrantedUnawares) {
   EXPECT_EQ(link_.registrations, 2) << "registering hands back what it does not know of";
 }
 
+TEST_F(AgentTest, SaysThatItLeavesOnlyWhenItStops) {
+  ASSERT_TRUE(run_until([&] { return link_.heartbeats > 0 && !link_.has_left; }));
+  EXPECT_TRUE(link_.has_left);
+}
+
 }  // namespace
 }  // namespace vcp::agent

@@ -34,6 +34,7 @@ class FakeLink final : public agent::Link {
 
   // What the test looks at.
   int registrations = 0;
+  bool has_left = false;  ///< by its last registration
   int heartbeats = 0;
   int downloads = 0;
   int report_requests = 0;
@@ -42,12 +43,13 @@ class FakeLink final : public agent::Link {
   std::string log;  ///< that was shared while programs ran
   std::vector<agent::Renewal> last_renewals;
 
-  Async<Result<std::string>> register_node(const agent::Registration&) override {
+  Async<Result<std::string>> register_node(const agent::Registration& registration) override {
     if (auto error = next(registration_errors)) co_return std::unexpected(std::move(*error));
     if (registrations > 0 && error_of_registering_again) {
       co_return std::unexpected(*error_of_registering_again);
     }
     ++registrations;
+    has_left = registration.leaving;
     co_return "n";
   }
 

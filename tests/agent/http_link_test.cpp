@@ -108,6 +108,25 @@ TEST_F(HttpLinkTest, JoinsAnewWhenItsOwnTokenServesNoMore) {
   EXPECT_EQ(directory_.read("node.token"), "own\n");
 }
 
+TEST_F(HttpLinkTest, AnOldCoordinatorGetsTheLastRegistrationWithoutLeaving) {
+  directory_.write("node.token", "own\n");
+  open({api_refusal("422 Unprocessable Content", "invalid"), kKnown});
+  registration_.leaving = true;
+  registration_.features = {"files"};
+  ASSERT_TRUE(register_node());
+  EXPECT_THAT(request(0), HasSubstr(R"("leaving":true)"));
+  EXPECT_THAT(request(1), Not(HasSubstr("leaving")));
+  EXPECT_THAT(request(1), HasSubstr("files"));
+}
+
+TEST_F(HttpLinkTest, ANodeThatWasRemovedDoesNotJoinAgainToLeave) {
+  directory_.write("node.token", "old\n");
+  open({kNoToken, kRegistered});
+  registration_.leaving = true;
+  EXPECT_FALSE(register_node());
+  EXPECT_EQ(server_->requests().size(), 1U);
+}
+
 TEST_F(HttpLinkTest, KeepsItsNameWhateverTheHostIsCalled) {
   given_id_ = "";
   open({kRegistered});

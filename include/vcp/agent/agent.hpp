@@ -37,7 +37,8 @@ struct AgentOptions {
 struct AgentSummary {
   bool registered = false;
   std::string node_id = {};  ///< after registration
-  std::string paused = {};   ///< why it takes no work; empty if it does
+  std::string paused = {};   ///< why the node itself wants no work; empty if it does
+  std::string state = {};    ///< one line that continues "The node ...", such as "takes work"
   std::size_t running = 0;
   std::size_t held = 0;
   std::uint64_t reported = 0;  ///< results accepted since the start

@@ -25,7 +25,8 @@ struct HttpLinkOptions {
       {};  ///< where the node's own token is kept, readable by nobody else
 };
 
-/// The link over the REST API. One thread, but for interrupt(), give_up_files() and send_update().
+/// The link over the REST API. One thread, but for send_update() and what Link allows on any
+/// thread.
 class HttpLink final : public Link {
  public:
   /// `random` must outlive it. Errors as client::Http::open, and `io` if a kept token is there but
@@ -47,6 +48,8 @@ class HttpLink final : public Link {
   [[nodiscard]] std::chrono::milliseconds asked_pause() const override;
   void interrupt() override;
   void give_up_files() override;
+  void give_up_after(std::chrono::milliseconds time) override;
+  [[nodiscard]] std::uint64_t failovers() const override;
 
   /// Sends the update of a training to its round, again after failures that pass, until it is taken
   /// or refused, or until `stop`; interrupt() does not end it. Blocks: from any thread but the

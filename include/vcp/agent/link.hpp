@@ -30,7 +30,7 @@ class Link {
   virtual ~Link() = default;
 
   /// Makes the node known, and returns its name. What it held before is placed again, and old
-  /// epochs are stale.
+  /// epochs are stale. With `leaving`, the node is offline afterwards.
   [[nodiscard]] virtual Async<Result<std::string>> register_node(
       const Registration& registration) = 0;
 
@@ -65,6 +65,13 @@ class Link {
 
   /// Results with files that are still being sent return soon, with an error. Any thread.
   virtual void give_up_files() {}
+
+  /// The agent stops: registrations, heartbeats and reports that are under way after `time` return
+  /// with an error. Replaces an earlier such limit. Any thread.
+  virtual void give_up_after(std::chrono::milliseconds /*time*/) {}
+
+  /// How often the link has turned to another coordinator.
+  [[nodiscard]] virtual std::uint64_t failovers() const { return 0; }
 };
 
 }  // namespace vcp::agent

@@ -93,6 +93,7 @@ std::string Activity::to_json() const {
       .member("node_id", node_id)
       .member("coordinator", coordinator)
       .member("state", state)
+      .member("failure", failure)
       .member("since", to_rfc3339(since))
       .key("owners")
       .begin_array();
@@ -120,6 +121,7 @@ Result<Activity> Activity::parse(std::string_view json) {
   Activity activity{.node_id = text(*object, "node_id"),
                     .coordinator = text(*object, "coordinator"),
                     .state = text(*object, "state"),
+                    .failure = text(*object, "failure"),
                     .since = time(*object, "since")};
   for (const json::Item& item : *owners) {
     activity.owners.emplace(text(item.value, "owner"), read_cost(item.value));

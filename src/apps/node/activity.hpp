@@ -39,8 +39,9 @@ struct Run {
 struct Activity {
   std::string node_id = {};
   std::string coordinator = {};
-  std::string state = {};  ///< "takes work", or why it does not
-  Time since = {};         ///< what is counted began then
+  std::string state = {};    ///< "takes work", or why it does not
+  std::string failure = {};  ///< when and why it stopped by itself; empty if it did not
+  Time since = {};           ///< what is counted began then
   std::map<std::string, Cost, std::less<>> owners = {};
   std::map<std::uint64_t, Run> running = {};  ///< by the order of their beginning
   std::deque<Run> latest = {};                ///< that ended, the newest first

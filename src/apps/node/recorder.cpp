@@ -8,6 +8,7 @@
 
 #include "vcp/base/file.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/plain_text.hpp"
 
 namespace vcp::node {
 namespace {
@@ -19,7 +20,6 @@ constexpr auto kSaveInterval = 2s;
 
 /// Of the runs of a minute so many have a line of their own in the log.
 constexpr std::size_t kLinesAMinute = 20;
-constexpr int kSavesAMinute = 30;
 
 std::string describe(const Cost& cost) {
   return fmt::format("{:.3f} s, {:.3g} gas", std::chrono::duration<double>(cost.time).count(),
@@ -44,6 +44,7 @@ Recorder::Recorder(const std::filesystem::path& data_dir, std::string coordinato
     : file_(data_dir / kFile), clock_(clock), activity_(read_record(file_)) {
   activity_.coordinator = std::move(coordinator);
   activity_.state = "is starting";
+  activity_.failure.clear();
   activity_.running.clear();
   if (activity_.since == Time{}) activity_.since = clock.now();
   save();
@@ -78,13 +79,22 @@ void Recorder::set_state(std::string state) {
   const std::lock_guard lock(mutex_);
   if (state == activity_.state) return;
   activity_.state = std::move(state);
-  changed_ = true;
+  changed_ = state_changed_ = true;
+  wake_.notify_one();
 }
 
 void Recorder::set_node_id(const std::string& node_id) {
   const std::lock_guard lock(mutex_);
   changed_ = changed_ || node_id != activity_.node_id;
   activity_.node_id = node_id;
+}
+
+std::string Recorder::set_failure(const Error& error) {
+  const std::lock_guard lock(mutex_);
+  changed_ = true;
+  activity_.failure =
+      "it has been cut off since " + to_rfc3339(clock_.now()) + ": " + plain_text(error.message);
+  return activity_.failure;
 }
 
 std::uint64_t Recorder::begin(const agent::Lease& lease) {
@@ -127,12 +137,17 @@ void Recorder::log_rest() {
 }
 
 void Recorder::write(const std::stop_token& stop) {
-  for (int saves = 1; !stop.stop_requested(); ++saves) {
+  auto minute_began = std::chrono::steady_clock::now();
+  while (!stop.stop_requested()) {
     {
       std::unique_lock lock(mutex_);
-      stopped_.wait_for(lock, stop, kSaveInterval, [] { return false; });
+      wake_.wait_for(lock, stop, kSaveInterval, [this] { return state_changed_; });
+      state_changed_ = false;
     }
-    if (saves % kSavesAMinute == 0) log_rest();
+    if (const auto now = std::chrono::steady_clock::now(); now >= minute_began + 1min) {
+      minute_began = now;
+      log_rest();
+    }
     save();
   }
 }

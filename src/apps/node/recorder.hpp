@@ -9,6 +9,7 @@
 
 #include "activity.hpp"
 #include "vcp/agent/execute.hpp"
+#include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 
 namespace vcp::node {
@@ -33,6 +34,9 @@ class Recorder {
   void set_state(std::string state);
   void set_node_id(const std::string& node_id);
 
+  /// Notes the error that ends the node, and returns it with the time, as one line.
+  std::string set_failure(const Error& error);
+
  private:
   std::uint64_t begin(const agent::Lease& lease);
   void end(std::uint64_t run, const agent::Report& report);
@@ -45,12 +49,13 @@ class Recorder {
   const Clock& clock_;
 
   std::mutex mutex_;  // guards what follows
-  std::condition_variable_any stopped_;
+  std::condition_variable_any wake_;
   Activity activity_;
   std::uint64_t next_run_ = 0;
   bool changed_ = true;
-  std::size_t lines_ = 0;  ///< in this minute
-  Cost rest_;              ///< of the runs that had no line in it
+  bool state_changed_ = false;  ///< which is saved at once
+  std::size_t lines_ = 0;       ///< in this minute
+  Cost rest_;                   ///< of the runs that had no line in it
 
   std::jthread writer_;  // last: it uses the rest
 };

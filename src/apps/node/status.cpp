@@ -66,6 +66,14 @@ std::string describe(std::chrono::milliseconds time) {
 
 std::string describe(std::uint64_t gas) { return fmt::format("{:.3g}", static_cast<double>(gas)); }
 
+std::string headline(const Activity& activity) {
+  // A node has no name before its first registration.
+  std::string line = activity.node_id.empty() ? "The node" : "Node " + activity.node_id;
+  line += " of " + activity.coordinator + ' ' + activity.state;
+  if (!activity.failure.empty()) line += "; " + activity.failure;
+  return line.ends_with('?') ? line : line + '.';
+}
+
 std::string owners_table(const Activity& activity, Time now) {
   std::vector<std::pair<std::string, Cost>> owners(activity.owners.begin(), activity.owners.end());
   std::ranges::sort(owners, [](const auto& a, const auto& b) {
@@ -115,8 +123,7 @@ Result<> print_status(const Settings& settings, bool as_json, std::ostream& out)
     return {};
   }
   const Time now = SystemClock().now();
-  out << "Node " << plain_text(activity->node_id) << " of " << plain_text(activity->coordinator)
-      << ' ' << plain_text(activity->state) << ".\n";
+  out << plain_text(headline(*activity)) << '\n';
   if (activity->owners.empty() && activity->running.empty()) {
     out << "It has run nothing yet.\n";
     return {};
