@@ -5,10 +5,8 @@ if(VCP_WITH_SYSTEMD)
   target_link_libraries(vcp_systemd PRIVATE PkgConfig::SYSTEMD)
 endif()
 
-add_executable(vcpd vcpd.cpp daemon/cosigned_checkpoints.cpp daemon/json_log.cpp daemon/lifecycle.cpp
-                    daemon/local_node.cpp daemon/log_keys.cpp daemon/moving.cpp daemon/node_changes.cpp
-                    daemon/recheck.cpp daemon/settings.cpp daemon/standby.cpp daemon/supervisor.cpp
-                    daemon/witness_client.cpp daemon/witnesses.cpp log/plain_formatter.cpp)
+file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS daemon/*.cpp)
+add_executable(vcpd vcpd.cpp ${daemon_sources} log/plain_formatter.cpp)
 target_include_directories(vcpd PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(vcpd PRIVATE vcp::api vcp::agent vcp::client vcp::config CLI11::CLI11 spdlog::spdlog
                                    vcp_systemd)

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // vcpd: the coordinator. Everything is put together here.
-#include <fmt/format.h>
-
 #include <CLI/CLI.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <csignal>
@@ -9,10 +7,11 @@
 #include <iostream>
 #include <thread>
 
+#include "daemon/identity/mesh_guard.hpp"
 #include "daemon/lifecycle.hpp"
 #include "daemon/local_node.hpp"
-#include "daemon/log_keys.hpp"
 #include "daemon/moving.hpp"
+#include "daemon/new_log.hpp"
 #include "daemon/recheck.hpp"
 #include "daemon/settings.hpp"
 #include "daemon/standby.hpp"
@@ -28,7 +27,6 @@
 #include "vcp/coordinator/backup.hpp"
 #include "vcp/http/tls.hpp"
 #include "vcp/store/content.hpp"
-#include "vcp/store/rocksdb.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace {
@@ -37,31 +35,20 @@ using vcp::Result;
 namespace asio = vcp::asio;
 namespace daemon_ = vcp::daemon;
 
-constexpr std::string_view kLogKeys = "log.key";
-
-/// Those of the file, or a first one. The log of a store that was restored from a backup begins
-/// anew, and its name must be no other's.
-Result<std::vector<vcp::log::SignerKey>> log_keys(const daemon_::Settings& settings,
-                                                  const vcp::store::Backend& store,
-                                                  vcp::Random& random) {
-  const std::filesystem::path file = std::filesystem::path(settings.data_dir) / kLogKeys;
-  auto keys = daemon_::read_log_keys(file);
-  if (!keys || !keys->empty()) return keys;
-  const auto ended = vcp::coordinator::ReceiptLog::read_ended(store);
-  if (!ended) return std::unexpected(ended.error());
-  std::string name = settings.log_name;
-  if (!ended->empty() && !name.empty()) name += fmt::format("/{:016x}", random.next());
-  return daemon_::add_log_key(file, name, random);
+daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings) {
+  return {.data_dir = settings.data_dir,
+          .log_name = settings.log_name,
+          .accept_data_loss = settings.accept_data_loss};
 }
 
-/// Adds a key beside a server that may be running, which signs with it once it starts again.
-Result<> add_log_key(const daemon_::Settings& settings) {
-  vcp::SystemRandom random;
+/// Carries out --new-log-key or --new-log, and prints the new verifier keys.
+Result<> change_log_keys(const daemon_::Settings& settings) {
   if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
-  const auto keys = daemon_::add_log_key(std::filesystem::path(settings.data_dir) / kLogKeys,
-                                         settings.log_name, random);
+  const std::string database = daemon_::is_shared(settings) ? settings.store : "";
+  const auto keys = settings.new_log ? daemon_::begin_new_log(guard_options(settings), database)
+                                     : daemon_::add_log_key(guard_options(settings));
   if (!keys) return std::unexpected(keys.error());
-  std::cout << keys->back().verifier().to_string() << '\n';
+  std::cout << daemon_::verifier_lines(*keys);
   return vcp::finish_output(std::cout);
 }
 
@@ -77,8 +64,8 @@ struct Configuration {
 
 /// Loads the mesh from the store and serves it. `lead` is null if no other coordinator has the
 /// store.
-Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backend& store,
-                           const vcp::store::SharedStore* shared,
+Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuard& guard,
+                           vcp::store::Backend& store, const vcp::store::SharedStore* shared,
                            vcp::store::SharedStore::Lead* lead) {
   const daemon_::Settings& settings = configuration.settings;
   const std::filesystem::path data_dir = settings.data_dir;
@@ -92,6 +79,10 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
   const vcp::wasm::Compiler compiler(configuration.compiler_program,
                                      {.cpu = std::chrono::seconds(settings.max_compile_sec)});
 
+  // This comes before anything that could remove content or sign a checkpoint.
+  auto keys = guard.claim(store, lead);
+  if (!keys) return std::unexpected(keys.error());
+
   auto files = vcp::store::ContentStore::open(data_dir / "content", random,
                                               lead ? &lead->contents() : nullptr);
   if (!files) return std::unexpected(files.error());
@@ -100,18 +91,15 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
       daemon_::Recheck::create(compiler, data_dir / "rechecked", limits.module_bytes, *files);
   if (!recheck) return std::unexpected(recheck.error());
 
-  auto keys = log_keys(settings, store, random);
-  if (!keys) return std::unexpected(keys.error());
   if (lead) {
     server_options.unavailable = [lead](std::string_view path) -> std::optional<std::string> {
       if (lead->holds() || path == "/healthz") return std::nullopt;
       return "this coordinator does not lead any more";
     };
-    const Result<> noted = lead->set_note(daemon_::verifiers(*keys));
-    if (!noted) return std::unexpected(noted.error());
   }
   options.receipts.keys = std::move(*keys);
   options.receipts.engine = (*recheck)->engine();
+  options.receipts.publisher = [&guard](auto next) { guard.progress().offer(std::move(next)); };
 
   asio::io_context io;
   options.rerun = [&](const auto& task, std::uint32_t rank, const std::stop_token& stop) {
@@ -120,6 +108,7 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
   auto coordinator = vcp::coordinator::Coordinator::open(io, store, *files, clock, random, options,
                                                          metrics.observer());
   if (!coordinator) return std::unexpected(coordinator.error());
+  const std::jthread publisher = guard.progress().publish((*coordinator)->receipts(), store);
 
   for (const vcp::log::SignerKey& key : options.receipts.keys) {
     spdlog::info("the log of receipts is signed by {}", key.verifier().to_string());
@@ -188,25 +177,16 @@ Result<daemon_::End> serve(const Configuration& configuration, vcp::store::Backe
 }
 
 /// Stands by, leads, and stands by again, until told to stop.
-Result<> share(Configuration configuration) {
+Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
   const daemon_::Settings& settings = configuration.settings;
-  const std::filesystem::path data_dir = settings.data_dir;
-  vcp::SystemRandom random;
-  auto store = vcp::store::SharedStore::open({.database = settings.store,
-                                              .directory = data_dir / "replica",
-                                              .check_note =
-                                                  [&](std::string_view verifiers) {
-                                                    return daemon_::check_log_keys(
-                                                        data_dir / kLogKeys, verifiers);
-                                                  }},
-                                             random);
+  auto store = guard.open_shared(settings.store);
   if (!store) return std::unexpected(store.error());
   while (true) {
     const auto lead =
         daemon_::stand_by(**store, configuration.server, settings.url, configuration.supervisor);
     if (!lead) return std::unexpected(lead.error());
     if (!*lead) return {};
-    const auto ended = serve(configuration, (*lead)->records(), store->get(), lead->get());
+    const auto ended = serve(configuration, guard, (*lead)->records(), store->get(), lead->get());
     const bool deposed = ended ? *ended == daemon_::End::leads_no_more : !(*lead)->holds();
     if (deposed) continue;
     if (!ended) return std::unexpected(ended.error());
@@ -217,20 +197,22 @@ Result<> share(Configuration configuration) {
 Result<> run(const Configuration& configuration) {
   const daemon_::Settings& settings = configuration.settings;
   if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
-  if (daemon_::is_shared(settings)) return share(configuration);
-  auto store = vcp::store::open_rocksdb(std::filesystem::path(settings.data_dir) / "store",
-                                        {.accept_data_loss = settings.accept_data_loss});
+  const auto guard = daemon_::MeshGuard::create(guard_options(settings));
+  if (!guard) return std::unexpected(guard.error());
+  if (daemon_::is_shared(settings)) return share(configuration, **guard);
+  auto store = (*guard)->open_local();
   if (!store) return std::unexpected(store.error());
-  const auto ended = serve(configuration, **store, nullptr, nullptr);
+  const auto ended = serve(configuration, **guard, **store, nullptr, nullptr);
   if (!ended) return std::unexpected(ended.error());
   return {};
 }
 
 /// Moves the mesh between the data directory and the database.
 Result<> move(const daemon_::Settings& settings) {
-  const Result<vcp::Digest> moved = settings.move_in
-                                        ? daemon_::move_in(settings.data_dir, settings.store)
-                                        : daemon_::move_out(settings.data_dir, settings.store);
+  const auto guard = daemon_::MeshGuard::create(guard_options(settings));
+  if (!guard) return std::unexpected(guard.error());
+  const Result<vcp::Digest> moved = settings.move_in ? daemon_::move_in(**guard, settings.store)
+                                                     : daemon_::move_out(**guard, settings.store);
   if (!moved) return std::unexpected(moved.error());
   std::cout << "moved; the digest of all records is " << moved->to_string() << '\n';
   return vcp::finish_output(std::cout);
@@ -275,12 +257,12 @@ int main(int argc, char** argv) {
     const auto printed = vcp::finish_output(std::cout);
     return printed ? 0 : report(printed.error(), 1);
   }
-  if (settings.new_log_key) {
-    const auto added = add_log_key(settings);
-    return added ? 0 : report(added.error(), 1);
-  }
   std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may end before this program does
   daemon_::set_up_log(settings);
+  if (settings.new_log_key || settings.new_log) {
+    const auto changed = change_log_keys(settings);
+    return changed ? 0 : report(changed.error(), 1);
+  }
   spdlog::info("settings other than the defaults: {}", vcp::describe_settings(app));
   if (settings.move_in || settings.move_out) {
     const auto moved = move(settings);

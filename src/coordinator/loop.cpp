@@ -424,7 +424,7 @@ void Loop::sign_log(Turn& turn) {
   if (!due || *due > steady()) return;
   turn.when_durable.emplace_back(
       [&receipts, next = receipts.sign(steady())](const Result<>& durable) mutable {
-        if (durable) receipts.publish(std::move(next));
+        if (durable) receipts.make_public(std::move(next));
       });
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <span>
 #include <utility>
 
 #include "vcp/base/big_endian.hpp"
@@ -13,62 +12,27 @@
 
 namespace vcp::coordinator {
 
-using log::TileId;
 using log::TilePath;
 using store::Table;
 
 namespace {
 
-// In Table::meta:
-constexpr std::string_view kNameKey = "log_name";
-constexpr std::string_view kEndedPrefix = "log_ended/";  // before a number: keys, "\n", checkpoint
-constexpr std::string_view kEndedLast = "log_ended0";    // what comes after all of those
 constexpr std::size_t kSaltBytes = 16;
-constexpr std::size_t kDigestBytes = sizeof(Digest::bytes);
-
-std::string entry_key(std::uint64_t first) {
-  std::string key;
-  append_u64(key, first);
-  return key;
-}
-
-std::string tile_key(TileId id) {
-  std::string key(1, static_cast<char>(id.level));
-  append_u64(key, id.index);
-  return key;
-}
-
-std::unexpected<Error> damaged(std::string_view what) {
-  return fail(Code::corrupt, "the receipt log is damaged: " + std::string(what));
-}
 
 /// The receipt's index in the log, eight bytes, then the receipt.
 Result<IssuedReceipt> decode_receipt(std::string_view bytes) {
-  if (bytes.size() < sizeof(std::uint64_t)) return damaged("a receipt is truncated");
+  if (bytes.size() < sizeof(std::uint64_t)) {
+    return fail(Code::corrupt, "the receipt log is damaged: a receipt is truncated");
+  }
   return IssuedReceipt{.leaf_index = read_u64(bytes),
                        .receipt = std::string(bytes.substr(sizeof(std::uint64_t)))};
-}
-
-/// The number of leaves, from the last run of entries.
-Result<std::uint64_t> stored_size(const store::Backend& backend) {
-  Result<std::uint64_t> size = 0;
-  const Result<> scanned = backend.scan(Table::log_entries, "", "", store::Order::descending,
-                                        [&](std::string_view key, std::string_view run) {
-                                          if (key.size() == sizeof(std::uint64_t)) {
-                                            size = read_u64(key) + run.size() / kDigestBytes;
-                                          } else {
-                                            size = damaged("an entry has no number");
-                                          }
-                                          return false;
-                                        });
-  if (!scanned) return std::unexpected(scanned.error());
-  return size;
 }
 
 }  // namespace
 
 ReceiptLog::ReceiptLog(const store::Backend& backend, Random& random, Options options)
     : backend_(backend),
+      stored_(backend),
       random_(random),
       options_(std::move(options)),
       published_(std::make_shared<const Published>()) {}
@@ -104,11 +68,11 @@ Result<std::string> ReceiptLog::read(const TilePath& path) const {
   }
   if (!path.level) {
     const std::uint64_t first = path.index * log::kTileWidth;
-    const auto bundle = entries(first, first + path.width);
+    const auto bundle = stored_.entries(first, first + path.width);
     if (!bundle) return std::unexpected(bundle.error());
     return log::entry_bundle(*bundle);
   }
-  const auto tile = shown->tree.tiles(stored_tiles())(path);
+  const auto tile = shown->tree.tiles(stored_.tiles())(path);
   if (!tile) return std::unexpected(tile.error());
   return tile->served(path.width);
 }
@@ -124,7 +88,7 @@ Result<std::string> ReceiptLog::with_evidence(const IssuedReceipt& issued,
                                               const Published& in) const {
   const std::uint64_t size = in.tree.size();
   auto proof = log::prove_inclusion(issued.leaf_index, size,
-                                    log::nodes_in_tiles(size, in.tree.tiles(stored_tiles())));
+                                    log::nodes_in_tiles(size, in.tree.tiles(stored_.tiles())));
   if (!proof) return std::unexpected(proof.error());
   return log::receipt_with_evidence(issued.receipt, {.leaf_index = issued.leaf_index,
                                                      .tree_size = size,
@@ -138,79 +102,28 @@ std::string ReceiptLog::verifier_keys() const {
   return lines;
 }
 
-/// The entries [first, last), all of which must be stored.
-Result<std::vector<Digest>> ReceiptLog::entries(std::uint64_t first, std::uint64_t last) const {
-  std::vector<Digest> found;
-  const auto visit = [&](std::string_view, std::string_view run) {
-    for (; run.size() >= kDigestBytes && found.size() < last - first;
-         run.remove_prefix(kDigestBytes)) {
-      std::ranges::copy(run.substr(0, kDigestBytes), found.emplace_back().bytes.begin());
-    }
-    return found.size() < last - first;
-  };
-  // A run of entries never goes beyond its bundle, so one begins with each.
-  const Result<> scanned = backend_.scan(Table::log_entries, entry_key(first), entry_key(last),
-                                         store::Order::ascending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
-  if (found.size() < last - first) return damaged("entries are missing");
-  return found;
-}
-
-log::ReadTile ReceiptLog::stored_tiles() const {
-  return [this](const TilePath& path) -> Result<log::Tile> {
-    const auto stored = backend_.get(Table::log_tiles, tile_key(path.id()));
-    if (!stored) return std::unexpected(stored.error());
-    if (!*stored) return damaged(to_string(path) + " is missing");
-    return log::Tile::parse(**stored);
-  };
-}
-
 // --- The writer
 
 Result<> ReceiptLog::load() {
   if (options_.keys.empty()) return fail(Code::invalid, "the receipt log has no key");
   if (const Result<> loaded = load_names(); !loaded) return loaded;
-  const auto size = stored_size(backend_);
-  if (!size) return std::unexpected(size.error());
-  const auto last_entries = entries(*size - *size % log::kTileWidth, *size);
-  if (!last_entries) return std::unexpected(last_entries.error());
-  std::vector<Digest> leaves;
-  for (const Digest& entry : *last_entries) leaves.push_back(log::leaf_hash(entry.view()));
-  auto tree = log::Tree::restore(*size, leaves, stored_tiles());
+  auto tree = stored_.tree();
   if (!tree) return std::unexpected(tree.error());
   tree_ = std::move(*tree);
   publish(sign(Time::min()));
   return {};
 }
 
-Result<std::vector<ReceiptLog::Ended>> ReceiptLog::read_ended(const store::Backend& backend) {
-  Result<std::vector<Ended>> ended;
-  const auto visit = [&ended](std::string_view, std::string_view record) {
-    const std::size_t keys = record.find("\n\n");
-    if (keys == std::string_view::npos) {
-      ended = damaged("one that has ended cannot be read");
-      return false;
-    }
-    ended->push_back({.keys = std::string(record.substr(0, keys + 1)),
-                      .checkpoint = std::string(record.substr(keys + 2))});
-    return true;
-  };
-  const Result<> scanned =
-      backend.scan(Table::meta, kEndedPrefix, kEndedLast, store::Order::ascending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
-  return ended;
-}
-
 /// What the log was called, and what those before it were.
 Result<> ReceiptLog::load_names() {
-  const auto stored = backend_.get(Table::meta, kNameKey);
+  const auto stored = stored_.name();
   if (!stored) return std::unexpected(stored.error());
   is_named_ = stored->has_value();
   if (is_named_ && **stored != name()) {
     return fail(Code::conflict, "the receipt log is named " + **stored + ", but the keys are for " +
                                     name() + ": restore the keys that it was created with");
   }
-  auto ended = read_ended(backend_);
+  auto ended = stored_.ended();
   if (!ended) return std::unexpected(ended.error());
   ended_ = std::move(*ended);
   if (std::ranges::find(ended_, name(), &Ended::name) != ended_.end()) {
@@ -222,10 +135,8 @@ Result<> ReceiptLog::load_names() {
 }
 
 void ReceiptLog::end(store::Batch& batch) const {
-  std::string key(kEndedPrefix);
-  append_u64(key, ended_.size());
-  batch.put(Table::meta, key, verifier_keys() + '\n' + published()->checkpoint);
-  batch.erase(Table::meta, kNameKey);
+  StoredLog::put_ended(batch, ended_.size(),
+                       {.keys = verifier_keys(), .checkpoint = published()->checkpoint});
 }
 
 Digest ReceiptLog::issue(store::Batch& batch, const mesh::Task& task, const std::string& engine) {
@@ -247,24 +158,12 @@ void ReceiptLog::forget(store::Batch& batch, const TaskId& task) {
 
 void ReceiptLog::append(store::Batch& batch) {
   if (issued_.empty()) return;
-  if (!std::exchange(is_named_, true)) batch.put(Table::meta, kNameKey, name());
+  if (!std::exchange(is_named_, true)) StoredLog::put_name(batch, name());
   std::vector<Digest> leaves;
   leaves.reserve(issued_.size());
   for (const Digest& entry : issued_) leaves.push_back(log::leaf_hash(entry.view()));
-
-  std::uint64_t next = tree_.size();
-  for (std::span<const Digest> rest = issued_; !rest.empty();) {
-    const std::size_t count =
-        std::min<std::size_t>(rest.size(), log::kTileWidth - next % log::kTileWidth);
-    std::string run;
-    for (const Digest& entry : rest.first(count)) run += entry.view();
-    batch.put(Table::log_entries, entry_key(next), run);
-    rest = rest.subspan(count);
-    next += count;
-  }
-  for (const log::StoredTile& tile : tree_.append(leaves)) {
-    batch.put(Table::log_tiles, tile_key(tile.id), tile.bytes);
-  }
+  StoredLog::put_entries(batch, tree_.size(), issued_);
+  for (const log::StoredTile& tile : tree_.append(leaves)) StoredLog::put_tile(batch, tile);
   issued_.clear();
 }
 
@@ -279,6 +178,14 @@ std::shared_ptr<const ReceiptLog::Published> ReceiptLog::sign(Time now) {
   const log::Checkpoint checkpoint{.origin = name(), .tree = tree_.head()};
   return std::make_shared<const Published>(Published{
       .tree = tree_, .checkpoint = log::sign_note(log::to_text(checkpoint), options_.keys)});
+}
+
+void ReceiptLog::make_public(std::shared_ptr<const Published> next) {
+  if (options_.publisher) {
+    options_.publisher(std::move(next));
+  } else {
+    publish(std::move(next));
+  }
 }
 
 void ReceiptLog::publish(std::shared_ptr<const Published> next) {

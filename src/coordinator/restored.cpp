@@ -23,18 +23,21 @@ void mark_as_copy(store::Batch& batch, Time now) {
   batch.put(Table::meta, kCopiedAtKey, to_rfc3339(now));
 }
 
-Result<> go_on_with_copy(store::Backend& store, Time now) {
-  const auto copied_at = store.get(Table::meta, kCopiedAtKey);
-  if (!copied_at) return std::unexpected(copied_at.error());
-  if (!*copied_at) return {};
+Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store, Time now) {
   const auto last = stored_epoch(store);
   if (!last) return std::unexpected(last.error());
   const std::chrono::microseconds since_1970 = now.time_since_epoch();
   const auto first = static_cast<std::uint64_t>(since_1970.count());
-  store::Batch batch;
   put_epoch(batch, std::max(last->value_or(Epoch{}), Epoch{first}));
-  const Result<> numbered = EventLog::renumber(store, batch, first);
-  if (!numbered) return numbered;
+  return EventLog::renumber(store, batch, first);
+}
+
+Result<> go_on_with_copy(store::Backend& store, Time now) {
+  const auto copied_at = store.get(Table::meta, kCopiedAtKey);
+  if (!copied_at) return std::unexpected(copied_at.error());
+  if (!*copied_at) return {};
+  store::Batch batch;
+  if (Result<> skipped = skip_used_numbers(batch, store, now); !skipped) return skipped;
   batch.erase(Table::meta, kCopiedAtKey);
   const Result<> committed = store.commit(batch);
   if (committed) spdlog::warn("this store is restored from a backup of {}", **copied_at);

@@ -66,6 +66,10 @@ Result<KeyText> parse_key_text(std::string_view text) {
   return key;
 }
 
+std::unexpected<Error> invalid_key_name(const std::string& name) {
+  return fail(Code::invalid, "no key can have the name \"" + name + '"');
+}
+
 Result<> check_id(const VerifierKey& key, std::string_view id) {
   if (std::ranges::equal(key.id(), id, {}, {}, [](char c) { return static_cast<std::uint8_t>(c); }))
     return {};
@@ -107,10 +111,16 @@ SignerKey::SignerKey(std::string name, const ed25519::Seed& seed)
     : verifier_{.name = std::move(name), .key = ed25519::public_key(seed)}, seed_(seed) {}
 
 Result<SignerKey> SignerKey::generate(std::string name, Random& random) {
-  if (!is_key_name(name)) return fail(Code::invalid, "no key can have the name \"" + name + '"');
+  if (!is_key_name(name)) return invalid_key_name(name);
   ed25519::Seed seed;
   random.fill(std::as_writable_bytes(std::span(seed)));
   return SignerKey(std::move(name), seed);
+}
+
+Result<SignerKey> SignerKey::derive(std::string name) const {
+  if (!is_key_name(name)) return invalid_key_name(name);
+  const Digest seed = sha256("ambient-vcp derived key\n" + name + '\n' + typed(seed_));
+  return SignerKey(std::move(name), seed.bytes);
 }
 
 Result<SignerKey> SignerKey::parse(std::string_view text) {

@@ -55,6 +55,22 @@ Result<> send(ContentOrigin* origin, const Digest& digest, const fs::path& path)
 
 }  // namespace
 
+Result<> for_each_content_file(const fs::path& directory,
+                               const std::function<void(const Digest&, const fs::path&)>& visit) {
+  std::error_code error;
+  if (!fs::exists(directory, error) && !error) return {};
+  for (fs::recursive_directory_iterator at(directory, error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    // Only the directories of two digits hold content; others, like lost+found, may be unreadable.
+    if (name.size() != 2) at.disable_recursion_pending();
+    const std::optional<Digest> digest = Digest::parse("sha256:" + name);
+    if (digest && at->path() == content_path(directory, *digest)) visit(*digest, at->path());
+  }
+  if (error) return fail(Code::io, "cannot list " + directory.string() + ": " + error.message());
+  return {};
+}
+
 struct ContentStore::Writer::State {
   State(fs::path directory, fs::path unfinished, File opened, ContentOrigin* keeps)
       : root(std::move(directory)),
@@ -183,15 +199,10 @@ Result<std::uint64_t> ContentStore::size(const Digest& digest) const {
 }
 
 Result<> ContentStore::for_each(const std::function<void(const Digest&)>& visit) const {
+  Result<> listed = for_each_content_file(
+      directory_, [&visit](const Digest& digest, const fs::path&) { visit(digest); });
+  if (!listed || origin_ == nullptr) return listed;
   std::error_code error;
-  for (fs::recursive_directory_iterator at(directory_, error), end; !error && at != end;
-       at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    const std::optional<Digest> digest = Digest::parse("sha256:" + name);
-    if (digest && at->path() == content_path(directory_, *digest)) visit(*digest);
-  }
-  if (error) return fail(Code::io, "cannot list " + directory_.string() + ": " + error.message());
-  if (origin_ == nullptr) return {};
   return origin_->for_each([&](const Digest& digest) {
     if (!fs::exists(content_path(directory_, digest), error)) visit(digest);
   });

@@ -5,10 +5,10 @@
 
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow clients cmake compiled_circuits docs_examples functions installed javascript manual_slow
-         litewitness outages page timeouts wheel witnesses_takeover)
+         litewitness lost_commits outages page startup_matrix timeouts wheel witnesses_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup disk fl_crash kill outages restart takeover upgrade)
-set(needs_postgresql outages takeover witnesses_takeover)
+set(needs_postgresql lost_commits outages startup_matrix takeover witnesses_takeover)
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd manual_operations)

@@ -177,7 +177,8 @@ def test_a_monitor_catches_a_log_that_was_rewritten(make_daemon, programs, tmp_p
     key = honest.anonymous.get("/log/key").body.decode().strip()
     assert watch(honest, key).returncode == 0
     (tmp_path / "other").mkdir(mode=0o700)
-    (tmp_path / "other" / "log.key").write_bytes((tmp_path / "honest" / "log.key").read_bytes())
+    # Without the line that names its mesh, the key can begin a second log of the same name.
+    (tmp_path / "other" / "log.key").write_text((tmp_path / "honest" / "log.key").read_text().split()[0])
     rewritten = serve(tmp_path / "other", 5)
     caught = watch(rewritten, key)
     assert caught.returncode == 1 and "vcp: " in caught.stderr.decode()

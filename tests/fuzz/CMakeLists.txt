@@ -24,9 +24,11 @@ vcp_fuzz(csv csv.cpp "${cli}/csv.cpp" "${cli}/csv_values.cpp" LINKS vcp::base)
 vcp_fuzz(placeholders placeholders.cpp "${cli}/csv.cpp" "${cli}/submission.cpp" "${cli}/sweep.cpp"
          LINKS vcp::base CLI11::CLI11)
 vcp_fuzz(result_record result_record.cpp "${cli}/result_record.cpp" LINKS vcp::base)
+vcp_fuzz(mesh_identity mesh_identity.cpp "${CMAKE_SOURCE_DIR}/src/apps/daemon/identity/formats.cpp"
+         LINKS vcp::log fmt::fmt)
 
 if(TARGET fuzz_http)
-  foreach(name csv placeholders result_record)
+  foreach(name csv mesh_identity placeholders result_record)
     target_include_directories(fuzz_${name} PRIVATE "${CMAKE_SOURCE_DIR}/src/apps")
   endforeach()
   target_include_directories(fuzz_http PRIVATE "${CMAKE_SOURCE_DIR}/src/http")

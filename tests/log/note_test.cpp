@@ -96,6 +96,14 @@ TEST(Key, IsNotMadeForABadName) {
   EXPECT_FALSE(SignerKey::generate("a b", random));
 }
 
+TEST(Key, IsDerivedAsTheManualSays) {
+  const SignerKey key = SignerKey::parse(kPublicSecret).value();
+  const SignerKey derived = key.derive("next").value();
+  EXPECT_EQ(derived.verifier().name, "next");
+  EXPECT_TRUE(derived.to_string().ends_with("+ASS0TFeLUOIsYv58nnJHBITcbRzCFIIBSI/co829bdxL"));
+  EXPECT_FALSE(key.derive("a b"));
+}
+
 TEST(Keys, AreReadOneALine) {
   const std::string other = make_key("b", 2).verifier().to_string();
   const auto keys =

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -14,6 +15,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/base/signal.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/coordinator/stored_log.hpp"
 #include "vcp/log/note.hpp"
 #include "vcp/log/tree.hpp"
 #include "vcp/mesh/task.hpp"
@@ -41,10 +43,19 @@ struct IssuedReceipt {
 /// copy, which starts a new one under another name, beginning with the old log's leaves.
 class ReceiptLog {
  public:
+  /// An immutable tree with its signed head.
+  struct Published {
+    log::Tree tree;
+    std::string checkpoint;
+  };
+
   struct Options {
     std::vector<log::SignerKey> keys;  ///< all with the same name; each signs every checkpoint
     std::string engine;                ///< see wasm::Engine::name
     Duration interval{100};            ///< time between checkpoints while there are new leaves
+
+    /// If set, it gets each durable checkpoint, and must see to it that `publish` is called.
+    std::function<void(std::shared_ptr<const Published>)> publisher = {};
   };
 
   /// `backend` and `random` must outlive the log.
@@ -52,26 +63,12 @@ class ReceiptLog {
 
   // --- For readers. Thread-safe.
 
-  /// An immutable tree with its signed head.
-  struct Published {
-    log::Tree tree;
-    std::string checkpoint;
-  };
   [[nodiscard]] std::shared_ptr<const Published> published() const;
 
-  /// A log that has ended: its last checkpoint, and its verifier keys, one per line.
-  struct Ended {
-    std::string keys;
-    std::string checkpoint;
-
-    [[nodiscard]] std::string name() const { return keys.substr(0, keys.find('+')); }
-  };
+  using Ended = EndedLog;
 
   /// The earlier logs that this one continues, oldest first. Never changes after loading.
   [[nodiscard]] const std::vector<Ended>& ended() const { return ended_; }
-
-  /// Reads them from the store. There are some if it was restored from a backup.
-  [[nodiscard]] static Result<std::vector<Ended>> read_ended(const store::Backend& backend);
 
   /// Returns the published tree once it contains the leaf, or after the timeout.
   [[nodiscard]] Async<std::shared_ptr<const Published>> covering(std::uint64_t leaf, Duration wait);
@@ -122,14 +119,18 @@ class ReceiptLog {
   /// Signs the current tree, which can be published once it
   /// is durable. `now` and `due` are from the steady clock.
   [[nodiscard]] std::shared_ptr<const Published> sign(Time now);
+
+  /// Publishes the checkpoint, or hands it to the publisher if there is one.
+  void make_public(std::shared_ptr<const Published> next);
+
+  /// Thread-safe.
   void publish(std::shared_ptr<const Published> next);
 
  private:
-  [[nodiscard]] Result<std::vector<Digest>> entries(std::uint64_t first, std::uint64_t last) const;
-  [[nodiscard]] log::ReadTile stored_tiles() const;
   [[nodiscard]] Result<> load_names();
 
   const store::Backend& backend_;
+  const StoredLog stored_;
   BufferedRandom random_;
   const Options options_;
   std::vector<Ended> ended_;

@@ -12,9 +12,13 @@ namespace vcp::coordinator {
 /// Marks the store as a copy made at this time.
 void mark_as_copy(store::Batch& batch, Time now);
 
+/// Makes epochs and event numbers continue from the current time in microseconds, which is more
+/// than any coordinator has used so far.
+[[nodiscard]] Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store,
+                                         Time now);
+
 /// Turns a copy that has never been opened into an ordinary store, in a single commit, before
-/// anything is read. Epochs and event numbers continue from the current time in microseconds,
-/// which is more than any coordinator has used so far. Does nothing to other stores.
+/// anything is read. Does nothing to other stores.
 [[nodiscard]] Result<> go_on_with_copy(store::Backend& store, Time now);
 
 }  // namespace vcp::coordinator

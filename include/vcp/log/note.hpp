@@ -56,6 +56,10 @@ class SignerKey {
   /// "PRIVATE+KEY+name+hash+base64", as in Go's sumdb/note.
   [[nodiscard]] std::string to_string() const;
 
+  /// Returns the key of another name that follows from this one. It reveals nothing about this key.
+  /// Fails with `invalid` if this is not a valid key name.
+  [[nodiscard]] Result<SignerKey> derive(std::string name) const;
+
   [[nodiscard]] const VerifierKey& verifier() const { return verifier_; }
   [[nodiscard]] ed25519::Signature sign(std::string_view text) const;
 

@@ -36,6 +36,12 @@ class ContentOrigin {
   [[nodiscard]] virtual Result<> for_each(const std::function<void(const Digest&)>& visit) = 0;
 };
 
+/// Calls `visit` for each file of a ContentStore's directory, which need not exist. Changes
+/// nothing.
+[[nodiscard]] Result<> for_each_content_file(
+    const std::filesystem::path& directory,
+    const std::function<void(const Digest&, const std::filesystem::path& file)>& visit);
+
 /// Large bytes on disk, once, by their SHA-256: `DIR/ab/abcdef…`. A file there is whole and synced
 /// before anything may refer to it. Calls block on the disk: use them from the compute pool. Any
 /// thread, if `random` may be used from any.

@@ -8,6 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/identity/log_keys.hpp"
+#include "daemon/identity/mismatches.hpp"
+#include "daemon/identity/set_aside.hpp"
 #include "vcp/base/file.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/store/committer.hpp"
@@ -21,6 +24,10 @@ namespace {
 namespace fs = std::filesystem;
 using store::SharedStore;
 
+/// A move reads the database into a copy of its own, because `replica/` may be in use, or hold
+/// commits that the database has lost.
+constexpr std::string_view kMoveReplica = "replica.move";
+
 /// The database, once no coordinator leads, and a copy of its records that is as the database says.
 struct Opened {
   std::unique_ptr<SharedStore> shared;
@@ -29,7 +36,7 @@ struct Opened {
 
 Result<Opened> open_database(const fs::path& data_dir, const std::string& database,
                              Random& random) {
-  const fs::path replica = data_dir / "replica";
+  const fs::path replica = data_dir / kMoveReplica;
   if (const Result<> removed = remove_path(replica); !removed) {
     return std::unexpected(removed.error());
   }
@@ -83,46 +90,62 @@ Result<Digest> compare(const store::Backend& original, const store::Backend& cop
   return found;
 }
 
-}  // namespace
+std::unexpected<Error> database_is_taken() {
+  return fail(Code::conflict, "there is a mesh in the database already");
+}
 
-Result<Digest> move_in(const fs::path& data_dir, const std::string& database) {
+/// Copies a mesh that has been claimed with these keys.
+Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
+                       const std::vector<log::SignerKey>& keys, const std::string& database) {
   SystemRandom random;
-  if (!fs::exists(data_dir / "store" / "rocksdb")) {
-    return fail(Code::not_found, "there is no mesh in " + data_dir.string());
-  }
-  const auto original = store::open_rocksdb(data_dir / "store");
-  if (!original) return std::unexpected(original.error());
-  const auto files = store::ContentStore::open(data_dir / "content", random);
+  const fs::path& data_dir = directory.path;
+  const std::string note =
+      to_text(SharedNote{.keys = verifiers_of(keys), .mesh = directory.mesh()});
+  const auto files = store::ContentStore::open(directory.content(), random);
   if (!files) return std::unexpected(files.error());
   {
     const Result<Opened> to = open_database(data_dir, database, random);
     if (!to) return std::unexpected(to.error());
     const Result<std::uint64_t> last = store::last_commit(to->lead->records());
     if (!last) return std::unexpected(last.error());
-    if (*last > 0) return fail(Code::conflict, "there is a mesh in the database already");
+    if (*last > 0) return database_is_taken();
     Result<> done = to->lead->set_whole(false);
-    if (done) done = send_contents(**original, *files, to->lead->contents());
-    if (done) done = store::copy_records(**original, to->lead->records());
+    if (done) done = send_contents(original, *files, to->lead->contents());
+    if (done) done = store::copy_records(original, to->lead->records());
+    if (done) done = to->lead->set_note(note);
     if (done) done = to->lead->set_whole(true);
     if (!done) return std::unexpected(done.error());
   }
   const Result<Opened> copy = open_database(data_dir, database, random);
   if (!copy) return std::unexpected(copy.error());
-  Result<Digest> same = compare(**original, copy->lead->records());
-  const Result<> settled =
-      same ? rename_durably(data_dir / "store" / "rocksdb", data_dir / "store" / "rocksdb.moved")
-           : copy->lead->set_whole(false);
+  Result<Digest> same = compare(original, copy->lead->records());
+  // A replica from an earlier database would look as if this one had lost commits.
+  Result<> settled = same ? remove_path(directory.replica()) : copy->lead->set_whole(false);
+  if (same && settled) {
+    settled = rename_durably(directory.store() / "rocksdb", directory.store() / "rocksdb.moved");
+  }
+  if (same && settled) {
+    settled = directory.set_label({.mesh = directory.mesh(), .place = Place::database});
+  }
   if (!settled) return std::unexpected(settled.error());
   return same;
 }
 
-Result<Digest> move_out(const fs::path& data_dir, const std::string& database) {
+/// Makes room for a new `store/`. The one from before the move into the database is kept.
+Result<> retire_store(const DataDirectory& directory) {
+  std::error_code ignored;
+  if (!fs::exists(directory.store(), ignored)) return {};
+  const fs::path moved = directory.path / "store.moved";
+  if (!fs::exists(moved, ignored)) return rename_durably(directory.store(), moved);
+  const Result<fs::path> target = make_set_aside(directory);
+  if (!target) return std::unexpected(target.error());
+  return rename_durably(directory.store(), *target / "store");
+}
+
+Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   SystemRandom random;
-  const fs::path store = data_dir / "store";
+  const fs::path& data_dir = directory.path;
   const fs::path unfinished = data_dir / "store.new";
-  if (fs::exists(store / "rocksdb")) {
-    return fail(Code::conflict, "there is a mesh in " + data_dir.string() + " already");
-  }
   if (const Result<> removed = remove_path(unfinished); !removed) {
     return std::unexpected(removed.error());
   }
@@ -130,7 +153,7 @@ Result<Digest> move_out(const fs::path& data_dir, const std::string& database) {
   if (!from) return std::unexpected(from.error());
   const store::Backend& original = from->lead->records();
   const auto files =
-      store::ContentStore::open(data_dir / "content", random, &from->lead->contents());
+      store::ContentStore::open(directory.content(), random, &from->lead->contents());
   if (!files) return std::unexpected(files.error());
   const auto contents = contents_of(original);
   if (!contents) return std::unexpected(contents.error());
@@ -150,12 +173,57 @@ Result<Digest> move_out(const fs::path& data_dir, const std::string& database) {
     return copy ? compare(original, **copy) : std::unexpected(copy.error());
   }();
   if (!same) return same;
-  // First the database: there must never be two meshes that go on.
-  Result<> done = from->lead->set_whole(false);
-  if (done && fs::exists(store)) done = rename_durably(store, data_dir / "store.moved");
-  if (done) done = rename_durably(unfinished, store);
+  // The database is closed before the new store appears: there must never be two meshes that go on.
+  Result<> done = retire_store(directory);
+  if (done) done = directory.set_label({.mesh = directory.mesh(), .place = Place::directory});
+  if (done) done = from->lead->set_whole(false);
+  if (done) done = rename_durably(unfinished, directory.store());
   if (!done) return std::unexpected(done.error());
   return same;
+}
+
+Result<Digest> clean_up(const DataDirectory& directory, Result<Digest> moved) {
+  if (const Result<> removed = remove_path(directory.path / kMoveReplica); !removed) {
+    spdlog::warn("{}", removed.error().message);
+  }
+  return moved;
+}
+
+}  // namespace
+
+Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
+  DataDirectory& directory = guard.directory();
+  if (directory.uses_database()) {
+    return fail(Code::conflict,
+                "the mesh of " + directory.path.string() + " is in a database already");
+  }
+  if (!directory.has_store) {
+    return fail(Code::not_found, "there is no mesh in " + directory.path.string());
+  }
+  const auto summary = SharedStore::inspect(database);
+  if (!summary) return std::unexpected(summary.error());
+  if (!summary->is_empty) return database_is_taken();
+  const auto original = guard.open_local();
+  if (!original) return std::unexpected(original.error());
+  const auto keys = guard.claim(**original, nullptr);
+  if (!keys) return std::unexpected(keys.error());
+  return clean_up(directory, copy_in(directory, **original, *keys, database));
+}
+
+Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
+  DataDirectory& directory = guard.directory();
+  if (directory.has_store) {
+    return fail(Code::conflict, "there is a mesh in " + directory.path.string() + " already");
+  }
+  const auto summary = SharedStore::inspect(database);
+  if (!summary) return std::unexpected(summary.error());
+  if (summary->is_empty) return fail(Code::not_found, "there is no mesh in the database");
+  const SharedNote note = parse_shared_note(summary->note);
+  Result<> fits = check_database(directory, note, false);
+  // The keys are needed only to start the mesh, so they may be copied afterwards.
+  if (fits && !directory.key_file.keys.empty()) fits = check_keys(directory, note);
+  if (!fits) return std::unexpected(fits.error());
+  return clean_up(directory, copy_out(directory, database));
 }
 
 }  // namespace vcp::daemon

@@ -250,6 +250,9 @@ void declare(CLI::App& app, Settings& s) {
       });
   app.add_flag("--new-log-key", s.new_log_key,
                "add a key that signs the log from the next start, and exit");
+  app.add_flag(
+      "--new-log", s.new_log,
+      "end the log and begin one with a new name and key, as after lost commits, and exit");
   option("--checkpoint-interval-ms", s.checkpoint_interval_ms,
          "time between checkpoints of the log while tasks complete")
       ->check(CLI::Range(1, 1'000));
@@ -297,6 +300,9 @@ Result<http::ServerOptions> server_options(const Settings& settings) {
     }
   }
   const bool loopback = is_loopback(options.host);
+  if (settings.new_log && (settings.new_log_key || settings.move_in || settings.move_out)) {
+    return fail(Code::invalid, "new_log: run it by itself, without another command");
+  }
   if ((settings.move_in || settings.move_out) && !is_shared(settings)) {
     return fail(Code::invalid, "store: name the database, as postgresql://…");
   }

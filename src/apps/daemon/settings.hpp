@@ -77,6 +77,7 @@ struct Settings {
 
   std::string log_name;  ///< of the log of receipts, at its first start; empty: a random one
   bool new_log_key = false;
+  bool new_log = false;
   std::uint32_t checkpoint_interval_ms = 100;
   std::vector<std::string> witnesses;  ///< each as "URL KEY"
   std::uint32_t witness_interval_ms = 1'000;

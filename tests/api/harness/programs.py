@@ -218,6 +218,10 @@ class Daemon(Process):
             self._tokens[key] = ok(self.admin.post("tokens", json=body), 201)["token"]
         return self._tokens[key]
 
+    def forget_tokens(self):
+        """Makes `token` create new ones, as is needed once the store has lost the old ones."""
+        self._tokens.clear()
+
     def role(self, role, owner="default"):
         """A client with a token of that role and owner."""
         return self.client(self.token(role, owner))

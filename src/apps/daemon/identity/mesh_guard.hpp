@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "daemon/identity/data_directory.hpp"
+#include "daemon/identity/formats.hpp"
+#include "daemon/identity/progress_file.hpp"
+#include "daemon/identity/stored_mesh.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/store/backend.hpp"
+#include "vcp/store/shared.hpp"
+
+namespace vcp::daemon {
+
+/// Opens the store of a data directory only if the two belong to the same mesh, and keeps the log
+/// of receipts from being continued after the store has lost commits. One thread at a time.
+class MeshGuard {
+ public:
+  struct Options {
+    std::filesystem::path data_dir;
+    std::string log_name = {};  ///< for the first key
+    bool accept_data_loss = false;
+    bool is_new_log_wanted = false;  ///< see begin_new_log
+  };
+
+  /// Reads the data directory, and fails if its parts belong to different meshes.
+  [[nodiscard]] static Result<std::unique_ptr<MeshGuard>> create(Options options);
+
+  /// Opens the store in the data directory, or creates the first one.
+  [[nodiscard]] Result<std::unique_ptr<store::Backend>> open_local();
+
+  /// Opens the database. While this coordinator stands by, the guard checks all that it reads. The
+  /// guard must outlive the result.
+  [[nodiscard]] Result<std::unique_ptr<store::SharedStore>> open_shared(const std::string& url);
+
+  /// Prepares the records for a coordinator, and returns the keys that sign their log. A mesh
+  /// without an identity gets one, and a mesh that has lost commits gets a new log. `lead` is null
+  /// for a local store.
+  [[nodiscard]] Result<std::vector<log::SignerKey>> claim(store::Backend& records,
+                                                          store::SharedStore::Lead* lead);
+
+  [[nodiscard]] DataDirectory& directory() { return directory_; }
+  [[nodiscard]] ProgressFile& progress() { return progress_; }
+
+ private:
+  MeshGuard(Options options, DataDirectory directory);
+
+  [[nodiscard]] Result<> check_note_keys() const;
+  [[nodiscard]] Result<> read_note(std::string_view text);
+  [[nodiscard]] Result<> follow(store::SharedStore& shared);
+  void remember_replica(const store::Backend& replica);
+  [[nodiscard]] Result<std::filesystem::path> set_aside();
+
+  [[nodiscard]] Result<> check_content(const store::Backend& records, Place place);
+  [[nodiscard]] Result<std::string> name_log(const StoredMesh& stored);
+  [[nodiscard]] Result<std::optional<Loss>> compare(const store::Backend& records,
+                                                    const StoredMesh& stored,
+                                                    const std::string& log_name);
+  [[nodiscard]] std::optional<Loss> other_reason_to_end(const StoredMesh& stored,
+                                                        const std::string& log_name) const;
+
+  const Options options_;
+  DataDirectory directory_;
+  ProgressFile progress_;
+  SystemRandom random_;
+  store::SharedStore* shared_ = nullptr;
+  SharedNote note_;                             ///< as last read from the database
+  std::vector<log::VerifierKey> missing_keys_;  ///< those of `note_` that have been warned about
+  std::optional<std::uint64_t> followed_;       ///< the position at which the copy was last checked
+  std::string reported_log_;                    ///< whose loss this standby has reported
+  bool is_set_aside_ = false;                   ///< the content, since the records last agreed
+};
+
+}  // namespace vcp::daemon

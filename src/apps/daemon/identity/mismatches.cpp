@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "daemon/identity/mismatches.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "daemon/identity/log_keys.hpp"
+
+namespace vcp::daemon {
+namespace {
+
+constexpr std::string_view kHowToJoin =
+    "start with a new data directory that holds only a copy of log.key from one of that mesh's "
+    "coordinators";
+
+template <class... Arguments>
+std::unexpected<Error> mismatch(fmt::format_string<Arguments...> text, Arguments&&... arguments) {
+  return fail(Code::conflict, fmt::format(text, std::forward<Arguments>(arguments)...));
+}
+
+bool differ(const MeshId& first, const MeshId& second) {
+  return !first.empty() && !second.empty() && first != second;
+}
+
+/// A command for the operator. The database's URL is left out, because it may hold a password.
+std::string command_for(const DataDirectory& directory, std::string_view options) {
+  return fmt::format("`vcpd --data-dir {} {}`", directory.path.string(), options);
+}
+
+bool has_a_key_of(const SharedNote& note, const DataDirectory& directory) {
+  return missing_keys(note.keys, directory.key_file).size() < note.keys.size();
+}
+
+/// Release 0.2.0 ignored `store/` once `store` was set, so a working coordinator may have both.
+bool has_joined_before(const DataDirectory& directory, const SharedNote& note) {
+  if (directory.label.place) return directory.label.place == Place::database;
+  return directory.has_replica && has_a_key_of(note, directory);
+}
+
+std::unexpected<Error> store_is_local(const DataDirectory& directory, const SharedNote& note,
+                                      bool is_empty) {
+  const std::string path = directory.path.string();
+  if (is_empty) {
+    return mismatch(
+        "{} holds a mesh, and the database that `store` names is empty. To move the mesh there, "
+        "run "
+        "{}. To leave it where it is, remove the setting `store`",
+        path, command_for(directory, "--store URL --move-in"));
+  }
+  if (!note.mesh.empty() && note.mesh == directory.store_mesh) {
+    return mismatch(
+        "both {} and the database hold the mesh {}, as after a move that was interrupted or a "
+        "restore. To go on with the directory, remove the setting `store`; --move-in can then move "
+        "it into an empty database. To go on with the database, {}",
+        path, note.mesh, kHowToJoin);
+  }
+  return mismatch(
+      "{} holds a mesh of its own, and the database that `store` names holds another. To serve "
+      "this "
+      "directory's mesh, remove the setting `store`, or name an empty database and run {}. To join "
+      "the database's mesh, {}",
+      path, command_for(directory, "--store URL --move-in"), kHowToJoin);
+}
+
+std::unexpected<Error> other_mesh(const DataDirectory& directory, const MeshId& mesh) {
+  return mismatch(
+      "{} belongs to the mesh {}, but the store holds the mesh {}. Check the settings `data_dir` "
+      "and "
+      "`store`. To join the store's mesh, {}",
+      directory.path.string(), directory.mesh(), mesh, kHowToJoin);
+}
+
+/// The records of releases up to 0.2.0 name no mesh, so only their logs show where they belong.
+bool has_only_other_logs(const StoredMesh& stored, const Progress& seen) {
+  const auto is_related = [&seen](const std::string& name) {
+    return key_name_of(name) == key_name_of(seen.checkpoint.origin);
+  };
+  if (stored.log_name.empty() && stored.ended_logs.empty()) return false;
+  return !is_related(stored.log_name) &&
+         std::ranges::none_of(stored.ended_logs, is_related, &coordinator::EndedLog::name);
+}
+
+Result<> check_log_name(const DataDirectory& directory, const StoredMesh& stored) {
+  const std::vector<log::SignerKey>& keys = directory.key_file.keys;
+  const std::string file = directory.keys().string();
+  if (stored.log_name.empty()) {
+    if (keys.empty() || !stored.has_ended(keys.front().verifier().name)) return {};
+    return mismatch(
+        "the log of receipts {} has ended, as this store was restored from a backup: the next one "
+        "needs keys of another name. Move {} away, and a new key is made",
+        keys.front().verifier().name, file);
+  }
+  if (!signers_of(stored.log_name, directory.key_file).empty()) return {};
+  const std::string found =
+      keys.empty() ? "is missing" : "has keys for " + keys.front().verifier().name;
+  return mismatch(
+      "the log of receipts is named {}, but {} {}. Put the log's keys there. If they are lost, {}"
+      "run {}, and give the key that it prints to everyone who verifies receipts",
+      stored.log_name, file, found, keys.empty() ? "" : "move the file away, ",
+      command_for(directory,
+                  fmt::format("--new-log-key --log-name {}", key_name_of(stored.log_name))));
+}
+
+}  // namespace
+
+Result<> check_parts(const DataDirectory& directory) {
+  const MeshId& mesh = directory.mesh();
+  if (differ(mesh, directory.content_mesh)) {
+    return mismatch(
+        "{} is the content of the mesh {}, but the data directory belongs to the mesh {}. Put this "
+        "mesh's own content back",
+        directory.content().string(), directory.content_mesh, mesh);
+  }
+  if (differ(mesh, directory.key_file.mesh)) {
+    return mismatch(
+        "{} has the keys of the mesh {}, but the data directory belongs to the mesh {}. Put this "
+        "mesh's own log.key back. To join the other mesh, {}",
+        directory.keys().string(), directory.key_file.mesh, mesh, kHowToJoin);
+  }
+  return {};
+}
+
+Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss) {
+  const std::string path = directory.path.string();
+  if (directory.uses_database()) {
+    return mismatch(
+        "the mesh of {} is in a database, but the setting `store` does not name one. Set `store` "
+        "to "
+        "its URL. To take the mesh out of the database, run {}",
+        path, command_for(directory, "--store URL --move-out"));
+  }
+  if (directory.has_store) {
+    if (!differ(directory.mesh(), directory.store_mesh)) return {};
+    return mismatch(
+        "{} is the store of the mesh {}, but the data directory belongs to the mesh {}. Put this "
+        "mesh's own store back, or restore a backup into a new directory",
+        directory.store().string(), directory.store_mesh, directory.mesh());
+  }
+  if (!directory.belongs_to_a_mesh()) return {};
+  if (!directory.label.place && !directory.has_content && !directory.has_progress) {
+    return mismatch(
+        "{} has the keys of the mesh {}, whose records are not here. To join that mesh, set "
+        "`store` "
+        "to the URL of its database. To begin a new mesh, remove the file",
+        directory.keys().string(), directory.mesh());
+  }
+  if (accept_data_loss) return {};
+  return mismatch(
+      "{} is missing, although there was a store. Put it back, or restore a backup into a new "
+      "directory. To go on without any records, start once with --accept-data-loss",
+      (directory.store() / "rocksdb").string());
+}
+
+Result<> check_database(const DataDirectory& directory, const SharedNote& note, bool is_empty) {
+  if (directory.has_store && !has_joined_before(directory, note)) {
+    return store_is_local(directory, note, is_empty);
+  }
+  if (is_empty && note.keys.empty() && directory.belongs_to_a_mesh()) {
+    return mismatch(
+        "the database that `store` names is empty, but {} belongs to an existing mesh. Check the "
+        "setting `store`, or restore the database with pg_restore. If the mesh is still in a "
+        "coordinator's own store, run `vcpd --store URL --move-in` there first. To begin a new "
+        "mesh, "
+        "use a new data directory without this log.key",
+        directory.path.string());
+  }
+  if (differ(directory.mesh(), note.mesh)) return other_mesh(directory, note.mesh);
+  return {};
+}
+
+Result<> check_keys(const DataDirectory& directory, const SharedNote& note) {
+  if (note.keys.empty() || has_a_key_of(note, directory)) return {};
+  return mismatch(
+      "the mesh's log of receipts is signed by {}, and that key is not here: copy log.key from the "
+      "data directory of a coordinator that has it to {}{}",
+      note.keys.front().to_string(), directory.keys().string(),
+      directory.key_file.keys.empty() ? ""
+                                      : ", after checking that `store` names the right database");
+}
+
+Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
+                       const std::optional<Progress>& seen) {
+  if (differ(directory.mesh(), stored.mesh)) return other_mesh(directory, stored.mesh);
+  if (stored.mesh.empty() && seen && has_only_other_logs(stored, *seen)) {
+    return mismatch(
+        "{} belongs to the mesh with the log {}, but the store holds another. Check the settings "
+        "`data_dir` and `store`, or restore a backup into a new directory",
+        directory.path.string(), seen->checkpoint.origin);
+  }
+  return check_log_name(directory, stored);
+}
+
+std::unexpected<Error> wrong_content(const DataDirectory& directory) {
+  return mismatch(
+      "{} has none of the modules and files that the store refers to. Put this mesh's content "
+      "back, "
+      "or mount it. To go on without it, start once with --accept-data-loss",
+      directory.content().string());
+}
+
+}  // namespace vcp::daemon

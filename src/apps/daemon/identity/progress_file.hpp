@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <condition_variable>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <thread>
+
+#include "daemon/identity/formats.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/coordinator/receipt_log.hpp"
+#include "vcp/store/backend.hpp"
+
+namespace vcp::daemon {
+
+/// Keeps the newest state of the mesh that this coordinator has seen on its own disk, so that it
+/// notices a store that has gone back in time. One thread at a time, except for `offer`.
+class ProgressFile {
+ public:
+  using Checkpoint = std::shared_ptr<const coordinator::ReceiptLog::Published>;
+
+  explicit ProgressFile(std::filesystem::path path) : path_(std::move(path)) {}
+
+  [[nodiscard]] Result<> load();
+
+  [[nodiscard]] const std::optional<Progress>& seen() const { return seen_; }
+
+  /// Returns once the state is on disk.
+  [[nodiscard]] Result<> remember(const Progress& progress);
+
+  /// Like `remember`, but only logs a failure, so that a failing disk does not stop the receipts.
+  void try_to_remember(const Progress& progress);
+
+  /// Hands over a checkpoint whose receipts are durable. Does not block. Any thread.
+  void offer(Checkpoint checkpoint);
+
+  /// Starts the thread that remembers each offered checkpoint and then publishes it. Both arguments
+  /// must outlive the thread, and a state of their log must have been remembered before.
+  [[nodiscard]] std::jthread publish(coordinator::ReceiptLog& receipts,
+                                     const store::Backend& records);
+
+ private:
+  [[nodiscard]] Result<> write(const std::string& text) const;
+  [[nodiscard]] Checkpoint wait_for_offer(const std::stop_token& stop);
+
+  const std::filesystem::path path_;
+  std::optional<Progress> seen_;
+  bool is_written_ = true;  ///< whether the file has `seen_`
+  bool has_logged_failure_ = false;
+
+  std::mutex mutex_;
+  std::condition_variable_any offered_;
+  Checkpoint offer_;
+};
+
+}  // namespace vcp::daemon

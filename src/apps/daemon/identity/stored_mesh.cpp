@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "daemon/identity/stored_mesh.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "vcp/log/merkle.hpp"
+#include "vcp/log/tile.hpp"
+#include "vcp/store/committer.hpp"
+
+namespace vcp::daemon {
+namespace {
+
+constexpr std::string_view kMeshKey = "mesh";  // in Table::meta
+
+Loss describe_shortfall(const StoredMesh& stored, const Progress& seen) {
+  const auto lost = [](std::uint64_t had, std::uint64_t has) { return had - std::min(had, has); };
+  return {.description = fmt::format(
+              "the store has gone back in time: it ends with commit {} and has {} receipts, but "
+              "this coordinator has seen commit {} and {} receipts in the log {}. At least {} "
+              "commits and {} receipts are lost",
+              stored.commit, stored.tree.size(), seen.commit, seen.checkpoint.tree.size,
+              seen.checkpoint.origin, lost(seen.commit, stored.commit),
+              lost(seen.checkpoint.tree.size, stored.tree.size()))};
+}
+
+}  // namespace
+
+Result<StoredMesh> StoredMesh::read(const store::Backend& records) {
+  const coordinator::StoredLog stored_log(records);
+  const auto mesh = records.get(store::Table::meta, kMeshKey);
+  if (!mesh) return std::unexpected(mesh.error());
+  const auto name = stored_log.name();
+  if (!name) return std::unexpected(name.error());
+  auto ended = stored_log.ended();
+  if (!ended) return std::unexpected(ended.error());
+  auto tree = stored_log.tree();
+  if (!tree) return std::unexpected(tree.error());
+  const auto commit = store::last_commit(records);
+  if (!commit) return std::unexpected(commit.error());
+  return StoredMesh{.mesh = mesh->value_or(""),
+                    .log_name = name->value_or(""),
+                    .ended_logs = std::move(*ended),
+                    .tree = std::move(*tree),
+                    .commit = *commit};
+}
+
+void StoredMesh::put_mesh(store::Batch& batch, const MeshId& mesh) {
+  batch.put(store::Table::meta, kMeshKey, mesh);
+}
+
+bool StoredMesh::has_ended(std::string_view name) const {
+  return std::ranges::find(ended_logs, name, &coordinator::EndedLog::name) != ended_logs.end();
+}
+
+Progress StoredMesh::progress(const std::string& name) const {
+  return {.checkpoint = {.origin = name, .tree = tree.head()}, .commit = commit};
+}
+
+Result<std::optional<Loss>> find_loss(const store::Backend& records, const StoredMesh& stored,
+                                      const std::string& log_name, const Progress& seen) {
+  const log::Checkpoint& checkpoint = seen.checkpoint;
+  if (stored.has_ended(checkpoint.origin)) return std::nullopt;
+  if (checkpoint.origin != log_name) {
+    return Loss{.description = fmt::format(
+                    "the store has gone back in time: it does not know the log {}, in which this "
+                    "coordinator has seen {} receipts. Everything since that log began is lost",
+                    checkpoint.origin, checkpoint.tree.size)};
+  }
+  if (stored.tree.size() < checkpoint.tree.size) return describe_shortfall(stored, seen);
+  const log::ReadTile tiles = stored.tree.tiles(coordinator::StoredLog(records).tiles());
+  const Result<Digest> root =
+      log::tree_root(checkpoint.tree.size, log::nodes_in_tiles(stored.tree.size(), tiles));
+  if (!root) return std::unexpected(root.error());
+  if (*root != checkpoint.tree.root) {
+    return Loss{.description = fmt::format(
+                    "the store has lost commits, and the log {} was continued without them: its "
+                    "first {} receipts are not those that this coordinator has seen",
+                    log_name, checkpoint.tree.size),
+                .is_fork = true};
+  }
+  if (stored.commit < seen.commit) return describe_shortfall(stored, seen);
+  return std::nullopt;
+}
+
+}  // namespace vcp::daemon

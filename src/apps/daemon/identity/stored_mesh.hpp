@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "daemon/identity/formats.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/coordinator/stored_log.hpp"
+#include "vcp/log/tree.hpp"
+#include "vcp/store/backend.hpp"
+
+namespace vcp::daemon {
+
+/// The identity and the history of a mesh, as its records have them.
+struct StoredMesh {
+  MeshId mesh;
+  std::string log_name;  ///< empty in a backup, and in release 0.2.0 before the first receipt
+  std::vector<coordinator::EndedLog> ended_logs;
+  log::Tree tree;
+  std::uint64_t commit = 0;
+
+  /// Nothing may be committed during the call.
+  [[nodiscard]] static Result<StoredMesh> read(const store::Backend& records);
+
+  static void put_mesh(store::Batch& batch, const MeshId& mesh);
+
+  [[nodiscard]] bool has_ended(std::string_view name) const;
+
+  /// The progress of these records, if the log has this name.
+  [[nodiscard]] Progress progress(const std::string& name) const;
+};
+
+/// The part of a coordinator's memory that the records no longer agree with.
+struct Loss {
+  std::string description;
+
+  /// The records have other receipts at the same places, not only fewer of them.
+  bool is_fork = false;
+};
+
+/// Compares the records, whose log is `log_name`, with the newest state that was seen of them.
+/// Returns nothing if they continue that state, or if its log has already been ended.
+[[nodiscard]] Result<std::optional<Loss>> find_loss(const store::Backend& records,
+                                                    const StoredMesh& stored,
+                                                    const std::string& log_name,
+                                                    const Progress& seen);
+
+}  // namespace vcp::daemon

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// The files and the note that name a mesh: whatever parses is written and read back unchanged.
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "daemon/identity/formats.hpp"
+#include "vcp/base/check.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace vcp::daemon;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  if (const auto label = parse_label(text)) VCP_CHECK(parse_label(to_text(*label)) == *label);
+  if (const auto progress = parse_progress(text)) VCP_CHECK(to_text(*progress) == text);
+  if (const auto file = parse_key_file(text)) VCP_CHECK(!file->keys.empty());
+  const SharedNote note = parse_shared_note(text);
+  VCP_CHECK(parse_shared_note(to_text(note)) == note);
+  return 0;
+}
