@@ -20,6 +20,7 @@
 #include "vcp/base/output.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/client/token.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace {
 
@@ -51,7 +52,7 @@ void declare(CLI::App& app, Settings& settings) {
 }
 
 void print(const vcp::Error& error) {
-  std::cerr << "vcp: " << error.message << '\n';
+  std::cerr << "vcp: " << vcp::wasm::with_limits_named(error.message) << '\n';
   if (error.code == vcp::Code::unauthenticated) {
     std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n";
   }

@@ -28,6 +28,7 @@
 #include "vcp/http/tls.hpp"
 #include "vcp/store/content.hpp"
 #include "vcp/store/shared.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace {
 
@@ -229,7 +230,7 @@ Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOpt
 }
 
 int report(const vcp::Error& error, int status) {
-  vcp::systemd::print_error("vcpd: " + error.message);
+  vcp::systemd::print_error("vcpd: " + vcp::wasm::with_limits_named(error.message));
   return status;
 }
 
@@ -274,6 +275,8 @@ int main(int argc, char** argv) {
       server_options->certificate,
       daemon_::stop_timeout(daemon_::is_shared(settings),
                             std::chrono::milliseconds(settings.drain_timeout_ms)));
+  const Result<> sandbox = daemon_::check_sandbox(compiler_program, settings.local_slots);
+  if (!sandbox) return report(sandbox.error(), 1);
   const auto result = run({.settings = settings,
                            .server = *server_options,
                            .coordinator = *options,

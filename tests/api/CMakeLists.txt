@@ -34,6 +34,9 @@ list(REMOVE_ITEM subjects ${systemd})
 if(NOT VCP_WITH_POSTGRESQL)
   list(REMOVE_ITEM subjects ${needs_postgresql})
 endif()
+if(VCP_SANITIZED) # Sanitizers reserve terabytes, which no limit on memory allows.
+  list(REMOVE_ITEM subjects restricted)
+endif()
 
 foreach(subject IN LISTS subjects)
   set(labels "")

@@ -201,6 +201,24 @@ def test_node_that_cannot_work_exits_before_it_registers(
     assert server.admin.get("nodes/unable").status == 404
 
 
+def test_coordinator_without_a_sandbox_starts_and_says_so(
+    restricted: Restricted, tmp_path: Path
+) -> None:
+    daemon = Daemon(restricted("socketpair=EPERM"), tmp_path / "vcpd").start()
+    assert "the sandbox does not work" in daemon.log()
+    assert daemon.admin.send("POST", "modules", "text/wat", GROWING.encode()).status == 503
+
+
+def test_coordinator_without_a_sandbox_refuses_local_slots(
+    restricted: Restricted, tmp_path: Path
+) -> None:
+    done = restricted("socketpair=EPERM").run(
+        "vcpd", "--data-dir", tmp_path / "data", "--listen", "127.0.0.1:0", "--local-slots", 1
+    )
+    assert done.returncode == 1
+    assert "set local_slots to 0" in done.stderr.decode()
+
+
 def stopped_compiler(daemon: Daemon, node: NodeAgent) -> tuple[str, int]:
     """Submits a task without retries and stops its compiler; returns the ids of both."""
     module = tasks.upload(daemon.admin, SLOW_TO_COMPILE)
