@@ -52,11 +52,14 @@ class FilesOfReport final : public coordinator::Incoming {
 // --- The link
 
 Async<Result<std::string>> LocalLink::register_node(const agent::Registration& registration) {
-  Coordinator::Command<bool> command = [node =
-                                            coordinator::to_registration(registration, "default")](
-                                           Coordinator::Writer& writer) mutable -> Result<bool> {
+  Coordinator::Command<bool> command =
+      [node = coordinator::to_registration(registration, "default"),
+       leaving = registration.leaving](Coordinator::Writer& writer) mutable -> Result<bool> {
     const bool again = writer.core.find_node(node.id) != nullptr;
-    const auto registered = writer.core.register_node(writer.now, std::move(node), again);
+    auto registered = writer.core.register_node(writer.now, std::move(node), again);
+    if (registered && leaving) {
+      registered = writer.core.set_offline(writer.now, (*registered)->id());
+    }
     if (!registered) return std::unexpected(registered.error());
     // Nothing but this process speaks for this node.
     const auto token = writer.views.tokens.find_for_node((*registered)->id());

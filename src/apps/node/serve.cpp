@@ -16,12 +16,6 @@ namespace vcp::node {
 
 namespace {
 
-/// Whether the node takes work, in words.
-std::string describe(const agent::AgentSummary& summary) {
-  if (!summary.registered) return "has not reached its coordinator yet";
-  return summary.paused.empty() ? "takes work" : "takes no work: " + summary.paused;
-}
-
 /// Tells the recorder how the node stands; and systemd, together with the fact that the event loop
 /// turns, for its watchdog.
 Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
@@ -36,8 +30,7 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
   bool ready = false;
   for (bool first = true; true; first = false) {
     const agent::AgentSummary summary = agent.summary();
-    const std::string state = describe(summary);
-    recorder.set_state(state);
+    recorder.set_state(summary.state);
     if (summary.registered) recorder.set_node_id(summary.node_id);
     // A coordinator that refuses the node at once is an error of the start. One that cannot be
     // reached is none: nobody, least of all a machine that boots, waits for it.
@@ -47,7 +40,7 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
     }
     const std::string status = "WATCHDOG=1\nSTATUS=" + std::to_string(summary.running) +
                                " running, " + std::to_string(summary.reported) +
-                               " results so far; " + state;
+                               " results so far; " + summary.state;
     systemd::notify(status);
     Timer timer(executor, interval);
     co_await timer.async_wait(use_async);
@@ -87,6 +80,7 @@ Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder) {
     io.stop();
   });
   io.run();
+  if (!result) systemd::notify("STATUS=has stopped; " + recorder.set_failure(result.error()));
   return result;
 }
 

@@ -88,7 +88,10 @@ class Job:
     def token(self, client: str) -> str:
         """Creates a token that is only valid for this client of this job."""
         wish = {"role": "fl_client", "fl": {"job_id": self.id, "client_id": client}}
-        return str(self._mesh.request("POST", "/tokens", json=wish).json()["token"])
+        made = self._mesh.request("POST", "/tokens", json=wish).json()
+        if "token" not in made:  # The request was repeated; only its lost response had the secret.
+            made = self._mesh.request("POST", "/tokens", json=wish).json()
+        return str(made["token"])
 
     def model(self, round: int | None = None) -> Weights:
         """The newest model, or the one that a round starts from."""
