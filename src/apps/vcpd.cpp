@@ -180,7 +180,7 @@ Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuar
 /// Stands by, leads, and stands by again, until told to stop.
 Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
   const daemon_::Settings& settings = configuration.settings;
-  auto store = guard.open_shared(settings.store);
+  auto store = guard.open_shared(settings.store, configuration.supervisor.stop_token());
   if (!store) return std::unexpected(store.error());
   while (true) {
     const auto lead =
@@ -188,7 +188,9 @@ Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
     if (!lead) return std::unexpected(lead.error());
     if (!*lead) return {};
     const auto ended = serve(configuration, guard, (*lead)->records(), store->get(), lead->get());
-    const bool deposed = ended ? *ended == daemon_::End::leads_no_more : !(*lead)->holds();
+    // If the database failed while the mesh was loaded, the next term tries again.
+    const bool deposed =
+        ended ? *ended == daemon_::End::leads_no_more : (*lead)->records().outage().has_value();
     if (deposed) continue;
     if (!ended) return std::unexpected(ended.error());
     return {};
@@ -254,6 +256,10 @@ int main(int argc, char** argv) {
   if (settings.check_config) {
     const Result<> usable = load_certificates(*server_options, *witnesses);
     if (!usable) return report(usable.error(), 2);
+    const Result<> parsed = daemon_::is_shared(settings)
+                                ? vcp::store::SharedStore::check_url(settings.store)
+                                : Result<>();
+    if (!parsed) return report(parsed.error(), 2);
     std::cout << "the configuration is right\n";
     const auto printed = vcp::finish_output(std::cout);
     return printed ? 0 : report(printed.error(), 1);

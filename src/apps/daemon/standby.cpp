@@ -18,8 +18,10 @@ namespace {
 
 std::string whereabouts(const store::SharedStore& store) {
   const std::string leader = store.leader();
-  return leader.empty() ? "this coordinator stands by, and has found no leader yet"
-                        : "this coordinator stands by for " + leader;
+  std::string text = leader.empty() ? "this coordinator stands by, and has found no leader yet"
+                                    : "this coordinator stands by for " + leader;
+  if (const std::optional<Error> outage = store.outage()) text += "; " + outage->message;
+  return text;
 }
 
 std::vector<http::Route> routes(const store::SharedStore& store) {

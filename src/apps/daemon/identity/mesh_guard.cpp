@@ -82,8 +82,9 @@ Result<std::unique_ptr<store::Backend>> MeshGuard::open_local() {
   return records;
 }
 
-Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::string& url) {
-  const auto summary = store::SharedStore::inspect(url);
+Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::string& url,
+                                                                   const std::stop_token& stop) {
+  const auto summary = store::SharedStore::inspect(url, stop);
   if (!summary) return std::unexpected(summary.error());
   note_ = parse_shared_note(summary->note);
   Result<> fits = check_database(directory_, note_, summary->is_empty);
@@ -111,7 +112,7 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
        .check_note = [this](std::string_view text) { return wait_if_failed(read_note(text)); },
        .caught_up = [this] { return wait_if_failed(follow(*shared_)); },
        .set_aside = set_records_aside},
-      random_);
+      random_, stop);
   if (!shared) return shared;
   shared_ = shared->get();
   if (!progress_.seen() && shared_->position() > 0) remember_replica(shared_->copy());

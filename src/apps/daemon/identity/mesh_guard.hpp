@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,7 +40,8 @@ class MeshGuard {
 
   /// Opens the database. While this coordinator stands by, the guard checks all that it reads. The
   /// guard must outlive the result.
-  [[nodiscard]] Result<std::unique_ptr<store::SharedStore>> open_shared(const std::string& url);
+  [[nodiscard]] Result<std::unique_ptr<store::SharedStore>> open_shared(
+      const std::string& url, const std::stop_token& stop = {});
 
   /// Prepares the records for a coordinator, and returns the keys that sign their log. A mesh
   /// without an identity gets one, and a mesh that has lost commits gets a new log. `lead` is null
