@@ -1,26 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two vcpd that share a PostgreSQL, which the tests run themselves."""
 
-import contextlib
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
-import threading
 import time
 from pathlib import Path
 
 from .programs import Daemon
 from .wait import eventually
+from .wire import Wire
 
 SCRIPT = Path(__file__).resolve().parents[2] / "postgresql"
-SOCKET = ".s.PGSQL.5432"
+# Debian's psql in the PATH is a Perl script that takes longer to start than a query takes.
+PSQL = max(Path("/usr/lib/postgresql").glob("*/bin/psql"), default="psql")
 
 
 class Database:
-    """A PostgreSQL on a socket of its own; with `standby_of`, one that follows another."""
+    """A PostgreSQL on a socket of its own; with `standby_of`, one that follows the server behind
+    that Database or Wire."""
 
     def __init__(self, *settings, standby_of=None):
         self.directory = Path(tempfile.mkdtemp(prefix="vcp-pg-"))  # a socket's name must be short
@@ -37,13 +37,22 @@ class Database:
             self.process = subprocess.Popen([SCRIPT, self.directory, *self.settings],
                                             env=environment, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log)
-        eventually(lambda: self.query("select 1"), "PostgreSQL answers", timeout=60)
+        eventually(lambda: self.query("select 1"), "PostgreSQL answers", 60, interval=0.1)
 
     def query(self, statement: str) -> str:
         """The answer as text; empty if there is none."""
-        done = subprocess.run(["psql", "--no-psqlrc", "-At", "-c", statement, self.url],
-                              capture_output=True, check=False, text=True)
+        return self._psql(statement, "postgres").stdout.strip()
+
+    def execute(self, statement: str, database: str = "postgres") -> str:
+        """Like `query`, for a statement that must succeed."""
+        done = self._psql(statement, database)
+        assert done.returncode == 0, f"{statement}: {done.stderr}"
         return done.stdout.strip()
+
+    def _psql(self, statement: str, database: str) -> subprocess.CompletedProcess[str]:
+        url = self.url.replace("/postgres?", f"/{database}?")
+        return subprocess.run([PSQL, "--no-psqlrc", "-At", "-c", statement, url],
+                              capture_output=True, check=False, text=True)
 
     def store_of(self, data_dir):
         """The URL of a database that goes with the data directory, empty at first."""
@@ -64,17 +73,28 @@ class Database:
 
 
 class Replicated:
-    """A PostgreSQL with a synchronous standby."""
+    """A PostgreSQL with a synchronous standby. With `throttled`, the standby is behind a Wire,
+    whose rate `throttle` sets."""
 
-    def __init__(self):
-        self.primary = Database()
+    def __init__(self, *settings: str, throttled: bool = False):
+        self.primary = Database(*settings)
+        self._wire = Wire(lambda: self.primary.directory) if throttled else None
+        self._bytes_per_second: float | None = None
         self.add_standby()
 
+    def throttle(self, bytes_per_second: float | None) -> None:
+        self._bytes_per_second = bytes_per_second
+        self._wire.throttle(bytes_per_second)
+
     def add_standby(self):
-        self.standby = Database(standby_of=self.primary)
+        if self._wire:
+            self._wire.throttle(None)  # The base backup would take half a minute.
+        self.standby = Database(*self.primary.settings, standby_of=self._wire or self.primary)
         self._wait_for_standby("'*'")
         eventually(lambda: self.primary.query("select 1 from pg_stat_replication"
                                               " where sync_state = 'sync'"), "they replicate", 60)
+        if self._wire:
+            self._wire.throttle(self._bytes_per_second)
 
     def promote(self):
         """The primary is gone for good, and the standby takes its place."""
@@ -99,79 +119,13 @@ class Replicated:
     def end(self):
         self.primary.end()
         self.standby.end()
+        if self._wire:
+            self._wire.end()
 
     def _wait_for_standby(self, names):
         """Whose word a commit waits for from now on."""
         self.primary.query(f"alter system set synchronous_standby_names = {names}")
         self.primary.query("select pg_reload_conf()")
-
-
-class Wire:
-    """A socket in a directory of its own, from which connections are passed on to a database."""
-
-    def __init__(self, database):
-        self.database = database
-        self.directory = Path(tempfile.mkdtemp(prefix="vcp-wire-"))
-        self._passes = threading.Event()
-        self._passes.set()
-        self._server = socket.socket(socket.AF_UNIX)
-        self._server.bind(str(self.directory / SOCKET))
-        self._server.listen(100)
-        threading.Thread(target=self._accept, daemon=True).start()
-
-    @property
-    def url(self):
-        return f"postgresql:///postgres?user=vcp&host={self.directory}"
-
-    def cut(self):
-        """Nothing passes any more, though all connections look alive and new ones are taken."""
-        self._passes.clear()
-
-    def mend(self):
-        """What was held up passes, also if nobody waits for it any more."""
-        self._passes.set()
-
-    def end(self):
-        self._server.close()
-        self.mend()
-        shutil.rmtree(self.directory, ignore_errors=True)
-
-    def _accept(self):
-        while True:
-            try:
-                near = self._server.accept()[0]
-            except OSError:
-                return
-            threading.Thread(target=self._serve, args=(near,), daemon=True).start()
-
-    def _serve(self, near):
-        self._passes.wait()
-        far = socket.socket(socket.AF_UNIX)
-        try:
-            far.connect(str(self.database().directory / SOCKET))
-        except OSError:
-            near.close()
-            return
-        threading.Thread(target=self._pass_on, args=(far, near), daemon=True).start()
-        self._pass_on(near, far)
-
-    def _pass_on(self, source, target):
-        data = b"some"
-        while data:
-            try:
-                data = source.recv(1 << 18)
-                self._passes.wait()
-                if data:
-                    target.sendall(data)
-                else:
-                    target.shutdown(socket.SHUT_WR)
-            except OSError:
-                break
-        if not data:
-            return
-        for connection in (source, target):  # one side broke off: so does the other
-            with contextlib.suppress(OSError):
-                connection.shutdown(socket.SHUT_RDWR)
 
 
 def ready(daemon, timeout=30):

@@ -12,6 +12,8 @@ from dataclasses import dataclass, field, replace
 
 from harness.expect import unb64
 
+UNKNOWN_EPOCH = 0  # of the lease of a real node
+
 
 @dataclass
 class Task:
@@ -72,12 +74,15 @@ class Ledger:
 
     # --- submissions ----------------------------------------------------------------------------
 
-    def submitted(self, key, body, task_id):
-        """A single submission was acknowledged, for the first time or again."""
+    def submitted(self, key, body, task_id, output: bytes | None = None):
+        """A single submission was acknowledged, for the first time or again. `output` is given if
+        a real node runs the task, whose result the ledger does not see being sent."""
         with self._lock:
             self.bodies[key] = body
             self._same(self.keys.setdefault(key, task_id), task_id, f"key {key}")
             self._new_task(task_id)
+            if output is not None:
+                self.tasks[task_id].results_sent[UNKNOWN_EPOCH] = output
 
     def submitted_line(self, key, body, index, task_id):
         """A line of a batch was acknowledged, for the first time or again."""

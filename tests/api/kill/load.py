@@ -12,11 +12,20 @@ from harness.expect import b64, unb64
 from harness.node import TELEMETRY, registration
 from harness.rest import absolute
 
-from .ledger import Lease, Wants
+from .ledger import UNKNOWN_EPOCH, Lease, Wants
 
 LEASE_TTL_S = 25.0  # leases last 30 s; within this they must count
 GIVE_UP_S = 90.0
 SEGMENTS = 3
+
+# These labels keep the tasks of the actors that play nodes apart from those of real nodes.
+PLAYED = {"kind": "played"}
+REAL = {"kind": "real"}
+
+
+def played(module_id: str, **changes: object) -> dict[str, object]:
+    """Returns a submission that only a played node can get."""
+    return tasks.body(module_id, requirements=tasks.requirements(labels=PLAYED), **changes)
 
 
 class Lost(Exception):
@@ -123,12 +132,12 @@ class Submitter(Actor):
 
     def work(self):
         key = self.key()
-        body = json.dumps(tasks.body(self._module_id, inputs=key, max_retries=20,
-                                     priority=self.random.randrange(10))).encode()
+        body = json.dumps(played(self._module_id, inputs=key, max_retries=20,
+                                 priority=self.random.randrange(10))).encode()
         for _ in range(2 if self.random.random() < 0.1 else 1):
             self.submit(key, body)
 
-    def submit(self, key, body):
+    def submit(self, key, body, output: bytes | None = None):
         """The task's id and that of its set, if it has one; None if it was refused."""
         headers = {"Idempotency-Key": key}
         status = 409
@@ -140,8 +149,30 @@ class Submitter(Actor):
             self.ledger.violation(f"submission {key} was answered {status} {answer[:300]}")
             return None
         info = json.loads(answer)
-        self.ledger.submitted(key, ("tasks", "application/json", body), info["task_id"])
+        self.ledger.submitted(key, ("tasks", "application/json", body), info["task_id"], output)
         return info["task_id"], info.get("set_id")
+
+
+class Runner(Submitter):
+    """Submits tasks that real nodes run, and waits for the result of each."""
+
+    def work(self) -> None:
+        key = self.key()
+        output = key.encode()
+        body = tasks.body(self._module_id, input=b64(output), max_retries=20,
+                          requirements=tasks.requirements(labels=REAL))
+        task_id, _ = self.submit(key, json.dumps(body).encode(), output)
+        end = time.monotonic() + GIVE_UP_S
+        while time.monotonic() < end:
+            info = self.expect((200,), "GET", f"tasks/{task_id}?wait=10")
+            if info["status"] == "completed":
+                self.ledger.result_accepted(Lease(task_id, "real", UNKNOWN_EPOCH, 0.0), output)
+                return
+            if info["status"] == "cancelled":
+                return
+            if info["status"] == "failed":
+                break
+        self.ledger.violation(f"no real node completed {info}")
 
 
 class Planner(Submitter):
@@ -172,9 +203,9 @@ class Planner(Submitter):
     def stage(self, paths, comes_after=(), files=(), **changes):
         key = self.key()
         self.ledger.intend_wants(key, Wants(paths, comes_after))
-        body = tasks.body(self._module_id, inputs=key, max_retries=20, priority=9,
-                          files=[{"path": "given", "text": key}, *files],
-                          limits={"files_bytes": 1000}, **changes)
+        body = played(self._module_id, inputs=key, max_retries=20, priority=9,
+                      files=[{"path": "given", "text": key}, *files],
+                      limits={"files_bytes": 1000}, **changes)
         return self.submit(key, json.dumps(body).encode())
 
 
@@ -188,7 +219,7 @@ class Batcher(Actor):
     def work(self):
         key = self.key()
         count = self.random.randint(1, 60)
-        body = tasks.lines(*(tasks.body(self._module_id, inputs=f"{key}/{i}", max_retries=20)
+        body = tasks.lines(*(played(self._module_id, inputs=f"{key}/{i}", max_retries=20)
                              for i in range(count)))
         end = time.monotonic() + GIVE_UP_S
         while self.send(key, body) < count:
@@ -289,7 +320,7 @@ class Node(Actor):
     def __init__(self, name, daemon, join_token, ledger, seed):
         super().__init__(name, daemon, join_token, ledger, seed)
         self._held = []
-        self._body = json.dumps(registration(name, slots=self.SLOTS,
+        self._body = json.dumps(registration(name, slots=self.SLOTS, labels=PLAYED,
                                              features=self.FEATURES)).encode()
         answer = self.expect((201,), "POST", "nodes", "application/json", self._body)
         self.connection = Connection(daemon, answer["node_token"])

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What goes wrong with two vcpd that share a database, and how long nobody serves because of it."""
 
+import collections
 import http.client
 import queue
 import random
@@ -9,9 +10,11 @@ import statistics
 import threading
 import time
 
+from harness.expect import ok
 from harness.rest import absolute
-from harness.shared import Pair, Replicated, Wire, stands_by_for, status_of
+from harness.shared import Pair, Replicated, stands_by_for, status_of
 from harness.wait import eventually
+from harness.wire import Wire
 
 
 class Troubled(Pair):
@@ -22,20 +25,29 @@ class Troubled(Pair):
     cut        nothing passes between the leader and the database any more, until another one leads
     database   the database is killed, and started again
     promote    the database's primary is gone for good, and its synchronous standby promoted
+    bulk       a blob is uploaded that keeps the link to a slow standby busy for longer than a lease
+               lasts; the leader must stay the leader
+
+    `standby_mbit` is the rate of the link to the database's standby. `bulk` needs one.
     """
 
     FAULTS = ("kill", "stop", "cut", "database", "promote")
+    BULK_S = 5
 
-    def __init__(self, programs, work_dir, seed, faults=FAULTS):
-        self.cluster = Replicated()
-        self.wires = [Wire(lambda: self.cluster.primary) for _ in range(2)]
+    def __init__(self, programs, work_dir, seed, faults=FAULTS, standby_mbit: float | None = None):
+        self._standby_rate = standby_mbit * 1e6 / 8 if standby_mbit else None  # bytes per second
+        self.cluster = Replicated(throttled=bool(standby_mbit))
+        if standby_mbit:
+            self.cluster.throttle(self._standby_rate)
+        self.wires = [Wire(lambda: self.cluster.primary.directory) for _ in range(2)]
         super().__init__(programs, work_dir, *self.wires)
         self._token = self.leader.admin_token
         self._way = dict(zip((self.leader, self.other), self.wires, strict=True))
         self._random = random.Random(f"{seed} faults")
         self._faults = faults
         self._next = []
-        self.outages = {fault: [] for fault in faults}  # seconds in which nobody took a request
+        self._bulk_blob: tuple[str, bytes] | None = None
+        self.outages = collections.defaultdict(list)  # seconds in which nobody took a request
         self.violations = []
         self._ended = threading.Event()
         self._watch = threading.Thread(target=self._watch_leaders, daemon=True)
@@ -45,6 +57,15 @@ class Troubled(Pair):
         if not self._next:
             self._next = self._random.sample(self._faults, len(self._faults))
         fault = self._next.pop()
+        if fault == "bulk":
+            self._upload_bulk()
+        else:
+            self._outage(fault)
+        self._check_bulk_blob()
+        return self
+
+    def _outage(self, fault: str) -> None:
+        """Causes the fault, waits until a coordinator takes a write, and ends the fault."""
         begun = time.monotonic()
         mend = getattr(self, f"_{fault}")()
         served = queue.Queue()
@@ -56,7 +77,6 @@ class Troubled(Pair):
             self.leader, self.other = self.other, self.leader
         mend()
         eventually(lambda: stands_by_for(self.other, self.leader), f"one follows after {fault}", 60)
-        return self
 
     def end(self):
         self._ended.set()
@@ -69,7 +89,7 @@ class Troubled(Pair):
         """A line for each fault."""
         return [f"{fault}: {len(seconds)} times, without service for"
                 f" {statistics.median(seconds):.1f} s (median), {max(seconds):.1f} s (longest)"
-                for fault, seconds in self.outages.items() if seconds]
+                for fault, seconds in self.outages.items()]
 
     # --- The faults. Each returns what ends it.
 
@@ -95,6 +115,23 @@ class Troubled(Pair):
     def _promote(self):
         self.cluster.promote()
         return self.cluster.add_standby
+
+    # --- Bulk writes, which must not cause an outage
+
+    def _upload_bulk(self) -> None:
+        term = self.cluster.query("select term from vcp_mesh")
+        content = self._random.randbytes(int(self._standby_rate * self.BULK_S))
+        answer = self.admin.send("POST", "blobs", "application/octet-stream", content, timeout=120)
+        self._bulk_blob = ok(answer, 201)["blob_id"], content
+        if self.cluster.query("select term from vcp_mesh") != term:
+            self.violations.append(f"an upload of {len(content)} bytes cost the lead")
+
+    def _check_bulk_blob(self) -> None:
+        if self._bulk_blob:
+            blob_id, content = self._bulk_blob
+            answer = self.admin.get(f"blobs/{blob_id}/content")
+            if (answer.status, answer.body) != (200, content):
+                self.violations.append(f"the large blob {blob_id} is answered {answer}")
 
     # --- What is watched
 

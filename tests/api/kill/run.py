@@ -11,7 +11,7 @@ from harness.programs import Daemon
 from harness.receipt_log import checked_log
 
 from .ledger import Ledger, Task, judge_task
-from .load import Batcher, Canceller, Node, Planner, Storer, Submitter
+from .load import Batcher, Canceller, Node, Planner, Runner, Storer, Submitter
 
 SAMPLE = 40
 READ_WHOLE = 2000
@@ -19,14 +19,15 @@ PAUSE_S = (0.05, 0.5)
 ENDS = ("completed", "failed", "cancelled")
 
 
-def run(programs, work_dir, kills, seed, report=print, daemon=None):
+def run(programs, work_dir, kills, seed, report=print, daemon=None, real_nodes=False):
     """Returns the violations, which is an empty list if the server kept its word. `daemon` is a
-    running one, or a Troubled pair; if there is none, one is started."""
+    running one, or a Troubled pair; if there is none, one is started. `real_nodes` says that the
+    mesh has some, which are then given tasks too."""
     report(f"kill test: {kills} kills, seed {seed}")
     chance = random.Random(seed)
     daemon = daemon or Daemon(programs, work_dir).start()
     ledger = Ledger()
-    actors = hire(daemon, ledger, seed)
+    actors = hire(daemon, ledger, seed, real_nodes)
     for actor in actors:
         actor.start()
     receipts = []
@@ -51,7 +52,7 @@ def run(programs, work_dir, kills, seed, report=print, daemon=None):
     return ledger.violations
 
 
-def hire(daemon, ledger, seed):
+def hire(daemon, ledger, seed, real_nodes):
     """The actors, not yet started."""
     admin = daemon.admin_token
     module_id = tasks.upload(daemon.admin, modules.echo())
@@ -59,7 +60,10 @@ def hire(daemon, ledger, seed):
     submitters = [Submitter(f"submitter-{i}", daemon, admin, ledger, seed, module_id)
                   for i in range(3)]
     nodes = [Node(f"node-{i}", daemon, join, ledger, seed) for i in range(3)]
-    return [*submitters, *nodes, Batcher("batcher", daemon, admin, ledger, seed, module_id),
+    runners = [Runner(f"runner-{i}", daemon, admin, ledger, seed, module_id)
+               for i in range(3 if real_nodes else 0)]
+    return [*submitters, *nodes, *runners,
+            Batcher("batcher", daemon, admin, ledger, seed, module_id),
             Planner("planner", daemon, admin, ledger, seed, module_id),
             Canceller("canceller", daemon, admin, ledger, seed),
             Storer("storer", daemon, admin, ledger, seed)]
