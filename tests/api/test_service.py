@@ -92,6 +92,14 @@ def depose(database: Database) -> None:
     assert database.query("update vcp_mesh set term = 2, leader = ''") == "UPDATE 1"
 
 
+def request_for_a_token(daemon: Daemon) -> bytes:
+    """Returns a request that needs a commit."""
+    body = '{"role": "reader"}'
+    return (f"POST /api/v1/tokens HTTP/1.1\r\nHost: here\r\nContent-Type: application/json\r\n"
+            f"Content-Length: {len(body)}\r\nAuthorization: Bearer {daemon.admin_token}\r\n"
+            f"\r\n{body}").encode()
+
+
 def certificate_of(daemon: Daemon) -> str:
     return ssl.get_server_certificate((daemon.host, daemon.port))
 
@@ -160,6 +168,22 @@ def test_a_lost_lead_is_no_stop_for_systemd(
     manager.wait_for("STATUS=stopping", manager.wait_for("STOPPING=1"))
 
 
+def test_the_status_says_why_it_cannot_write(
+        make_daemon: MakeDaemon, wire: Wire, database: Database, manager: Manager) -> None:
+    daemon = ready(make_daemon(args=["--store", wire.url], env=manager.env).start())
+    database.query("create function refuse() returns trigger language plpgsql"
+                   " as $$ begin raise 'no room' using errcode = 'disk_full'; end $$;"
+                   "create trigger refuse before insert on vcp_log execute function refuse()")
+
+    with daemon.raw() as request:
+        request.send(request_for_a_token(daemon))
+        outage = manager.wait_for("STATUS=cannot write: ")
+        database.query("drop trigger refuse on vcp_log")
+
+        assert "no room" in manager.told[outage]
+        manager.wait_for("STATUS=0 tasks pending", outage)
+
+
 @pytest.mark.parametrize("transition", ["has lost the lead", "stands by", "leads, and loads"])
 def test_sigterm_ends_it_in_each_transition(
         make_daemon: MakeDaemon, wire: Wire, database: Database, manager: Manager,
@@ -210,16 +234,13 @@ def test_a_stop_does_not_wait_for_a_commit_that_hangs_while_the_lead_holds(
         make_daemon: MakeDaemon, wire: Wire, database: Database) -> None:
     daemon = ready(make_daemon(args=["--store", wire.url, "--local-slots", 1,
                                      "--drain-timeout-ms", 600_000]).start())
-    body = '{"role": "reader"}'
     locks = "select 1 from pg_locks where relation = 'vcp_log'::regclass and "
     with subprocess.Popen(["psql", "--no-psqlrc", "--quiet", database.url], text=True, bufsize=1,
                           stdin=subprocess.PIPE) as psql, daemon.raw() as request:
         print("begin; lock table vcp_log;", file=psql.stdin)
         eventually(lambda: database.query(locks + "granted and mode = 'AccessExclusiveLock'"),
                    "the log is locked", TIMEOUT_SEC)
-        request.send(f"POST /api/v1/tokens HTTP/1.1\r\nHost: here\r\n"
-                     f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n"
-                     f"Authorization: Bearer {daemon.admin_token}\r\n\r\n{body}".encode())
+        request.send(request_for_a_token(daemon))
         eventually(lambda: database.query(locks + "not granted"), "a commit waits", TIMEOUT_SEC)
 
         assert daemon.terminate(30) == 0

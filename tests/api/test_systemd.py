@@ -208,7 +208,7 @@ def test_the_coordinator_outlasts_an_address_that_comes_up_late(mesh):
 
 def test_a_wrong_setting_is_logged_as_an_error_and_not_tried_again(mesh):
     machine = mesh.machine
-    machine.run("echo 'no_such_setting = 1' | sudo tee -a /etc/vcp/vcpd.toml /etc/vcp/vcp-node.toml")
+    machine.run("echo 'no_such_setting = 1' | sudo tee -a /etc/vcp/vcp{d,-node}.toml")
 
     assert not machine.succeeds("sudo systemctl restart vcpd vcp-node")
 

@@ -54,8 +54,8 @@ std::string alarm_summary(const Witnesses& witnesses) {
 }
 
 std::string failure_summary(const coordinator::Coordinator& coordinator) {
-  const std::optional<Error> failure = coordinator.failure();
-  return failure ? "cannot write: " + failure->message + "; " : "";
+  const Result<> writable = coordinator.can_write();
+  return writable ? "" : "cannot write: " + writable.error().message + "; ";
 }
 
 }  // namespace
@@ -140,7 +140,6 @@ void Lifecycle::start(const Serving& serving) {
 /// Commits fail once the lead is lost, which ends the waits here. If a store hangs after SIGTERM
 /// instead, the supervisor ends the process.
 Async<Result<End>> Lifecycle::drain(const Serving& serving) {
-  const auto is_deposed = [&serving] { return serving.lead != nullptr && !serving.lead->holds(); };
   draining_ = true;
   if (supervisor_.is_stopping()) {
     spdlog::info("stopping: no new requests");
@@ -150,13 +149,15 @@ Async<Result<End>> Lifecycle::drain(const Serving& serving) {
   if (serving.local_agent) serving.local_agent->stop();
   coordinator_.close();
   std::chrono::milliseconds timeout = serving.drain_timeout;
-  if (serving.lead) timeout = std::min(timeout, is_deposed() ? kDrainWithoutLead : kLeaderGrace);
+  if (serving.lead)
+    timeout = std::min(timeout, serving.lead->holds() ? kLeaderGrace : kDrainWithoutLead);
   co_await serving.server.drain(timeout);
   co_await local_agent_ended_.wait();
   const Result<> durable = co_await coordinator_.durable_now();
   if (!supervisor_.is_stopping()) co_return End::leads_no_more;
   spdlog::info("stopped");
-  if (is_deposed()) co_return End::told_to_stop;
+  // A shared store has logged its outage, and the next leader goes on from what was acknowledged.
+  if (serving.lead) co_return End::told_to_stop;
   // What failed earlier was taken back, so that all of the rest may well be durable.
   if (const auto failure = coordinator_.failure()) co_return std::unexpected(*failure);
   if (!durable) co_return std::unexpected(durable.error());
