@@ -24,13 +24,13 @@ struct Free {
   }
 };
 using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Free<X509_free>>;
+using X509Pointer = std::unique_ptr<X509, Free<X509_free>>;
 using File = std::unique_ptr<std::FILE, Free<std::fclose>>;
 
 /// A self-signed certificate for `name`, written to two files.
 void write_certificate(const TlsFiles& files, const char* name) {
   const Key key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
-  const Certificate certificate(X509_new());
+  const X509Pointer certificate(X509_new());
   X509_set_version(certificate.get(), 2);
   ASN1_INTEGER_set(X509_get_serialNumber(certificate.get()), 1);
   X509_gmtime_adj(X509_getm_notBefore(certificate.get()), 0);
@@ -60,7 +60,7 @@ class TlsClient {
   [[nodiscard]] bool connected() const { return connected_; }
 
   [[nodiscard]] std::string peer_name() const {
-    const Certificate certificate(SSL_get1_peer_certificate(ssl_.get()));
+    const X509Pointer certificate(SSL_get1_peer_certificate(ssl_.get()));
     char name[64] = {};
     X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()), NID_commonName, name,
                               sizeof name);
