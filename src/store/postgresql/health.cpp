@@ -15,10 +15,12 @@ constexpr std::array<std::string_view, kKindsOfWork> kWorkNames = {
     "hold or follow the lead", "commit",         "store content",
     "fetch content",           "remove content", "make a snapshot"};
 
-/// Clients cannot write while one of these fails. Their failures make one outage together.
-constexpr std::array kWrites = {Work::commit, Work::lead, Work::upload};
+/// Clients cannot write while one of these fails; a submission may need its module fetched. Their
+/// failures make one outage together.
+constexpr std::array kWrites = {Work::commit, Work::lead, Work::upload, Work::download};
 
-bool is_write(Work work) { return std::ranges::find(kWrites, work) != kWrites.end(); }
+/// Messages may differ in a detail each time, so there is a limit.
+constexpr std::size_t kMostReasonsLogged = 6;
 
 }  // namespace
 
@@ -29,22 +31,23 @@ void Health::gave_up(Work work, const Error& error) { note(work, error, true); }
 void Health::note(Work work, const Error& error, bool is_lasting) {
   const std::lock_guard lock(mutex_);
   State& state = states_[std::to_underlying(work)];
-  if (!state.is_logged && !has_write_error()) {
+  Error reason = for_clients(error);
+  const bool begins = !state.error && !has_write_error();
+  const bool is_new = std::ranges::find(logged_, reason.message) == logged_.end();
+  if (begins || (is_new && logged_.size() < kMostReasonsLogged)) {
     spdlog::warn("cannot {}: {}", kWorkNames[std::to_underlying(work)], error.message);
-    state.is_logged = true;
+    if (is_new && logged_.size() < kMostReasonsLogged) logged_.push_back(reason.message);
   }
   state.is_lasting = is_lasting || state.error.has_value();
-  state.error = for_clients(error);
+  state.error = std::move(reason);
 }
 
 void Health::succeeded(Work work) {
   const std::lock_guard lock(mutex_);
-  const State before = std::exchange(states_[std::to_underlying(work)], {});
-  if (!before.error) return;
-  if (is_write(work)) {
-    if (!has_write_error()) spdlog::info("the database works again");
-  } else if (before.is_logged) {
-    spdlog::info("the database works again: can {}", kWorkNames[std::to_underlying(work)]);
+  if (!std::exchange(states_[std::to_underlying(work)], {}).error || has_write_error()) return;
+  spdlog::info("the database works again: can {}", kWorkNames[std::to_underlying(work)]);
+  if (std::ranges::none_of(states_, [](const State& each) { return each.error.has_value(); })) {
+    logged_.clear();
   }
 }
 

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "vcp/base/result.hpp"
 
@@ -16,7 +18,7 @@ namespace vcp::store {
 enum class Work : std::uint8_t { lead, commit, upload, download, removal, snapshot };
 inline constexpr std::size_t kKindsOfWork = 6;
 
-/// Knows which kinds of work fail, and logs the beginning and the end of each outage. It outlasts
+/// Knows which kinds of work fail, and logs each reason of an outage once, and its end. It outlasts
 /// a term, so that a new term does not hide an outage. Any thread.
 class Health {
  public:
@@ -41,7 +43,6 @@ class Health {
   struct State {
     std::optional<Error> error;
     bool is_lasting = false;
-    bool is_logged = false;
   };
 
   void note(Work work, const Error& error, bool is_lasting);
@@ -49,6 +50,7 @@ class Health {
 
   mutable std::mutex mutex_;
   std::array<State, kKindsOfWork> states_;
+  std::vector<std::string> logged_;  // the reasons, since all work last succeeded
 };
 
 }  // namespace vcp::store

@@ -20,6 +20,10 @@ namespace {
 /// A database that says nothing for so long is asked anew.
 constexpr std::chrono::seconds kLongestSilence{10};
 
+/// Gives other coordinators their chance, and keeps terms that fail at once from following each
+/// other in a tight loop.
+constexpr std::chrono::seconds kPauseAfterFailedTerm{1};
+
 Patience until_stopped(std::stop_token stop) {
   return [stop = std::move(stop)](auto silence) {
     return !stop.stop_requested() && silence < kLongestSilence;
@@ -115,6 +119,11 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
   });
   std::mutex mutex;
   std::condition_variable_any never;
+  const auto pause = [&](BootClock::duration time) {
+    std::unique_lock lock(mutex);
+    never.wait_for(lock, stop, time, [] { return false; });
+  };
+  if (health_->outage()) pause(kPauseAfterFailedTerm);
   while (!stop.stop_requested()) {
     Result<bool> leads = follower.look(can_commit(tables, *health_));
     if (leads && !*leads && options_.caught_up) {
@@ -132,8 +141,7 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
       }
       health_->failed(Work::lead, error);
     }
-    std::unique_lock lock(mutex);
-    never.wait_for(lock, stop, kBetweenLooks, [] { return false; });
+    pause(kBetweenLooks);
   }
   return nullptr;
 }
