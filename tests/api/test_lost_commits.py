@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from harness import tasks
-from harness.meshes import Databases, add_work, give_key, serves_blob
+from harness.meshes import Databases, add_work, give_key, remove_labels, serves_blob
 from harness.programs import Daemon, Programs
 from harness.receipt_log import checked_log, checkpoint_of
 from harness.shared import ready, stands_by_for
@@ -178,14 +178,53 @@ def test_a_coordinator_that_comes_back_stops_a_fork(mesh: Mesh) -> None:
     assert len(checked_log(leader)) == 4
 
 
-def test_a_second_restore_ends_the_log_again(mesh: Mesh) -> None:
+def test_a_second_restore_ends_the_log_again_and_only_once(mesh: Mesh) -> None:
+    second = mesh.join()
     names = {mesh.log}
     for _ in range(2):
         add_work(mesh.first)
+        assert stand_by(second, mesh.first, receipts=2).terminate() == 0
         assert mesh.first.terminate() == 0
         mesh.restore()
-        names.add(checkpoint_of(ready(mesh.first.start()))[0])
+        names.add(checkpoint_of(ready(mesh.first.start(), TIMEOUT_SEC))[0])
+    stand_by(second, mesh.first, receipts=1)
     assert len(names) == 3
+    assert checkpoint_of(mesh.first)[0] in names
+
+
+def test_a_standby_follows_a_mesh_into_another_database_without_a_new_log(mesh: Mesh) -> None:
+    add_work(mesh.first)
+    second = stand_by(mesh.join(), mesh.first, receipts=2)
+    assert (second.terminate(), mesh.first.terminate()) == (0, 0)
+    run_vcpd(mesh.first, "--move-out")
+    mesh.first.args = second.args = ["--store", mesh.databases.url(mesh.databases.create())]
+    run_vcpd(mesh.first, "--move-in")
+
+    assert checkpoint_of(ready(second.start()))[:2] == (mesh.log, 2)
+
+
+def test_a_store_from_before_the_database_is_not_served_when_the_setting_is_lost(
+        make_daemon: MakeDaemon, databases: Databases, tmp_path: Path) -> None:
+    """Release 0.2.0 left such a store behind if `store` was set without a move."""
+    daemon = make_daemon(args=["--store", "rocksdb"]).start()
+    assert daemon.terminate() == 0
+    shutil.copytree(daemon.data_dir / "store", tmp_path / "unused")
+    daemon.args = ["--store", databases.url(databases.create())]
+    run_vcpd(daemon, "--move-in")
+    blob = add_work(ready(daemon.start()))
+    assert daemon.terminate() == 0
+    shutil.rmtree(daemon.data_dir / "store")
+    shutil.copytree(tmp_path / "unused", daemon.data_dir / "store")
+    remove_labels(daemon.data_dir)
+
+    refused = daemon.programs.run("vcpd", "--data-dir", daemon.data_dir)
+
+    assert (refused.returncode, b"Set `store`" in refused.stderr) == (1, True)
+    assert serves_blob(ready(daemon.start()), blob)
+    assert daemon.terminate() == 0
+    run_vcpd(daemon, "--move-out")
+    daemon.args = ["--store", "rocksdb"]
+    assert serves_blob(daemon.start(), blob)
 
 
 def test_nobody_leads_while_a_restore_is_under_way(mesh: Mesh) -> None:

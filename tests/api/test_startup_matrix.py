@@ -41,7 +41,7 @@ MATRIX = {
     "shared without its caches": [MOVE_OUT, RESTORE, SHARED, RESTORED, JOIN],
     "shared without labels": [MOVE_OUT, RESTORE, SHARED, RESTORED, COPY_KEY],
     "shared without labels, beside an unused store": [
-        "--new-log-key", MOVE_IN, SHARED, RESTORED, JOIN],
+        "Set `store`", MOVE_IN, SHARED, RESTORED, JOIN],
     "local": [LOCAL, MOVE_IN, JOIN, JOIN, JOIN],
     "local without labels": [LOCAL, MOVE_IN, JOIN, JOIN, JOIN],
     "local without its store": ["--accept-data-loss", RESTORE, JOIN, JOIN, JOIN],
@@ -124,7 +124,8 @@ def dump_of(url: str) -> bytes:
 
 
 def without_store(files: dict[str, bytes]) -> dict[str, bytes]:
-    return {name: data for name, data in files.items() if not name.startswith("store/")}
+    return {name: data for name, data in files.items()
+            if not name.startswith(("store/", "replica/"))}
 
 
 def assert_serves(daemon: Daemon, outcome: str, meshes: Meshes) -> None:

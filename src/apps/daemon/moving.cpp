@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/identity/log_keys.hpp"
 #include "daemon/identity/mismatches.hpp"
 #include "daemon/identity/set_aside.hpp"
 #include "vcp/base/file.hpp"
@@ -94,13 +93,20 @@ std::unexpected<Error> database_is_taken() {
   return fail(Code::conflict, "there is a mesh in the database already");
 }
 
-/// Copies a mesh that has been claimed with these keys.
+/// A replica of an earlier database is of no use for this one, but may hold commits that were lost.
+Result<> retire_replica(const DataDirectory& directory) {
+  std::error_code ignored;
+  if (!fs::exists(directory.replica() / "records", ignored)) return {};
+  const Result<fs::path> target = make_set_aside(directory);
+  if (!target) return std::unexpected(target.error());
+  return rename_durably(directory.replica() / "records", place_for_replica(directory, *target));
+}
+
+/// Copies a mesh that has been claimed.
 Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
-                       const std::vector<log::SignerKey>& keys, const std::string& database) {
+                       const SharedNote& note, const std::string& database) {
   SystemRandom random;
   const fs::path& data_dir = directory.path;
-  const std::string note =
-      to_text(SharedNote{.keys = verifiers_of(keys), .mesh = directory.mesh()});
   const auto files = store::ContentStore::open(directory.content(), random);
   if (!files) return std::unexpected(files.error());
   {
@@ -112,15 +118,14 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
     Result<> done = to->lead->set_whole(false);
     if (done) done = send_contents(original, *files, to->lead->contents());
     if (done) done = store::copy_records(original, to->lead->records());
-    if (done) done = to->lead->set_note(note);
+    if (done) done = to->lead->set_note(to_text(note));
     if (done) done = to->lead->set_whole(true);
     if (!done) return std::unexpected(done.error());
   }
   const Result<Opened> copy = open_database(data_dir, database, random);
   if (!copy) return std::unexpected(copy.error());
   Result<Digest> same = compare(original, copy->lead->records());
-  // A replica from an earlier database would look as if this one had lost commits.
-  Result<> settled = same ? remove_path(directory.replica()) : copy->lead->set_whole(false);
+  Result<> settled = same ? retire_replica(directory) : copy->lead->set_whole(false);
   if (same && settled) {
     settled = rename_durably(directory.store() / "rocksdb", directory.store() / "rocksdb.moved");
   }
@@ -207,12 +212,12 @@ Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
   if (!original) return std::unexpected(original.error());
   const auto keys = guard.claim(**original, nullptr);
   if (!keys) return std::unexpected(keys.error());
-  return clean_up(directory, copy_in(directory, **original, *keys, database));
+  return clean_up(directory, copy_in(directory, **original, guard.note(), database));
 }
 
 Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
   DataDirectory& directory = guard.directory();
-  if (directory.has_store) {
+  if (directory.has_store && !directory.uses_database()) {
     return fail(Code::conflict, "there is a mesh in " + directory.path.string() + " already");
   }
   const auto summary = SharedStore::inspect(database);

@@ -77,6 +77,7 @@ Result<DataDirectory> DataDirectory::read(const fs::path& path) {
   std::error_code ignored;
   found.has_store = fs::exists(found.store() / "rocksdb", ignored);
   found.has_moved_store = fs::exists(found.store() / "rocksdb.moved", ignored);
+  found.has_unfinished_store = fs::exists(path / "store.new", ignored);
   found.has_replica = fs::exists(found.replica(), ignored);
   found.has_content = fs::exists(found.content() / "unfinished", ignored);
   found.has_progress = fs::exists(found.progress(), ignored);

@@ -19,7 +19,8 @@ struct DataDirectory {
   MeshId content_mesh = {};
   KeyFile key_file = {};  ///< without keys if there is no such file
   bool has_store = false;
-  bool has_moved_store = false;  ///< the original that --move-in leaves behind
+  bool has_moved_store = false;       ///< the original that --move-in leaves behind
+  bool has_unfinished_store = false;  ///< the copy that --move-out is making
   bool has_replica = false;
   bool has_content = false;  ///< true as soon as a coordinator has served from this directory
   bool has_progress = false;

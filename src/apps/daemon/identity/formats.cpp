@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <system_error>
 #include <utility>
 
 namespace vcp::daemon {
@@ -39,15 +40,28 @@ std::optional<MeshId> mesh_after(std::string_view prefix, std::string_view line)
   return is_id ? std::optional<MeshId>(line) : std::nullopt;
 }
 
+/// Returns the number if the line consists of the word `commit` and a number.
+std::optional<std::uint64_t> commit_in(std::string_view line) {
+  if (!line.starts_with(kCommitWord)) return std::nullopt;
+  line.remove_prefix(kCommitWord.size());
+  std::uint64_t commit = 0;
+  const auto [end, error] = std::from_chars(line.begin(), line.end(), commit);
+  return error == std::errc() && end == line.end() ? std::optional(commit) : std::nullopt;
+}
+
+std::string end_lines(const std::vector<std::string>& logs) {
+  std::string lines;
+  for (const std::string& name : logs) lines += fmt::format("{}{}\n", kEndWord, name);
+  return lines;
+}
+
 std::string mesh_line(std::string_view prefix, const MeshId& mesh) {
   return mesh.empty() ? std::string() : fmt::format("{}{}\n", prefix, mesh);
 }
 
 }  // namespace
 
-MeshId new_mesh_id(Random& random) {
-  return fmt::format("{:016x}{:016x}", random.next(), random.next());
-}
+MeshId mesh_id_from(const Digest& digest) { return digest.hex().substr(0, kMeshIdDigits); }
 
 std::string to_text(const Label& label) {
   std::string text = mesh_line(kMeshWord, label.mesh);
@@ -98,8 +112,8 @@ std::string key_file_comment(const MeshId& mesh) { return mesh_line(kMeshComment
 std::string to_text(const SharedNote& note) {
   // The keys come first, because release 0.2.0 shows the first line as a key.
   std::string text = verifier_lines(note.keys) + mesh_line(kMeshWord, note.mesh);
-  for (const std::string& name : note.logs_to_end) text += fmt::format("{}{}\n", kEndWord, name);
-  return text;
+  if (note.commit > 0) text += fmt::format("{}{}\n", kCommitWord, note.commit);
+  return text + end_lines(note.logs_to_end);
 }
 
 SharedNote parse_shared_note(std::string_view text) {
@@ -107,6 +121,8 @@ SharedNote parse_shared_note(std::string_view text) {
   for (const std::string_view line : filled_lines(text)) {
     if (auto mesh = mesh_after(kMeshWord, line)) {
       note.mesh = std::move(*mesh);
+    } else if (const auto commit = commit_in(line)) {
+      note.commit = *commit;
     } else if (line.starts_with(kEndWord)) {
       note.logs_to_end.emplace_back(line.substr(kEndWord.size()));
     } else if (auto key = log::VerifierKey::parse(line)) {
@@ -123,16 +139,20 @@ std::string verifier_lines(const std::vector<log::VerifierKey>& keys) {
 }
 
 std::string to_text(const Progress& progress) {
-  return fmt::format("{}{}{}\n", log::to_text(progress.checkpoint), kCommitWord, progress.commit);
+  return fmt::format("{}{}{}\n{}", log::to_text(progress.checkpoint), kCommitWord, progress.commit,
+                     end_lines(progress.earlier_logs));
 }
 
 Result<Progress> parse_progress(std::string_view text) {
   auto checkpoint = log::parse_checkpoint(text);
   if (!checkpoint) return std::unexpected(std::move(checkpoint.error()));
   Progress progress{.checkpoint = std::move(*checkpoint)};
-  const std::string_view digits = text.substr(text.rfind(' ') + 1);
-  std::from_chars(digits.data(), digits.data() + digits.size(), progress.commit);
-  if (to_text(progress) != text) return fail(Code::malformed, "it does not name a commit");
+  for (const std::string_view line : filled_lines(text)) {
+    progress.commit = commit_in(line).value_or(progress.commit);
+    if (line.starts_with(kEndWord))
+      progress.earlier_logs.emplace_back(line.substr(kEndWord.size()));
+  }
+  if (to_text(progress) != text) return fail(Code::malformed, "its last lines cannot be read");
   return progress;
 }
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "vcp/base/random.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/log/checkpoint.hpp"
 #include "vcp/log/note.hpp"
@@ -16,10 +16,10 @@
 /// come. docs/storage.md describes them. The parsers fail with `malformed`.
 namespace vcp::daemon {
 
-/// 32 random hexadecimal digits. It is empty where the mesh is not known, as in release 0.2.0.
+/// 32 hexadecimal digits. It is empty where the mesh is not known, as in release 0.2.0.
 using MeshId = std::string;
 
-[[nodiscard]] MeshId new_mesh_id(Random& random);
+[[nodiscard]] MeshId mesh_id_from(const Digest& digest);
 
 /// Where the records of a mesh are.
 enum class Place : std::uint8_t { directory, database };
@@ -50,6 +50,7 @@ struct KeyFile {
 struct SharedNote {
   std::vector<log::VerifierKey> keys = {};  ///< those that sign the log
   MeshId mesh = {};
+  std::uint64_t commit = 0;                   ///< the last one when the note was written
   std::vector<std::string> logs_to_end = {};  ///< names of logs that must not be continued
 
   friend bool operator==(const SharedNote&, const SharedNote&) = default;
@@ -67,6 +68,7 @@ struct SharedNote {
 struct Progress {
   log::Checkpoint checkpoint;
   std::uint64_t commit = 0;
+  std::vector<std::string> earlier_logs = {};  ///< the names of those that are known to have ended
 
   friend bool operator==(const Progress&, const Progress&) = default;
 };

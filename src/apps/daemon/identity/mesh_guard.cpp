@@ -77,9 +77,26 @@ Result<std::unique_ptr<store::Backend>> MeshGuard::open_local() {
   auto records =
       store::open_rocksdb(directory_.store(), {.accept_data_loss = options_.accept_data_loss});
   // Until the store was locked, another process may have been advancing the file.
-  const Result<> loaded = records ? progress_.load() : Result<>();
-  if (!loaded) return std::unexpected(loaded.error());
+  Result<> fits = records ? progress_.load() : Result<>();
+  if (records && fits) fits = check_old_replica(**records);
+  if (!fits) return std::unexpected(fits.error());
   return records;
+}
+
+/// With release 0.2.0, a directory has a store and a replica both after --move-out and after
+/// `store` was set without a move. Only in the first case does the store continue the replica.
+Result<> MeshGuard::check_old_replica(const store::Backend& records) const {
+  if (directory_.label.place || !directory_.has_replica) return {};
+  const auto replica = store::open_rocksdb(directory_.replica() / "records", {.is_copy = true});
+  if (!replica && replica.error().code == Code::conflict) return std::unexpected(replica.error());
+  const std::optional<Progress> seen = replica ? progress_of(**replica) : std::nullopt;
+  if (!seen) return {};
+  const Result<StoredMesh> stored = StoredMesh::read(records);
+  if (!stored) return std::unexpected(stored.error());
+  const auto loss = find_loss(records, *stored, seen->checkpoint.origin, *seen);
+  if (!loss) return std::unexpected(loss.error());
+  if (loss->has_value()) return stale_store(directory_);
+  return {};
 }
 
 Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::string& url,
@@ -99,32 +116,33 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
                  directory_.store().string());
   }
 
-  const auto set_records_aside = [this]() -> Result<std::filesystem::path> {
-    const Result<std::filesystem::path> target = set_aside();
-    if (!target) return target;
-    spdlog::warn("the database lacks commits that this coordinator has; its copy is kept in {}",
-                 target->string());
-    return *target / "store";
-  };
   auto shared = store::SharedStore::open(
       {.database = url,
        .directory = directory_.replica(),
        .check_note = [this](std::string_view text) { return wait_if_failed(read_note(text)); },
-       .caught_up = [this] { return wait_if_failed(follow(*shared_)); },
-       .set_aside = set_records_aside},
+       .caught_up = [this] { return wait_if_failed(follow()); },
+       .set_aside = [this] { return set_replica_aside(); }},
       random_, stop);
   if (!shared) return shared;
   shared_ = shared->get();
-  if (!progress_.seen() && shared_->position() > 0) remember_replica(shared_->copy());
+  // Release 0.2.0 kept no checkpoint, but its replica shows how far the log had come.
+  if (!progress_.seen() && shared_->position() > 0) {
+    if (const auto seen = progress_of(shared_->copy())) progress_.try_to_remember(*seen);
+  }
   return shared;
 }
 
-/// Release 0.2.0 kept no checkpoint, but its replica shows how far the log had come.
-void MeshGuard::remember_replica(const store::Backend& replica) {
+/// Returns nothing if the replica cannot be read, or is of another mesh.
+std::optional<Progress> MeshGuard::progress_of(const store::Backend& replica) const {
   const Result<StoredMesh> stored = StoredMesh::read(replica);
-  if (!stored || signers_of(stored->log_name, directory_.key_file).empty()) return;
-  if (!stored->mesh.empty() && !note_.mesh.empty() && stored->mesh != note_.mesh) return;
-  progress_.try_to_remember(stored->progress(stored->log_name));
+  const std::vector<log::SignerKey>& keys = directory_.key_file.keys;
+  if (!stored || keys.empty()) return std::nullopt;
+  if (!stored->mesh.empty() && !note_.mesh.empty() && stored->mesh != note_.mesh)
+    return std::nullopt;
+  const std::string& name =
+      stored->log_name.empty() ? keys.front().verifier().name : stored->log_name;
+  if (signers_of(name, directory_.key_file).empty()) return std::nullopt;
+  return stored->progress(name, std::nullopt);
 }
 
 /// Whoever asks for a new log may begin it with a new key, since the old ones may be lost.
@@ -149,23 +167,63 @@ Result<> MeshGuard::read_note(std::string_view text) {
     fits = check_database(directory_, note_, note_.keys.empty());
   }
   if (fits) fits = check_note_keys();
-  if (!fits) return fits;
+  if (fits && !note_.keys.empty()) warn_of_other_keys();
+  return fits;
+}
 
-  std::vector<log::VerifierKey> missing = missing_keys(note_.keys, directory_.key_file);
-  if (missing == missing_keys_) return {};
-  for (const log::VerifierKey& key : missing) {
-    spdlog::warn(
+void MeshGuard::warn_of_other_keys() {
+  const std::string file = directory_.keys().string();
+  std::vector<std::string> warnings;
+  for (const log::VerifierKey& key : missing_keys(note_.keys, directory_.key_file)) {
+    warnings.push_back(fmt::format(
         "the key {} signs the log of receipts, but is not here, so this coordinator would lead "
         "without it. Unless it is being retired, copy log.key from the leader's data directory to "
         "{}",
-        key.to_string(), directory_.keys().string());
+        key.to_string(), file));
   }
-  missing_keys_ = std::move(missing);
-  return {};
+  for (const log::SignerKey& key : signers_of(note_.keys.front().name, directory_.key_file)) {
+    if (std::ranges::find(note_.keys, key.verifier()) != note_.keys.end()) continue;
+    warnings.push_back(
+        fmt::format("the key {} is here, but the last leader did not sign with it. If it is new, "
+                    "copy {} to the "
+                    "other coordinators; if it is retired, delete its line",
+                    key.verifier().to_string(), file));
+  }
+  if (warnings == key_warnings_) return;
+  for (const std::string& warning : warnings) spdlog::warn("{}", warning);
+  key_warnings_ = std::move(warnings);
+}
+
+Result<> MeshGuard::ask_to_end(const std::string& log_name) {
+  if (std::ranges::find(note_.logs_to_end, log_name) != note_.logs_to_end.end()) return {};
+  Result<> asked = shared_->depose(to_text(SharedNote{.logs_to_end = {log_name}}));
+  if (asked) note_.logs_to_end.push_back(log_name);
+  return asked;
+}
+
+/// Reading the database anew can take long, and a coordinator that has seen less may lead
+/// meanwhile. So the end of the log is asked for at once, unless the mesh was only moved to another
+/// database.
+Result<std::filesystem::path> MeshGuard::set_replica_aside() {
+  const std::optional<Progress>& seen = progress_.seen();
+  if (seen && !note_.keys.empty() && note_.keys.front().name == seen->checkpoint.origin &&
+      note_.commit < seen->commit) {
+    if (const Result<> asked = ask_to_end(seen->checkpoint.origin); !asked) {
+      return std::unexpected(asked.error());
+    }
+  }
+  const Result<std::filesystem::path> target = set_aside();
+  if (!target) return target;
+  std::filesystem::path place = place_for_replica(directory_, *target);
+  spdlog::warn(
+      "this coordinator's copy of the records does not match the database, and is kept in {}",
+      place.string());
+  return place;
 }
 
 /// Remembers the newest state, or has the leader end the log if that state contradicts the last.
-Result<> MeshGuard::follow(store::SharedStore& shared) {
+Result<> MeshGuard::follow() {
+  const store::SharedStore& shared = *shared_;
   if (note_.keys.empty() || followed_ == shared.position()) return {};
   const store::Backend& records = shared.copy();
   const Result<StoredMesh> stored = StoredMesh::read(records);
@@ -179,15 +237,15 @@ Result<> MeshGuard::follow(store::SharedStore& shared) {
   const std::string& name = stored->log_name.empty() ? note_.keys.front().name : stored->log_name;
   const auto compared = compare(records, *stored, name);
   if (!compared) return std::unexpected(compared.error());
-  if (const std::optional<Loss>& loss = *compared; !loss) {
-    progress_.try_to_remember(stored->progress(name));
-    is_set_aside_ = false;
-  } else if (reported_log_ != name) {
-    if (Result<> told = shared.depose(to_text(SharedNote{.logs_to_end = {name}})); !told)
-      return told;
-    spdlog::error("{}. The next leader will begin a new log", loss->description);
-    reported_log_ = name;
+  if (const std::optional<Loss>& loss = *compared) {
+    if (std::exchange(reported_log_, name) != name) {
+      spdlog::error("{}. The next leader will begin a new log", loss->description);
+    }
+    return ask_to_end(name);
   }
+  progress_.try_to_remember(stored->progress(name, progress_.seen()));
+  is_set_aside_ = false;
+  reported_log_.clear();
   followed_ = shared.position();
   return {};
 }
@@ -210,7 +268,11 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
   const std::optional<Loss> loss = *compared ? *compared : other_reason_to_end(*stored, *old_name);
 
   MeshId mesh = stored->mesh.empty() ? directory_.mesh() : stored->mesh;
-  if (mesh.empty()) mesh = new_mesh_id(random_);
+  if (mesh.empty()) {
+    const Result<MeshId> made = make_mesh_id(records, *stored, random_);
+    if (!made) return std::unexpected(made.error());
+    mesh = *made;
+  }
   const std::string name = loss ? next_log_name(*old_name, random_) : *old_name;
   std::vector<log::SignerKey> keys = signers_of(name, directory_.key_file);
   store::Batch batch;
@@ -222,13 +284,13 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
   if (!done) return std::unexpected(done.error());
   if (loss) announce_new_log(*loss, *old_name, keys);
 
-  if (lead != nullptr) {
-    done = lead->set_note(to_text(SharedNote{.keys = verifiers_of(keys), .mesh = mesh}));
-  }
+  note_ = {.keys = verifiers_of(keys), .mesh = mesh, .commit = stored->commit};
+  if (lead != nullptr) done = lead->set_note(to_text(note_));
   if (done) done = directory_.label_all(mesh, place);
   if (!done) return std::unexpected(done.error());
-  progress_.try_to_remember(stored->progress(name));
+  progress_.try_to_remember(stored->progress(name, progress_.seen()));
   is_set_aside_ = false;
+  reported_log_.clear();
   return keys;
 }
 
@@ -257,8 +319,8 @@ std::optional<Loss> MeshGuard::other_reason_to_end(const StoredMesh& stored,
   }
   if (is_requested) {
     return Loss{.description =
-                    "another coordinator has seen commits that the database has lost, or was run "
-                    "with --new-log; its own log has the details"};
+                    "a coordinator has seen commits that the database has lost, or was run with "
+                    "--new-log; its log has the details"};
   }
   if (shared_ == nullptr && stored.commit == 0 && stored.mesh.empty() && directory_.has_content) {
     return Loss{.description = "the store is empty, although this directory has served a mesh"};
@@ -277,10 +339,11 @@ Result<std::optional<Loss>> MeshGuard::compare(const store::Backend& records,
   auto loss = find_loss(records, stored, log_name, *seen);
   if (!loss) return loss;
   if (!*loss && seen->checkpoint.origin != log_name) {
-    spdlog::warn("the log of receipts {} has ended, and {} continues it", seen->checkpoint.origin,
-                 log_name);
+    spdlog::warn("the log of receipts {} has ended, and the mesh now has {}",
+                 seen->checkpoint.origin, log_name);
   }
-  if (!is_set_aside_ && (*loss || stored.commit < seen->commit)) {
+  if (!is_set_aside_ &&
+      (*loss || stored.commit < seen->commit || stored.tree.size() < seen->checkpoint.tree.size)) {
     if (const auto kept = set_aside(); !kept) return std::unexpected(kept.error());
   }
   return loss;

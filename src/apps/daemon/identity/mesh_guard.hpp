@@ -50,6 +50,10 @@ class MeshGuard {
                                                           store::SharedStore::Lead* lead);
 
   [[nodiscard]] DataDirectory& directory() { return directory_; }
+
+  /// The note that was last read from the database, or that `claim` has made.
+  [[nodiscard]] const SharedNote& note() const { return note_; }
+
   [[nodiscard]] ProgressFile& progress() { return progress_; }
 
  private:
@@ -57,8 +61,12 @@ class MeshGuard {
 
   [[nodiscard]] Result<> check_note_keys() const;
   [[nodiscard]] Result<> read_note(std::string_view text);
-  [[nodiscard]] Result<> follow(store::SharedStore& shared);
-  void remember_replica(const store::Backend& replica);
+  [[nodiscard]] Result<> follow();
+  void warn_of_other_keys();
+  [[nodiscard]] Result<> ask_to_end(const std::string& log_name);
+  [[nodiscard]] std::optional<Progress> progress_of(const store::Backend& replica) const;
+  [[nodiscard]] Result<> check_old_replica(const store::Backend& records) const;
+  [[nodiscard]] Result<std::filesystem::path> set_replica_aside();
   [[nodiscard]] Result<std::filesystem::path> set_aside();
 
   [[nodiscard]] Result<> check_content(const store::Backend& records, Place place);
@@ -74,11 +82,11 @@ class MeshGuard {
   ProgressFile progress_;
   SystemRandom random_;
   store::SharedStore* shared_ = nullptr;
-  SharedNote note_;                             ///< as last read from the database
-  std::vector<log::VerifierKey> missing_keys_;  ///< those of `note_` that have been warned about
-  std::optional<std::uint64_t> followed_;       ///< the position at which the copy was last checked
-  std::string reported_log_;                    ///< whose loss this standby has reported
-  bool is_set_aside_ = false;                   ///< the content, since the records last agreed
+  SharedNote note_;
+  std::vector<std::string> key_warnings_;  ///< logged, and still true
+  std::optional<std::uint64_t> followed_;  ///< the position at which the copy was last checked
+  std::string reported_log_;               ///< whose loss this standby has reported
+  bool is_set_aside_ = false;              ///< the content, since the records last agreed
 };
 
 }  // namespace vcp::daemon

@@ -84,16 +84,22 @@ bool has_only_other_logs(const StoredMesh& stored, const Progress& seen) {
          std::ranges::none_of(stored.ended_logs, is_related, &coordinator::EndedLog::name);
 }
 
+/// A restored store needs keys that have never signed anything.
+Result<> check_restored_keys(const DataDirectory& directory, const StoredMesh& stored) {
+  const KeyFile& file = directory.key_file;
+  if (file.keys.empty() || stored.ended_logs.empty()) return {};
+  const std::string& name = file.keys.front().verifier().name;
+  if (file.mesh.empty() && !stored.has_ended(name)) return {};
+  return mismatch(
+      "the log of receipts {} has ended, as this store was restored from a backup: the next one "
+      "needs keys of another name. Move {} away, and a new key is made",
+      name, directory.keys().string());
+}
+
 Result<> check_log_name(const DataDirectory& directory, const StoredMesh& stored) {
+  if (stored.log_name.empty()) return check_restored_keys(directory, stored);
   const std::vector<log::SignerKey>& keys = directory.key_file.keys;
   const std::string file = directory.keys().string();
-  if (stored.log_name.empty()) {
-    if (keys.empty() || !stored.has_ended(keys.front().verifier().name)) return {};
-    return mismatch(
-        "the log of receipts {} has ended, as this store was restored from a backup: the next one "
-        "needs keys of another name. Move {} away, and a new key is made",
-        keys.front().verifier().name, file);
-  }
   if (!signers_of(stored.log_name, directory.key_file).empty()) return {};
   const std::string found =
       keys.empty() ? "is missing" : "has keys for " + keys.front().verifier().name;
@@ -140,6 +146,12 @@ Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss
         "mesh's own store back, or restore a backup into a new directory",
         directory.store().string(), directory.store_mesh, directory.mesh());
   }
+  if (directory.has_unfinished_store && directory.label.place) {
+    return mismatch(
+        "--move-out was interrupted. Run it again. If it says that the mesh was moved out of the "
+        "database, the copy is complete: rename {0}.new to {0}",
+        directory.store().string());
+  }
   if (!directory.belongs_to_a_mesh()) return {};
   if (!directory.label.place && !directory.has_content && !directory.has_progress) {
     return mismatch(
@@ -174,12 +186,18 @@ Result<> check_database(const DataDirectory& directory, const SharedNote& note, 
 
 Result<> check_keys(const DataDirectory& directory, const SharedNote& note) {
   if (note.keys.empty() || has_a_key_of(note, directory)) return {};
+  const log::VerifierKey& wanted = note.keys.front();
+  std::string advice;
+  if (!signers_of(wanted.name, directory.key_file).empty()) {
+    advice = ". If no coordinator has it any more, run " +
+             command_for(directory, "--store URL --new-log");
+  } else if (!directory.key_file.keys.empty()) {
+    advice = ", after checking that `store` names the right database";
+  }
   return mismatch(
       "the mesh's log of receipts is signed by {}, and that key is not here: copy log.key from the "
       "data directory of a coordinator that has it to {}{}",
-      note.keys.front().to_string(), directory.keys().string(),
-      directory.key_file.keys.empty() ? ""
-                                      : ", after checking that `store` names the right database");
+      wanted.to_string(), directory.keys().string(), advice);
 }
 
 Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
@@ -192,6 +210,15 @@ Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
         directory.path.string(), seen->checkpoint.origin);
   }
   return check_log_name(directory, stored);
+}
+
+std::unexpected<Error> stale_store(const DataDirectory& directory) {
+  return mismatch(
+      "{} is older than the copy of a database in {}, so the mesh is probably in that database. "
+      "Set "
+      "`store` to its URL; --move-out can then take the mesh out of it. If the store is the right "
+      "one after all, move the copy away",
+      directory.store().string(), directory.replica().string());
 }
 
 std::unexpected<Error> wrong_content(const DataDirectory& directory) {

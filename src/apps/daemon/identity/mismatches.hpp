@@ -29,6 +29,9 @@ namespace vcp::daemon {
 [[nodiscard]] Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
                                      const std::optional<Progress>& seen);
 
+/// The error for a store that lacks what the replica beside it has.
+[[nodiscard]] std::unexpected<Error> stale_store(const DataDirectory& directory);
+
 /// The error for a content directory that has nothing of what the records refer to.
 [[nodiscard]] std::unexpected<Error> wrong_content(const DataDirectory& directory);
 

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -78,11 +79,13 @@ std::jthread ProgressFile::publish(coordinator::ReceiptLog& receipts,
 
 /// Overwriting takes one sync instead of two, and works on a full disk.
 Result<> ProgressFile::write(const std::string& text) const {
-  Result<File> file = File::open(path_, O_WRONLY);
-  if (!file || text.size() > kSectorBytes || file->size() != text.size()) {
+  const std::size_t head = std::min(text.size(), kSectorBytes);
+  Result<File> file = File::open(path_, O_RDWR);
+  if (!file || file->size() != text.size() ||
+      file->read_at(head, text.size()) != text.substr(head)) {
     return replace_file(path_, text);
   }
-  const Result<> written = file->write_at(0, text);
+  const Result<> written = file->write_at(0, std::string_view(text).substr(0, head));
   return written ? file->sync() : written;
 }
 

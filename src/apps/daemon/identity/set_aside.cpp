@@ -63,6 +63,12 @@ Result<> set_content_aside(const DataDirectory& directory, const std::filesystem
   return linked;
 }
 
+std::filesystem::path place_for_replica(const DataDirectory& directory,
+                                        const std::filesystem::path& target) {
+  if (can_link(directory.replica() / "records" / "acknowledged", target)) return target / "store";
+  return directory.replica() / (std::string(kSetAside) + "-" + target.filename().string());
+}
+
 Result<ContentMatch> match_content(const DataDirectory& directory, const store::Backend& records) {
   ContentMatch match;
   const auto look_up = [&](const Digest& digest, const std::filesystem::path& /*file*/) {

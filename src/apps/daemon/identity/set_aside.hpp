@@ -18,6 +18,11 @@ namespace vcp::daemon {
 [[nodiscard]] Result<> set_content_aside(const DataDirectory& directory,
                                          const std::filesystem::path& target);
 
+/// Returns where the replica's records can be moved: into `target`, or a place of the same name on
+/// the replica's own file system.
+[[nodiscard]] std::filesystem::path place_for_replica(const DataDirectory& directory,
+                                                      const std::filesystem::path& target);
+
 struct ContentMatch {
   bool has_files = false;       ///< in the content directory
   bool has_references = false;  ///< in the records

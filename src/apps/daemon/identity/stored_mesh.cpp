@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "vcp/log/merkle.hpp"
@@ -55,15 +56,36 @@ bool StoredMesh::has_ended(std::string_view name) const {
   return std::ranges::find(ended_logs, name, &coordinator::EndedLog::name) != ended_logs.end();
 }
 
-Progress StoredMesh::progress(const std::string& name) const {
-  return {.checkpoint = {.origin = name, .tree = tree.head()}, .commit = commit};
+Progress StoredMesh::progress(const std::string& name,
+                              const std::optional<Progress>& before) const {
+  std::set<std::string> earlier;
+  for (const coordinator::EndedLog& ended : ended_logs) earlier.insert(ended.name());
+  if (!log_name.empty()) earlier.insert(log_name);
+  if (before) {
+    earlier.insert(before->checkpoint.origin);
+    earlier.insert(before->earlier_logs.begin(), before->earlier_logs.end());
+  }
+  earlier.erase(name);
+  return {.checkpoint = {.origin = name, .tree = tree.head()},
+          .commit = commit,
+          .earlier_logs = {earlier.begin(), earlier.end()}};
+}
+
+Result<MeshId> make_mesh_id(const store::Backend& records, const StoredMesh& stored,
+                            Random& random) {
+  if (stored.tree.size() == 0)
+    return mesh_id_from(sha256(fmt::format("{} {}", random.next(), random.next())));
+  const auto first = coordinator::StoredLog(records).entries(0, 1);
+  if (!first) return std::unexpected(first.error());
+  return mesh_id_from(first->front());
 }
 
 Result<std::optional<Loss>> find_loss(const store::Backend& records, const StoredMesh& stored,
                                       const std::string& log_name, const Progress& seen) {
   const log::Checkpoint& checkpoint = seen.checkpoint;
-  if (stored.has_ended(checkpoint.origin)) return std::nullopt;
   if (checkpoint.origin != log_name) {
+    if (std::ranges::find(seen.earlier_logs, log_name) == seen.earlier_logs.end())
+      return std::nullopt;
     return Loss{.description = fmt::format(
                     "the store has gone back in time: it does not know the log {}, in which this "
                     "coordinator has seen {} receipts. Everything since that log began is lost",

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "daemon/identity/formats.hpp"
+#include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/coordinator/stored_log.hpp"
 #include "vcp/log/tree.hpp"
@@ -30,9 +31,15 @@ struct StoredMesh {
 
   [[nodiscard]] bool has_ended(std::string_view name) const;
 
-  /// The progress of these records, if the log has this name.
-  [[nodiscard]] Progress progress(const std::string& name) const;
+  /// Returns what to remember of these records, whose log has this name, in place of `before`.
+  [[nodiscard]] Progress progress(const std::string& name,
+                                  const std::optional<Progress>& before) const;
 };
+
+/// Returns an id for records that have none. It follows from their first receipt if there is one,
+/// so that every copy of a mesh from before the upgrade gets the same.
+[[nodiscard]] Result<MeshId> make_mesh_id(const store::Backend& records, const StoredMesh& stored,
+                                          Random& random);
 
 /// The part of a coordinator's memory that the records no longer agree with.
 struct Loss {
@@ -43,7 +50,7 @@ struct Loss {
 };
 
 /// Compares the records, whose log is `log_name`, with the newest state that was seen of them.
-/// Returns nothing if they continue that state, or if its log has already been ended.
+/// Returns nothing if they continue that state, or if they have begun another log since.
 [[nodiscard]] Result<std::optional<Loss>> find_loss(const store::Backend& records,
                                                     const StoredMesh& stored,
                                                     const std::string& log_name,
