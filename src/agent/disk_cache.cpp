@@ -113,6 +113,10 @@ void DiskCache::insert(Entry entry) {
 
 void DiskCache::drop(Entries::iterator entry) {
   ::unlink(path_of(entry->id).c_str());
+  forget(entry);
+}
+
+void DiskCache::forget(Entries::iterator entry) {
   bytes_ -= entry->size;
   index_.erase(entry->id);
   entries_.erase(entry);
@@ -129,7 +133,11 @@ std::shared_ptr<const CachedFile> DiskCache::find(const Digest& id) {
   auto entry = found->second;
   if (!entry->mapped) {
     auto file = CachedFile::map(path_of(id));
-    if (!file || sha256((*file)->bytes()) != id) {
+    if (!file) {
+      forget(entry);  // it may be intact, so it stays until a download replaces it
+      return nullptr;
+    }
+    if (sha256((*file)->bytes()) != id) {
       drop(entry);
       return nullptr;
     }

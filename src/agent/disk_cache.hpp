@@ -80,6 +80,7 @@ class DiskCache {
 
   void take_over();
   void drop(Entries::iterator entry);
+  void forget(Entries::iterator entry);
   void make_room(std::uint64_t bytes);
   void insert(Entry entry);
   [[nodiscard]] std::filesystem::path path_of(const Digest& id) const;

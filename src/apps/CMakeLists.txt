@@ -6,7 +6,7 @@ if(VCP_WITH_SYSTEMD)
 endif()
 
 file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS daemon/*.cpp)
-add_executable(vcpd vcpd.cpp ${daemon_sources} log/plain_formatter.cpp)
+add_executable(vcpd vcpd.cpp ${daemon_sources} log/plain_formatter.cpp service/ownership.cpp)
 target_include_directories(vcpd PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(vcpd PRIVATE vcp::api vcp::agent vcp::client vcp::config CLI11::CLI11 spdlog::spdlog
                                    vcp_systemd)
@@ -15,7 +15,7 @@ if(TARGET PkgConfig::TCMALLOC)
 endif()
 
 add_executable(vcp-node vcp_node.cpp cli/fields.cpp cli/table.cpp cli/terminal.cpp log/plain_formatter.cpp
-                        node/activity.cpp
+                        service/ownership.cpp node/activity.cpp
                         node/data_dir.cpp node/recorder.cpp node/serve.cpp node/settings.cpp node/status.cpp)
 target_include_directories(vcp-node PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(vcp-node PRIVATE vcp::agent vcp::config CLI11::CLI11 spdlog::spdlog vcp_systemd)

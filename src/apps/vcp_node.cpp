@@ -18,6 +18,7 @@
 #include "node/serve.hpp"
 #include "node/settings.hpp"
 #include "node/status.hpp"
+#include "service/ownership.hpp"
 #include "service/systemd.hpp"
 #include "vcp/agent/agent.hpp"
 #include "vcp/agent/http_link.hpp"
@@ -58,8 +59,19 @@ void warn_of_missing_sensors(const node::Settings& settings) {
                known.empty() ? " none" : known);
 }
 
+Result<> enter_data_dir(const node::Settings& settings) {
+  const auto directory = settings.data_dir.empty()
+                             ? node::default_data_dir(settings.node_id)
+                             : Result<std::filesystem::path>(settings.data_dir);
+  if (!directory) return std::unexpected(directory.error());
+  return vcp::ownership::enter_data_dir(
+      *directory, {"content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
+                   "node.token", "registration.nonce", node::Recorder::kFile});
+}
+
 Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
              vcp::agent::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program) {
+  if (const Result<> entered = enter_data_dir(settings); !entered) return entered;
   keep_freed_memory();
   warn_of_missing_sensors(settings);
   auto coordinators = vcp::client::parse_urls(settings.coordinator);

@@ -17,6 +17,7 @@
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"
 #include "daemon/witnesses.hpp"
+#include "service/ownership.hpp"
 #include "service/systemd.hpp"
 #include "vcp/api/api.hpp"
 #include "vcp/api/metrics.hpp"
@@ -266,6 +267,10 @@ int main(int argc, char** argv) {
   }
   std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may end before this program does
   daemon_::set_up_log(settings);
+  const auto entered = vcp::ownership::enter_data_dir(
+      settings.data_dir, {"store", "replica", "content", "backup", "rechecked", "local-node",
+                          "log.key", "admin.token", "mesh", "checkpoint"});
+  if (!entered) return report(entered.error(), 1);
   if (settings.new_log_key || settings.new_log) {
     const auto changed = change_log_keys(settings);
     return changed ? 0 : report(changed.error(), 1);

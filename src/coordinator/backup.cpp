@@ -94,6 +94,12 @@ Result<> Backup::begin(std::string& part) {
   Entry next = entry(next_++);
   Result<File> file = File::open(next.path, O_RDONLY);
   if (!file && next.content) {
+    // Only the content store can tell a lost file from one that cannot be opened or fetched now.
+    const Result<std::uint64_t> found = files_.size(*next.content);
+    if (found) return std::unexpected(file.error());
+    if (found.error().code != Code::not_found && found.error().code != Code::corrupt) {
+      return std::unexpected(found.error());
+    }
     note_damage(*next.content);
     part += tar::header(next.name, 0, now_);
     return {};

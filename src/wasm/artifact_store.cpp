@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sodium.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,6 +36,9 @@ std::string reason(int error) { return std::generic_category().message(error); }
 bool is_ours_alone(const struct stat& status) {
   return status.st_uid == geteuid() && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
+
+/// Whether root works in another user's data directory, under that user's file system id.
+bool acts_for_another_user() { return geteuid() == 0 && setfsuid(static_cast<uid_t>(-1)) > 0; }
 
 /// A whole file of this user's alone. Not a link: its target could be anybody's.
 std::optional<std::string> read_private_file(const fs::path& path) {
@@ -133,6 +137,13 @@ std::vector<FileUse> list_files(const fs::path& directory) {
 }  // namespace
 
 Result<ArtifactStore> ArtifactStore::open(fs::path directory, std::uint64_t budget_bytes) {
+  if (acts_for_another_user()) {
+    // Root must not run machine code that the user can write. No file matches a random key, and
+    // nothing is saved without a budget.
+    Key unknown;
+    SystemRandom().fill(std::as_writable_bytes(std::span(unknown)));
+    return ArtifactStore(std::move(directory), 0, unknown);
+  }
   if (auto prepared = prepare_directory(directory); !prepared) {
     return std::unexpected(std::move(prepared.error()));
   }

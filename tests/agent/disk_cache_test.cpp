@@ -2,6 +2,7 @@
 #include "disk_cache.hpp"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include "agent/temporary_directory.hpp"
 
@@ -44,6 +45,21 @@ TEST_F(DiskCacheTest, KeepsContentByItsHash) {
   open(1000);
   EXPECT_FALSE(has("content"));
   ASSERT_TRUE(put("content"));
+  EXPECT_TRUE(has("content"));
+}
+
+TEST_F(DiskCacheTest, KeepsAFileThatItCannotOpenAtTheMoment) {
+  open(1000);
+  ASSERT_TRUE(put("content"));
+  open(1000);
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  const bool found = has("content");
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_FALSE(found);
+  open(1000);
   EXPECT_TRUE(has("content"));
 }
 

@@ -165,9 +165,11 @@ Async<Result<End>> Lifecycle::drain(const Serving& serving) {
 }
 
 Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
-  if (fs::exists(file)) {
-    const auto token = coordinator_.views().tokens.authenticate(
-        sha256(first_line(file).value_or("")), coordinator_.clock().now());
+  const Result<std::string> kept = first_line(file);
+  if (!kept) co_return std::unexpected(kept.error());
+  if (!kept->empty()) {
+    const auto token =
+        coordinator_.views().tokens.authenticate(sha256(*kept), coordinator_.clock().now());
     if (token && http::parse_role(token->role) == http::Role::admin) co_return Result<>{};
     spdlog::warn("{} does not hold an administrator's token: a new one is made", file.string());
   }
