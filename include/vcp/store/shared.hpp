@@ -112,6 +112,8 @@ class SharedStore {
   SharedStore(Options options, Random& random);
 
   [[nodiscard]] Result<> note_leader(const Leader& leader, const Leader& before);
+  [[nodiscard]] Result<> note_failure(const Error& error);
+  void set_obstacle(std::string obstacle);
 
   const Options options_;
   Random& random_;
@@ -121,6 +123,7 @@ class SharedStore {
   std::unique_ptr<Replica> replica_;
   mutable std::mutex mutex_;
   std::string leader_;
+  std::string obstacle_;  // what keeps this coordinator from leading, although the database works
 };
 
 /// Of all records of a mesh, whatever they are kept in.

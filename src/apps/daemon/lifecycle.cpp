@@ -28,8 +28,8 @@ constexpr std::chrono::milliseconds kBetweenLooksAtLead{50};
 /// After losing the lead, drain quickly so that clients retry at the new leader.
 constexpr std::chrono::milliseconds kDrainWithoutLead{500};
 
-/// With the 4.4 s that a standby waits for a silent leader, a takeover follows within 15 s.
-constexpr std::chrono::seconds kSharedStopTimeout{10};
+/// A shared store cuts its waits short when the server stops, so its last commits fit into this.
+constexpr std::chrono::seconds kSharedStopTimeoutAfterDrain{10};
 
 /// The local node's grace period and last reports, and closing the store, fit into this.
 constexpr std::chrono::seconds kStopTimeoutAfterDrain{35};
@@ -61,8 +61,7 @@ std::string failure_summary(const coordinator::Coordinator& coordinator) {
 }  // namespace
 
 std::chrono::milliseconds stop_timeout(bool is_shared, std::chrono::milliseconds drain_timeout) {
-  if (is_shared) return kSharedStopTimeout;
-  return drain_timeout + kStopTimeoutAfterDrain;
+  return drain_timeout + (is_shared ? kSharedStopTimeoutAfterDrain : kStopTimeoutAfterDrain);
 }
 
 Result<> make_data_dir(const fs::path& directory) {
@@ -148,9 +147,8 @@ Async<Result<End>> Lifecycle::drain(const Serving& serving) {
   }
   if (serving.local_agent) serving.local_agent->stop();
   coordinator_.close();
-  std::chrono::milliseconds timeout = serving.drain_timeout;
-  if (serving.lead)
-    timeout = std::min(timeout, serving.lead->holds() ? kLeaderGrace : kDrainWithoutLead);
+  const bool is_deposed = serving.lead != nullptr && !serving.lead->holds();
+  const auto timeout = is_deposed ? kDrainWithoutLead : serving.drain_timeout;
   co_await serving.server.drain(timeout);
   co_await local_agent_ended_.wait();
   const Result<> durable = co_await coordinator_.durable_now();

@@ -20,8 +20,8 @@
 
 namespace vcp::daemon {
 
-/// The longest time that a stopping leader gives running requests and the tasks of its local node.
-/// No other coordinator can serve meanwhile.
+/// The longest time that a stopping leader gives the tasks of its local node. No other coordinator
+/// can serve meanwhile.
 inline constexpr std::chrono::milliseconds kLeaderGrace{7'000};
 
 /// Returns how long after SIGTERM the process ends at the latest.

@@ -293,10 +293,11 @@ Result<http::ServerOptions> server_options(const Settings& settings) {
   if (!settings.tls_key.empty()) {
     options.tls = http::TlsFiles{settings.tls_certificate, settings.tls_key};
     for (const std::string& file : {settings.tls_certificate, settings.tls_key}) {
-      std::error_code ignored;
-      if (!std::filesystem::is_regular_file(file, ignored)) {
-        return fail(Code::invalid, "tls: there is no file " + file);
-      }
+      std::error_code error;
+      if (std::filesystem::is_regular_file(file, error)) continue;
+      return fail(Code::invalid, error == std::errc::permission_denied
+                                     ? "tls: " + file + ": " + error.message()
+                                     : "tls: there is no file " + file);
     }
   }
   const bool loopback = is_loopback(options.host);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -111,6 +112,7 @@ Result<> print_status(const Settings& settings, bool as_json, std::ostream& out)
   if (!directory) return std::unexpected(directory.error());
   const fs::path file = *directory / Recorder::kFile;
   std::ifstream stream(file, std::ios::binary);
+  if (!stream) return fail(Code::io, file.string() + ": " + std::generic_category().message(errno));
   const std::string json{std::istreambuf_iterator<char>(stream), {}};
   auto activity = Activity::parse(json);
   if (!activity) return fail(Code::corrupt, file.string() + ": " + activity.error().message);

@@ -102,7 +102,12 @@ Result<> SharedStore::depose(std::string_view line) {
   });
 }
 
-std::optional<Error> SharedStore::outage() const { return health_->outage(); }
+std::optional<Error> SharedStore::outage() const {
+  if (std::optional<Error> outage = health_->outage()) return outage;
+  const std::lock_guard lock(mutex_);
+  if (obstacle_.empty()) return std::nullopt;
+  return Error{.code = Code::unavailable, .message = "it cannot lead, and its log says why"};
+}
 
 std::string SharedStore::leader() const {
   const std::lock_guard lock(mutex_);
@@ -130,20 +135,41 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
       if (const Result<> noted = options_.caught_up(); !noted)
         leads = std::unexpected(noted.error());
     }
+    if (leads) set_obstacle({});
     if (leads && *leads) {
       tables.release();  // for the first renewal, which then need not connect
       return std::make_unique<Term>(*this, follower.term(), follower.begun());
     }
     if (!leads && !stop.stop_requested()) {
-      const Error& error = leads.error();
-      if (error.code != Code::unavailable && !is_database_error(error)) {
-        return std::unexpected(error);
-      }
-      health_->failed(Work::lead, error);
+      if (Result<> noted = note_failure(leads.error()); !noted)
+        return std::unexpected(noted.error());
     }
     pause(kBetweenLooks);
   }
   return nullptr;
+}
+
+/// Fails if waiting will not help.
+Result<> SharedStore::note_failure(const Error& error) {
+  if (is_database_error(error)) {
+    health_->failed(Work::lead, error);
+  } else if (error.code == Code::unavailable) {
+    set_obstacle(error.message);
+  } else {
+    return std::unexpected(error);
+  }
+  return {};
+}
+
+void SharedStore::set_obstacle(std::string obstacle) {
+  const std::lock_guard lock(mutex_);
+  if (obstacle == obstacle_) return;
+  obstacle_ = std::move(obstacle);
+  if (obstacle_.empty()) {
+    spdlog::info("this coordinator follows the database again");
+  } else {
+    spdlog::warn("this coordinator cannot lead: {}", obstacle_);
+  }
 }
 
 Result<> SharedStore::note_leader(const Leader& leader, const Leader& before) {

@@ -21,7 +21,7 @@ namespace {
 /// A running coordinator waits for the operator to put things right, instead of exiting.
 Result<> wait_if_failed(const Result<>& checked) {
   if (checked) return {};
-  return fail(Code::unavailable, "this coordinator cannot lead: " + checked.error().message);
+  return fail(Code::unavailable, checked.error().message);
 }
 
 /// Ends the log with a last checkpoint, as a backup does.
