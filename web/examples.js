@@ -246,12 +246,24 @@ const kCommands = {
   post_tasks_id_cancel: kParkedTask + call("tasks/$ID/cancel", kPost),
   post_tasks_cancel: kParkedTask + call("tasks/cancel?ids=$ID", kPost),
   post_tasks_id_retry: kEndedTask + call("tasks/$ID/retry", kPost),
+  delete_tasks_id: kEndedTask + call("tasks/$ID", kDelete),
+  // The examples that delete many things select only what they have made themselves.
+  post_tasks_delete:
+    kNewName +
+    prepare(kWait, ...json({ ...kTask, name: "$NAME" })) +
+    call("tasks/delete?name=$NAME", kPost),
 
   post_sets: call("sets", ...json(kSet)),
   get_sets_id: kNewSet + call("sets/$ID"),
   get_sets_id_tasks: kNewSet + call("sets/$ID/tasks"),
   post_sets_id_cancel: kNewSet + call("sets/$ID/cancel", kPost),
   post_sets_id_retry: kNewSet + call("sets/$ID/retry", kPost),
+  delete_sets_id: kNewSet + prepare("sets/$ID/cancel", kPost) + call("sets/$ID", kDelete),
+  post_sets_delete:
+    kNewName +
+    take("ID", "set_id", "sets", ...json({ ...kSet, name: "$NAME" })) +
+    prepare("sets/$ID/cancel", kPost) +
+    call("sets/delete?name=$NAME", kPost),
 
   // The id of a module or a blob is its hash, so the one to delete has content that nobody else has.
   post_modules: call("modules", ...kModule),
@@ -264,6 +276,7 @@ const kCommands = {
   post_blobs: call("blobs", kBlob),
   get_blobs_id: kNewBlob + call("blobs/$ID"),
   get_blobs_id_content: kNewBlob + call("blobs/$ID/content"),
+  post_blobs_delete: call("blobs/delete?which=orphaned&dry_run=true", kPost),
   delete_blobs_id:
     kNewName + take("ID", "blob_id", "blobs", '--data-binary "$NAME"') + call("blobs/$ID", kDelete),
 

@@ -23,6 +23,7 @@ vcp_module(
           circuit_files.cpp
           circuits.cpp
           content.cpp
+          deletion.cpp
           event_stream.cpp
           events.cpp
           explain.cpp

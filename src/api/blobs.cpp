@@ -2,7 +2,10 @@
 #include "catalogs.hpp"
 #include "content.hpp"
 #include "handlers.hpp"
+#include "member_schemas.hpp"
+#include "openapi_schemas.hpp"
 #include "routes.hpp"
+#include "vcp/coordinator/deletion.hpp"
 #include "vcp/protocol/member_writer.hpp"
 
 namespace vcp::api {
@@ -16,6 +19,28 @@ using http::Role;
 namespace {
 
 std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }
+
+/// A blob in a list. Unlike the blob itself, this changes with its use.
+struct ListedBlob {
+  Blob blob;
+  coordinator::Holding holding;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ListedBlob& r) {
+  visit(r.blob.digest, {.name = "blob_id"});
+  visit(r.blob.owner, {.name = "owner", .schema = "Owner"});
+  visit(r.blob.size, {.name = "size", .help = "In bytes."});
+  visit(r.blob.created_at, {.name = "created_at", .help = "When it was first uploaded."});
+  visit(r.holding.used_at, {.name = "used_at", .help = "When it was last uploaded or used."});
+  visit(coordinator::is_in_use(r.holding),
+        {.name = "in_use",
+         .help = "Whether a task, ended or not, or anything else of the owner has this content. "
+                 "If so, deleting the blob frees no space yet."});
+  visit(coordinator::is_orphaned(r.holding),
+        {.name = "orphaned",
+         .help = "Whether tasks used it after its last upload, and all of them are deleted."});
+}
 
 struct Readable {
   Digest digest;
@@ -60,8 +85,10 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
     Answer answer{.status = known ? 200U : 201U,
                   .body = render(known ? *known : blob),
                   .subject = blob.digest.to_string()};
-    if (!known) {
-      const Result<> may = writer.views.may_store(blob.owner, blob.size, 1);
+    if (known) {
+      writer.renew_blob(blob);
+    } else {
+      const Result<> may = writer.views.may_store(blob.owner, {blob.digest, blob.size}, 1);
       if (!may) return std::unexpected(may.error());
       writer.put_blob(std::move(blob));
     }
@@ -76,6 +103,19 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
 }
 
 }  // namespace
+
+std::vector<Schema> blob_schemas() {
+  return {{"ListedBlob", answer_schema("", ListedBlob{})},
+          {"BlobList", list_schema("ListedBlob", "By owner and hash.")}};
+}
+
+Async<Handled> list_blobs(State& api, http::Request& request) {
+  std::function<Result<std::string>(const Blob&)> shown = [&api](const Blob& blob) {
+    const ListedBlob listed{blob, api.views().usage.holding(blob.owner, blob.digest)};
+    return protocol::to_json(listed, Empty::written);
+  };
+  return list_catalog(api, request, api.views().blobs, std::move(shown));
+}
 
 Async<void> post_blob(State& api, http::Exchange& exchange) {
   const auto created = co_await create_blob(api, exchange);

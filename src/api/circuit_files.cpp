@@ -105,7 +105,7 @@ Result<bool> record(Coordinator::Writer& writer, const Circuit& checked, const F
   if (before && writer.core.uses_content(known->owner, before->digest)) {
     return fail(Code::conflict, "unfinished tasks need the current " + std::string(kind.name));
   }
-  const Result<> may = writer.views.may_store(known->owner, (checked.*kind.file)->size);
+  const Result<> may = writer.views.may_store(known->owner, *(checked.*kind.file));
   if (!may) return std::unexpected(may.error());
   Circuit changed = *known;
   changed.*kind.file = checked.*kind.file;

@@ -51,7 +51,7 @@ Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
   if (!body) return std::unexpected(body.error());
   const auto circuit = api.coordinator().proofs().read(*body);
   if (!circuit) return std::unexpected(circuit.error());
-  const Result<> may = may_take(api, request.principal.owner, circuit->canonical().size());
+  const Result<> may = may_take(api, request.principal.owner, circuit->canonical());
   if (!may) return std::unexpected(may.error());
   auto pin = api.coordinator().contents().put(circuit->canonical());
   if (!pin) return std::unexpected(pin.error());
@@ -96,7 +96,7 @@ Async<Handled> post_circuit(State& api, http::Request& request) {
                   .body = render_circuit(known ? *known : circuit),
                   .subject = circuit.digest.to_string()};
     if (!known) {
-      const Result<> may = writer.views.may_store(circuit.owner, circuit.size, 1);
+      const Result<> may = writer.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1);
       if (!may) return std::unexpected(may.error());
       writer.put_circuit(std::move(circuit));
     }

@@ -170,9 +170,11 @@ Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, Con
   static_cast<void>(sent);
 }
 
-Result<> may_take(State& api, const std::string& owner, std::uint64_t bytes) {
-  const Result<> room = api.coordinator().has_room(bytes);
-  return room ? api.views().may_store(owner, bytes) : room;
+Result<> may_take(State& api, const std::string& owner, std::string_view bytes) {
+  if (const Result<> room = api.coordinator().has_room(bytes.size()); !room) return room;
+  const Result<> may = api.views().may_store(owner, bytes.size());
+  if (may || bytes.empty()) return may;  // Only then is it worth hashing them.
+  return api.views().may_store(owner, coordinator::StoredFile{sha256(bytes), bytes.size()});
 }
 
 Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, std::string owner,
@@ -194,7 +196,7 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
     // What was written is gone from the disk already.
     const Result<> room = api.coordinator().has_room(part->size());
     if (!room) co_return std::unexpected(room.error());
-    const Result<> may = api.views().may_store(owner, writer->size() + part->size());
+    const Result<> may = api.views().may_receive(owner, writer->size() + part->size());
     if (!may) co_return std::unexpected(may.error());
     const Result<> appended = writer->append(*part);
     if (!appended) co_return std::unexpected(appended.error());
@@ -205,6 +207,8 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
   };
   auto pin = co_await pool.run(std::move(finish));
   if (!pin) co_return std::unexpected(pin.error());
+  const Result<> fits = api.views().may_store(owner, coordinator::StoredFile{pin->digest(), size});
+  if (!fits) co_return std::unexpected(fits.error());
   co_return ReceivedContent{.pin = std::move(*pin), .size = size};
 }
 

@@ -56,8 +56,8 @@ using CheckPart = std::function<Result<>(std::string_view)>;
 [[nodiscard]] Async<Result<ReceivedContent>> receive_content(State& api, http::Exchange& exchange,
                                                              std::string owner, CheckPart check);
 
-/// Whether there is room on the disk for so many bytes, and the owner may have them.
-[[nodiscard]] Result<> may_take(State& api, const std::string& owner, std::uint64_t bytes);
+/// Whether there is room on the disk for these bytes, and the owner may have them.
+[[nodiscard]] Result<> may_take(State& api, const std::string& owner, std::string_view bytes);
 
 /// Sends a problem.
 [[nodiscard]] Async<void> send_problem(http::Exchange& exchange, Error error);

@@ -10,6 +10,8 @@
 /// route each serves.
 namespace vcp::api {
 
+class Query;
+
 using Handled = Result<http::Response>;
 
 // System
@@ -52,6 +54,7 @@ Async<Handled> get_module(State& api, http::Request& request);
 Async<void> get_module_content(State& api, http::Exchange& exchange);
 Async<Handled> delete_module(State& api, http::Request& request);
 Async<void> post_blob(State& api, http::Exchange& exchange);
+Async<Handled> list_blobs(State& api, http::Request& request);
 Async<Handled> get_blob(State& api, http::Request& request);
 Async<void> get_blob_content(State& api, http::Exchange& exchange);
 Async<Handled> delete_blob(State& api, http::Request& request);
@@ -97,6 +100,22 @@ Async<Handled> get_set(State& api, http::Request& request);
 Async<Handled> list_set_tasks(State& api, http::Request& request);
 Async<Handled> cancel_set(State& api, http::Request& request);
 Async<Handled> retry_set(State& api, http::Request& request);
+
+// Deleting ended work and unused blobs
+Async<Handled> delete_task(State& api, http::Request& request);
+Async<Handled> delete_tasks(State& api, http::Request& request);
+Async<Handled> delete_set(State& api, http::Request& request);
+Async<Handled> delete_sets(State& api, http::Request& request);
+Async<Handled> delete_blobs(State& api, http::Request& request);
+
+/// Reads the filters of a list of tasks. The owner is left open.
+[[nodiscard]] Result<coordinator::TaskFilter> task_filter_of(const Query& query);
+
+/// The set that the path names, if the caller may see it.
+[[nodiscard]] Result<mesh::SetPtr> find_set(State& api, const http::Request& request);
+
+/// Keeps other requests from retrying or deleting the set. Fails with `conflict` if one does.
+[[nodiscard]] Result<KeysUnderWay::Hold> hold_set(State& api, const mesh::SetId& id);
 
 /// The task that the path names, if the caller may see it.
 [[nodiscard]] Result<mesh::TaskPtr> find_task(State& api, const http::Request& request);

@@ -175,7 +175,7 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
     if (const Result<> valid = api.services.compiler.validate(binary); !valid) {
       return std::unexpected(valid.error());
     }
-    if (const Result<> may = may_take(api, owner, binary.size()); !may) {
+    if (const Result<> may = may_take(api, owner, binary); !may) {
       return std::unexpected(may.error());
     }
     auto pin = api.coordinator().contents().put(binary);
@@ -212,8 +212,9 @@ Async<Handled> post_module(State& api, http::Request& request) {
     if (known) {
       module.created_at = known->created_at;
       module.name = known->name;
-    } else if (const Result<> may = writer.views.may_store(module.owner, module.size, 1); !may) {
-      return std::unexpected(may.error());
+    } else {
+      const Result<> may = writer.views.may_store(module.owner, {module.digest, module.size}, 1);
+      if (!may) return std::unexpected(may.error());
     }
     if (const Result<> named = name_module(writer, module, *naming); !named) {
       return std::unexpected(named.error());

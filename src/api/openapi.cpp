@@ -121,6 +121,7 @@ constexpr std::array kQueryParameters{
               "Whether to use the files that the task was given, instead of those that it left. "
               "Those of a segment include the state that it started from; 409 if that is gone.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
+    Parameter{"name", "Sets", "Only sets with this name.", R"({"type":"string","minLength":1})"},
     Parameter{"name", "", "Only tasks with this name.", R"({"type":"string","minLength":1})"},
     Parameter{"tag", "", "Only tasks with this tag, as KEY=VALUE. Repeat it to require several.",
               R"({"type":"array","items":{"type":"string","pattern":"^[^=]+="}})"},
@@ -145,6 +146,21 @@ constexpr std::array kQueryParameters{
               "Up to 200 task ids, separated by commas. Unknown ones are left out. Only `cursor` "
               "can be combined with this.",
               R"({"type":"string"})"},
+    Parameter{"all", "", "Must be true to delete without a filter.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
+    Parameter{"owner", "", "For administrators: whose to delete. By default, the caller's own.",
+              R"({"$ref":"#/components/schemas/Owner"})"},
+    Parameter{"ended_before", "", "Only those that ended before this time.",
+              R"({"type":"string","format":"date-time"})"},
+    Parameter{"which", "",
+              "Required. `orphaned`: the blobs whose tasks have all been deleted. `unused`: also "
+              "those that no task has used since their upload, which a submission may be about to "
+              "use.",
+              R"({"type":"string","enum":["orphaned","unused"]})"},
+    Parameter{"used_before", "", "Only blobs that were last uploaded or used before this time.",
+              R"({"type":"string","format":"date-time"})"},
+    Parameter{"dry_run", "", "Whether to count the blobs without deleting them.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"created_after", "", "Only tasks created after this time.",
               R"({"type":"string","format":"date-time"})"},
     Parameter{"created_before", "", "Only tasks created before this time.",

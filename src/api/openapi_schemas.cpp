@@ -92,9 +92,10 @@ std::vector<Schema> common_schemas() {
 std::span<const Schema> schemas() {
   static const std::vector<Schema> all = [] {
     std::vector<Schema> joined{explanation_schema()};
-    for (auto& part : {task_schemas(), task_answer_schemas(), set_schemas(), node_schemas(),
-                       token_schemas(), usage_schemas(), system_schemas(), common_schemas(),
-                       circuit_schemas(), proof_schemas(), fl_schemas()}) {
+    for (auto& part :
+         {task_schemas(), task_answer_schemas(), set_schemas(), node_schemas(), token_schemas(),
+          usage_schemas(), blob_schemas(), deletion_schemas(), system_schemas(), common_schemas(),
+          circuit_schemas(), proof_schemas(), fl_schemas()}) {
       joined.insert(joined.end(), part.begin(), part.end());
     }
     return joined;

@@ -30,6 +30,8 @@ struct Schema {
 [[nodiscard]] std::vector<Schema> node_schemas();
 [[nodiscard]] std::vector<Schema> token_schemas();
 [[nodiscard]] std::vector<Schema> usage_schemas();
+[[nodiscard]] std::vector<Schema> blob_schemas();
+[[nodiscard]] std::vector<Schema> deletion_schemas();
 [[nodiscard]] std::vector<Schema> system_schemas();
 [[nodiscard]] std::vector<Schema> circuit_schemas();
 [[nodiscard]] std::vector<Schema> proof_schemas();

@@ -180,7 +180,7 @@ std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& w
 Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submission submission) {
   Prepared prepared;
   mesh::TaskSpec& spec = submission.spec;
-  if (const Result<> may = may_take(api, who.owner, spec.input.bytes.size()); !may) {
+  if (const Result<> may = may_take(api, who.owner, spec.input.bytes); !may) {
     co_return std::unexpected(may.error());
   }
   if (const Result<> found = take_name(api, who, submission); !found) {
@@ -259,8 +259,12 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
 
 Result<mesh::TaskPtr> submit(Coordinator::Writer& writer, Prepared&& prepared) {
   mesh::TaskSpec& spec = prepared.spec;
-  std::uint64_t bytes = prepared.module ? prepared.module->size : 0;
-  for (const mesh::Payload* payload : spec.payloads()) bytes += payload->size;
+  std::vector<coordinator::StoredFile> contents;
+  if (prepared.module) contents.push_back({prepared.module->digest, prepared.module->size});
+  for (const mesh::Payload* payload : spec.payloads()) {
+    contents.push_back({*payload->content, payload->size});
+  }
+  const std::uint64_t bytes = writer.views.added_bytes(spec.owner, contents);
   const bool begins_run = spec.segments && !spec.set;
   const std::uint64_t objects =
       std::uint64_t{prepared.module.has_value()} + std::uint64_t{begins_run};

@@ -61,6 +61,26 @@ std::vector<Route> set_routes(const Binder& to) {
        .detail = "The new tasks take the places of the old ones. 409 while the set is being "
                  "cancelled.",
        .response_schema = "Set"},
+      {.method = Method::del,
+       .pattern = "/api/v1/sets/{id}",
+       .roles = kSubmitters,
+       .handler = to(delete_set),
+       .tag = "Sets",
+       .summary = "Delete an ended set with all of its tasks",
+       .detail = "409 if it has not ended, or has files that an unfinished task waits for. Blobs "
+                 "that its tasks were given stay until they are deleted too.",
+       .success_status = 204},
+      {.method = Method::post,
+       .pattern = "/api/v1/sets/delete",
+       .roles = kSubmitters,
+       .body_limit = kSmallBody,
+       .handler = to(delete_sets),
+       .tag = "Sets",
+       .summary = "Delete many ended sets",
+       .detail = "Deletes one owner's sets that match all filters; without a filter it needs "
+                 "`all=true`. Sets that cannot be deleted are kept and counted.",
+       .query = {"all", "name", "ended_before", "owner"},
+       .response_schema = "DeletedSets"},
   };
 }
 

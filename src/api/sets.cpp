@@ -70,14 +70,6 @@ std::string render_set(const mesh::Set& set, Time now) {
   return protocol::to_json(SetAnswer{.set = set, .now = now}, Empty::written);
 }
 
-/// The set that the path names, if the caller may see it.
-Result<SetPtr> find_set(State& api, const Request& request) {
-  const auto id = SetId::parse(request.param("id"));
-  SetPtr set = id ? api.views().sets.find(*id) : nullptr;
-  if (!set || !sees(request.principal, set->spec.owner)) return not_found("set");
-  return set;
-}
-
 Async<Handled> show(State& api, SetPtr set) {
   const Result<> durable = co_await api.coordinator().durable(set->commit);
   if (!durable) co_return std::unexpected(durable.error());
@@ -159,6 +151,17 @@ std::vector<Schema> set_schemas() {
   return {{"SetRequest", request_schema("", mesh::SetSpec{})},
           {"Set", answer_schema("", SetAnswer{.set = {}, .now = {}})},
           {"SetList", list_schema("Set", "Newest first.")}};
+}
+
+Result<SetPtr> find_set(State& api, const Request& request) {
+  const auto id = SetId::parse(request.param("id"));
+  SetPtr set = id ? api.views().sets.find(*id) : nullptr;
+  if (!set || !sees(request.principal, set->spec.owner)) return not_found("set");
+  return set;
+}
+
+Result<KeysUnderWay::Hold> hold_set(State& api, const SetId& id) {
+  return api.keys.hold("set " + id.to_string(), "the set is already being retried or deleted");
 }
 
 Async<Handled> post_set(State& api, Request& request) {
@@ -279,7 +282,7 @@ Async<Handled> retry_set(State& api, Request& request) {
   const auto set = find_set(api, request);
   if (!set) co_return std::unexpected(set.error());
   const SetId id = (*set)->id;
-  const auto hold = api.keys.hold("set " + id.to_string(), "the set is already being retried");
+  const auto hold = hold_set(api, id);
   if (!hold) co_return std::unexpected(hold.error());
   Coordinator::Command<SetPtr> reopen = [id](Coordinator::Writer& writer) {
     return writer.core.reopen_set(writer.now, id);

@@ -166,29 +166,6 @@ Result<std::vector<coordinator::Tag>> tags_of(const Query& query) {
   return tags;
 }
 
-Result<TaskFilter> filter_of(const Query& query) {
-  TaskFilter filter;
-  const auto status = query.choice("status", mesh::parse_task_status);
-  if (!status) return std::unexpected(status.error());
-  const auto type = query.choice("task_type", mesh::parse_task_type);
-  if (!type) return std::unexpected(type.error());
-  const auto module = query.choice("module_id", Digest::parse);
-  if (!module) return std::unexpected(module.error());
-  const auto after = query.time("created_after");
-  if (!after) return std::unexpected(after.error());
-  const auto before = query.time("created_before");
-  if (!before) return std::unexpected(before.error());
-  auto tags = tags_of(query);
-  if (!tags) return std::unexpected(tags.error());
-  return TaskFilter{.owner = {},
-                    .status = *status,
-                    .type = *type,
-                    .module = *module,
-                    .created_after = *after,
-                    .created_before = *before,
-                    .tags = std::move(*tags)};
-}
-
 /// Bytes of a task, once it is durable; `digest` is for those that are in the record.
 Async<void> send_payload(State& api, http::Exchange& exchange, const Task& task,
                          const mesh::Payload& payload, Digest digest) {
@@ -249,6 +226,29 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
   if (!bytes) co_return std::unexpected(bytes.error());
   again.spec.input = {.bytes = std::move(*bytes), .content = {}, .size = input.size};
   co_return again;
+}
+
+Result<TaskFilter> task_filter_of(const Query& query) {
+  TaskFilter filter;
+  const auto status = query.choice("status", mesh::parse_task_status);
+  if (!status) return std::unexpected(status.error());
+  const auto type = query.choice("task_type", mesh::parse_task_type);
+  if (!type) return std::unexpected(type.error());
+  const auto module = query.choice("module_id", Digest::parse);
+  if (!module) return std::unexpected(module.error());
+  const auto after = query.time("created_after");
+  if (!after) return std::unexpected(after.error());
+  const auto before = query.time("created_before");
+  if (!before) return std::unexpected(before.error());
+  auto tags = tags_of(query);
+  if (!tags) return std::unexpected(tags.error());
+  return TaskFilter{.owner = {},
+                    .status = *status,
+                    .type = *type,
+                    .module = *module,
+                    .created_after = *after,
+                    .created_before = *before,
+                    .tags = std::move(*tags)};
 }
 
 Result<TaskPtr> find_task(State& api, const Request& request) {
@@ -336,7 +336,7 @@ Async<Handled> list_tasks(State& api, Request& request) {
                                   "tag");
   if (!query) co_return std::unexpected(query.error());
   if (query->find("ids")) co_return co_await list_by_ids(api, request);
-  auto filter = filter_of(*query);
+  auto filter = task_filter_of(*query);
   if (!filter) co_return std::unexpected(filter.error());
   co_return co_await list(api, request, *query, std::move(*filter));
 }

@@ -31,8 +31,10 @@ struct UsageAnswer {
 template <class Visitor>
 void describe(Visitor& visit, const UsageAnswer& r) {
   visit(r.owner, {.name = "owner", .schema = "Owner"});
-  visit(r.stored,
-        {.name = "stored_bytes", .help = "Uploads, models, and the inputs and outputs of tasks."});
+  visit(
+      r.stored,
+      {.name = "stored_bytes",
+       .help = "Uploads, models, and the inputs and outputs of tasks. Equal content counts once."});
   visit(r.most, {.name = "max_stored_bytes", .help = "null if there is no limit."});
 }
 

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <utility>
 
+#include "cli/blobs.hpp"
 #include "cli/command.hpp"
 #include "cli/completion.hpp"
 #include "cli/fields.hpp"
@@ -148,6 +149,7 @@ int main(int argc, char** argv) {
   vcp::cli::add_tasks(app, commands);
   vcp::cli::add_nodes(app, commands);
   vcp::cli::add_modules(app, commands);
+  vcp::cli::add_blobs(app, commands);
   vcp::cli::add_circuits(app, commands);
   vcp::cli::add_proofs(app, commands, compiler);
   vcp::cli::add_receipts(app, commands, compiler);

@@ -5,6 +5,7 @@
 #include <ranges>
 #include <unordered_set>
 
+#include "recount.hpp"
 #include "reuse.hpp"
 #include "stored.hpp"
 #include "vcp/base/logging.hpp"
@@ -73,7 +74,8 @@ Result<> Loop::load() {
   if (const Result<> loaded = parts_.receipts.load(); !loaded) return loaded;
   if (stored->last_ended) core_.restore_last_id(*stored->last_ended);
   for (const Token& token : stored->tokens) ids_.go_on_after(token.id);
-  if (const Result<> loaded = parts_.views.usage.load(backend_); !loaded) return loaded;
+  if (const Result<> done = recount_usage(backend_, parts_.clock.now()); !done) return done;
+  if (const Result<> loaded = parts_.views.usage.load(); !loaded) return loaded;
   ended_ = stored->ended;
   parts_.views.nodes.assign({stored->nodes.begin(), stored->nodes.end()});
   parts_.views.tasks.assign({stored->active.begin(), stored->active.end()});
@@ -114,6 +116,7 @@ void Loop::start() {
   for (const TaskPtr& task : changes.to_verify) verify(task);
   for (const TaskPtr& task : changes.to_begin) begin(task);
   publish({core_.counts(), ended_});
+  finish_set_deletions();
   wake();
 }
 
@@ -235,12 +238,16 @@ void Loop::turn(std::vector<Step> steps) {
   }
   gate_.wait(last_commit_, std::move(turn.when_durable));
   publish({core_.counts(), ended_});
-  parts_.contents.forget(gate_.durable());
+  const std::uint64_t on_disk = gate_.durable();
+  parts_.contents.forget(on_disk);
+  parts_.views.usage.forget(on_disk);
   answers_.forget_durable();
   if (steady() >= next_sweep_) {
     next_sweep_ = steady() + kSweepInterval;
     sweep_answers("");
     forget_nodes();
+    finish_set_deletions();
+    sweep_blobs(now);
     sweep_again_ = true;
     swept_to_.clear();
   }
@@ -313,7 +320,7 @@ void Loop::roll_back() {
   parts_.views.modules.assign(std::move(stored->modules));
   parts_.views.blobs.assign(std::move(stored->blobs));
   parts_.views.circuits.assign(std::move(stored->circuits));
-  if (const Result<> loaded = parts_.views.usage.load(backend_); !loaded) {
+  if (const Result<> loaded = parts_.views.usage.load(); !loaded) {
     spdlog::error("what owners store is not known any more: {}", loaded.error().message);
   }
   publish(statistics);
@@ -378,7 +385,8 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
       put_task(batch, Table::active, *task);
     }
   }
-  if (any_ended) record_counts(turn);
+  ended_.forgotten += turn.writer.forgotten;
+  if (any_ended || turn.writer.forgotten > 0) record_counts(turn);
   parts_.receipts.append(batch);
   if (changes.last_epoch) {
     put_epoch(batch, *changes.last_epoch);

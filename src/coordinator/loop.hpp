@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <unordered_map>
@@ -96,21 +96,16 @@ class Loop {
   void begin(TaskPtr task, unsigned failures = 0);
 
   // Retention (retention.cpp).
-  struct Ended {
-    TaskId id;
-    std::string owner;
-    std::vector<std::string> tag_keys;
-    std::array<std::string, 2> equality;  ///< its keys in Table::equal; empty if it cannot be there
-    std::string place;                    ///< the key of its place in a set; empty if it has none
-    std::vector<Digest> contents;
-    std::optional<Digest> proof;
-  };
   struct Sweep;
   void sweep_ended(Time now);
+  void walk(std::unique_ptr<Sweep> sweep);
   [[nodiscard]] std::uint64_t surplus() const;
   void forget_sets(const Sweep& sweep);
-  void forget_equal(store::Batch& batch, const Ended& task) const;
   void forget(Turn& turn, const Sweep& sweep);
+  void finish_set_deletions();
+  void sweep_blobs(Time now);
+  template <class Deletion>
+  void run_deletion(Deletion deletion);
 
   void publish(const Statistics& statistics);
   void arm_timer();

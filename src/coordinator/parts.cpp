@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/coordinator/parts.hpp"
 
+#include <unordered_set>
+
 namespace vcp::coordinator {
 
 void Pools::stop() {
@@ -21,26 +23,59 @@ Result<std::string> Views::description_of(const Module& module) const {
   return std::move(whole->description);
 }
 
+namespace {
+
+Result<> check_objects(const Views& views, const std::string& owner, std::uint64_t objects) {
+  if (objects == 0) return {};
+  const std::uint64_t most = views.policy(owner).max_objects;
+  const std::uint64_t there = views.modules.count(owner) + views.blobs.count(owner) +
+                              views.circuits.count(owner) + views.sets.count(owner) +
+                              views.tokens.count_clients(owner);
+  if (there < most && most - there >= objects) return {};
+  return fail(Code::no_space,
+              "owner " + owner + " has " + std::to_string(there) +
+                  " modules, blobs, circuits, sets and tokens of FL clients, and may have " +
+                  std::to_string(most) +
+                  ". Delete some with `vcp sets rm`, `vcp blobs rm` or `vcp modules rm`");
+}
+
+}  // namespace
+
 Result<> Views::may_store(const std::string& owner, std::uint64_t bytes,
                           std::uint64_t objects) const {
-  if (objects > 0) {
-    const std::uint64_t most = policy(owner).max_objects;
-    const std::uint64_t there = modules.count(owner) + blobs.count(owner) + circuits.count(owner) +
-                                sets.count(owner) + tokens.count_clients(owner);
-    if (there >= most || most - there < objects) {
-      return fail(Code::no_space,
-                  "owner " + owner + " has " + std::to_string(there) +
-                      " modules, blobs, circuits, sets and tokens of FL clients, and "
-                      "may have " +
-                      std::to_string(most));
-    }
-  }
+  if (const Result<> may = check_objects(*this, owner, objects); !may) return may;
   const std::uint64_t most = policy(owner).max_stored_bytes;
   if (most == UINT64_MAX) return {};
   const std::uint64_t stored = usage.of(owner);
   if (stored <= most && most - stored >= bytes) return {};
-  return fail(Code::no_space, "owner " + owner + " has stored " + std::to_string(stored) +
-                                  " bytes; the limit is " + std::to_string(most));
+  return fail(Code::no_space,
+              "owner " + owner + " has stored " + std::to_string(stored) + " bytes; the limit is " +
+                  std::to_string(most) +
+                  ". To free space, delete ended work with `vcp tasks rm` or `vcp sets rm`, and "
+                  "then the files that it was given with `vcp blobs rm --orphaned`");
+}
+
+Result<> Views::may_store(const std::string& owner, const StoredFile& content,
+                          std::uint64_t objects) const {
+  if (added_bytes(owner, {&content, 1}) == 0) return check_objects(*this, owner, objects);
+  return may_store(owner, content.size, objects);
+}
+
+Result<> Views::may_receive(const std::string& owner, std::uint64_t bytes) const {
+  // Content that is no larger than the owner's total may be content that the owner has.
+  if (bytes > 0 && bytes <= usage.of(owner)) return {};
+  return may_store(owner, bytes);
+}
+
+std::uint64_t Views::added_bytes(const std::string& owner,
+                                 std::span<const StoredFile> contents) const {
+  if (contents.empty() || policy(owner).max_stored_bytes == UINT64_MAX) return 0;
+  std::uint64_t bytes = 0;
+  std::unordered_set<Digest> seen;
+  for (const auto& [digest, size] : contents) {
+    if (seen.insert(digest).second && usage.holding(owner, digest).references == 0) bytes += size;
+  }
+  return bytes;
 }
 
 }  // namespace vcp::coordinator

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which ended tasks are kept. Those that go are looked for on the pool, a batch at a time in the
-// order of their making, and come back as a command. The tasks of a set are kept as long as the
-// set: when it is old enough it goes first, and then they do.
+// Which ended tasks and unused blobs are kept. Tasks that go are looked for on the pool, a batch at
+// a time in the order of their making, and come back as a command. The tasks of a set are kept as
+// long as the set: when it is old enough it goes first, and then they do.
 #include <algorithm>
 
 #include "loop.hpp"
-#include "reuse.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/coordinator/deletion.hpp"
 
 namespace vcp::coordinator {
 
@@ -24,17 +24,6 @@ Time made_at(std::string_view id) {
   return Time(Duration(static_cast<std::int64_t>(read_u64(id) >> 16)));
 }
 
-/// Every content that the record refers to, as often as it does.
-std::vector<Digest> contents_of(const Task& task) {
-  std::vector<Digest> contents;
-  const auto add = [&contents](const mesh::Payload* payload) {
-    contents.push_back(*payload->content);
-  };
-  std::ranges::for_each(task.spec->payloads(), add);
-  std::ranges::for_each(payloads_of(task), add);
-  return contents;
-}
-
 }  // namespace
 
 /// One walk over a part of the table of ended tasks.
@@ -45,7 +34,7 @@ struct Loop::Sweep {
   const SetRegistry& sets;
   Time set_gone;      ///< tasks made until then may be of a set that is not kept any more
   bool more = false;  ///< there may be others beyond
-  std::vector<Ended> found = {};
+  std::vector<EndedTask> found = {};
   std::set<mesh::SetId> over = {};  ///< sets that are to go
   std::uint64_t of_those = 0;       ///< tasks
 
@@ -62,14 +51,7 @@ struct Loop::Sweep {
       const bool goes = set->has_ended() && (too_many || set->updated_at <= ended_before);
       if (goes && over.insert(set->id).second) of_those += set->submitted;
     } else if (too_many || task->spec->set || task->updated_at <= ended_before) {
-      const mesh::Evidence* proof = task->evidence();
-      found.push_back({.id = task->id,
-                       .owner = task->spec->owner,
-                       .tag_keys = tag_keys(*task),
-                       .equality = {equality_key(*task->spec), own_run_key(*task)},
-                       .place = task->spec->set ? place_key(*task->spec->set) : std::string(),
-                       .contents = contents_of(*task),
-                       .proof = proof ? std::optional(proof->id) : std::nullopt});
+      found.emplace_back(*task);
     }
     return true;
   }
@@ -113,6 +95,13 @@ void Loop::sweep_ended(Time now) {
             .sets = parts_.views.sets,
             .set_gone = set_gone_});
   sweep_again_ = false;
+  // Until the last deletions are durable, the walk would find their tasks again.
+  gate_.wait_for_begun([this, sweep = std::move(sweep)](const Result<>& durable) mutable {
+    if (durable) walk(std::move(sweep));
+  });
+}
+
+void Loop::walk(std::unique_ptr<Sweep> sweep) {
   parts_.pools.quick.post([this, sweep = std::move(sweep)]() mutable {
     if (const Result<> walked = sweep->walk(backend_); !walked) {
       spdlog::warn("cannot look for expired tasks: {}", walked.error().message);
@@ -136,15 +125,6 @@ void Loop::forget_sets(const Sweep& sweep) {
   }
 }
 
-/// Its answer is not given to others any more, unless that of another task is.
-void Loop::forget_equal(store::Batch& batch, const Ended& task) const {
-  for (const std::string& key : task.equality) {
-    if (key.empty()) continue;
-    const auto known = backend_.get(Table::equal, key);
-    if (known && *known && **known == task.id.view()) batch.erase(Table::equal, key);
-  }
-}
-
 void Loop::forget(Turn& turn, const Sweep& sweep) {
   // An hourly sweep that came due meanwhile begins at the first task.
   if (!sweep_again_) swept_to_ = sweep.reached;
@@ -154,30 +134,39 @@ void Loop::forget(Turn& turn, const Sweep& sweep) {
     swept_to_.clear();
   }
   forget_sets(sweep);
-  store::Batch& batch = turn.writer.batch;
-  std::vector<TaskId> ids;
-  for (const Ended& task : sweep.found) {
-    if (core_.is_awaited({task.id.bytes})) continue;  // until a later sweep
-    const std::string owned = owned_key(task.owner, task.id.view());
-    batch.erase(Table::finished, task.id.view());
-    batch.erase(Table::by_owner, owned);
-    batch.erase(Table::dead, owned);
-    for (const std::string& key : task.tag_keys) batch.erase(Table::by_tag, key);
-    if (!task.place.empty()) batch.erase(Table::set_tasks, task.place);
-    forget_equal(batch, task);
-    ReceiptLog::forget(batch, task.id);
-    if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));
-    for (const Digest& content : task.contents) turn.writer.release(task.owner, content);
-    ids.push_back(task.id);
-  }
-  if (ids.empty()) {
-    swept_in_vain_ = ended_.kept();
-    return;
-  }
-  swept_in_vain_ = 0;
-  parts_.views.tasks.forget(ids);
-  ended_.forgotten += ids.size();
-  record_counts(turn);
+  // Tasks that others still need stay until a later sweep.
+  const Result<DeletedTasks> counts = delete_tasks(turn.writer, sweep.found);
+  if (!counts) spdlog::warn("cannot delete expired tasks: {}", counts.error().message);
+  swept_in_vain_ = counts && counts->deleted > 0 ? 0 : ended_.kept();
+}
+
+/// Takes one step in each turn. After an error, the next hourly sweep starts again.
+template <class Deletion>
+void Loop::run_deletion(Deletion deletion) {
+  enqueue([this, deletion = std::move(deletion)](Result<Turn*> turn) mutable {
+    if (!turn) return;
+    if (const Result<> stepped = deletion.step((*turn)->writer); !stepped) {
+      spdlog::warn("cannot finish a deletion: {}", stepped.error().message);
+    } else if (!deletion.done()) {
+      // Waiting for the disk keeps a large deletion from piling up commits.
+      (*turn)->when_durable.emplace_back(
+          [this, deletion = std::move(deletion)](const Result<>& durable) mutable {
+            if (durable) run_deletion(std::move(deletion));
+          });
+    }
+  });
+}
+
+/// Deletes the tasks of deleted sets that a crash left behind, or that were still needed.
+void Loop::finish_set_deletions() {
+  auto unfinished = SetDeletion::unfinished(backend_);
+  if (!unfinished) return spdlog::warn("cannot read deleted sets: {}", unfinished.error().message);
+  for (SetDeletion& deletion : *unfinished) run_deletion(std::move(deletion));
+}
+
+void Loop::sweep_blobs(Time now) {
+  if (!options_.keep_unused_blobs_for) return;
+  run_deletion(BlobDeletion({.used_before = now - *options_.keep_unused_blobs_for}));
 }
 
 }  // namespace vcp::coordinator

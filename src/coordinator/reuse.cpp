@@ -151,6 +151,12 @@ bool refutes(const mesh::Task& checked, const mesh::Task& task, const mesh::Answ
   return right != nullptr && !right->result->gave_same(*answer.result);
 }
 
+bool refutes(const mesh::Task& checked, const mesh::Task& task) {
+  return !task.rechecked && std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
+    return answer.judgement == mesh::Judgement::accepted && refutes(checked, task, answer);
+  });
+}
+
 /// Whether the coordinator has run an equal task itself, with another result.
 Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
                         const mesh::Task& task) {
@@ -159,10 +165,7 @@ Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
   for (const auto mode : {kOwnRuns, VerificationMode::recheck, VerificationMode::automatic}) {
     const auto checked = task_at(backend, tasks, key_in_mode(*task.spec, mode));
     if (!checked) return std::unexpected(checked.error());
-    const auto falls = [&](const mesh::Answer& answer) {
-      return answer.judgement == mesh::Judgement::accepted && refutes(**checked, task, answer);
-    };
-    if (*checked && std::ranges::any_of(task.answers, falls)) return true;
+    if (*checked && refutes(**checked, task)) return true;
   }
   return false;
 }
@@ -183,6 +186,17 @@ std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task) {
   }
   if (task.assembled && task.assembled->output.content) all.push_back(&task.assembled->output);
   return all;
+}
+
+void add_refuted(const store::Backend& backend, const TaskStore& tasks, const mesh::Task& checked,
+                 std::vector<std::string>& keys) {
+  if (!can_be_shared(*checked.spec)) return;
+  for (const auto mode : {VerificationMode::none, VerificationMode::quorum,
+                          VerificationMode::recheck, VerificationMode::automatic}) {
+    std::string key = key_in_mode(*checked.spec, mode);
+    const auto task = task_at(backend, tasks, key);
+    if (!task || (*task && refutes(checked, **task))) keys.push_back(std::move(key));
+  }
 }
 
 Result<std::optional<Equal>> find_equal(const store::Backend& backend, const TaskStore& tasks,

@@ -23,6 +23,11 @@ namespace vcp::coordinator {
 /// Everything that a task was answered with that may be a file.
 [[nodiscard]] std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task);
 
+/// Adds the keys of Table::equal whose results the coordinator's own run for `checked` refutes, or
+/// that cannot be read.
+void add_refuted(const store::Backend& backend, const TaskStore& tasks, const mesh::Task& checked,
+                 std::vector<std::string>& keys);
+
 /// A task with an answer for an equal one.
 struct Equal {
   mesh::TaskPtr task;

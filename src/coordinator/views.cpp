@@ -311,6 +311,7 @@ Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter,
 }
 
 void TaskStore::apply(std::span<const mesh::TaskChange> changes, std::uint64_t durable) {
+  std::erase_if(deleted_, [durable](const auto& entry) { return entry.second <= durable; });
   if (changes.empty()) return;
   const std::unique_lock lock(mutex_);
   for (const auto& change : changes) {
@@ -324,7 +325,16 @@ void TaskStore::apply(std::span<const mesh::TaskChange> changes, std::uint64_t d
   }
 }
 
-void TaskStore::forget(std::span<const TaskId> ids) {
+Result<bool> TaskStore::is_kept(const TaskId& id) const {
+  if (deleted_.contains(id)) return false;
+  if (by_id_.contains(id)) return true;  // Only the writer changes it, so it needs no lock.
+  const auto stored = backend_.get(store::Table::finished, id.view());
+  if (!stored) return std::unexpected(stored.error());
+  return stored->has_value();
+}
+
+void TaskStore::forget(std::span<const TaskId> ids, std::uint64_t commit) {
+  for (const TaskId& id : ids) deleted_.emplace(id, commit);
   const std::unique_lock lock(mutex_);
   std::unordered_set<TaskPtr> gone;
   for (const TaskId& id : ids) {

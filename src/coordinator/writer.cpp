@@ -66,7 +66,16 @@ void Writer::erase_module(const Module& module) {
 void Writer::put_blob(Blob blob) {
   batch.put(Table::blobs, owned_key(blob.owner, blob.digest.view()), encode(blob));
   refer(blob.owner, blob.digest, blob.size);
+  renew_blob(blob);
   parts_.views.blobs.put(std::move(blob));
+}
+
+void Writer::renew_blob(const Blob& blob) {
+  const Holding before = views.usage.holding(blob.owner, blob.digest);
+  Holding after = before;
+  after.used_at = std::max(before.used_at, now);
+  after.uploaded = true;
+  parts_.views.usage.put(batch, commit, blob.owner, blob.digest, before, after);
 }
 
 void Writer::erase_blob(const Blob& blob) {
@@ -92,13 +101,25 @@ void Writer::put_circuit(Circuit circuit) {
 
 void Writer::refer(const std::string& owner, const Digest& digest, std::uint64_t size) {
   parts_.contents.refer(batch, commit, digest, size);
-  parts_.views.usage.add(owner, size);
+  const Holding before = views.usage.holding(owner, digest);
+  const Holding after{
+      .size = size, .references = before.references + 1, .used_at = std::max(before.used_at, now)};
+  parts_.views.usage.put(batch, commit, owner, digest, before, after);
 }
 
-void Writer::release(const std::string& owner, const Digest& digest) {
-  const Contents::Released released = parts_.contents.release(batch, commit, digest);
-  parts_.views.usage.subtract(owner, released.size);
-  if (released.last) unreferenced.push_back(digest);
+void Writer::release(const std::string& owner, const Digest& digest, Time used_at) {
+  if (parts_.contents.release(batch, commit, digest).last) unreferenced.push_back(digest);
+  const Holding before = views.usage.holding(owner, digest);
+  if (before.references == 0) return;
+  Holding after = before;
+  --after.references;
+  after.used_at = std::max(before.used_at, used_at);
+  parts_.views.usage.put(batch, commit, owner, digest, before, after);
+}
+
+void Writer::forget_tasks(std::span<const TaskId> ids) {
+  parts_.views.tasks.forget(ids, commit);
+  forgotten += ids.size();
 }
 
 namespace {
@@ -113,7 +134,7 @@ Result<> check_ended(const TaskStore& tasks, const mesh::Core& core, const mesh:
     const Result<TaskPtr> task = tasks.find(id);
     if (!task) return std::unexpected(task.error());
     const std::string pointer = "/after/" + std::to_string(i);
-    if (!*task || (*task)->spec->owner != spec.owner) {
+    if (!*task || (*task)->spec->owner != spec.owner || !tasks.is_kept(id).value_or(false)) {
       return fail_field(pointer, "there is no such task or set");
     }
     if (after.on_failure == mesh::AfterFailure::cancel &&

@@ -122,7 +122,11 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   std::uint64_t size = 0;
   for (const ListedFile& file : *listed) size += file.size;
 
-  if (const Result<> may = coordinator.views().may_store(spec.owner, size); !may) {
+  // Small files stay in the task's record, so they cannot be content that the owner has already.
+  const Views& views = coordinator.views();
+  const Result<> may = size > kMaxRecordBytes ? views.may_receive(spec.owner, size)
+                                              : views.may_store(spec.owner, size);
+  if (!may) {
     const Result<> skipped = co_await skip(bytes);
     if (!skipped) co_return std::unexpected(skipped.error());
     co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = may.error().message};
@@ -155,6 +159,10 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   };
   auto content = co_await coordinator.pools().quick.run(std::move(finish));
   if (!content) co_return std::unexpected(content.error());
+  if (content->content) {
+    const Result<> fits = views.may_store(spec.owner, StoredFile{*content->content, size});
+    if (!fits) co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = fits.error().message};
+  }
   received.files = to_written(hasher.take(), std::move(*content));
   co_return received;
 }

@@ -129,6 +129,29 @@ def test_a_result_that_the_coordinator_has_refuted_is_not_reused(client, join, s
     assert is_reused()
 
 
+def test_a_refuted_result_stays_unused_when_the_refuting_task_is_deleted(client, join, submit,
+                                                                         is_reused):
+    uncaught, other = join(), join()
+    submit()
+    answer(uncaught, b"made up")
+    checked = submit(verification={"mode": "recheck"})
+    answer(other, TRUTH)
+    assert wait_for(client, checked)["status"] == "completed"
+    assert client.delete(f"tasks/{checked['task_id']}").status == 204
+    assert not is_reused()
+
+
+def test_a_result_is_reused_as_long_as_its_task_is_kept(client, join, submit, is_reused):
+    node = join()
+    original = submit()
+    answer(node, TRUTH)
+    copy = submit()
+    assert client.delete(f"tasks/{copy['task_id']}").status == 204
+    assert submit()["reused_from"] == original["task_id"]
+    assert ok(client.post("tasks/delete?all=true"))["deleted"] == 2
+    assert not is_reused()
+
+
 def test_a_refereed_quorum_gets_no_result_that_votes_decided(join, submit, is_reused):
     voting = {"mode": "quorum", "adaptive": False}
     refereed = {"mode": "quorum", "referee": True}

@@ -5,6 +5,7 @@ vcp_test(
   clock_test.cpp
   contents_test.cpp
   coordinator_test.cpp
+  deletion_test.cpp
   event_log_test.cpp
   failure_test.cpp
   gate_test.cpp

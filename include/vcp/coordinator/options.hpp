@@ -32,6 +32,7 @@ struct Options {
   std::size_t keep_ended_in_memory = 10'000;
   std::optional<Duration> keep_ended_for = {};         ///< none: for ever
   std::optional<std::uint64_t> keep_ended_tasks = {};  ///< none: any number
+  std::optional<Duration> keep_unused_blobs_for = {};  ///< none: for ever
   std::size_t keep_events = 100'000;
   std::size_t pool_threads = 2;
   std::size_t max_pool_queue = 1'000;

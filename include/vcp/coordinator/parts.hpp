@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <stop_token>
 #include <string>
 
@@ -44,7 +45,7 @@ struct Views {
   Catalog<Blob> blobs = {};
   Catalog<Circuit> circuits = {};
   TokenRegistry tokens = {};
-  Usage usage = {};
+  Usage usage = Usage(store);
 
   /// The description of a durable module of the catalog, which holds it only if it is short.
   [[nodiscard]] Result<std::string> description_of(const Module& module) const;
@@ -57,6 +58,18 @@ struct Views {
   /// blobs, circuits, sets and tokens for clients of its FL jobs.
   [[nodiscard]] Result<> may_store(const std::string& owner, std::uint64_t bytes,
                                    std::uint64_t objects = 0) const;
+
+  /// Likewise for one content. If the owner has it already, it passes even above the limit.
+  [[nodiscard]] Result<> may_store(const std::string& owner, const StoredFile& content,
+                                   std::uint64_t objects = 0) const;
+
+  /// Fails with `no_space` if content of this size cannot pass `may_store`, whatever its digest
+  /// turns out to be.
+  [[nodiscard]] Result<> may_receive(const std::string& owner, std::uint64_t bytes) const;
+
+  /// Returns by how much the contents would bring the owner closer to its limit; 0 if it has none.
+  [[nodiscard]] std::uint64_t added_bytes(const std::string& owner,
+                                          std::span<const StoredFile> contents) const;
 };
 
 /// Threads for work that the writer must not wait for, by how long that takes.

@@ -6,36 +6,67 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <string_view>
+#include <unordered_map>
 
+#include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/time.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::coordinator {
 
-/// How many bytes of content each owner stores: uploads, models, and inputs and
-/// outputs of tasks. Content with several owners or references counts once for each.
+/// One owner's references to one content.
+struct Holding {
+  std::uint64_t size = 0;
+  std::uint64_t references = 0;  ///< 0 if the owner does not have the content
+  Time used_at = {};             ///< the last upload or use
+  bool uploaded = false;         ///< It was uploaded as a blob, and nothing has used it since.
+};
+
+/// How many bytes of content each owner stores: uploads, models, and inputs and outputs of tasks.
+/// Content counts once for each owner, however many of the owner's records refer to it. The totals
+/// are in memory; the holdings are in the store.
 class Usage {
  public:
   using ByOwner = std::map<std::string, std::uint64_t, std::less<>>;
 
+  explicit Usage(const store::Backend& backend) : backend_(backend) {}
+
+  // Thread-safe.
+
   [[nodiscard]] std::uint64_t of(std::string_view owner) const;
   [[nodiscard]] ByOwner all() const;
 
+  /// Returns the holding as of the latest commit, durable or not. May read from the store.
+  [[nodiscard]] Holding holding(std::string_view owner, const Digest& digest) const;
+
   // Only for the writer.
 
-  /// Reads the totals from the store, or computes them if an older release wrote it.
-  [[nodiscard]] Result<> load(const store::Backend& backend);
+  /// Reads the totals from the store, and drops all changes that have not reached it.
+  [[nodiscard]] Result<> load();
 
-  void add(const std::string& owner, std::uint64_t bytes);
-  void subtract(const std::string& owner, std::uint64_t bytes);
+  /// Changes a holding in the batch of commit `commit`, and the owner's total with it.
+  void put(store::Batch& batch, std::uint64_t commit, const std::string& owner,
+           const Digest& digest, const Holding& before, const Holding& after);
 
-  /// Adds the changes since the last call to the batch.
+  /// Adds the totals that have changed since the last call to the batch.
   void record(store::Batch& batch);
 
+  /// Commits up to `commit` can now be read back from the store.
+  void forget(std::uint64_t commit);
+
  private:
+  struct Fresh {
+    Holding holding;
+    std::uint64_t commit;
+  };
+
+  const store::Backend& backend_;
   mutable std::mutex mutex_;
   ByOwner bytes_;
   std::set<std::string> changed_;
+  std::unordered_map<std::string, Fresh> fresh_;  // by key; may not be in the store yet
 };
 
 }  // namespace vcp::coordinator

@@ -107,8 +107,12 @@ class TaskStore {
   /// Only for the writer. Ended tasks can leave memory once commit `durable` covers them.
   void apply(std::span<const mesh::TaskChange> changes, std::uint64_t durable);
 
-  /// Only for the writer. Removes ended tasks from the store and from memory.
-  void forget(std::span<const TaskId> ids);
+  /// Only for the writer. Removes ended tasks from memory. Readers still find them in the store
+  /// until `commit`, which deletes them there, is durable.
+  void forget(std::span<const TaskId> ids, std::uint64_t commit);
+
+  /// Only for the writer. Whether the task exists, and no commit has begun to delete it.
+  [[nodiscard]] Result<bool> is_kept(const TaskId& id) const;
 
   /// Only for the writer. Replaces all active tasks in memory.
   void assign(const std::vector<mesh::TaskPtr>& active);
@@ -138,6 +142,7 @@ class TaskStore {
   std::unordered_map<TaskId, mesh::TaskPtr> by_id_;
   std::map<std::string, Ids, std::less<>> by_owner_;
   std::deque<mesh::TaskPtr> ended_;  // those in memory, in the order in which they ended
+  std::unordered_map<TaskId, std::uint64_t> deleted_;  // with their commits; the writer's own
 };
 
 }  // namespace vcp::coordinator

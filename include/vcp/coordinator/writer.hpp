@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,7 @@ class Writer {
   void change_module(Module module);  ///< one that is there; with its description
   void erase_module(const Module& module);
   void put_blob(Blob blob);
+  void renew_blob(const Blob& blob);  ///< notes that it was uploaded once more
   void erase_blob(const Blob& blob);
   void put_circuit(Circuit circuit);  ///< a new one, or one with other files
   [[nodiscard]] TokenId next_token_id() { return ids_.next<TokenId>(now); }
@@ -81,10 +83,15 @@ class Writer {
   /// One reference to content more, which counts for its owner.
   void refer(const std::string& owner, const Digest& digest, std::uint64_t size);
 
-  /// One reference fewer; the file goes when that is durable and nothing needs it.
-  void release(const std::string& owner, const Digest& digest);
+  /// One reference fewer; the file goes when that is durable and nothing needs it. `used_at` is
+  /// when the record last used the content, if that is known.
+  void release(const std::string& owner, const Digest& digest, Time used_at = {});
+
+  /// Takes ended tasks out of the views. The caller erases their records.
+  void forget_tasks(std::span<const TaskId> ids);
 
   Events announced = {};
+  std::uint64_t forgotten = 0;            ///< how many tasks were deleted
   std::vector<Digest> unreferenced = {};  ///< content that may go once this commit is durable
 
  private:

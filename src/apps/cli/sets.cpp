@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include "cli/deletion.hpp"
 #include "cli/fields.hpp"
 #include "cli/print.hpp"
 #include "cli/set_results.hpp"
@@ -59,7 +60,8 @@ Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
 }  // namespace
 
 void add_sets(CLI::App& app, Commands& commands) {
-  CLI::App* sets = app.add_subcommand("sets", "Submit, follow, repeat and cancel sets of tasks");
+  CLI::App* sets =
+      app.add_subcommand("sets", "Submit, follow, repeat, cancel and delete sets of tasks");
   auto arguments = std::make_shared<SetArguments>();
   auto add_verb = [sets, arguments](const char* name, const char* help) {
     CLI::App* verb = sets->add_subcommand(name, help);
@@ -100,6 +102,8 @@ void add_sets(CLI::App& app, Commands& commands) {
           CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
   declare_list(*tasks_app, arguments->list);
   commands.push_back({tasks_app, [arguments](Session& s) { return list_tasks(s, *arguments); }});
+
+  add_sets_rm(*sets, commands);
 
   add_list(
       *sets, "List sets, newest first", commands,

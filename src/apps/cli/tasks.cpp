@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "cli/command.hpp"
+#include "cli/deletion.hpp"
 #include "cli/delivery.hpp"
 #include "cli/fields.hpp"
 #include "cli/print.hpp"
@@ -111,7 +112,7 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
 }  // namespace
 
 void add_tasks(CLI::App& app, Commands& commands) {
-  CLI::App* tasks = app.add_subcommand("tasks", "List, show and cancel tasks");
+  CLI::App* tasks = app.add_subcommand("tasks", "List, show, cancel and delete tasks");
   auto arguments = std::make_shared<TaskArguments>();
   auto add_verb = [tasks, arguments](const char* name, const char* help) {
     CLI::App* verb = tasks->add_subcommand(name, help);
@@ -161,6 +162,8 @@ void add_tasks(CLI::App& app, Commands& commands) {
                         if (exit) tell_of_segment(s, arguments->id);
                         return exit;
                       }});
+
+  add_tasks_rm(*tasks, commands);
 
   CLI::App* dead_app =
       tasks->add_subcommand("dead", "List tasks that failed and will not be retried");

@@ -224,6 +224,9 @@ void declare(CLI::App& app, Settings& s) {
   option("--retain-nodes-days", s.retain_nodes_days,
          "remove nodes that have been silent this long; 0: never")
       ->check(CLI::Range(0, 36'500));
+  option("--retain-blobs-days", s.retain_blobs_days,
+         "delete blobs that no task has this long after their last upload or use; 0: never")
+      ->check(CLI::Range(0, 36'500));
   option("--retain-events", s.retain_events, "how many events to keep for clients that reconnect")
       ->check(CLI::Range(1, 10'000'000));
 
@@ -350,6 +353,9 @@ Result<coordinator::Options> coordinator_options(const Settings& settings) {
   options.keep_ended_in_memory = settings.keep_ended_in_memory;
   if (settings.retain_nodes_days > 0) {
     options.mesh.forget_nodes_after = std::chrono::days(settings.retain_nodes_days);
+  }
+  if (settings.retain_blobs_days > 0) {
+    options.keep_unused_blobs_for = std::chrono::days(settings.retain_blobs_days);
   }
   if (settings.retain_ended_days > 0) {
     options.keep_ended_for = std::chrono::days(settings.retain_ended_days);

@@ -65,6 +65,7 @@ struct Settings {
   std::uint32_t retain_ended_days = 30;          ///< 0: for ever
   std::uint64_t retain_ended_tasks = 1'000'000;  ///< 0: any number
   std::uint32_t retain_nodes_days = 365;         ///< of silence; 0: for ever
+  std::uint32_t retain_blobs_days = 0;           ///< without use; 0: for ever
   std::uint32_t retain_events = 100'000;
   std::uint32_t gang_patience_ms = 2'000;
   double owner_weight = 1;

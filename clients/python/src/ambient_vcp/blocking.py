@@ -15,6 +15,7 @@ from .loop import Loop, pass_on
 from .mesh import AsyncMesh
 from .receipts import Keys, Receipt
 from .sets import AsyncSets, SetInfo
+from .storage import AsyncBlobs, BlobInfo
 from .submission import Program
 from .tables import Table
 from .waiting import AsyncTask
@@ -139,11 +140,36 @@ class Sets:
     wait = _of_sets(AsyncSets.wait)
     cancel = _of_sets(AsyncSets.cancel)
     retry = _of_sets(AsyncSets.retry)
+    delete = _of_sets(AsyncSets.delete)
+    delete_many = _of_sets(AsyncSets.delete_many)
 
     def tasks(self, /, id: str, status: str | None = None) -> Iterator[TaskInfo]:
         """A set's tasks with their results, in order, optionally only those with a certain
         status."""
         return self._loop.iterate(self._sets.tasks(id, status))
+
+
+def _of_blobs(
+    method: Callable[Concatenate[AsyncBlobs, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate[Blobs, P], T]:
+    @functools.wraps(method)
+    def call(self: Blobs, /, *args: P.args, **options: P.kwargs) -> T:
+        return self._loop.run(method(self._blobs, *args, **options))
+
+    return call
+
+
+class Blobs:
+    __doc__ = AsyncBlobs.__doc__
+
+    def __init__(self, loop: Loop, blobs: AsyncBlobs) -> None:
+        self._loop = loop
+        self._blobs = blobs
+
+    list: Callable[..., Table[BlobInfo]] = _of_blobs(AsyncBlobs.list)
+    delete = _of_blobs(AsyncBlobs.delete)
+    delete_orphaned = _of_blobs(AsyncBlobs.delete_orphaned)
+    delete_unused = _of_blobs(AsyncBlobs.delete_unused)
 
 
 class Mesh:
@@ -176,6 +202,7 @@ class Mesh:
         self._mesh.receipt_of = self.receipt
         self._mesh.file_of = self.file
         self.sets = Sets(self._loop, self._mesh.sets)
+        self.blobs = Blobs(self._loop, self._mesh.blobs)
         atexit.register(self._cancel_maps)
 
     def _cancel_maps(self) -> None:
@@ -212,6 +239,8 @@ class Mesh:
     upload = _blocking(AsyncMesh.upload)
     task = _submitting(AsyncMesh.task)
     tasks = _blocking(AsyncMesh.tasks)
+    delete_task = _blocking(AsyncMesh.delete_task)
+    delete_tasks = _blocking(AsyncMesh.delete_tasks)
     nodes = _blocking(AsyncMesh.nodes)
     file = _blocking(AsyncMesh.file)
     save = _blocking(AsyncMesh.save)

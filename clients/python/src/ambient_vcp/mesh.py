@@ -15,6 +15,7 @@ from collections.abc import (
     Sequence,
 )
 from contextlib import aclosing
+from datetime import timedelta
 from hashlib import sha256
 from itertools import islice
 from pathlib import Path
@@ -34,6 +35,7 @@ from .receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .receipts import Keys, Receipt
 from .result_folder import ResultFolder, saved_path
 from .sets import AsyncSets
+from .storage import AsyncBlobs, before, delete_many, delete_one
 from .submission import Input, Prepared, Program, submission
 from .tables import Table
 from .transport import Api
@@ -46,6 +48,15 @@ T = TypeVar("T")
 
 def _path_of(answer: Answer, file: str) -> str:
     return f"/tasks/{answer.task.id}/files/{quote(file)}"
+
+
+def _task_filters(
+    tags: Mapping[str, str] | None, filters: Mapping[str, str]
+) -> dict[str, str | list[str]]:
+    query: dict[str, str | list[str]] = {**filters}
+    if tags:
+        query["tag"] = [f"{key}={value}" for key, value in tags.items()]
+    return query
 
 
 class AsyncMesh:
@@ -78,6 +89,7 @@ class AsyncMesh:
         self._api = Api(server, token, ca_file)
         self._work = Work(self._api, python or os.environ.get("VCP_PYTHON"))
         self.sets = AsyncSets(self, self._work)
+        self.blobs = AsyncBlobs(self)
         self._receipts = ReceiptSource(self._api, read_log_key(log_key), trusted)
         self.receipt_of: Callable[[Answer], Receipt] | None = None
         self.file_of: Callable[[Answer, str], bytes] | None = None
@@ -247,10 +259,28 @@ class AsyncMesh:
     ) -> Table[TaskInfo]:
         """This owner's tasks, newest first, such as `tasks(status="failed")` or
         `tasks(tags={"team": "vision"})`. Returns all of them unless there is a limit."""
-        query: dict[str, str | list[str]] = {**filters}
-        if tags:
-            query["tag"] = [f"{key}={value}" for key, value in tags.items()]
+        query = _task_filters(tags, filters)
         return Table([TaskInfo.read(item) async for item in self._items("/tasks", query, limit)])
+
+    async def delete_task(self, /, task_id: str) -> None:
+        """Deletes an ended task with its result and receipt. The files that it was given take
+        space until `blobs.delete_orphaned()` is called."""
+        await delete_one(self, "tasks", task_id)
+
+    async def delete_tasks(
+        self,
+        /,
+        *,
+        all: bool = False,
+        older_than: timedelta | None = None,
+        tags: Mapping[str, str] | None = None,
+        **filters: str,
+    ) -> dict[str, int]:
+        """Like `delete_task` for all of this owner's tasks that match the filters of `tasks` and
+        ended at least `older_than` ago. Without a filter, it needs `all=True`. Returns how many
+        were `deleted`, and how many were kept as `unfinished`, `in_sets` or `needed` by others."""
+        query = {"all": all, **before("ended_before", older_than), **_task_filters(tags, filters)}
+        return await delete_many(self, "tasks", query)
 
     async def nodes(self, /, limit: int | None = None, **filters: str) -> Table[NodeInfo]:
         """The mesh's nodes, such as `nodes(status="online")`."""

@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, Iterable, Sequence
 from dataclasses import dataclass, field
+from datetime import timedelta
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
@@ -13,6 +14,7 @@ from . import waiting
 from .answers import TaskInfo
 from .arguments import rows, warn_of_replicates
 from .errors import ApiError, MeshError
+from .storage import before, delete_many, delete_one
 from .submission import Input, Program, submission
 from .tables import Row, Table
 from .transport import once
@@ -134,6 +136,20 @@ class AsyncSets:
         """Runs a set's failed and cancelled tasks again. The new tasks take their places."""
         answer = await self._mesh.request("POST", f"/sets/{id}/retry", timeout=3600)
         return SetInfo.read(answer.json())
+
+    async def delete(self, /, id: str) -> None:
+        """Deletes an ended set with its tasks. The files that they were given take space until
+        `mesh.blobs.delete_orphaned()` is called."""
+        await delete_one(self._mesh, "sets", id)
+
+    async def delete_many(
+        self, /, *, all: bool = False, older_than: timedelta | None = None, **filters: str
+    ) -> dict[str, int]:
+        """Like `delete` for all of this owner's sets that have a `name` or ended at least
+        `older_than` ago. Without a filter, it needs `all=True`. Returns how many were `deleted`,
+        and how many were kept as `unfinished` or `needed` by other tasks."""
+        query = {"all": all, **before("ended_before", older_than), **filters}
+        return await delete_many(self._mesh, "sets", query)
 
     def tasks(self, /, id: str, status: str | None = None) -> Stream[TaskInfo]:
         """A set's tasks with their results, in order, optionally only those with a certain

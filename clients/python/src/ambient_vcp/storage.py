@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Blobs, and what the calls that free space have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
+from typing import TYPE_CHECKING, Any
+from urllib.parse import quote
+
+from .tables import Row, Table
+
+if TYPE_CHECKING:
+    from .mesh import AsyncMesh
+
+TIMEOUT = 3600  # seconds: a million tasks are deleted in some minutes
+
+
+def before(name: str, age: timedelta | None) -> dict[str, str]:
+    """The query parameter for what is at least this old."""
+    if age is None:
+        return {}
+    if age < timedelta():
+        raise ValueError("older_than must not be negative")
+    return {name: (datetime.now(timezone.utc) - age).isoformat(timespec="milliseconds")}
+
+
+async def delete_one(mesh: AsyncMesh, collection: str, id: str) -> None:
+    await mesh.request("DELETE", f"/{collection}/{quote(id, safe=':')}", timeout=TIMEOUT)
+
+
+async def delete_many(mesh: AsyncMesh, collection: str, query: Mapping[str, Any]) -> dict[str, int]:
+    answer = await mesh.request("POST", f"/{collection}/delete", params=query, timeout=TIMEOUT)
+    return dict(answer.json())
+
+
+@dataclass(frozen=True)
+class BlobInfo(Row):
+    """A snapshot of a blob. `data` has the API's complete response."""
+
+    id: str
+    size: int
+    in_use: bool
+    orphaned: bool
+    data: dict[str, Any] = field(repr=False)
+
+    @staticmethod
+    def read(data: dict[str, Any]) -> BlobInfo:
+        return BlobInfo(data["blob_id"], data["size"], data["in_use"], data["orphaned"], data)
+
+    def cells(self) -> dict[str, object]:
+        return {
+            "blob": self.id,
+            "bytes": self.size,
+            "uploaded": self.data["created_at"],
+            "last used": self.data["used_at"],
+            "status": "in use" if self.in_use else "orphaned" if self.orphaned else "unused",
+        }
+
+
+class AsyncBlobs:
+    """The files and large inputs that were uploaded for tasks, as `mesh.blobs`."""
+
+    def __init__(self, mesh: AsyncMesh) -> None:
+        self._mesh = mesh
+
+    async def list(self, /, limit: int | None = None) -> Table[BlobInfo]:
+        """This owner's blobs. Returns all of them unless there is a limit."""
+        return Table([BlobInfo.read(item) async for item in self._mesh._items("/blobs", {}, limit)])
+
+    async def delete(self, /, id: str) -> None:
+        """Deletes a blob. Raises ApiError while unfinished tasks need it."""
+        await delete_one(self._mesh, "blobs", id)
+
+    async def delete_orphaned(self, /, *, older_than: timedelta | None = None) -> dict[str, int]:
+        """Deletes the blobs whose tasks have all been deleted. Returns how many were `deleted`,
+        and their `bytes`. `older_than` is the least time since their last upload or use."""
+        query = {"which": "orphaned", **before("used_before", older_than)}
+        return await delete_many(self._mesh, "blobs", query)
+
+    async def delete_unused(self, /, *, older_than: timedelta | None = None) -> dict[str, int]:
+        """Like `delete_orphaned`, but also deletes blobs that no task has used since their upload.
+        A submission that is about to use one of those then fails."""
+        query = {"which": "unused", **before("used_before", older_than)}
+        return await delete_many(self._mesh, "blobs", query)

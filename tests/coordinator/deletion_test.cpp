@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+// What owners store, and how they free it.
+#include "vcp/coordinator/deletion.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "fixture.hpp"
+#include "recount.hpp"
+
+namespace vcp::coordinator {
+namespace {
+
+using mesh::TaskPtr;
+using store::Table;
+
+using MetaRecords = std::map<std::string, std::string>;
+
+MetaRecords meta_with(const store::Backend& backend, std::string_view prefix) {
+  MetaRecords found;
+  const auto visit = [&](std::string_view key, std::string_view value) {
+    if (key.starts_with(prefix)) found.emplace(key, value);
+    return true;
+  };
+  EXPECT_TRUE(backend.scan(Table::meta, "", "", store::Order::ascending, visit).has_value());
+  return found;
+}
+
+/// Returns the size and the number of references of each holding, without its time.
+MetaRecords stored_holdings(const store::Backend& backend) {
+  MetaRecords holdings = meta_with(backend, "holding/");
+  for (auto& [key, value] : holdings) value.resize(2 * sizeof(std::uint64_t));
+  return holdings;
+}
+
+/// Copies a store as release 0.2.0 would have left it.
+void copy_as_old(const store::Backend& from, store::Backend& to) {
+  store::Batch batch;
+  for (std::size_t i = 0; i < store::kTables; ++i) {
+    const auto table = static_cast<Table>(i);
+    const auto visit = [&](std::string_view key, std::string_view value) {
+      if (table != Table::meta) batch.put(table, key, value);
+      return true;
+    };
+    ASSERT_TRUE(from.scan(table, "", "", store::Order::ascending, visit).has_value());
+  }
+  batch.put(Table::meta, "stored_bytes/", "");
+  batch.put(Table::meta, "stored_bytes/ann", "12345678");
+  ASSERT_TRUE(to.commit(batch).has_value());
+}
+
+/// Fails all commits after the first few, as a crash does.
+class CrashingBackend final : public store::Backend {
+ public:
+  CrashingBackend(store::Backend& disk, int commits) : disk_(disk), left_(commits) {}
+
+  Result<> commit(const store::Batch& batch) override {
+    if (left_-- <= 0) return fail(Code::unavailable, "crashed");
+    largest = std::max(largest, batch.size());
+    return disk_.commit(batch);
+  }
+  Result<std::optional<std::string>> get(Table table, std::string_view key) const override {
+    return disk_.get(table, key);
+  }
+  Result<> scan(
+      Table table, std::string_view first, std::string_view last, store::Order order,
+      const std::function<bool(std::string_view, std::string_view)>& visit) const override {
+    return disk_.scan(table, first, last, order, visit);
+  }
+
+  std::size_t largest = 0;  ///< writes in one commit
+
+ private:
+  store::Backend& disk_;
+  int left_;
+};
+
+class Deletion : public CoordinatorTest {
+ protected:
+  /// Runs a command, and waits until it is durable.
+  void write(std::function<void(Writer&)> command) {
+    ASSERT_TRUE(await(start_writing(std::move(command))).has_value());
+  }
+
+  Pending<Result<int>> start_writing(std::function<void(Writer&)> command) {
+    return start(coordinator_->apply<int>([command = std::move(command)](Writer& writer) {
+      command(writer);
+      return 0;
+    }));
+  }
+
+  /// Stores content of this size, and pins it until `pins_` is cleared.
+  mesh::Payload content(std::size_t size) {
+    pins_.push_back(coordinator_->contents().put(std::string(size, 'x')).value());
+    return {.bytes = {}, .content = pins_.back().digest(), .size = size};
+  }
+
+  static void upload(Writer& writer, const std::string& owner, const mesh::Payload& file) {
+    const Blob blob{
+        .digest = *file.content, .owner = owner, .size = file.size, .created_at = writer.now};
+    if (writer.views.blobs.find(owner, blob.digest)) return writer.renew_blob(blob);
+    writer.put_blob(blob);
+  }
+
+  static TaskPtr cancelled(Writer& writer, mesh::TaskSpec wanted) {
+    return writer.cancel(writer.submit(std::move(wanted)).value()->id).value();
+  }
+
+  static mesh::TaskSpec reading(const std::string& owner, const mesh::Payload& input) {
+    mesh::TaskSpec wanted = spec(owner);
+    wanted.input = input;
+    return wanted;
+  }
+
+  TaskPtr ended_task(const mesh::Payload& input) {
+    TaskPtr task;
+    write([&](Writer& writer) { task = cancelled(writer, reading("ann", input)); });
+    return task;
+  }
+
+  mesh::SetPtr ended_set(const std::string& owner, std::uint32_t tasks,
+                         const mesh::Payload& input) {
+    mesh::SetId id;
+    write([&](Writer& writer) {
+      id = writer.core.create_set(writer.now, {.owner = owner, .tasks = tasks})->id;
+      mesh::TaskSpec member = reading(owner, input);
+      member.set = mesh::SetPlace{.set = id};
+      for (std::uint32_t i = 0; i < tasks; ++i) cancelled(writer, member);
+    });
+    return views().sets.find(id);
+  }
+
+  static std::uint64_t erase(Writer& writer, const TaskPtr& task) {
+    const EndedTask ended(*task);
+    return delete_tasks(writer, {&ended, 1}).value().deleted;
+  }
+
+  template <class Steps>
+  void step(Steps& deletion) {
+    write([&deletion](Writer& writer) { EXPECT_TRUE(deletion.step(writer).has_value()); });
+  }
+
+  [[nodiscard]] const Views& views() const { return coordinator_->views(); }
+  [[nodiscard]] std::uint64_t usage(const char* owner = "ann") const {
+    return views().usage.of(owner);
+  }
+  [[nodiscard]] bool has_blob(const mesh::Payload& file) const {
+    return views().blobs.find("ann", *file.content) != nullptr;
+  }
+
+  void change_at_random(std::mt19937& random);
+  void expect_right_counts();
+
+  std::vector<Contents::Pin> pins_;
+};
+
+TEST_F(Deletion, ContentCountsOnceForEachOwnerUntilItsLastReferenceGoes) {
+  const mesh::Payload file = content(100);
+  const TaskPtr first = ended_task(file);
+  const TaskPtr second = ended_task(file);
+  write([&](Writer& writer) { upload(writer, "bob", file); });
+  EXPECT_EQ(usage(), 100U);
+  write([&](Writer& writer) { erase(writer, first); });
+  EXPECT_EQ(usage(), 100U);
+  write([&](Writer& writer) { erase(writer, second); });
+  EXPECT_EQ(usage(), 0U);
+  EXPECT_EQ(usage("bob"), 100U);
+  EXPECT_EQ(coordinator_->statistics().ended.cancelled, 2U);
+  EXPECT_EQ(coordinator_->statistics().ended.kept(), 0U);
+}
+
+TEST_F(Deletion, ATaskIsDeletedOnceWhileItsDeletionIsNotDurable) {
+  const mesh::Payload file = content(100);
+  const TaskPtr task = ended_task(file);
+  ended_task(file);
+  backend_.hold();
+  start_writing([&](Writer& writer) { EXPECT_EQ(erase(writer, task), 1U); });
+  run_until_held();
+  const auto again = start_writing([&](Writer& writer) {
+    EXPECT_EQ(erase(writer, task), 0U);
+    mesh::TaskSpec later = spec("ann");
+    later.after = mesh::After{.work = {{task->id.bytes}}, .on_failure = mesh::AfterFailure::run};
+    EXPECT_FALSE(writer.submit(std::move(later)).has_value());
+  });
+  settle();
+  backend_.release();
+  ASSERT_TRUE(await(again).has_value());
+  write([&](Writer& writer) { EXPECT_EQ(erase(writer, task), 0U); });
+  EXPECT_EQ(usage(), 100U);
+}
+
+TEST_F(Deletion, AFailedCommitLeavesTheTaskAndTheCount) {
+  const mesh::Payload file = content(100);
+  const TaskPtr task = ended_task(file);
+  backend_.fail({.code = Code::unavailable, .message = "the disk is gone"});
+  EXPECT_FALSE(await(start_writing([&](Writer& writer) { erase(writer, task); })).has_value());
+  EXPECT_EQ(usage(), 100U);
+  EXPECT_EQ(views().usage.holding("ann", *file.content).references, 1U);
+  EXPECT_NE(views().tasks.find(task->id).value(), nullptr);
+}
+
+TEST_F(Deletion, ALargeSetGoesInStepsAndIsFinishedAfterACrash) {
+  constexpr std::uint32_t kTasks = 2'100;
+  SetDeletion deletion(ended_set("ann", kTasks, content(100)));
+  ended_task(content(7));
+  step(deletion);
+  step(deletion);
+  ASSERT_FALSE(deletion.done());
+  ASSERT_EQ(records(Table::sets), 0U);
+  ASSERT_EQ(records(Table::finished), kTasks + 1 - kMaxDeletedPerTurn / 2);
+  open();
+  run_until([&] { return meta_with(backend_, "deleted_set/").empty(); });
+  EXPECT_EQ(records(Table::finished), 1U);
+  EXPECT_EQ(records(Table::set_tasks), 0U);
+  EXPECT_EQ(usage(), 7U);
+}
+
+TEST_F(Deletion, BlobsAreKeptForEverByDefault) {
+  const mesh::Payload file = content(1);
+  write([&](Writer& writer) { upload(writer, "ann", file); });
+  pass(std::chrono::days(1'000));
+  pass(Duration(1));
+  EXPECT_TRUE(has_blob(file));
+}
+
+TEST_F(Deletion, UnusedBlobsExpireAfterTheirLastUploadOrUse) {
+  options_.keep_unused_blobs_for = std::chrono::days(3);
+  open();
+  const std::vector files{content(1), content(2), content(3), content(4)};
+  TaskId waiting;
+  write([&](Writer& writer) {
+    for (const mesh::Payload& file : files) upload(writer, "ann", file);
+    waiting = writer.submit(reading("ann", files[2])).value()->id;
+  });
+  ended_task(files[3]);
+  pass(std::chrono::days(2));
+  write([&](Writer& writer) { upload(writer, "ann", files[1]); });
+  const TaskPtr ended = await(cancel(waiting)).value();
+  write([&](Writer& writer) { erase(writer, ended); });
+  open();
+  pass(std::chrono::days(2));
+  run_until([&] { return !has_blob(files[0]); });
+  EXPECT_EQ(usage(), 2U + 3U + 4U);
+  pass(std::chrono::days(2));
+  run_until([&] { return usage() == 4; });
+  EXPECT_TRUE(has_blob(files[3]));
+}
+
+TEST(Recount, IsWrittenInPartsAndStartsAgainAfterACrash) {
+  constexpr std::uint64_t kBlobs = 5'500;
+  store::MemoryBackend disk;
+  store::Batch batch;
+  for (std::uint64_t i = 0; i < kBlobs; ++i) {
+    const Blob blob{
+        .digest = sha256(std::to_string(i)), .owner = "ann", .size = 2, .created_at = {}};
+    batch.put(Table::blobs, owned_key("ann", blob.digest.view()), encode(blob));
+    if (i % 100 != 0) continue;
+    const Module module{
+        .digest = blob.digest, .owner = "ann", .size = 2, .description = {}, .created_at = {}};
+    batch.put(Table::modules, owned_key("ann", blob.digest.view()), encode(module));
+  }
+  batch.put(Table::finished, "key", "damaged");
+  batch.put(Table::meta, "stored_bytes/ann", "12345678");
+  ASSERT_TRUE(disk.commit(batch).has_value());
+  CrashingBackend crashing(disk, 1);
+  ASSERT_FALSE(recount_usage(crashing, {}).has_value());
+  EXPECT_LT(crashing.largest, kBlobs);
+
+  ASSERT_TRUE(recount_usage(disk, {}).has_value());
+  Usage usage(disk);
+  ASSERT_TRUE(usage.load().has_value());
+  EXPECT_EQ(usage.of("ann"), 2 * kBlobs);
+  for (std::uint64_t i = 0; i < 300; ++i) {
+    const Holding holding = usage.holding("ann", sha256(std::to_string(i)));
+    EXPECT_EQ(holding.references, i % 100 == 0 ? 2U : 1U);
+    EXPECT_FALSE(is_orphaned(holding));
+  }
+  CrashingBackend read_only(disk, 0);
+  EXPECT_TRUE(recount_usage(read_only, {}).has_value());
+}
+
+// --- Random operations
+
+void Deletion::change_at_random(std::mt19937& random) {
+  const std::string owner = random() % 2 == 0 ? "ann" : "bob";
+  const mesh::Payload file = content(std::size_t{1} << (random() % 6));
+  const std::vector<TaskPtr> tasks = views().tasks.list({}, {}, 100).value().tasks;
+  const TaskPtr task = tasks.empty() ? nullptr : tasks[random() % tasks.size()];
+  const auto sets = views().sets.list(owner, {}, 1);
+  switch (random() % 12) {
+    case 0:
+      return write([&](Writer& writer) { upload(writer, owner, file); });
+    case 1:
+    case 2:
+      return write([&](Writer& writer) {
+        mesh::TaskSpec wanted = reading(owner, file);
+        wanted.reuse = true;
+        EXPECT_TRUE(writer.submit(std::move(wanted)).has_value());
+      });
+    case 3:
+      for (const mesh::Offer& offer : await(lease("node")).value_or(Offers())) {
+        mesh::Report report;
+        report.task = offer.task->id;
+        report.node = offer.lease.node;
+        report.epoch = offer.lease.epoch;
+        report.result.output = file;
+        write([&](Writer& writer) { EXPECT_TRUE(writer.report(report).has_value()); });
+      }
+      return;
+    case 4:
+      if (task && !is_final(task->status)) static_cast<void>(await(cancel(task->id)));
+      return;
+    case 5:
+    case 6:
+      if (task && is_final(task->status)) write([&](Writer& writer) { erase(writer, task); });
+      return;
+    case 7:
+      ended_set(owner, 2, file);
+      return;
+    case 8:
+      if (sets.empty()) return;
+      return write([deletion = SetDeletion(sets.front())](Writer& writer) mutable {
+        // Retention may be quicker. Otherwise a restart finishes what is left.
+        if (deletion.step(writer)) static_cast<void>(deletion.step(writer));
+      });
+    case 9:
+      return write([&](Writer& writer) {
+        if (const auto blob = views().blobs.find(owner, *file.content)) writer.erase_blob(*blob);
+      });
+    case 10: {
+      BlobDeletion deletion({.owner = owner, .only_orphaned = random() % 2 == 0});
+      return step(deletion);
+    }
+    default:
+      return open();
+  }
+}
+
+void Deletion::expect_right_counts() {
+  coordinator_.reset();  // so that retention does not change the store meanwhile
+  store::MemoryBackend old;
+  copy_as_old(backend_, old);
+  ASSERT_TRUE(recount_usage(old, {}).has_value());
+  EXPECT_EQ(stored_holdings(backend_), stored_holdings(old));
+  EXPECT_EQ(meta_with(backend_, "usage/"), meta_with(old, "usage/"));
+  EXPECT_TRUE(meta_with(old, "stored_bytes/").empty());
+  pins_.clear();
+  open();  // removes the files that nothing refers to
+  write([&](Writer& writer) {
+    const TaskPage page = writer.views.tasks.list({}, {}, 1'000).value();
+    for (const TaskPtr& task : page.tasks) {
+      if (!writer.views.tasks.is_kept(task->id).value()) continue;
+      const EndedTask kept(*task);
+      for (const Digest& digest : kept.contents) EXPECT_TRUE(files_.size(digest).has_value());
+    }
+  });
+}
+
+class RandomDeletion : public Deletion, public testing::WithParamInterface<unsigned> {};
+
+TEST_P(RandomDeletion, TheCountEqualsARecountAndNoContentIsLost) {
+  options_.keep_ended_tasks = 8;
+  options_.keep_ended_in_memory = 2;
+  open();
+  ASSERT_TRUE(await(add_node("node")).has_value());
+  std::mt19937 random(GetParam());
+  for (int round = 0; round < 10 && !HasFailure(); ++round) {
+    for (int i = 0; i < 15; ++i) change_at_random(random);
+    expect_right_counts();
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, RandomDeletion, testing::Range(0U, 4U));
+
+}  // namespace
+}  // namespace vcp::coordinator
