@@ -96,10 +96,13 @@ Result<> Backup::begin(std::string& part) {
   if (!file && next.content) {
     // Only the content store can tell a lost file from one that cannot be opened or fetched now.
     const Result<std::uint64_t> found = files_.size(*next.content);
-    if (found) return std::unexpected(file.error());
-    if (found.error().code != Code::not_found && found.error().code != Code::corrupt) {
+    if (!found && found.error().code != Code::not_found && found.error().code != Code::corrupt) {
       return std::unexpected(found.error());
     }
+    if (found) file = File::open(next.path, O_RDONLY);
+    if (found && !file) return std::unexpected(file.error());
+  }
+  if (!file && next.content) {
     note_damage(*next.content);
     part += tar::header(next.name, 0, now_);
     return {};

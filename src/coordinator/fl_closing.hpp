@@ -16,6 +16,7 @@ struct FlJobs::Closing {
   FlJobId job;
   fl::Round round;
   std::vector<UpdateKey> updates;  ///< those that it is made of
+  std::vector<Digest> files;       ///< those that it reads
 };
 
 /// What a round came to: files that are pinned, but not referred to yet.

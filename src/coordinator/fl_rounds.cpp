@@ -169,7 +169,9 @@ void FlJobs::start_closing(Writer& writer, Entry& entry) {
 FlJobs::Closing FlJobs::plan_closing(const Entry& entry) {
   const FlJob& job = *entry.job;
   Contents& contents = coordinator_.contents();
-  const auto path = [&contents](const StoredFile& file) {
+  std::vector<Digest> files;
+  const auto path = [&contents, &files](const StoredFile& file) {
+    files.push_back(file.digest);
     return contents.files().path(file.digest);
   };
   Closing closing{.job = job.id,
@@ -180,7 +182,8 @@ FlJobs::Closing FlJobs::plan_closing(const Entry& entry) {
                             .privacy = {},
                             .next_model = contents.new_path(),
                             .next_state = contents.new_path()},
-                  .updates = {}};
+                  .updates = {},
+                  .files = {}};
   if (entry.plan) closing.round.privacy = entry.plan->round(job.clip, job.terms.target_clients);
   for (const auto& [key, update] : entry.updates) {
     if (update.counted_in != 0) continue;
@@ -192,6 +195,7 @@ FlJobs::Closing FlJobs::plan_closing(const Entry& entry) {
                                      .staleness = job.round - update.round,
                                      .base = path(job.model(update.round)->file)});
   }
+  closing.files = std::move(files);
   return closing;
 }
 
@@ -221,8 +225,16 @@ Result<FlJobs::Aggregated> FlJobs::aggregate(const fl::Round& round, Contents& c
 
 Async<void> FlJobs::close(Closing closing) {
   std::move_only_function<Result<Aggregated>()> work =
-      [&round = closing.round, &contents = coordinator_.contents(), &random = coordinator_.random(),
-       threads = options_.threads] { return aggregate(round, contents, random, threads); };
+      [&closing, &contents = coordinator_.contents(), &random = coordinator_.random(),
+       threads = options_.threads]() -> Result<Aggregated> {
+    // If a database cannot deliver a file now, that is a reason to retry, not to pause the job.
+    for (const Digest& file : closing.files) {
+      const Result<std::uint64_t> fetched = contents.files().size(file);
+      if (!fetched && fetched.error().code == Code::unavailable)
+        return std::unexpected(fetched.error());
+    }
+    return aggregate(closing.round, contents, random, threads);
+  };
   Result<Aggregated> aggregated = co_await coordinator_.pools().slow.run(std::move(work));
   Coordinator::Command<bool> finish = [this, &closing, &aggregated](Writer& writer) {
     finish_closing(writer, closing, aggregated);

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The database's URL and settings: its password stays secret, dead addresses do no harm, and no
-setting lets a write be acknowledged without the standby."""
+setting lets a write be acknowledged without the standby. A backup never hides its failure."""
 
+import shutil
 import socket
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -113,3 +115,18 @@ def test_no_setting_lets_a_write_be_acknowledged_without_the_standby(
         database.query("alter system reset synchronous_standby_names")
         database.query("select pg_reload_conf()")
         programs.end(daemon)
+
+
+def test_a_backup_fails_if_the_database_cannot_deliver_content(
+        programs: Programs, tmp_path: Path, database: Database) -> None:
+    store = database.store_of(tmp_path)
+    daemon = ready(Daemon(programs, tmp_path, args=["--store", store]).start())
+    assert daemon.admin.send("POST", "blobs", "application/octet-stream", b"hello").status == 201
+    for folder in (daemon.data_dir / "content").glob("??"):
+        shutil.rmtree(folder)
+    subprocess.run(["psql", "-X", "-c", "alter table vcp_content rename piece to gone", store],
+                   check=True)
+    daemon.admin.get("backup")
+    assert "a backup was broken off: the database: " in daemon.log()
+    assert "damaged" not in daemon.log()
+    programs.end(daemon)
