@@ -193,6 +193,7 @@ Result<SetPtr> Core::reopen_set(Time now, const SetId& id) {
 }
 
 void Core::forget_set(const SetId& id) {
+  state_->given_up_sets.erase(id);  // Its last tasks may have ended before their turn came.
   if (state_->sets.erase(id) > 0) state_->removed_sets.push_back(id);
 }
 

@@ -9,11 +9,12 @@ namespace vcp::cli {
 
 namespace {
 
-constexpr std::array<IdKind, 7> kKinds{{
+constexpr std::array<IdKind, 8> kKinds{{
     {"TASK", "/tasks", "task_id", "status"},
     {"SET", "/sets", "set_id", "status"},
     {"NODE", "/nodes", "node_id", "status"},
     {"MODULE", "/modules", "module_id", "abi"},
+    {"BLOB", "/blobs", "blob_id", "size"},
     {"CIRCUIT", "/circuits", "circuit_id", "format"},
     {"JOB", "/fl/jobs", "job_id", "name"},
     {"TOKEN", "/tokens", "token_id", "name"},

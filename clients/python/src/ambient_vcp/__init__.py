@@ -2,22 +2,26 @@
 """Run WebAssembly programs and Python functions on an Ambient VCP mesh."""
 
 from .answers import Answer, Event, NodeInfo, TaskInfo
-from .blocking import Function, Mesh, Sets, Task
+from .blocking import Blobs, Function, Mesh, Sets, Task
 from .checks.check import ReceiptCheck
 from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
 from .mesh import AsyncMesh
 from .receipts import Receipt
 from .sets import AsyncSets, SetInfo
+from .storage import AsyncBlobs, BlobInfo
 from .waiting import AsyncTask
 
 __all__ = [
     "Answer",
     "ApiError",
+    "AsyncBlobs",
     "AsyncFunction",
     "AsyncMesh",
     "AsyncSets",
     "AsyncTask",
+    "BlobInfo",
+    "Blobs",
     "Event",
     "Function",
     "Mesh",

@@ -121,12 +121,8 @@ class Work:
         id = f"sha256:{interpreter.SHA256}"
 
         async def upload() -> str:
-            try:
-                await self._api.request("GET", f"/modules/{id}")
+            if await self._exists(f"/modules/{id}"):
                 return id
-            except ApiError as missing:
-                if missing.status != 404:
-                    raise
             return await self.upload(interpreter.read())
 
         return await self._once(b"interpreter", upload)
@@ -181,7 +177,22 @@ class Work:
         async def upload() -> str:
             return _checked((await self._upload("/blobs", content, BYTES))["blob_id"], content)
 
-        return await self._once(b"blob" + sha256(content).digest(), upload)
+        key = b"blob" + sha256(content).digest()
+        known = self._modules.get(key)
+        # The blob may have been deleted since this client uploaded it.
+        is_gone = known and known.done() and not await self._exists(f"/blobs/{digest(content)}")
+        if is_gone and self._modules.get(key) is known:
+            del self._modules[key]
+        return await self._once(key, upload)
+
+    async def _exists(self, path: str) -> bool:
+        try:
+            await self._api.request("GET", path)
+        except ApiError as error:
+            if error.status != 404:
+                raise
+            return False
+        return True
 
     async def submit(
         self, batch: list[Prepared], read: Callable[[TaskInfo], T]
