@@ -330,8 +330,6 @@ bool may_answer(const Route& route, unsigned status) {
       return serves_content(route);
     case 422:
       return takes_body(route) || !route.query.empty();
-    case 507:
-      return route.method != Method::get || serves_backup(route);
     default:
       return true;
   }
