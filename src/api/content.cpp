@@ -85,6 +85,7 @@ std::pair<std::string, std::string> last_modified(Time time) {
 }
 
 Error unreadable(Error error) {
+  if (error.code == Code::io) spdlog::error("{}", error.message);
   if (error.code != Code::not_found && error.code != Code::corrupt) return error;
   error.code = Code::corrupt;
   spdlog::error("{}", error.message);

@@ -4,11 +4,13 @@
 #   python3 -m pytest tests/api --bin-dir build/release/bin [-k NAME] [-x]
 
 # These download packages, compile other programs, drive a browser or wait for long timers.
-set(slow clients cmake compiled_circuits docs_examples functions installed javascript manual_slow
-         litewitness lost_commits outages page startup_matrix timeouts wheel witnesses_takeover)
+set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
+         installed javascript litewitness lost_commits manual_slow outages page startup_matrix
+         timeouts wheel witnesses_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
-set(durability backup disk fl_crash kill outages restart takeover upgrade)
-set(needs_postgresql lost_commits outages startup_matrix takeover witnesses_takeover)
+set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
+set(needs_postgresql client_failover database_faults database_settings lost_commits outages ownership
+                     service startup_matrix takeover witnesses_takeover)
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd manual_operations)

@@ -20,8 +20,9 @@ import pytest
 
 from harness.identity import Identity
 from harness.programs import Daemon, Process, Programs
-from harness.shared import Database, Wire, ready, stands_by_for
+from harness.shared import Database, ready, stands_by_for
 from harness.wait import eventually
+from harness.wire import Wire
 from harness.witness import Witness
 
 MakeDaemon = Callable[..., Daemon]
@@ -82,7 +83,7 @@ def database() -> Iterator[Database]:
 def wire(database: Database) -> Iterator[Wire]:
     """Yields a link that can be cut, to a database without tables."""
     database.query("drop schema if exists public cascade; create schema public")
-    made = Wire(lambda: database)
+    made = Wire(lambda: database.directory)
     yield made
     made.end()
 

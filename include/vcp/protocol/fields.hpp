@@ -78,7 +78,7 @@ class Fields {
   std::optional<Time> time(std::string_view name);
   std::optional<Fields> object(std::string_view name);
 
-  /// The names of members that nobody has asked for yet.
+  /// Returns the names of members that nobody has asked for yet. More than 256 are an error.
   [[nodiscard]] std::vector<std::string_view> unread() const;
 
   /// The position of the text among `names`.

@@ -32,7 +32,8 @@ struct CompileLimits {
 class CompilerProgram {
  public:
   /// The first statement of `main`. In a process that was started to compile,
-  /// it does so and never returns. Otherwise it returns this program.
+  /// it does so and never returns. Otherwise it resets the inherited signal state, closed standard
+  /// descriptors and thread stack size that would break the sandbox, and returns this program.
   [[nodiscard]] static CompilerProgram enter(int argc, char** argv);
 
   /// Another program whose `main` begins with `enter`.
