@@ -24,8 +24,9 @@ class Retrier {
   /// outlasts the locks of an abandoned transaction.
   static constexpr BootClock::duration kRetryFor{8'000};
 
-  /// After a stop is announced, work has this long before its waits are cut short.
-  static constexpr BootClock::duration kStopGrace{7'000};
+  /// After a stop is announced, work has this long before its waits are cut short. That is before
+  /// the server closes its connections, so that the requests still get their 503.
+  static constexpr BootClock::duration kStopGrace{5'000};
 
   Retrier(const BootClock& clock, const Leadership& leadership, Health& health)
       : clock_(clock), leadership_(leadership), health_(health) {}
