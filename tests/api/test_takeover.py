@@ -122,7 +122,8 @@ def test_all_goes_on_by_itself_after_the_database_was_away(pair, database):
     admin = pair.leader.admin_token
     module_id = tasks.upload(pair.leader.admin, modules.echo())
     database.crash()
-    eventually(lambda: status_of(pair.leader, "/readyz") == 503, "the leader gives up")
+    eventually(lambda: status_of(pair.leader, "/readyz") == 503, "the leader is not ready")
+    eventually(lambda: status_of(pair.leader, "tasks") == 503, "the leader gives up")
     assert pair.leader.anonymous.get("tasks").header("Retry-After")
     database.start()
     both = (pair.leader, pair.other)
