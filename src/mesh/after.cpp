@@ -5,6 +5,8 @@
 // for what was there before its set, or for tasks of the same set.
 #include <algorithm>
 
+#include "quorum.hpp"
+#include "spec_size.hpp"
 #include "state.hpp"
 
 namespace vcp::mesh {
@@ -72,10 +74,30 @@ void Core::State::wait_for_predecessors(HeldTask& held) {
 /// Nothing is left to wait for. The coordinator finds the files that others wrote for it, or that
 /// there is an answer already.
 void Core::State::begin(HeldTask& held) {
-  if (held.record->spec->borrowed || held.record->spec->reuse) {
+  const TaskSpec& spec = *held.record->spec;
+  if (spec.borrowed) {
+    const LineKind line{
+        .owner = held.owner, .of = held.of, .below_top = below_top(spec), .width = width(spec)};
+    borrowers.add(held.record->id, line);
+  } else if (spec.reuse) {
     to_begin.push_back(held.record->id);
   } else {
     wait_in_line(held);
+  }
+}
+
+/// Has the coordinator find the files of those tasks whose turn is near.
+void Core::State::admit_borrowers() {
+  for (auto admitted = borrowers.admit(); !admitted.empty(); admitted = borrowers.admit()) {
+    for (const TaskId& id : admitted) {
+      HeldTask& held = tasks.at(id);
+      if (still_waits(held)) {  // A set was reopened meanwhile, so its files are incomplete.
+        borrowers.remove(id);
+        wait_for_predecessors(held);
+      } else {
+        to_begin.push_back(id);
+      }
+    }
   }
 }
 
@@ -89,6 +111,8 @@ TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage
     spec->files = std::move(files);
     spec->borrowed.reset();
     spec->lineage = std::move(lineage);
+    state.borrowers.set_bytes(
+        id, file_list_bytes(*spec) + spec->lineage->sources.size() * sizeof(Link));
     state.use_content(*held->owner, *spec);
     state.unuse_content(*held->owner, *held->record->spec);
     state.edit(*held).spec = std::move(spec);

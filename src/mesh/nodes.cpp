@@ -2,6 +2,7 @@
 // Nodes: registration, heartbeats, their breakers, and their waiting requests for leases.
 #include <algorithm>
 
+#include "spec_size.hpp"
 #include "state.hpp"
 
 namespace vcp::mesh {
@@ -15,6 +16,10 @@ constexpr Duration kTellStoreEvery{24 * 60 * 60 * 1'000};
 /// What a lease that is handed back costs once there are none free: so long without new work.
 constexpr Duration kRest{2'000};
 constexpr Duration kLongestRest{60'000};
+
+/// A poll takes no more leases once it has this many bytes. Nodes refuse a response of more than
+/// 256 MiB, and JSON can take six bytes for one.
+constexpr std::uint64_t kFullPollBytes = 8 << 20;
 
 /// Whether both say the same about what tasks choose nodes by, leaving out what is measured.
 bool declares_same(const Registration& a, const Registration& b) {
@@ -261,6 +266,15 @@ Result<HeartbeatReply> Core::heartbeat(Time now, const NodeId& id, const Telemet
 
 // --- Polls
 
+/// Adds a lease to a poll that wants one. Tasks that do not fit stay in line for the next poll.
+void Core::State::add_offer(HeldNode& node, OpenPoll& poll, Offer offer) {
+  poll.bytes += lease_bytes(*offer.task->spec);
+  poll.offers.push_back(std::move(offer));
+  const std::uint32_t served = poll.bytes < kFullPollBytes ? 1 : poll.wanted;
+  poll.wanted -= served;
+  node.wanted -= served;
+}
+
 void Core::State::answer(std::map<PollId, OpenPoll>::iterator poll) {
   HeldNode& node = *find(poll->second.node);
   std::erase(node.polls, poll->first);
@@ -295,14 +309,13 @@ Result<> Core::poll(PollId poll, const NodeId& id, std::uint32_t max, Time until
     return {};
   }
   OpenPoll open{.node = id, .wanted = max, .until = until - state.ahead, .offers = {}};
+  node->wanted += max;
   while (open.wanted > 0 && !node->undelivered.empty()) {
-    open.offers.push_back(std::move(node->undelivered.front()));
+    State::add_offer(*node, open, std::move(node->undelivered.front()));
     node->undelivered.erase(node->undelivered.begin());
-    --open.wanted;
   }
   if (!open.offers.empty()) state.served_polls.push_back(poll);
   node->polls.push_back(poll);
-  node->wanted += open.wanted;
   state.poll_ends.set(open.until, poll);
   state.polls.emplace(poll, std::move(open));
   state.stop_asking(*node);

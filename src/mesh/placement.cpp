@@ -207,9 +207,7 @@ void Core::State::grant(HeldTask& held, HeldNode& node, std::uint32_t rank) {
   }
   OpenPoll& poll = polls.at(*open);
   if (poll.offers.empty()) served_polls.push_back(*open);
-  --poll.wanted;
-  --node.wanted;
-  poll.offers.push_back(std::move(offer));
+  add_offer(node, poll, std::move(offer));
 }
 
 /// Gives the task to these nodes: all that it starts with, or one more.
@@ -218,6 +216,7 @@ void Core::State::start(HeldTask& held, const std::vector<HeldNode*>& chosen) {
   const std::uint32_t ranks = held.record->spec->requirements.min_nodes;
   const std::uint32_t first = chosen.size() == 1 ? *wanting_rank(*held.record) : 0;
   leave_line(held);
+  borrowers.remove(held.record->id);
   for (std::uint32_t i = 0; i < chosen.size(); ++i) grant(held, *chosen[i], (first + i) % ranks);
   set_status(held, TaskStatus::running);
   if (!continuing) {
@@ -331,6 +330,7 @@ void Core::place(Time now) {
   state.cancel_given_up();
   state.go_on_with_released();
   state.place();
+  state.admit_borrowers();
   while (const auto poll = state.poll_ends.take_due(state.now)) {
     state.answer(state.polls.find(*poll));
   }

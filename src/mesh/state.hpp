@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "borrowers.hpp"
 #include "pending.hpp"
 #include "ready.hpp"
 #include "vcp/base/id_sequence.hpp"
@@ -153,6 +154,7 @@ struct OpenPoll {
   std::uint32_t wanted = 0;
   Time until;
   std::vector<Offer> offers;
+  std::uint64_t bytes = 0;  ///< of the offers, as lease_bytes() estimates them
 };
 
 /// Nodes that are kept for a gang that has waited for long: a slot and the memory of each.
@@ -192,6 +194,7 @@ struct Core::State {
   std::deque<Released> released;
   std::map<LateRunKey, LateRun> late_runs;
   std::unordered_map<WorkId, std::uint64_t> lenders;  ///< whose files others wait for
+  Borrowers borrowers;
 
   Pending pending;                        ///< may be placed now
   std::vector<Reservation> reservations;  ///< in the order in which they are served
@@ -301,6 +304,7 @@ struct Core::State {
   void release_successors(const WorkId& id, std::string failure);
   [[nodiscard]] bool still_waits(HeldTask& held);
   void go_on_with_released();
+  void admit_borrowers();
 
   // Runs that quorums did without (late.cpp).
   void expect_late(const Task& task, const Answer& winner);
@@ -333,6 +337,7 @@ struct Core::State {
   void rest(HeldNode& node, std::optional<Time> until);
   void rest_longer(const NodeId& id, Duration time);
   void place_all_again(HeldNode& node);
+  static void add_offer(HeldNode& node, OpenPoll& poll, Offer offer);
   void answer(std::map<PollId, OpenPoll>::iterator poll);
   void answer_polls_of(HeldNode& node);
 

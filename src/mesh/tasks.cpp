@@ -311,6 +311,7 @@ void Core::State::end_task(HeldTask& held, TaskStatus status) {
   set_status(held, status);
   hopeless.drop(task.id);
   refused.erase(task.id);
+  borrowers.remove(task.id);
   unuse_content(*held.owner, *task.spec);
   pending.leave(std::exchange(held.of, nullptr));
   release_successors({task.id.bytes},

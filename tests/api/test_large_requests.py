@@ -165,9 +165,7 @@ def test_a_task_that_lends_thousands_of_files_is_read_once(start_daemon: Any) ->
     for _ in range(2):
         node.submit(client, limits={"files_bytes": 1})
         lease = node.lease_one()
-        report = node.result_body(lease, files=[{"path": path, "size": 0} for path in paths])
-        ok(node.client.send("POST", f"tasks/{lease['task_id']}/result/files",
-                            "application/octet-stream", json.dumps(report).encode() + b"\n"))
+        leave_files(node, lease, paths)
         lenders.append(lease["task_id"])
     daemon.restart()  # Their records are now only on disk.
     files = [{"path": f"{number}/{i}", "from": lender, "from_path": path}
@@ -175,6 +173,89 @@ def test_a_task_that_lends_thousands_of_files_is_read_once(start_daemon: Any) ->
     node.submit(daemon.submitter(), files=files, after=lenders * 500)
     given = node.lease_one(wait=30)["files"]
     assert [file["path"] for file in given] == sorted(file["path"] for file in files)
+
+
+def long_paths(count: int) -> list[str]:
+    return [f"{i:04}" + ("/" + "x" * 250) * 4 for i in range(count)]
+
+
+def leave_files(node: FakeNode, lease: dict[str, Any], paths: list[str], **changes: Any) -> None:
+    report = node.result_body(lease, files=[{"path": path, "size": 0} for path in paths], **changes)
+    ok(node.client.send("POST", f"tasks/{lease['task_id']}/result/files",
+                        "application/octet-stream", json.dumps(report).encode() + b"\n"))
+
+
+def test_a_response_with_leases_is_bounded_by_bytes(start_daemon: Any) -> None:
+    daemon = start_daemon()
+    client = daemon.submitter()
+    node = FakeNode(daemon, "n", features=["files"], slots=8)
+    files = [{"path": path, "text": ""} for path in long_paths(8_000)]
+    ids = [node.submit(client, files=files[:count])["task_id"]
+           for count in (8_000, 4_000, 4_000, 1, 1)]
+    for first, end in ((0, 1), (1, 3), (3, 5)):
+        assert ok(client.get(f"tasks/{ids[first]}"))["status"] == "pending"
+        assert [lease["task_id"] for lease in node.lease(8)] == ids[first:end]
+
+
+def lend_long_paths(node: FakeNode, client: Any) -> str:
+    """Returns the id of a task that has left a list of files of about 2 MiB."""
+    lease = node.leased(client, limits={"files_bytes": 1})
+    leave_files(node, lease, long_paths(2_000))
+    return str(lease["task_id"])
+
+
+def test_only_the_next_tasks_hold_the_list_of_a_borrowed_folder(start_daemon: Any) -> None:
+    daemon = start_daemon()
+    client = daemon.submitter()
+    node = FakeNode(daemon, "n", features=["files", "output_files"])
+    files = [{"path": "in", "from": lend_long_paths(node, client)}]
+    module = tasks.upload(client, modules.echo())
+    before = peak_mb(daemon)
+    parked = tasks.batch(client, tasks.lines(*[tasks.parked(module, files=files)] * 1_000))
+    assert all("task_id" in answer for answer in parked)
+    # Tasks that no node can run do not hold up others.
+    node.submit(client, files=files)
+    assert len(node.lease_one(wait=60)["files"]) == 2_000
+    assert peak_mb(daemon) - before < 800
+
+
+def test_tasks_that_wait_for_a_borrowed_folder_all_get_it(start_daemon: Any) -> None:
+    daemon = start_daemon()
+    client = daemon.submitter()
+    node = FakeNode(daemon, "n", features=["files", "output_files"], slots=64)
+    body = tasks.body(tasks.upload(client, modules.echo()), requirements=node.requirements(),
+                      files=[{"path": "in", "from": lend_long_paths(node, client)}])
+    ids = [answer["task_id"] for answer in tasks.batch(client, tasks.lines(*[body] * 40))]
+    for cancelled in (ids.pop(), ids.pop(0)):
+        ok(client.post(f"tasks/{cancelled}/cancel"))
+    leased = []
+    while len(leased) < len(ids):
+        leases = node.lease(64, wait=60)
+        assert {len(lease["files"]) for lease in leases} == {2_000}
+        leased += [lease["task_id"] for lease in leases]
+        for lease in leases:
+            ok(node.result(lease))
+    assert sorted(leased) == ids
+
+
+def test_a_set_that_is_retried_never_lends_a_part_of_its_files(start_daemon: Any) -> None:
+    daemon = start_daemon()
+    client = daemon.submitter()
+    lender = FakeNode(daemon, "lender", features=["files", "output_files"])
+    node = FakeNode(daemon, "n", features=["files"])
+    set_id = ok(client.post("sets", json={"tasks": 2}), 201)["set_id"]
+    members = {"set_id": set_id, "limits": {"files_bytes": 1}}
+    leave_files(lender, lender.leased(client, **members), long_paths(2_000))
+    leave_files(lender, lender.leased(client, **members), ["f"], status="exit_code", exit_code=1)
+    body = tasks.body(tasks.upload(client, modules.echo()), requirements=node.requirements(),
+                      files=[{"path": "in", "from": set_id}], after_failure="run")
+    ids = [answer["task_id"] for answer in tasks.batch(client, tasks.lines(*[body] * 40))]
+    ok(client.post(f"sets/{set_id}/retry"))
+    for cancelled in ids[:-1]:
+        ok(client.post(f"tasks/{cancelled}/cancel"))
+    assert node.lease() == []
+    leave_files(lender, lender.lease_one(), ["again"])
+    assert node.lease_one(wait=60)["files"][-1]["path"] == "in/1/again"
 
 
 def test_pages_of_a_set_with_large_records_have_every_task(client: Any) -> None:
