@@ -92,8 +92,8 @@ Result<std::string> Session::put(std::string target, std::string_view body,
                   .timeout = kTimeout});
 }
 
-Result<> Session::remove(std::string target) {
-  auto answer = call({.verb = Verb::del, .target = std::move(target)});
+Result<> Session::remove(std::string target, std::chrono::seconds timeout) {
+  auto answer = call({.verb = Verb::del, .target = std::move(target), .timeout = timeout});
   if (!answer) return std::unexpected(std::move(answer.error()));
   return {};
 }

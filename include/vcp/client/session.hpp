@@ -48,7 +48,8 @@ class Session {
   [[nodiscard]] Result<std::string> put(std::string target, std::string_view body,
                                         std::string_view content_type);
 
-  [[nodiscard]] Result<> remove(std::string target);
+  /// A DELETE.
+  [[nodiscard]] Result<> remove(std::string target, std::chrono::seconds timeout = kTimeout);
 
   /// Passes the body to `sink` in parts. `timeout` is the time
   /// for the response to begin, and the longest pause in it. With several

@@ -124,7 +124,8 @@ Result<Exit> remove_many(Session& session, const Removal& removal, std::string q
 }
 
 Result<Exit> remove_one(Session& session, const Removal& removal) {
-  return quietly(session.remove(removal.path() + "/" + client::percent_encode(removal.id)));
+  std::string target = removal.path() + "/" + client::percent_encode(removal.id);
+  return quietly(session.remove(std::move(target), kDeletionTimeout));
 }
 
 /// Deleting a task keeps its blobs, because their owner may want them for other tasks.
