@@ -39,16 +39,14 @@ constexpr std::size_t kMaxSources = kMaxTaskFiles;
 /// ones share a content. Blocks on the disk.
 class Borrowing {
  public:
-  Borrowing(const mesh::TaskSpec& spec, const TaskStore& tasks, Contents& contents)
-      : tasks_(tasks), contents_(contents) {
-    if (spec.files) files_ = *spec.files;
-    known_ = files_.contents.size();
-    files_.contents.emplace_back();
-  }
+  Borrowing(const TaskStore& tasks, Contents& contents) : tasks_(tasks), contents_(contents) {}
 
   /// `not_found` if a file is not there, `invalid` if a task cannot have all of them.
   Result<> add_borrowed(const mesh::TaskSpec& spec, const SetRegistry& sets) try {
     if (!spec.borrowed) return {};
+    if (spec.files) files_ = *spec.files;
+    known_ = files_.contents.size();
+    files_.contents.emplace_back();
     // Each task or set is read once, because a record can list thousands of files.
     std::map<mesh::WorkId, Wanted> by_lender;
     for (const BorrowedFiles& wanted : *spec.borrowed) by_lender[wanted.from].push_back(&wanted);
@@ -237,7 +235,7 @@ bool is_hopeless(const Error& error) {
 
 void Loop::begin(TaskPtr task, unsigned failures) {
   parts_.pools.quick.post([this, task = std::move(task), failures] {
-    auto all = std::make_unique<Borrowing>(*task->spec, parts_.views.tasks, parts_.contents);
+    auto all = std::make_unique<Borrowing>(parts_.views.tasks, parts_.contents);
     const Result<> done = all->add_borrowed(*task->spec, parts_.views.sets);
     if (!done && !is_hopeless(done.error())) {
       if (failures == 0) {
