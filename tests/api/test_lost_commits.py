@@ -230,7 +230,8 @@ def test_a_store_from_before_the_database_is_not_served_when_the_setting_is_lost
 def test_nobody_leads_while_a_restore_is_under_way(mesh: Mesh) -> None:
     assert mesh.first.terminate() == 0
     psql = ["psql", "--no-psqlrc", "--quiet", mesh.url, "-c"]
-    subprocess.run([*psql, "alter table vcp_snapshot drop constraint vcp_snapshot_pkey"], check=True)
+    subprocess.run([*psql, "alter table vcp_snapshot drop constraint vcp_snapshot_pkey"],
+                   check=True)
 
     mesh.first.start()
 

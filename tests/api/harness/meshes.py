@@ -18,7 +18,7 @@ _numbers = itertools.count()
 
 
 def add_work(daemon: Daemon, receipts: int = 1) -> bytes:
-    """Uploads a new blob, whose bytes it returns, and completes tasks until a checkpoint has them."""
+    """Uploads a new blob, which it returns, and adds receipts to the published log."""
     blob = os.urandom(20_000)
     client = daemon.admin
     ok(client.send("POST", "blobs", "application/octet-stream", blob), 201)
