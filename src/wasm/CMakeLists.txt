@@ -5,6 +5,7 @@ vcp_module(
   wasm
   SOURCES artifact_store.cpp
           assembly_script.cpp
+          beneath.cpp
           cache.cpp
           call.cpp
           child_process.cpp

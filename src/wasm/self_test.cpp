@@ -92,11 +92,18 @@ Result<> compile_and_run(const Engine& engine, const Compiler& compiler, const S
   const auto module = engine.load(std::move(*info), *artifact);
   if (!module) return std::unexpected(module.error());
 
-  const Outcome inside = engine.execute(
-      **module, {.function = "f", .args = "[65536]", .directories = use.directories});
+  const Outcome inside = engine.execute(**module, {.function = "f", .args = "[65536]"});
   if (inside.output != "[42]") return wrong_outcome(inside);
   const Outcome outside = engine.execute(**module, {.function = "f", .args = "[131072]"});
   if (outside.status != Status::trap) return wrong_outcome(outside);
+
+  // Other tasks do not need the directories, and each training opens them anew.
+  for (const Directory& directory : use.directories) {
+    const Outcome given =
+        engine.execute(**module, {.function = "f", .args = "[0]", .directories = {directory}});
+    if (given.status == Status::ok) continue;
+    spdlog::error("training fails while {} is unusable: {}", directory.path.string(), given.detail);
+  }
   return {};
 }
 

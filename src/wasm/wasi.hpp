@@ -11,8 +11,7 @@ namespace vcp::wasm {
 void define_wasi(wasmtime_linker_t& linker);
 
 /// Gives the program the directories of its invocation, as descriptors from 3 on, then its files as
-/// `/`. Stops the call if one cannot be opened, if the kernel has no openat2(2), which keeps
-/// programs inside, or if there is nowhere to write.
+/// `/`. Stops the call if one cannot be opened, or if there is nowhere to write.
 void open_directories(Call& call);
 
 }  // namespace vcp::wasm

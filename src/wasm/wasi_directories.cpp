@@ -2,8 +2,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/openat2.h>
-#include <sys/syscall.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -43,22 +41,15 @@ void open_tree(Call& call) {
 }  // namespace
 
 void open_directories(Call& call) {
-  const open_how how{.flags = O_PATH | O_DIRECTORY | O_CLOEXEC, .mode = 0, .resolve = 0};
   for (const Directory& directory : call.invocation.directories) {
-    const long host = syscall(SYS_openat2, AT_FDCWD, directory.path.c_str(), &how, sizeof how);
+    const int host = ::open(directory.path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (host < 0) {
-      const int error = errno;
-      const bool missing = error == ENOSYS || error == EPERM;
-      return call.stop(
-          Status::host_failure,
-          fmt::format("this machine cannot open its directory for {}: {}{}", directory.name,
-                      std::generic_category().message(error),
-                      missing ? "; directories need the system call openat2, which the kernel has "
-                                "since Linux 5.6 and a container may block"
-                              : ""));
+      return call.stop(Status::host_failure,
+                       fmt::format("this machine cannot open its directory for {}: {}",
+                                   directory.name, std::generic_category().message(errno)));
     }
     call.wasi.descriptors.emplace_back(
-        OpenDirectory{.location = Descriptor(static_cast<int>(host)), .name = directory.name});
+        OpenDirectory{.location = Descriptor(host), .name = directory.name});
   }
   open_tree(call);
 }

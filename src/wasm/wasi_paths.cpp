@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fcntl.h>
-#include <linux/openat2.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "beneath.hpp"
 #include "wasi_host.hpp"
 #include "wasi_tree.hpp"
 
@@ -29,20 +28,6 @@ struct Found {
   struct stat status{};
 };
 
-/// Looks a path up without leaving the directory, neither by `..` nor by a link.
-Descriptor find_below(const Descriptor& directory, const std::string& path, uint64_t flags) {
-  const open_how how{.flags = flags | O_PATH | O_CLOEXEC,
-                     .mode = 0,
-                     .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
-  long host = -1;
-  // The kernel asks for another attempt if something was renamed while it followed a `..`.
-  for (int attempts = 100; attempts > 0; --attempts) {
-    host = syscall(SYS_openat2, directory.get(), path.c_str(), &how, sizeof how);
-    if (host >= 0 || errno != EAGAIN) break;
-  }
-  return Descriptor(static_cast<int>(host));
-}
-
 std::expected<Found, Errno> find(Call& call, uint32_t fd, uint32_t lookup, uint32_t pointer,
                                  uint32_t size) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
@@ -51,11 +36,11 @@ std::expected<Found, Errno> find(Call& call, uint32_t fd, uint32_t lookup, uint3
   }
   const auto path = load_path(call, pointer, size);
   if (!path) return std::unexpected(path.error());
-  Found found{find_below(std::get<Descriptor>(directory->location), *path,
-                         (lookup & kFollowLinks) != 0 ? 0 : O_NOFOLLOW)};
-  if (found.host.get() < 0 || fstat(found.host.get(), &found.status) != 0) {
-    return std::unexpected(host_error(call, errno));
-  }
+  Located host =
+      find_beneath(std::get<Descriptor>(directory->location), *path, (lookup & kFollowLinks) != 0);
+  if (!host) return std::unexpected(host_error(call, host.error()));
+  Found found{std::move(*host)};
+  if (fstat(found.host.get(), &found.status) != 0) return std::unexpected(host_error(call, errno));
   return found;
 }
 

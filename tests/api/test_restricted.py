@@ -123,6 +123,16 @@ def test_vcp_run_works(restricted: Restricted, tmp_path: Path, restrictions: str
     assert "stack_overflow" in run_here(programs, tmp_path, modules.recursing())[2]
 
 
+def test_node_with_training_data_starts_without_openat2(
+    restricted: Restricted, start_daemon: StartDaemon, tmp_path: Path
+) -> None:
+    daemon = start_daemon()
+    args = ["--fl-data", f"a={tmp_path}"]
+    node = NodeAgent(restricted(OLD_KERNEL), tmp_path / "node", daemon, args=args).start()
+    tasks.completed(daemon.admin, GROWING)
+    assert "training fails" not in node.log()
+
+
 def test_node_works_without_standard_descriptors(
     restricted: Restricted, start_daemon: StartDaemon, tmp_path: Path
 ) -> None:
@@ -184,9 +194,8 @@ def test_program_that_hits_a_limit_of_the_machine_is_not_blamed(
         ("RLIMIT_NOFILE=20", "ulimit -n"),
         ("clone3=EAGAIN clone=EAGAIN", "TasksMax"),
         ("socketpair=EPERM", "the sandbox does not work"),
-        (OLD_KERNEL, "Linux 5.6"),
     ],
-    ids=["open-files", "threads", "filter", "training-data"],
+    ids=["open-files", "threads", "filter"],
 )
 def test_node_that_cannot_work_exits_before_it_registers(
     restricted: Restricted, server: Daemon, tmp_path: Path, restrictions: str, named: str

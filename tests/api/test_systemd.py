@@ -145,6 +145,17 @@ def test_a_node_joins_and_runs_a_task_without_privileges(mesh):
     assert not mesh.machine.succeeds("cat /var/lib/vcp-node/node.token")
 
 
+def test_a_node_with_training_data_starts(mesh):
+    mesh.machine.run("sudo install -d -m 0755 /srv/digits")
+    mesh.machine.run("sudo tee -a /etc/vcp/vcp-node.toml",
+                     stdin=b'fl_data = ["digits=/srv/digits"]\n')
+    mesh.machine.run("sudo systemctl restart vcp-node")
+
+    mesh.run_task()
+    assert "training fails" not in mesh.machine.run("sudo journalctl -u vcp-node")
+    mesh.assert_no_unit_failed()
+
+
 def test_restarts_under_load_lose_no_acknowledged_task(mesh):
     module_id = tasks.completed(mesh.alice, BUSY_ECHO, wait=TIMEOUT_SEC)["module_id"]
 

@@ -6,6 +6,7 @@ vcp_test(
   command.cpp
   data_directory.cpp
   assembly_script_test.cpp
+  beneath_test.cpp
   cache_test.cpp
   compiler_test.cpp
   data_segments_test.cpp

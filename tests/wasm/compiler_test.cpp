@@ -173,6 +173,10 @@ TEST_F(ScriptedCompiler, OneThatDoesNotReadItsInputIsNotWaitedFor) {
 
 TEST(SelfTest, PassesHere) { EXPECT_TRUE(test_sandbox(engine(), compiler(), {.threads = 2})); }
 
+TEST(SelfTest, PassesWithoutADirectory) {
+  EXPECT_TRUE(test_sandbox(engine(), compiler(), {.directories = {{"/data", "/nonexistent"}}}));
+}
+
 TEST(SelfTest, SaysWhyItFails) {
   const auto tested = test_sandbox(engine(), Compiler(CompilerProgram::at("/nonexistent")), {});
   ASSERT_FALSE(tested);

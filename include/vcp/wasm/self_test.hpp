@@ -19,7 +19,7 @@ struct SandboxUse {
 
 /// Compiles and runs a tiny module, without the cache, while as many threads and descriptors are in
 /// use as a node needs. Takes milliseconds. Fails with `unavailable`, the reason and the limit of
-/// this process behind it, if there is one.
+/// this process behind it, if there is one. A directory that cannot be opened is only logged.
 [[nodiscard]] Result<> test_sandbox(const Engine& engine, const Compiler& compiler,
                                     const SandboxUse& use);
 
