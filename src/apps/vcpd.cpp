@@ -268,8 +268,10 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may end before this program does
   daemon_::set_up_log(settings);
   const auto entered = vcp::ownership::enter_data_dir(
-      settings.data_dir, {"store", "replica", "content", "backup", "rechecked", "local-node",
-                          "log.key", "admin.token", "mesh", "checkpoint"});
+      settings.data_dir,
+      {"store", "replica", "content", "backup", "rechecked", "local-node", "log.key", "admin.token",
+       "mesh", "checkpoint"},
+      {"store.moved", "replica.move", "set-aside", "checked-zkeys", "pgpass"});
   if (!entered) return report(entered.error(), 1);
   if (settings.new_log_key || settings.new_log) {
     const auto changed = change_log_keys(settings);

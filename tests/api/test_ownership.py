@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Root's commands on a service's data directory, and files that the service may not use."""
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -222,11 +223,63 @@ def test_root_gives_away_nothing_that_is_linked_in(programs: Programs, data: Pat
                                                    tmp_path: Path) -> None:
     outside = tmp_path / "outside"
     outside.mkdir()
-    (data / "soft").symlink_to(secret_of_root(outside))
-    (data / "folder").symlink_to(outside)
-    (data / "hard").hardlink_to(secret_of_root(tmp_path))
+    aside = data / "set-aside"
+    aside.mkdir()
+    (aside / "soft").symlink_to(secret_of_root(outside))
+    (aside / "folder").symlink_to(outside)
+    (aside / "hard").hardlink_to(secret_of_root(tmp_path))
     assert programs.run("vcpd", "--data-dir", data, "--new-log-key").returncode == 0
-    assert {path.stat().st_uid for path in [outside, outside / "secret", data / "hard"]} == {0}
+    assert {path.stat().st_uid for path in [outside, outside / "secret", aside / "hard"]} == {0}
+
+
+def test_root_gives_away_only_the_programs_own_names(programs: Programs, data: Path) -> None:
+    for name in ["project", "store.moved"]:
+        (data / name).mkdir()
+        secret_of_root(data / name)
+    (data / "admin.token.new").touch()
+    secret_of_root(data)
+    assert programs.run("vcpd", "--data-dir", data, "--new-log-key").returncode == 0
+    assert set(foreign_files(data)) == {data / "project", data / "project/secret", data / "secret"}
+
+
+def take_out_secrets(data: Path, outside: Path) -> list[tuple[Path, Path]]:
+    """Moves the key and the token to files of root's; returns the old and the new place of each."""
+    places = [(data / name, outside / name) for name in ["log.key", "admin.token"]]
+    for old, new in places:
+        old.rename(new)
+        os.chown(new, 0, 0)
+    return places
+
+
+@pytest.mark.parametrize("mode", ["ro", "rw"])
+def test_root_uses_mounted_secrets_and_keeps_them(service: Service, by_root: Daemon,
+                                                  tmp_path: Path, mode: str) -> None:
+    places = take_out_secrets(service.data_dir, tmp_path)
+    with contextlib.ExitStack() as mounts:
+        for old, new in places:
+            old.touch()
+            if subprocess.run(["mount", "-o", f"bind,{mode}", new, old], check=False).returncode:
+                pytest.skip("no namespaces")
+            mounts.callback(subprocess.run, ["umount", "-l", old], check=False)
+        assert len(list(by_root.start().admin.items("modules"))) == 1
+        assert by_root.terminate() == 0
+    assert {new.stat().st_uid for _, new in places} == {0}
+
+
+def test_root_follows_only_its_own_links_to_secrets(programs: Programs, service: Service,
+                                                    by_root: Daemon, tmp_path: Path) -> None:
+    data = service.data_dir
+    (data / "secrets").symlink_to(tmp_path)
+    for old, _ in take_out_secrets(data, tmp_path):
+        old.symlink_to(f"secrets/{old.name}")
+    assert len(list(by_root.start().admin.items("modules"))) == 1
+    assert by_root.terminate() == 0
+    for link in [data / "log.key", data / "secrets"]:
+        os.lchown(link, SERVICE, SERVICE)
+        done = programs.run("vcpd", "--data-dir", data, "--listen", "127.0.0.1:0")
+        assert done.returncode == 1
+        assert b"Permission denied. It is a link" in done.stderr
+        os.lchown(link, 0, 0)
 
 
 def test_root_refuses_a_link_to_what_the_owner_cannot_read(programs: Programs, data: Path,

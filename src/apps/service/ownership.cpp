@@ -19,6 +19,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -41,6 +42,7 @@ using Names = std::initializer_list<std::string_view>;
 /// Far deeper than anything that the programs create.
 constexpr int kMaxDepth = 16;
 constexpr int kMaxWarnings = 5;
+constexpr int kMaxLinks = 40;
 
 // --- Directories. They are walked by descriptor, because the owner may be unable to follow the
 // path that leads to them, and is able to replace any name in them with a link.
@@ -75,6 +77,45 @@ std::optional<Status> status_of(int parent, const char* name, int flags = 0) {
   Status status{};
   if (::fstatat(parent, name, &status, flags) != 0) return std::nullopt;
   return status;
+}
+
+/// Containers are given single files in this way. Before Linux 5.8, only a file from another file
+/// system is recognised.
+bool is_mount_point(int parent, const char* name) {
+  struct statx status{};
+  if (::statx(parent, name, AT_SYMLINK_NOFOLLOW, 0, &status) == 0 &&
+      (status.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0) {
+    return (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+  }
+  const std::optional<Status> own = status_of(parent, name, AT_SYMLINK_NOFOLLOW);
+  const std::optional<Status> above = status_of(parent, "", AT_EMPTY_PATH);
+  return own && above && own->st_dev != above->st_dev;
+}
+
+/// Whether root has made every link on the way to `path`. `links` counts them.
+bool has_only_links_of_root(int parent, const fs::path& path, int& links) {
+  fs::path way;
+  for (const fs::path& name : path) {
+    way /= name;
+    const std::optional<Status> status = status_of(parent, way.c_str(), AT_SYMLINK_NOFOLLOW);
+    if (!status) return false;
+    if (!S_ISLNK(status->st_mode)) continue;
+    if (status->st_uid != 0 || ++links > kMaxLinks) return false;
+    std::array<char, PATH_MAX + 1> target{};
+    if (::readlinkat(parent, way.c_str(), target.data(), PATH_MAX) < 0) return false;
+    if (!has_only_links_of_root(parent, way.parent_path() / target.data(), links)) return false;
+  }
+  return true;
+}
+
+/// Whether root has put a file from elsewhere at this name, by a mount or by a link of its own.
+bool is_provided_by_root(int parent, const char* name) {
+  const std::optional<Status> target = status_of(parent, name);
+  const std::optional<Status> own = status_of(parent, name, AT_SYMLINK_NOFOLLOW);
+  if (!target || !own || !S_ISREG(target->st_mode)) return false;
+  int links = 0;
+  return S_ISLNK(own->st_mode) ? has_only_links_of_root(parent, name, links)
+                               : is_mount_point(parent, name);
 }
 
 // --- Messages
@@ -128,13 +169,16 @@ std::unexpected<Error> refuse_directory(const fs::path& directory, int error) {
 /// followed, so root also learns of one that leads to a file that only root can read.
 class AccessCheck {
  public:
-  explicit AccessCheck(uid_t user) : user_(user) {}
+  /// The entries in `exempt` are not checked.
+  explicit AccessCheck(uid_t user, std::set<std::string> exempt = {})
+      : user_(user), exempt_(std::move(exempt)) {}
 
   Result<> run(DIR* directory, const fs::path& path, const Status& status, Names needed) {
     const int parent = ::dirfd(directory);
     if (const int error = access_error(parent, ".", status)) return refuse_directory(path, error);
     const std::string repair = chown_command(path, status, user_);
     for (const std::string& name : names_in(directory)) {
+      if (exempt_.contains(name)) continue;
       const Entry entry{.parent = parent, .name = name, .path = path / name, .repair = repair};
       if (std::ranges::find(needed, name) == needed.end()) {
         warn_if_unreadable(entry);
@@ -237,39 +281,42 @@ class AccessCheck {
   }
 
   uid_t user_;
+  std::set<std::string> exempt_;
   std::set<std::pair<dev_t, ino_t>> visited_;
   int warnings_ = 0;
 };
 
 // --- Acting as the owner
 
-/// Gives a file or directory of root's to the owner. A file with several hard links may also be
-/// outside the data directory, so it is left alone.
+/// Gives a file or directory of root's to the owner. A file with several hard links, or a mounted
+/// one, is also somewhere else, so it is left alone.
 bool give_to(const Status& owner, int parent, const char* name) {
   const int descriptor = ::openat(parent, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
   if (descriptor < 0) return false;
   const std::optional<Status> status = status_of(descriptor, "", AT_EMPTY_PATH);
   const bool is_safe =
       status && status->st_uid == 0 &&
-      (S_ISDIR(status->st_mode) || (S_ISREG(status->st_mode) && status->st_nlink == 1));
+      (S_ISDIR(status->st_mode) ||
+       (S_ISREG(status->st_mode) && status->st_nlink == 1 && !is_mount_point(parent, name)));
   const bool given =
       is_safe && ::fchownat(descriptor, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0;
   ::close(descriptor);
   return given;
 }
 
-/// Gives root's files below the directory to the owner, following no links, and returns their
+/// Gives root's files at and below `names` to the owner, following no links, and returns their
 /// number. AccessCheck reports those for which this fails.
-std::size_t give_all_to(const Status& owner, DIR* directory, int depth) {
+std::size_t give_all_to(const Status& owner, DIR* directory, const std::vector<std::string>& names,
+                        int depth) {
   const int parent = ::dirfd(directory);
   std::size_t given = 0;
-  for (const std::string& name : names_in(directory)) {
+  for (const std::string& name : names) {
     const std::optional<Status> status = status_of(parent, name.c_str(), AT_SYMLINK_NOFOLLOW);
     if (!status) continue;
     if (status->st_uid == 0 && give_to(owner, parent, name.c_str())) ++given;
     if (!S_ISDIR(status->st_mode) || depth == kMaxDepth) continue;
     if (const Directory below = open_directory(parent, name.c_str(), O_NOFOLLOW)) {
-      given += give_all_to(owner, below.get(), depth + 1);
+      given += give_all_to(owner, below.get(), names_in(below.get()), depth + 1);
     }
   }
   return given;
@@ -318,31 +365,53 @@ Result<> refuse_data_of_others(DIR* directory, const fs::path& path, Names neede
   return {};
 }
 
-Result<> enter_as_owner(DIR* directory, const fs::path& path, const Status& owner, Names needed) {
+/// Lists the names that are the program's, with those that it uses while it creates them. The
+/// directory may have been named by mistake, so nothing else in it may change.
+std::vector<std::string> own_names(Names needed, Names occasional) {
+  std::vector<std::string> names(occasional.begin(), occasional.end());
+  for (const std::string_view name : needed) {
+    names.emplace_back(name);
+    names.push_back(std::string(name) + ".new");
+  }
+  return names;
+}
+
+std::set<std::string> provided_by_root(DIR* directory, Names needed) {
+  std::set<std::string> names;
+  for (const std::string_view name : needed) {
+    if (is_provided_by_root(::dirfd(directory), std::string(name).c_str())) names.emplace(name);
+  }
+  return names;
+}
+
+Result<> enter_as_owner(DIR* directory, const fs::path& path, const Status& owner, Names needed,
+                        Names occasional) {
   if (!set_file_system_ids(owner.st_uid, owner.st_gid)) {
     return refuse_data_of_others(directory, path, needed);
   }
   set_file_system_ids(0, 0);
-  if (const std::size_t given = give_all_to(owner, directory, 0); given > 0) {
+  const std::size_t given = give_all_to(owner, directory, own_names(needed, occasional), 0);
+  if (given > 0) {
     spdlog::info("gave {} of root's files in {} to {}", given, path.string(),
                  user_name(owner.st_uid));
   }
+  AccessCheck check(owner.st_uid, provided_by_root(directory, needed));
   join_groups_of(owner);
   VCP_CHECK(set_file_system_ids(owner.st_uid, owner.st_gid));
-  const Result<> usable = AccessCheck(owner.st_uid).run(directory, path, owner, needed);
+  const Result<> usable = check.run(directory, path, owner, needed);
   return usable ? regain_reading() : usable;
 }
 
 }  // namespace
 
-Result<> enter_data_dir(const fs::path& directory, Names needed) {
+Result<> enter_data_dir(const fs::path& directory, Names needed, Names occasional) {
   const Directory opened = open_directory(AT_FDCWD, directory.c_str());
   if (!opened && (errno == ENOENT || errno == ENOTDIR)) return {};
   if (!opened) return refuse_directory(directory, errno);
   const std::optional<Status> status = status_of(::dirfd(opened.get()), "", AT_EMPTY_PATH);
   if (!status) return refuse_directory(directory, errno);
   if (::geteuid() == 0 && status->st_uid != 0) {
-    return enter_as_owner(opened.get(), directory, *status, needed);
+    return enter_as_owner(opened.get(), directory, *status, needed, occasional);
   }
   if (::geteuid() == 0 && (status->st_mode & S_IWGRP) != 0) {  // a service may be in its group
     if (Result<> own = refuse_data_of_others(opened.get(), directory, needed); !own) return own;
