@@ -248,3 +248,31 @@ def test_the_error_has_the_reason_of_each_coordinator(
         mesh.nodes()
     for status, proxy in proxies.items():
         assert f"no answer from {proxy.url}: {status}" in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("path", "has_key"),
+    [
+        ("/tasks", True),
+        ("/tasks/batch", True),
+        ("/blobs/delete", True),
+        ("/blobs", False),
+        ("/modules?name=a", False),
+        ("/fl/jobs/j/rounds/1/updates", False),
+    ],
+)
+def test_python_repeats_a_raw_post_with_one_key_unless_it_is_an_upload(
+    monkeypatch: pytest.MonkeyPatch, path: str, has_key: bool
+) -> None:
+    keys = []
+
+    async def send(_: httpx.AsyncClient, request: httpx.Request, **__: Any) -> httpx.Response:
+        keys.append(request.headers.get("Idempotency-Key"))
+        return httpx.Response(504 if len(keys) == 1 else 201, request=request)
+
+    monkeypatch.setattr(httpx.AsyncClient, "send", send)
+    with ambient_vcp.Mesh("http://127.0.0.1:1", "token") as mesh:
+        mesh.request("POST", path, content=b"{}")
+    first, second = keys
+    assert first == second
+    assert (first is not None) == has_key

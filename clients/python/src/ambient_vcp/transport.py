@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import uuid
 from contextlib import aclosing, suppress
 from dataclasses import dataclass
@@ -24,6 +25,9 @@ LATER = (10.0,) * 30  # only of a coordinator that has answered before: a wrong 
 SOON_OF_SEVERAL = (0.1, 0.3, 1.0, *(2.0,) * 9)
 LATER_OF_SEVERAL = (2.0,) * 150
 LONGEST_RETRY_AFTER = 60.0  # Some proxies ask for an hour during a restart of seconds.
+# These count once without an Idempotency-Key, because their content identifies them. With a key,
+# an update that is not wanted would be refused only after all of it had been sent.
+UPLOAD = re.compile(r"/(blobs|modules|fl/jobs/[^/]+/rounds/[^/]+/updates)")
 
 
 @dataclass
@@ -77,8 +81,7 @@ class Api:
         Tries the next coordinator if one does not respond or is only standing by. With `endless`,
         waits without limit for a coordinator that has responded before.
         """
-        # An upload is named by its content, so only other POSTs could create something twice.
-        if method.upper() == "POST" and options.get("content") is None:
+        if method.upper() == "POST" and not UPLOAD.fullmatch(path.partition("?")[0]):
             options["headers"] = headers = httpx.Headers(options.get("headers"))
             if "Idempotency-Key" not in headers:
                 headers.update(once())
