@@ -34,10 +34,7 @@ Error foreign_answer(const Url& server, const Response& response) {
 
 /// These codes are kept for what the coordinator itself says of a request.
 Error as_unreachable(Error error) {
-  if (error.code == Code::malformed || error.code == Code::invalid ||
-      error.code == Code::too_large) {
-    error.code = Code::unavailable;
-  }
+  if (error.code == Code::malformed || error.code == Code::invalid) error.code = Code::unavailable;
   return error;
 }
 
@@ -139,7 +136,7 @@ Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& req
     const Url& server = http_.url();
     auto response = co_await send(request, sink);
     if (response && is_success(*response)) co_return std::move(*response);
-    const bool served = response && is_served(*response);
+    const bool served = response ? is_served(*response) : response.error().code == Code::too_large;
     Failure failure = Failure::of(server, std::move(response));
     if (served || http_.server_count() == 1 || progress.sink_began ||
         closed != http_.times_closed()) {

@@ -118,7 +118,8 @@ class Http::Impl {
     };
     Lookout lookout(open_probe, servers_->urls.size(), asked);
     auto response = co_await send_to_one(url(), std::move(request), sink, &lookout);
-    const bool served = response && is_served(*response);
+    // An answer that is too large would be the same from every server.
+    const bool served = response ? is_served(*response) : response.error().code == Code::too_large;
     if (!served && closed == closed_) servers_->turn_from(asked, lookout.successor());
     co_return response;
   }

@@ -301,8 +301,10 @@ Result<> Transfer::take(std::string_view part) {
   }
   body_bytes_ += part.size();
   if (body_bytes_ > request_.max_body_bytes) {
-    return fail(Code::too_large, "the answer of " + to_.origin() + " has more than " +
-                                     std::to_string(request_.max_body_bytes) + " bytes");
+    // A long error page says nothing about the size of the real answer.
+    const Code code = response_.status / 100 == 2 ? Code::too_large : Code::unavailable;
+    return fail(code, "the answer of " + to_.origin() + " has more than " +
+                          std::to_string(request_.max_body_bytes) + " bytes");
   }
   if (sink_ != nullptr && is_success(response_)) return (*sink_)(part);
   response_.body.append(part);

@@ -83,6 +83,31 @@ TEST_F(FailoverTest, APostWithoutAKeyIsNotSentToTheNextServer) {
   EXPECT_TRUE(second_->requests().empty());
 }
 
+TEST_F(FailoverTest, AnAnswerThatIsTooLargeIsNotAskedOfTheNextServer) {
+  serve({api_answer("200 OK", "too long")}, {api_answer("200 OK", "too long")});
+  const auto response = call_once({.target = "/", .max_body_bytes = 4});
+  ASSERT_FALSE(response);
+  EXPECT_EQ(response.error().code, Code::too_large);
+  EXPECT_TRUE(second_->requests().empty());
+}
+
+TEST_F(FailoverTest, AnErrorPageThatIsTooLargeLeadsToTheNextServer) {
+  serve({http_answer("502 Bad Gateway", "too long")}, {api_answer("200 OK", "fine")});
+  EXPECT_TRUE(call_once({.target = "/", .max_body_bytes = 4}));
+}
+
+TEST_F(FailoverTest, ADownloadThatIsTooLargeIsNotResumed) {
+  const std::string large = api_answer("200 OK", std::string(300'000, 'x'));
+  serve({large, large}, {large});
+  const auto session = Session::open({.server = urls(), .ca_file = {}, .token = {}});
+  const Sink ignore = [](std::string_view) -> Result<> { return {}; };
+  const Result<> done = (*session)->download("/a", ignore, std::chrono::seconds(60), 200'000);
+  ASSERT_FALSE(done);
+  EXPECT_EQ(done.error().code, Code::too_large);
+  EXPECT_EQ(first_->requests().size(), 1U);
+  EXPECT_TRUE(second_->requests().empty());
+}
+
 TEST_F(FailoverTest, ARepeatedDeleteSaysThatItMayHaveWorked) {
   serve({"<close>"}, {api_refusal("404 Not Found", "not_found")});
   const auto response = call_once({.verb = Verb::del, .target = "/"});

@@ -38,6 +38,7 @@ class Api {
   /// response if it is a success. Anything else is an error. The codes `unauthenticated`,
   /// `forbidden`, `not_found`, `conflict`, `invalid`, `too_large` and `malformed` always
   /// come from the coordinator itself; a response from anything in between is `unavailable`.
+  /// A successful response over `max_body_bytes` is `too_large` too, and is not retried.
   [[nodiscard]] Async<Result<Response>> call(Request request);
 
   /// As above, but the body goes to `sink`. Not retried once the sink has received data.
