@@ -2,6 +2,7 @@
 #include "vcp/agent/http_link.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
@@ -215,11 +216,13 @@ class HttpLink::Impl {
   }
 
   void give_up_after(std::chrono::milliseconds time) {
-    asio::post(executor_, [this, time] {
+    // Counted before posting, because the earlier limit's handler may be queued already.
+    const std::uint64_t generation = ++give_up_generation_;
+    asio::post(executor_, [this, time, generation] {
+      if (generation != give_up_generation_) return;
       give_up_timer_.expires_after(time);
-      give_up_timer_.async_wait([this](const boost::system::error_code& error) {
-        // A timer that was set again meanwhile is not due yet.
-        if (!error && give_up_timer_.expiry() <= std::chrono::steady_clock::now()) http_->close();
+      give_up_timer_.async_wait([this, generation](const boost::system::error_code& error) {
+        if (!error && generation == give_up_generation_) http_->close();
       });
     });
   }
@@ -367,6 +370,7 @@ class HttpLink::Impl {
   Api files_calls_;
   std::string node_id_;  // empty until the coordinator has told it
   Timer give_up_timer_;
+  std::atomic<std::uint64_t> give_up_generation_ = 0;
 };
 
 Result<std::unique_ptr<HttpLink>> HttpLink::open(asio::io_context& io, HttpLinkOptions options,

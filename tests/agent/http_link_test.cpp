@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
 #include <future>
 
 #include "agent/temporary_directory.hpp"
@@ -91,6 +92,26 @@ TEST_F(HttpLinkTest, FirstRegistersWithTheJoinTokenAndKeepsItsOwn) {
   struct stat status{};
   ASSERT_EQ(stat((directory_.path() / "node.token").c_str(), &status), 0);
   EXPECT_EQ(status.st_mode & 0777, 0600U);
+}
+
+TEST_F(HttpLinkTest, ALimitThatWasReplacedEndsNoRequest) {
+  // One of these delays puts the request between the timer's expiry and its handler.
+  for (int turns = 0; turns < 4; ++turns) {
+    open({kRegistered});
+    link_->give_up_after(std::chrono::milliseconds(0));
+    const auto leave = [](HttpLink& link, const Registration& registration,
+                          int delay) -> Async<Result<std::string>> {
+      const auto executor = co_await asio::this_coro::executor;
+      for (int i = 0; i < delay; ++i) co_await asio::post(executor, use_async);
+      link.give_up_after(std::chrono::minutes(1));
+      auto registered = co_await link.register_node(registration);
+      link.give_up_after(std::chrono::milliseconds(0));
+      co_return registered;
+    };
+    EXPECT_TRUE(client::wait_for(io_, leave(*link_, registration_, turns))) << turns;
+    io_.restart();
+    io_.poll();
+  }
 }
 
 TEST_F(HttpLinkTest, AfterwardsItsOwnTokenServes) {
