@@ -32,8 +32,11 @@ struct FileKind {
 
 Result<zk::Prover> open_prover(State& api, const Digest& proving_key) {
   coordinator::Coordinator& coordinator = api.coordinator();
-  return zk::Prover::open(coordinator.contents().files().path(proving_key),
-                          api.services.spool_directory / "checked-zkeys", 1, coordinator.random());
+  const store::ContentStore& files = coordinator.contents().files();
+  if (const auto fetched = files.size(proving_key); !fetched)
+    return std::unexpected(fetched.error());
+  return zk::Prover::open(files.path(proving_key), api.services.spool_directory / "checked-zkeys",
+                          1, coordinator.random());
 }
 
 /// Refuses a witness generator that was compiled from another version of the circuit than the key

@@ -227,11 +227,10 @@ Async<void> FlJobs::close(Closing closing) {
   std::move_only_function<Result<Aggregated>()> work =
       [&closing, &contents = coordinator_.contents(), &random = coordinator_.random(),
        threads = options_.threads]() -> Result<Aggregated> {
-    // If a database cannot deliver a file now, that is a reason to retry, not to pause the job.
+    // Fetches the files. If a database cannot deliver one now, the round is closed later.
     for (const Digest& file : closing.files) {
       const Result<std::uint64_t> fetched = contents.files().size(file);
-      if (!fetched && fetched.error().code == Code::unavailable)
-        return std::unexpected(fetched.error());
+      if (!fetched) return std::unexpected(fetched.error());
     }
     return aggregate(closing.round, contents, random, threads);
   };

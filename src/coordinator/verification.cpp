@@ -148,12 +148,15 @@ void Loop::verify(TaskPtr task, unsigned failures, std::vector<mesh::OwnRun> run
     if (reruns.stop.stop_requested()) return;
     if (!done) {
       const std::string& why = done.error().message;
-      if (!gives_up(*task, done.error(), failures + 1)) {
+      // An outage of the database says nothing about the task, so it uses up no attempts.
+      const bool is_outage = done.error().code == Code::unavailable && backend_.outage();
+      const unsigned counted = is_outage ? std::max(failures, 1U) : failures + 1;
+      if (is_outage || !gives_up(*task, done.error(), counted)) {
         if (failures == 0) {
           spdlog::warn("cannot verify task {}, and goes on trying: {}", task->id.to_string(), why);
         }
-        return again_later(failures + 1, [this, task, failures, finished = verified->verdict.runs] {
-          verify(task, failures + 1, finished);
+        return again_later(counted, [this, task, counted, finished = verified->verdict.runs] {
+          verify(task, counted, finished);
         });
       }
       spdlog::warn("cannot run task {} again, and gives up: {}", task->id.to_string(), why);

@@ -215,15 +215,7 @@ Result<> ContentStore::remove(const Digest& digest) {
   return remove_path(content_path(directory_, digest));
 }
 
-fs::path ContentStore::path(const Digest& digest) const {
-  fs::path path = content_path(directory_, digest);
-  std::error_code ignored;
-  if (origin_ != nullptr && !fs::exists(path, ignored)) {
-    const Result<> fetched = fetch(digest);
-    static_cast<void>(fetched);  // whoever opens the path sees that nothing is there
-  }
-  return path;
-}
+fs::path ContentStore::path(const Digest& digest) const { return content_path(directory_, digest); }
 
 Result<File> ContentStore::open_file(const Digest& digest) const {
   const fs::path path = content_path(directory_, digest);

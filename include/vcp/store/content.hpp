@@ -89,7 +89,7 @@ class ContentStore {
   /// Names a whole and synced file by its contents; of a `new_path`, which is used up.
   [[nodiscard]] Result<Digest> adopt(const std::filesystem::path& file);
 
-  /// The file with that digest, for a library that reads files by itself.
+  /// The file with that digest, for a library. Does not fetch it: call `size` first for that.
   [[nodiscard]] std::filesystem::path path(const Digest& digest) const;
 
   /// All of it; `not_found` if it is not there, `corrupt` if the bytes do not have that digest.

@@ -22,6 +22,11 @@ Code code_of(const agent::Report& ran) {
   return ran.status == agent::Status::timeout ? Code::timed_out : Code::unavailable;
 }
 
+Result<zk::MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
+  if (const auto fetched = files.size(digest); !fetched) return std::unexpected(fetched.error());
+  return zk::MappedFile::open(files.path(digest));
+}
+
 }  // namespace
 
 Recheck::Recheck(wasm::Engine engine, const store::ContentStore& files)
@@ -69,7 +74,7 @@ Result<agent::Report> Recheck::execute(const mesh::Task& task, std::uint32_t ran
       contents.push_back(content.bytes);
       continue;
     }
-    auto file = zk::MappedFile::open(files_.path(*content.blob_id));
+    auto file = map_content(files_, *content.blob_id);
     if (!file) return std::unexpected(file.error());
     contents.push_back(file->bytes());
     mapped.push_back(std::move(*file));
@@ -90,7 +95,7 @@ Result<agent::Report> Recheck::execute(const mesh::Task& task, std::uint32_t ran
   }
   const auto generator = files_.read(demand->files->witness_generator);
   if (!generator) return std::unexpected(generator.error());
-  auto key = zk::MappedFile::open(files_.path(demand->files->proving_key));
+  auto key = map_content(files_, demand->files->proving_key);
   if (!key) return std::unexpected(key.error());
   const auto kept = std::make_shared<const zk::MappedFile>(std::move(*key));
   job.witness_generator = *generator;
