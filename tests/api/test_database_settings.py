@@ -2,6 +2,7 @@
 """The database's URL and settings: its password stays secret, dead addresses do no harm, and no
 setting lets a write be acknowledged without the standby. A backup never hides its failure."""
 
+import os
 import shutil
 import socket
 import subprocess
@@ -10,8 +11,10 @@ from pathlib import Path
 
 import pytest
 
+from harness import modules, tasks
+from harness.expect import b64, ok
 from harness.programs import Daemon, Programs
-from harness.shared import Database, ready
+from harness.shared import Database, Replicated, ready
 from harness.wait import eventually
 
 # Each password has "Sesame" in it. libpq takes some for a host, a port or the name of a database.
@@ -130,3 +133,26 @@ def test_a_backup_fails_if_the_database_cannot_deliver_content(
     assert "a backup was broken off: the database: " in daemon.log()
     assert "damaged" not in daemon.log()
     programs.end(daemon)
+
+
+@pytest.mark.clock
+def test_a_mesh_moves_in_over_a_slow_synchronous_standby(programs: Programs,
+                                                         tmp_path: Path) -> None:
+    daemon = Daemon(programs, tmp_path).start()
+    blob = os.urandom(16_000_000)
+    ok(daemon.admin.send("POST", "blobs", "application/octet-stream", blob), 201)
+    module_id = tasks.upload(daemon.admin, modules.echo())
+    batch = (tasks.parked(module_id, input=b64(os.urandom(3900))) for _ in range(1000))
+    submitted = daemon.admin.send("POST", "tasks/batch", "application/x-ndjson",
+                                  tasks.lines(*batch))
+    assert all("task_id" in line for line in submitted.ndjson())
+    assert daemon.terminate() == 0
+    servers = Replicated("fsync=off", "autovacuum=off", throttled=True)
+    try:
+        servers.throttle(3_000_000)  # The blob alone takes longer than a lease lasts.
+        done = programs.run("vcpd", "--data-dir", daemon.data_dir, "--store", servers.url,
+                            "--move-in", timeout=240)
+        assert done.returncode == 0, done.stderr
+        assert int(servers.query("select sum(length(piece)) from vcp_content")) > len(blob)
+    finally:
+        servers.end()

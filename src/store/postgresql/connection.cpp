@@ -41,7 +41,7 @@ constexpr const char* kSetParameters =
     " ('client_connection_check_interval',"
     "  case when version() like '%linux%' then '2s' else '0' end),"
     " ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'),"
-    " ('tcp_keepalives_count', '3'), ('tcp_user_timeout', '60000'),"
+    " ('tcp_keepalives_count', '3'), ('tcp_user_timeout', '10000'),"
     // Compiling a statement would take longer than running it.
     " ('jit', 'off')"
     ") as wanted (name, value) where current_setting(name, true) is not null";

@@ -10,6 +10,7 @@ Result<Connection> ConnectionPool::take(Patience patience) {
   lock.unlock();
   Result<Connection> opened = Connection::open(url_, std::move(patience), endpoint);
   lock.lock();
+  cannot_connect_ = !opened;
   if (opened) last_ = std::move(endpoint);
   return opened;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -30,8 +31,12 @@ class ConnectionPool {
   /// Runs `work` with a connection. If it fails, closing the connection ends its transaction.
   [[nodiscard]] Result<> use(Patience patience, const std::function<Result<>(Connection&)>& work);
 
+  /// Returns whether the last attempt to open a connection failed.
+  [[nodiscard]] bool cannot_connect() const { return cannot_connect_; }
+
  private:
   const std::string url_;
+  std::atomic<bool> cannot_connect_ = false;
   std::mutex mutex_;
   Endpoint last_;
   std::vector<Connection> idle_;

@@ -2,12 +2,18 @@
 #include "postgresql/database_contents.hpp"
 
 #include <algorithm>
-#include <vector>
+#include <chrono>
 
 #include "postgresql/database_error.hpp"
 #include "vcp/base/file.hpp"
 
 namespace vcp::store {
+namespace {
+
+/// The same thread probes for the end of outages.
+constexpr std::chrono::seconds kLongestRoundOfRemovals{1};
+
+}  // namespace
 
 /// The right to change one content. Two transactions for the same one would wait for each other's
 /// locks in the database, and time out.
@@ -17,7 +23,14 @@ class DatabaseContents::Claim {
     std::unique_lock lock(contents_.mutex_);
     contents_.released_.wait(lock, [this] { return contents_.claimed_.insert(digest_).second; });
   }
+  /// Does not wait, and is false if somebody else has the content.
+  Claim(DatabaseContents& contents, const Digest& digest, std::try_to_lock_t /*unused*/)
+      : contents_(contents), digest_(digest) {
+    const std::lock_guard lock(contents_.mutex_);
+    is_held_ = contents_.claimed_.insert(digest_).second;
+  }
   ~Claim() {
+    if (!is_held_) return;
     const std::lock_guard lock(contents_.mutex_);
     contents_.claimed_.erase(digest_);
     contents_.released_.notify_all();
@@ -25,9 +38,12 @@ class DatabaseContents::Claim {
   Claim(const Claim&) = delete;
   Claim& operator=(const Claim&) = delete;
 
+  explicit operator bool() const { return is_held_; }
+
  private:
   DatabaseContents& contents_;
   const Digest digest_;
+  bool is_held_ = true;
 };
 
 Result<> DatabaseContents::put(const Digest& digest, const File& file) {
@@ -57,29 +73,45 @@ Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
 
 Result<> DatabaseContents::remove(const Digest& digest) {
   const Claim claim(*this, digest);
-  // Uploads wait for a removal, so it is not even tried while removals are known to fail.
-  if (!retrier_.health().error(Work::removal) &&
-      run(Work::removal, [&](Connection& connection) { return erase(connection, digest); })) {
-    return {};
-  }
   if (!leadership_.holds()) return lead_lost();
+  if (log_.has_failed()) {
+    return fail(Code::unavailable, "a commit with an unknown outcome may refer to it");
+  }
+  // Uploads wait for a removal, so it gets one attempt, and none while removals are known to fail.
+  Result<> erased;
+  if (!health_.error(Work::removal)) {
+    erased =
+        pool_.use(patience(), [&](Connection& connection) { return erase(connection, digest); });
+    if (erased) return {};
+    if (!leadership_.holds()) return lead_lost();
+  }
   const std::lock_guard lock(mutex_);
   leftovers_.insert(digest);
+  if (!erased && is_database_error(erased.error())) health_.gave_up(Work::removal, erased.error());
   return {};
 }
 
-Result<> DatabaseContents::remove_leftovers(const Patience& patience) {
-  std::unique_lock lock(mutex_);
-  const std::vector<Digest> leftovers(leftovers_.begin(), leftovers_.end());
-  lock.unlock();
-  for (const Digest& digest : leftovers) {
-    const Claim claim(*this, digest);
-    if (!is_leftover(digest)) continue;  // it was stored again
-    Result<> erased =
-        pool_.use(patience, [&](Connection& connection) { return erase(connection, digest); });
-    if (!erased) return erased;
+void DatabaseContents::remove_leftovers(const Patience& keeps_waiting) {
+  if (untried_.empty()) {
+    const std::lock_guard lock(mutex_);
+    untried_.assign(leftovers_.begin(), leftovers_.end());
   }
-  return {};
+  const auto until = std::chrono::steady_clock::now() + kLongestRoundOfRemovals;
+  while (!untried_.empty() && keeps_waiting({}) && std::chrono::steady_clock::now() < until) {
+    const Digest digest = untried_.back();
+    untried_.pop_back();
+    const Claim claim(*this, digest, std::try_to_lock);
+    if (!claim || !is_leftover(digest)) continue;  // It is being stored again, or has been.
+    const Result<> erased =
+        pool_.use(keeps_waiting, [&](Connection& connection) { return erase(connection, digest); });
+    if (erased) continue;
+    if (is_database_error(erased.error()) && keeps_waiting({})) {
+      health_.gave_up(Work::removal, erased.error());
+    }
+    return;
+  }
+  const std::lock_guard lock(mutex_);
+  if (leftovers_.empty()) health_.succeeded(Work::removal);
 }
 
 Result<> DatabaseContents::for_each(const std::function<void(const Digest&)>& visit) {
@@ -95,9 +127,12 @@ Result<> DatabaseContents::for_each(const std::function<void(const Digest&)>& vi
   });
 }
 
+Patience DatabaseContents::patience() const {
+  return [this](auto silence) { return retrier_.keeps_waiting(silence); };
+}
+
 Result<> DatabaseContents::run(Work work, const std::function<Result<>(Connection&)>& attempt) {
-  const Patience patience = [this](auto silence) { return retrier_.keeps_waiting(silence); };
-  return retrier_.run(work, [&] { return pool_.use(patience, attempt); });
+  return retrier_.run(work, [&] { return pool_.use(patience(), attempt); });
 }
 
 /// Content that is there is committed too, since its standby may not have confirmed it yet. Pieces

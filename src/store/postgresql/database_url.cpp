@@ -88,6 +88,12 @@ std::vector<std::string> split_at_commas(std::string_view list) {
   return items;
 }
 
+/// libpq allows blanks around a port.
+void trim_blanks(std::string& text) {
+  text.erase(text.find_last_not_of(" \t") + 1);
+  text.erase(0, text.find_first_not_of(" \t"));
+}
+
 bool is_port(std::string_view text) {
   return text.size() <= 5 && text.find_first_not_of("0123456789") == std::string_view::npos &&
          (text.size() < 5 || text <= "65535");
@@ -104,6 +110,7 @@ Result<std::vector<Endpoint>> endpoints_of(UrlParameters parameters) {
   std::vector<std::string> hosts = split_at_commas(parameters["host"]);
   std::vector<std::string> addresses = split_at_commas(parameters["hostaddr"]);
   std::vector<std::string> ports = split_at_commas(parameters["port"]);
+  std::ranges::for_each(ports, trim_blanks);
   if (parameters["host"].empty()) hosts.resize(addresses.size());
   if (parameters["hostaddr"].empty()) addresses.resize(hosts.size());
   if (ports.size() == 1) ports.resize(hosts.size(), std::string(ports.front()));

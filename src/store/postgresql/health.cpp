@@ -39,6 +39,7 @@ void Health::note(Work work, const Error& error, bool is_lasting) {
     if (is_new && logged_.size() < kMostReasonsLogged) logged_.push_back(reason.message);
   }
   state.is_lasting = is_lasting || state.error.has_value();
+  if (error.code == Code::no_space) ++state.no_space_failures;
   state.error = std::move(reason);
 }
 
@@ -66,6 +67,11 @@ std::optional<Error> Health::outage() const {
     if (std::optional<Error> found = error(work)) return found;
   }
   return std::nullopt;
+}
+
+unsigned Health::no_space_failures(Work work) const {
+  const std::lock_guard lock(mutex_);
+  return states_[std::to_underlying(work)].no_space_failures;
 }
 
 bool Health::has_write_error() const {

@@ -39,10 +39,14 @@ class Health {
   /// Returns why the writes of clients cannot succeed, in words for clients.
   [[nodiscard]] std::optional<Error> outage() const;
 
+  /// Returns how often that work has failed with `no_space` since it last succeeded.
+  [[nodiscard]] unsigned no_space_failures(Work work) const;
+
  private:
   struct State {
     std::optional<Error> error;
     bool is_lasting = false;
+    unsigned no_space_failures = 0;
   };
 
   void note(Work work, const Error& error, bool is_lasting);

@@ -5,6 +5,15 @@
 
 namespace vcp::store {
 
+bool Leadership::holds() const {
+  BootClock::time_point until = until_;
+  while (clock_.now() >= until) {
+    // The caller may now end its work for good, so a late renewal must not revive the lease.
+    if (until_.compare_exchange_strong(until, BootClock::time_point::min())) return false;
+  }
+  return true;
+}
+
 Result<> Leadership::renew(SharedTables& tables) {
   BootClock::time_point until = until_;
   const BootClock::time_point sent = clock_.now();

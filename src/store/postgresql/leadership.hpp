@@ -26,8 +26,8 @@ class Leadership {
   Leadership(const BootClock& clock, std::uint64_t term, BootClock::time_point begun)
       : clock_(clock), term_(term), until_(begun + kRightLasts) {}
 
-  /// Whether the right stands: nobody else can lead yet. Any thread.
-  [[nodiscard]] bool holds() const { return clock_.now() < until_.load(); }
+  /// Whether the right stands: nobody else can lead yet. Once false, it stays false. Any thread.
+  [[nodiscard]] bool holds() const;
 
   /// Ends the right, as when the database tells of another leader. Any thread.
   void lose() { until_ = BootClock::time_point::min(); }
@@ -43,7 +43,7 @@ class Leadership {
  private:
   const BootClock& clock_;
   const std::uint64_t term_;
-  std::atomic<BootClock::time_point> until_;
+  mutable std::atomic<BootClock::time_point> until_;
 };
 
 }  // namespace vcp::store

@@ -6,6 +6,7 @@
 #include "postgresql/log_parts.hpp"
 #include "postgresql/schema.hpp"
 #include "postgresql/snapshot.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 namespace {
@@ -21,6 +22,14 @@ constexpr const char* kInsert =
 // others have seen before. They would take it for silence.
 constexpr const char* kRenew =
     "update vcp_mesh set beat = (random() * 9e15)::bigint where term = $1 returning beat";
+
+// A leader that froze or died in the middle of sending a statement keeps its locks, and no timeout
+// of the server covers that state. Only the leader writes to these tables.
+constexpr const char* kEndOldWriters =
+    "select pg_terminate_backend(pid) from pg_stat_activity"
+    " where usename = session_user and datname = current_database() and xact_start < now()"
+    " and pid in (select pid from pg_locks where mode = 'RowExclusiveLock' and relation in"
+    " ('vcp_log'::regclass, 'vcp_snapshot'::regclass, 'vcp_content'::regclass))";
 
 /// The speed of the line is measured again after this time.
 constexpr std::chrono::seconds kStepIsValidFor{2};
@@ -55,10 +64,15 @@ Result<Leader> PostgresTables::leader() {
 
 Result<SharedTables::Outcome> PostgresTables::take_over(const Leader& last, std::uint64_t term,
                                                         const std::string& url) {
-  return change(
+  Result<Outcome> taken = change(
       "update vcp_mesh set term = $1, schema = greatest(schema, $2), leader = $3"
       " where term = $4 and beat = $5 returning beat",
       {term, kSchema, url, last.term, last.beat});
+  if (taken != Outcome::confirmed) return taken;
+  if (const auto ended = run(kEndOldWriters); !ended) {
+    spdlog::warn("cannot end the last leader's transactions: {}", ended.error().message);
+  }
+  return taken;
 }
 
 Result<SharedTables::Outcome> PostgresTables::renew(std::uint64_t term) {
@@ -79,6 +93,8 @@ Result<SharedTables::Outcome> PostgresTables::append(Position row, std::string_v
 }
 
 Result<SharedTables::Outcome> PostgresTables::settle(Position row, std::string_view batch) {
+  // Nothing large is sent under the lock below: freezing halfway through would block a takeover.
+  step_bytes_ = 0;
   if (const auto begun = run("begin"); !begun) return std::unexpected(begun.error());
   Result<bool> there = has(row);
   if (!there) return std::unexpected(there.error());

@@ -14,9 +14,9 @@ constexpr std::size_t kRoomProbeBytes = 64 << 10;
 
 }  // namespace
 
-Result<> probe(Connection& connection, Work work, const Error& error) {
+Result<> probe(Connection& connection, Work work) {
   if (work == Work::download) return connection.execute("select piece from vcp_content limit 1");
-  std::string bytes(error.code == Code::no_space ? kRoomProbeBytes : 1, '\0');
+  std::string bytes(kRoomProbeBytes, '\0');
   SystemRandom().fill(std::as_writable_bytes(std::span(bytes)));  // so that they do not shrink
   // No real row has these keys.
   const char* const insert = work == Work::commit ? "insert into vcp_log values (-1, 0, $1)"

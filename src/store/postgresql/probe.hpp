@@ -6,8 +6,8 @@
 
 namespace vcp::store {
 
-/// Finds out whether a commit, an upload or a download that failed with `error` would succeed now.
+/// Finds out whether a commit, an upload or a download that has failed would succeed now.
 /// Uses the same table in the same way, and changes nothing.
-[[nodiscard]] Result<> probe(Connection& connection, Work work, const Error& error);
+[[nodiscard]] Result<> probe(Connection& connection, Work work);
 
 }  // namespace vcp::store

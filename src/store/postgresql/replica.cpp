@@ -58,14 +58,18 @@ Result<> Replica::apply(const Batch& batch, Position position) {
 
 Result<> Replica::begin_anew() {
   records_.reset();
-  if (Result<> removed = remove_records(); !removed) return removed;
-  return open();
+  return reopen_after(remove_records());
 }
 
 Result<> Replica::set_aside() {
   records_.reset();
-  if (Result<> moved = move_records(); !moved) return moved;
-  return open();
+  return reopen_after(move_records());
+}
+
+/// Opens the records even if clearing them failed, because callers go on using the copy.
+Result<> Replica::reopen_after(const Result<>& cleared) {
+  const Result<> opened = open();
+  return cleared ? opened : cleared;
 }
 
 void Replica::set(Position position) {

@@ -49,6 +49,7 @@ class Replica {
   [[nodiscard]] virtual Result<std::unique_ptr<Backend>> open_records() = 0;
   [[nodiscard]] virtual Result<> remove_records() = 0;
   [[nodiscard]] virtual Result<> move_records() { return remove_records(); }
+  [[nodiscard]] Result<> reopen_after(const Result<>& cleared);
   void set(Position position);
 
   std::unique_ptr<Backend> records_;

@@ -32,13 +32,22 @@ Patience until_stopped(std::stop_token stop) {
 
 /// Returns whether commits can succeed, as far as is known. A term that began without that would
 /// only end again.
-bool can_commit(PostgresTables& tables, Health& health) {
-  const std::optional<Error> error = health.error(Work::commit);
-  if (!error) return true;
+bool can_commit(PostgresTables& tables, Health& health, const std::stop_token& stop) {
+  if (!health.error(Work::commit)) return true;
   const Result<> probed =
-      tables.use([&](Connection& connection) { return probe(connection, Work::commit, *error); });
-  if (probed) health.succeeded(Work::commit);
+      tables.use([](Connection& connection) { return probe(connection, Work::commit); });
+  if (probed) {
+    health.succeeded(Work::commit);
+  } else if (!stop.stop_requested()) {
+    health.gave_up(Work::commit, probed.error());
+  }
   return probed.has_value();
+}
+
+/// Returns why a coordinator that follows on an old connection cannot lead; empty if it can.
+std::string connection_obstacle(ConnectionPool& pool, const std::stop_token& stop) {
+  if (!pool.cannot_connect() || pool.take(until_stopped(stop)) || stop.stop_requested()) return {};
+  return "it cannot open another connection to the database";
 }
 
 }  // namespace
@@ -130,12 +139,13 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
   };
   if (health_->outage()) pause(kPauseAfterFailedTerm);
   while (!stop.stop_requested()) {
-    Result<bool> leads = follower.look(can_commit(tables, *health_));
+    const bool may_lead = !pool_->cannot_connect() && can_commit(tables, *health_, stop);
+    Result<bool> leads = follower.look(may_lead);
     if (leads && !*leads && options_.caught_up) {
       if (const Result<> noted = options_.caught_up(); !noted)
         leads = std::unexpected(noted.error());
     }
-    if (leads) set_obstacle({});
+    if (leads) set_obstacle(*leads ? std::string() : connection_obstacle(*pool_, stop));
     if (leads && *leads) {
       tables.release();  // for the first renewal, which then need not connect
       return std::make_unique<Term>(*this, follower.term(), follower.begun());

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::chrono::seconds kLongestSilenceOfSnapshot{10};
 constexpr std::chrono::seconds kBetweenSnapshots{5};
+constexpr unsigned kMostDoublingsOfPause = 6;
 
 }  // namespace
 
@@ -38,12 +39,15 @@ void Snapshots::run(const std::stop_token& stop) {
   };
   bool is_counted = false;
   while (goes_on()) {
-    if (is_counted && !wait_until_due(stop)) return;
+    if (is_counted && !(wait_until_due(stop) && back_off(stop))) return;
     const Result<> done = pool_.use(patience, [&](Connection& connection) {
       return is_counted ? write(connection) : count(connection);
     });
     if (done) {
-      health_.succeeded(Work::snapshot);
+      // Counting does not show that there is room for the snapshot that failed in the last term.
+      if (is_counted || health_.no_space_failures(Work::snapshot) == 0) {
+        health_.succeeded(Work::snapshot);
+      }
       is_counted = true;
     } else if (goes_on()) {
       health_.gave_up(Work::snapshot, done.error());
@@ -57,6 +61,17 @@ bool Snapshots::wait_until_due(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   return grown_.wait(lock, stop,
                      [this] { return log_bytes_ >= std::max(after_bytes_, snapshot_bytes_); });
+}
+
+/// A snapshot that does not fit fills the disk for commits too, so attempts become rarer. Returns
+/// false if told to stop.
+bool Snapshots::back_off(const std::stop_token& stop) {
+  const unsigned failures = health_.no_space_failures(Work::snapshot);
+  if (failures == 0) return true;
+  const auto pause = kBetweenSnapshots * (1U << std::min(failures - 1, kMostDoublingsOfPause));
+  std::unique_lock lock(mutex_);
+  grown_.wait_for(lock, stop, pause, [] { return false; });
+  return !stop.stop_requested();
 }
 
 /// Counts what other leaders have left.

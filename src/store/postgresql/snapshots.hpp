@@ -29,6 +29,7 @@ class Snapshots {
  private:
   void run(const std::stop_token& stop);
   [[nodiscard]] bool wait_until_due(const std::stop_token& stop);
+  [[nodiscard]] bool back_off(const std::stop_token& stop);
   [[nodiscard]] Result<> count(Connection& connection);
   [[nodiscard]] Result<> write(Connection& connection);
 

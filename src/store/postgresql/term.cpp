@@ -9,16 +9,19 @@
 #include "postgresql/database_error.hpp"
 #include "postgresql/probe.hpp"
 #include "postgresql/schema.hpp"
+#include "vcp/base/logging.hpp"
 
 namespace vcp::store {
 namespace {
 
 constexpr std::chrono::seconds kBetweenProbes{1};
+constexpr std::chrono::seconds kLongestWithoutNewConnections{20};
 
 }  // namespace
 
 SharedStore::Term::Term(SharedStore& store, std::uint64_t term, BootClock::time_point begun)
-    : pool_(*store.pool_),
+    : clock_(*store.clock_),
+      pool_(*store.pool_),
       health_(*store.health_),
       leadership_(*store.clock_, term, begun),
       retrier_(*store.clock_, leadership_, health_),
@@ -27,7 +30,7 @@ SharedStore::Term::Term(SharedStore& store, std::uint64_t term, BootClock::time_
       committing_(pool_, patience(), &pacer_),
       log_(committing_, retrier_, *store.replica_, leadership_,
            [this](std::size_t bytes) { snapshots_.add_to_log(bytes); }),
-      contents_(pool_, pacer_, leadership_, retrier_),
+      contents_(pool_, pacer_, leadership_, retrier_, health_, log_),
       snapshots_(pool_, pacer_, leadership_, health_, *store.replica_,
                  store.options_.snapshot_after_bytes),
       recovery_([this](const std::stop_token& stop) { recover_until_ended(stop); }) {}
@@ -80,23 +83,35 @@ void SharedStore::Term::recover_until_ended(const std::stop_token& stop) {
     }
     recover(Work::upload);
     recover(Work::download);
-    recover(Work::removal);
+    contents_.remove_leftovers(patience());
+    step_down_if_cut_off();
     std::unique_lock lock(mutex);
     never.wait_for(lock, stop, kBetweenProbes, [] { return false; });
   }
 }
 
 void SharedStore::Term::recover(Work work) {
-  const std::optional<Error> error = retrier_.given_up(work);
-  if (work == Work::removal) {
-    const Result<> removed = contents_.remove_leftovers(patience());
-    if (removed && error) health_.succeeded(work);
-    return;
+  if (!retrier_.given_up(work) || is_ending_) return;
+  const Result<> probed =
+      pool_.use(patience(), [work](Connection& connection) { return probe(connection, work); });
+  if (probed) {
+    health_.succeeded(work);
+  } else if (leadership_.holds() && !is_ending_) {
+    health_.gave_up(work, probed.error());
   }
-  if (!error || is_ending_) return;
-  const Result<> probed = pool_.use(
-      patience(), [&](Connection& connection) { return probe(connection, work, *error); });
-  if (probed) health_.succeeded(work);
+}
+
+/// Renewals go on over their old connection when this machine can open no new one, say because its
+/// password or certificate has expired. Another coordinator may not have that problem.
+void SharedStore::Term::step_down_if_cut_off() {
+  if (!health_.outage() || !pool_.cannot_connect()) {
+    cut_off_since_.reset();
+  } else if (!cut_off_since_) {
+    cut_off_since_ = clock_.now();
+  } else if (clock_.now() >= *cut_off_since_ + kLongestWithoutNewConnections) {
+    spdlog::warn("giving up the lead, because no new connection to the database can be opened");
+    leadership_.lose();
+  }
 }
 
 }  // namespace vcp::store

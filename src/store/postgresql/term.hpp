@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <stop_token>
 #include <string_view>
 #include <thread>
@@ -40,7 +41,9 @@ class SharedStore::Term final : public Lead {
   [[nodiscard]] Patience patience() const;
   void recover_until_ended(const std::stop_token& stop);
   void recover(Work work);
+  void step_down_if_cut_off();
 
+  const BootClock& clock_;
   ConnectionPool& pool_;
   Health& health_;
   std::atomic<bool> is_ending_ = false;
@@ -52,6 +55,7 @@ class SharedStore::Term final : public Lead {
   SharedLog log_;
   DatabaseContents contents_;
   Snapshots snapshots_;
+  std::optional<BootClock::time_point> cut_off_since_;  // only for `recovery_`
   std::jthread recovery_;
 };
 

@@ -97,6 +97,7 @@ TEST(DatabaseUrl, PairsHostsWithPorts) {
                                           {.host = "::1", .address = "", .port = "2"}};
   EXPECT_EQ(DatabaseUrl::parse("postgresql://u:p%2F@a:1,[::1]:2/d").value().endpoints(), expected);
   EXPECT_EQ(DatabaseUrl::parse("host=a,b port=7").value().endpoints().back().port, "7");
+  EXPECT_EQ(DatabaseUrl::parse("host=a,b port='6 , 7'").value().endpoints().back().port, "7");
   EXPECT_FALSE(DatabaseUrl::parse("host=a,b,c port=1,2"));
 }
 

@@ -5,9 +5,14 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <functional>
+#include <stop_token>
 #include <string>
 #include <thread>
 
+#include "postgresql/leadership.hpp"
+#include "postgresql/postgres_tables.hpp"
+#include "postgresql/replica.hpp"
 #include "store/postgresql/coordinator.hpp"
 #include "store/postgresql/server.hpp"
 #include "vcp/store/committer.hpp"
@@ -18,10 +23,34 @@ namespace {
 
 using testing::HasSubstr;
 
+/// Returns false if the condition has not come true within two minutes.
+bool comes_true(const std::function<bool()>& condition) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+  while (!condition()) {
+    if (std::chrono::steady_clock::now() > until) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+  return true;
+}
+
 class SharedStoreTest : public testing::Test {
  protected:
   void sql(const std::string& statement) {
     ASSERT_TRUE(PostgresServer::query(database_, statement)) << statement;
+  }
+
+  /// Makes `event` fail with that error for the rows that meet the condition.
+  void refuse(const std::string& event, const std::string& error,
+              const std::string& when = "true") {
+    sql("create or replace function refuse() returns trigger language plpgsql as"
+        " $$ begin raise " +
+        error + "; end $$");
+    sql("create or replace trigger refuse before " + event + " for each row when (" + when +
+        ") execute function refuse()");
+  }
+
+  [[nodiscard]] std::string pieces() const {
+    return PostgresServer::text(database_, "select count(*)::text from vcp_content");
   }
 
   /// What a coordinator says that cannot use the database.
@@ -178,6 +207,121 @@ TEST_F(SharedStoreTest, WhoeverIsDeposedRemovesNoContent) {
   sql("update vcp_mesh set leader = ''");
   first.lead();
   EXPECT_EQ(first.leads().contents().piece(digest, 0).value(), "needed");
+}
+
+TEST_F(SharedStoreTest, NoContentIsRemovedAfterACommitWithAnUnknownOutcome) {
+  SharingCoordinator first(database_);
+  TemporaryDirectory directory;
+  SystemRandom random;
+  first.lead();
+  auto contents = ContentStore::open(directory.path(), random, &first.leads().contents());
+  const Digest digest = contents->put("needed").value();
+  refuse("insert on vcp_log", "disk_full");
+  ASSERT_FALSE(first.put("a", "1"));
+  EXPECT_FALSE(contents->remove(digest));
+  EXPECT_EQ(first.leads().contents().piece(digest, 0).value(), "needed");
+}
+
+TEST_F(SharedStoreTest, ARemovalThatKeepsFailingDoesNotHoldUpOthers) {
+  SharingCoordinator first(database_);
+  TemporaryDirectory directory;
+  SystemRandom random;
+  first.lead();
+  auto contents = ContentStore::open(directory.path(), random, &first.leads().contents());
+  refuse("delete on vcp_content", "internal_error", "old.piece like 'stuck%'");
+  for (const char* bytes : {"stuck 1", "free", "stuck 2"}) {
+    ASSERT_TRUE(contents->remove(contents->put(bytes).value()));
+  }
+  EXPECT_TRUE(comes_true([this] { return pieces() == "2"; }));
+}
+
+TEST_F(SharedStoreTest, AnOutageHasTheReasonOfTheLastProbe) {
+  SharingCoordinator first(database_);
+  first.lead();
+  refuse("insert on vcp_log", "disk_full");
+  ASSERT_FALSE(first.put("a", "1"));
+  refuse("insert on vcp_log", "'another reason'");
+  EXPECT_TRUE(comes_true(
+      [&] { return first.store().outage().value_or(Error{}).message.contains("another reason"); }));
+}
+
+TEST_F(SharedStoreTest, ATakeoverEndsTheTransactionsOfTheLastLeaderOnly) {
+  const std::string other_mesh = PostgresServer::get().new_schema();
+  SharingCoordinator first(database_);
+  const SharingCoordinator other(other_mesh);
+  const auto begin_upload = [](const std::string& url) {
+    Connection connection = Connection::open(url, [](auto) { return true; }).value();
+    EXPECT_TRUE(connection.execute("set idle_in_transaction_session_timeout = 0"));
+    EXPECT_TRUE(connection.execute("begin"));
+    EXPECT_TRUE(connection.execute("insert into vcp_content values ('a', 0, '')"));
+    return connection;
+  };
+  Connection frozen = begin_upload(database_);
+  Connection unrelated = begin_upload(other_mesh);
+  first.lead();
+  sql("insert into vcp_content values ('a', 0, '')");
+  EXPECT_FALSE(frozen.execute("commit"));
+  EXPECT_TRUE(unrelated.execute("commit"));
+}
+
+TEST_F(SharedStoreTest, ALeaderThatCannotConnectStepsDownUntilItCan) {
+  sql("create role cut_off login superuser");
+  std::string as_cut_off = database_;
+  as_cut_off.replace(as_cut_off.find("user=vcp"), 8, "user=cut_off");
+  SharingCoordinator first(as_cut_off);
+  first.lead();
+  ASSERT_TRUE(comes_true([this] {
+    return PostgresServer::text(database_, "select beat::text from vcp_mesh") != "0";
+  }));
+  sql("alter role cut_off nologin");
+  sql("select pg_terminate_backend(pid, 10000) from pg_stat_activity"
+      " where usename = 'cut_off' and query not like 'update vcp_mesh%'");
+  ASSERT_FALSE(first.put("a", "1"));
+  ASSERT_TRUE(comes_true([&] { return !first.leads().holds(); }));
+  first.resign();
+  {
+    std::stop_source stop;
+    const std::jthread stops([&stop] {
+      std::this_thread::sleep_for(std::chrono::seconds(2));  // long enough for several elections
+      stop.request_stop();
+    });
+    EXPECT_EQ(first.store().stand_by("a", stop.get_token()).value(), nullptr);
+  }
+  sql("alter role cut_off login");
+  first.lead();
+  EXPECT_TRUE(first.put("a", "2"));
+}
+
+TEST_F(SharedStoreTest, ALateRenewalDoesNotReviveAnExpiredLease) {
+  struct SetClock final : BootClock {
+    [[nodiscard]] time_point now() const override { return time; }
+    time_point time;
+  } clock;
+  const SharingCoordinator creates_tables(database_);
+  Leadership leadership(clock, 0, clock.time);
+  ConnectionPool pool(database_);
+  // The lease expires while the renewal waits for the database.
+  PostgresTables tables(pool, [&](auto) {
+    clock.time = BootClock::time_point(kRightLasts);
+    EXPECT_FALSE(leadership.holds());
+    return true;
+  });
+  sql("create function slow() returns trigger language plpgsql as"
+      " $$ begin perform pg_sleep(0.5); return null; end $$");
+  sql("create trigger slow after update on vcp_mesh execute function slow()");
+  clock.time += kRightLasts / 2;
+  ASSERT_TRUE(leadership.renew(tables));
+  EXPECT_EQ(leadership.holds(), clock.time < BootClock::time_point(kRightLasts));
+}
+
+TEST(Replica, StaysOpenIfItCannotBeSetAside) {
+  const TemporaryDirectory directory;
+  const auto replica = RocksReplica::open(directory.path(), []() -> Result<std::filesystem::path> {
+                         return fail(Code::no_space, "no room");
+                       }).value();
+  ASSERT_TRUE(replica->apply({}, {.number = 1, .term = 1}));
+  EXPECT_EQ(replica->set_aside().error().code, Code::no_space);
+  EXPECT_TRUE(replica->apply({}, {.number = 2, .term = 1}));
 }
 
 TEST_F(SharedStoreTest, SaysWhyADatabaseCannotBeUsed) {
