@@ -116,6 +116,14 @@ std::vector<std::string_view> Query::all(std::string_view name) const {
   return values;
 }
 
+Result<bool> Query::flag(std::string_view name) const {
+  const std::string_view value = find(name).value_or("false");
+  if (value != "true" && value != "false") {
+    return fail_field("?" + std::string(name), "must be true or false");
+  }
+  return value == "true";
+}
+
 Result<std::uint64_t> Query::integer(std::string_view name, std::uint64_t least,
                                      std::uint64_t greatest, std::uint64_t otherwise) const {
   const auto text = find(name);

@@ -76,6 +76,9 @@ class Query {
   /// All values of a repeatable parameter.
   [[nodiscard]] std::vector<std::string_view> all(std::string_view name) const;
 
+  /// `true` or `false`; false if it is not given.
+  [[nodiscard]] Result<bool> flag(std::string_view name) const;
+
   /// An integer in a range; `otherwise` if it is not there.
   [[nodiscard]] Result<std::uint64_t> integer(std::string_view name, std::uint64_t least,
                                               std::uint64_t greatest,

@@ -102,6 +102,33 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
   co_return co_await api.coordinator().create(std::move(creation));
 }
 
+using BlobPtr = coordinator::Catalog<Blob>::Ptr;
+
+/// The blob in the path. An administrator gets no other owner's instead.
+Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::string_view owner) {
+  const auto digest = Digest::parse(request.param("id"));
+  if (!digest || !sees(request.principal, owner)) return not_found("blob");
+  BlobPtr blob = api.views().blobs.find(std::string(owner), *digest);
+  if (!blob) return not_found("blob");
+  return blob;
+}
+
+/// The caller's own blob, which then counts as just uploaded.
+Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) {
+  if (request.principal.role == Role::reader) {
+    co_return fail(Code::forbidden, "a reader cannot renew a blob");
+  }
+  const auto found = find_blob_of(api, request, request.principal.owner);
+  if (!found) co_return found;
+  Coordinator::Command<BlobPtr> renew =
+      [blob = *found](Coordinator::Writer& writer) -> Result<BlobPtr> {
+    if (!writer.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
+    writer.renew_blob(*blob);
+    return blob;
+  };
+  co_return co_await api.coordinator().apply(std::move(renew));
+}
+
 }  // namespace
 
 std::vector<Schema> blob_schemas() {
@@ -129,7 +156,12 @@ Async<void> post_blob(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> get_blob(State& api, http::Request& request) {
-  const auto blob = find_in_path(api.views().blobs, request, "blob");
+  const auto query = Query::parse(request, {"renew"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto renew = query->flag("renew");
+  if (!renew) co_return std::unexpected(renew.error());
+  auto blob = find_in_path(api.views().blobs, request, "blob");
+  if (*renew) blob = co_await renew_own_blob(api, request);
   if (!blob) co_return std::unexpected(blob.error());
   const Result<> durable = co_await api.coordinator().durable_now();
   if (!durable) co_return std::unexpected(durable.error());
@@ -149,7 +181,11 @@ Async<void> get_blob_content(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> delete_blob(State& api, http::Request& request) {
-  const auto blob = find_in_path(api.views().blobs, request, "blob");
+  const auto query = Query::parse(request, {"owner"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto owner = query->find("owner");
+  const auto blob =
+      owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
   if (!blob) co_return std::unexpected(blob.error());
   Coordinator::Command<bool> erase = [blob = *blob](Coordinator::Writer& writer) -> Result<bool> {
     if (!writer.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");

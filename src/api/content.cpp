@@ -37,6 +37,16 @@ Result<std::string> open_content(const store::ContentStore& files, const StoredB
   return std::string();
 }
 
+/// Like `unreadable`, but content that nothing refers to any more was deleted during the request.
+Error deleted_or_unreadable(State& api, const Digest& content, Error error) {
+  if (error.code == Code::not_found) {
+    const auto references = api.views().store.get(store::Table::content, content.view());
+    if (references && !*references)
+      return fail(Code::not_found, "it has just been deleted").error();
+  }
+  return unreadable(std::move(error));
+}
+
 /// The head of a whole answer.
 Response whole_head(const ContentHead& content, const Digest& digest) {
   Response head{
@@ -107,7 +117,7 @@ Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, Con
   };
   auto bytes = co_await pool.run(std::move(open));
   if (!bytes) {
-    Error error = unreadable(bytes.error());
+    Error error = deleted_or_unreadable(api, wanted.content, bytes.error());
     co_await send_problem(exchange, std::move(error));
     co_return;
   }
@@ -233,7 +243,8 @@ Async<Result<std::string>> read_payload(State& api, const mesh::Payload& payload
     return api.coordinator().contents().files().read(digest);
   };
   auto bytes = co_await api.coordinator().pools().quick.run(std::move(read));
-  if (!bytes) co_return std::unexpected(unreadable(bytes.error()));
+  if (!bytes)
+    co_return std::unexpected(deleted_or_unreadable(api, *payload.content, bytes.error()));
   co_return bytes;
 }
 

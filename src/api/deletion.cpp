@@ -72,14 +72,6 @@ void describe(Visitor& visit, const BlobsOutcome& r) {
 
 // --- Requests
 
-Result<bool> query_flag(const Query& query, std::string_view name) {
-  const std::string_view value = query.find(name).value_or("false");
-  if (value != "true" && value != "false") {
-    return fail_field("?" + std::string(name), "must be true or false");
-  }
-  return value == "true";
-}
-
 /// Administrators see all owners, but delete many things only of an owner that they name.
 Result<std::string> owner_to_free(const http::Principal& who, const Query& query) {
   const std::string_view owner = query.find("owner").value_or(who.owner);
@@ -107,7 +99,7 @@ Result<DeletionScope> deletion_scope(const http::Principal& who, const Query& qu
   if (!owner) return std::unexpected(owner.error());
   const auto ended_before = query.time("ended_before");
   if (!ended_before) return std::unexpected(ended_before.error());
-  const auto all = query_flag(query, "all");
+  const auto all = query.flag("all");
   if (!all) return std::unexpected(all.error());
   const auto is_given = [&query](std::string_view name) { return query.find(name).has_value(); };
   if (!*all && !*ended_before && std::ranges::none_of(filters, is_given)) {
@@ -127,7 +119,7 @@ Result<BlobDeletion::Filter> blob_filter_of(const http::Request& request) {
   if (!owner) return std::unexpected(owner.error());
   const auto used_before = query->time("used_before");
   if (!used_before) return std::unexpected(used_before.error());
-  const auto dry_run = query_flag(*query, "dry_run");
+  const auto dry_run = query->flag("dry_run");
   if (!dry_run) return std::unexpected(dry_run.error());
   return BlobDeletion::Filter{.owner = std::move(*owner),
                               .used_before = used_before->value_or(Time::max()),

@@ -247,8 +247,13 @@ Async<Handled> list_modules(State& api, http::Request& request) {
 }
 
 Async<Handled> get_module(State& api, http::Request& request) {
+  const auto query = Query::parse(request, {"own"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto own = query->flag("own");
+  if (!own) co_return std::unexpected(own.error());
   const auto module = find_in_path(api.views().modules, request, "module");
   if (!module) co_return std::unexpected(module.error());
+  if (*own && (*module)->owner != request.principal.owner) co_return not_found("module");
   const Result<> durable = co_await api.coordinator().durable_now();
   if (!durable) co_return std::unexpected(durable.error());
   auto body = show(api, **module);

@@ -159,6 +159,12 @@ constexpr std::array kQueryParameters{
               R"({"type":"string","enum":["orphaned","unused"]})"},
     Parameter{"used_before", "", "Only blobs that were last uploaded or used before this time.",
               R"({"type":"string","format":"date-time"})"},
+    Parameter{"own", "", "For administrators: whether to find only their own owner's module.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
+    Parameter{"renew", "",
+              "Whether to find only the caller's own blob, and count it as just uploaded, so that "
+              "it stays for a submission. Not for readers.",
+              R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"dry_run", "", "Whether to count the blobs without deleting them.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"created_after", "", "Only tasks created after this time.",
@@ -329,7 +335,7 @@ bool may_answer(const Route& route, unsigned status) {
     case 416:
       return serves_content(route);
     case 422:
-      return takes_body(route) || !route.query.empty();
+      return takes_body(route) || !route.query.empty() || mentions(route, status);
     default:
       return true;
   }

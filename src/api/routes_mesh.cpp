@@ -27,7 +27,8 @@ std::vector<Route> node_routes(const Binder& to) {
        .detail = "The first registration returns `node_token`, the node's own token. A node that "
                  "registers again, for example after a restart, sends that token. It then gets "
                  "200, and the tasks it held go back in the queue. Without the token, an id that "
-                 "is taken is 409, and so is `local` while the server runs tasks itself.",
+                 "is taken is 409, and so is `local` while the server runs tasks itself. A node "
+                 "that shuts down registers a last time, with `leaving`, and is then `offline`.",
        .request_schema = "NodeRegistration",
        .response_schema = "Node",
        .success_status = 201},
@@ -302,7 +303,8 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .tag = "Tasks",
        .summary = "Submit an ended task again; 409 if it has not ended",
        .detail = "Creates a new task of the same owner, outside any set. 409 also for a federated "
-                 "learning task, which only its job can repeat.",
+                 "learning task, which only its job can repeat. 422 if something that it needs is "
+                 "gone, or a predecessor did not complete.",
        .response_schema = "TaskInfo",
        .success_status = 201},
       {.method = Method::post,
@@ -365,6 +367,7 @@ std::vector<Route> content_routes(const Binder& to, const Limits& limits) {
        .handler = to(get_module),
        .tag = "Modules",
        .summary = "A module",
+       .query = {"own"},
        .response_schema = "Module"},
       {.method = Method::get,
        .pattern = "/api/v1/modules/{id}/content",
@@ -412,6 +415,7 @@ std::vector<Route> content_routes(const Binder& to, const Limits& limits) {
        .handler = to(get_blob),
        .tag = "Blobs",
        .summary = "A blob",
+       .query = {"renew"},
        .response_schema = "Blob"},
       {.method = Method::get,
        .pattern = "/api/v1/blobs/{id}/content",
@@ -425,6 +429,8 @@ std::vector<Route> content_routes(const Binder& to, const Limits& limits) {
        .handler = to(delete_blob),
        .tag = "Blobs",
        .summary = "Delete a blob; 409 while unfinished tasks need it",
+       .detail = "Without `owner`, an administrator who has no such blob deletes another owner's.",
+       .query = {"owner"},
        .success_status = 204},
   };
 }

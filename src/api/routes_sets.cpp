@@ -59,7 +59,8 @@ std::vector<Route> set_routes(const Binder& to) {
        .tag = "Sets",
        .summary = "Submit the failed and cancelled tasks of a set again",
        .detail = "The new tasks take the places of the old ones. 409 while the set is being "
-                 "cancelled.",
+                 "cancelled. 422 if something that a task needs is gone, or a predecessor did not "
+                 "complete. With an `Idempotency-Key`, a repeat returns the original response.",
        .response_schema = "Set"},
       {.method = Method::del,
        .pattern = "/api/v1/sets/{id}",

@@ -10,6 +10,7 @@
 #include "member_schemas.hpp"
 #include "openapi_schemas.hpp"
 #include "submission.hpp"
+#include "vcp/coordinator/deletion.hpp"
 #include "vcp/protocol/member_reader.hpp"
 #include "vcp/protocol/member_writer.hpp"
 
@@ -118,6 +119,7 @@ Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<
       follow_renewed(prepared.spec, renewed);
       const auto made = submit(writer, std::move(prepared));
       if (!made) return std::unexpected(made.error());
+      coordinator::note_replaced(writer.batch, (*made)->spec->set->set, old);
       renewed[{old.bytes}] = {(*made)->id.bytes};
       return [id = (*made)->id] {
         return Answer{.status = 201, .body = {}, .subject = id.to_string()};
@@ -132,6 +134,44 @@ Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<
     if (!outcome) co_return std::unexpected(outcome.error());
   }
   co_return Result<>{};
+}
+
+Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) {
+  Coordinator::Command<SetPtr> reopen = [id](Coordinator::Writer& writer) {
+    return writer.core.reopen_set(writer.now, id);
+  };
+  // Once this is durable, so are the places of all tasks that ended before.
+  const auto reopened = co_await api.coordinator().apply(std::move(reopen));
+  if (!reopened) co_return std::unexpected(reopened.error());
+  Renewed renewed;
+  for (std::optional<std::uint32_t> next = 0; next;) {
+    Result<SetPage> page = api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether);
+    if (!page) co_return std::unexpected(page.error());
+    next = page->next;
+    std::erase_if(page->tasks, [](const TaskPtr& task) { return !can_be_retried(*task); });
+    const Result<> retried = co_await retry_tasks(api, who, std::move(page->tasks), renewed);
+    if (!retried) co_return retried;
+  }
+  co_return Result<>();
+}
+
+/// Returns the response that is stored for the key. If there is none, shows the set and stores that
+/// response, or fails with `not_found` if no set is given.
+Async<Handled> respond_once(State& api, const http::Principal& who,
+                            const std::optional<coordinator::Once>& once, std::optional<SetId> id) {
+  Coordinator::Command<Coordinator::Render> command =
+      [id](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+    SetPtr set = id ? writer.core.find_set(*id) : nullptr;
+    if (!set) return not_found("set");
+    return [set = std::move(set), now = writer.now] {
+      return Answer{.status = 200, .body = render_set(*set, now), .subject = set->id.to_string()};
+    };
+  };
+  Coordinator::Creation creation{
+      .token = token_of(who), .once = once, .command = std::move(command)};
+  auto created = co_await api.coordinator().create(std::move(creation));
+  if (!created) co_return std::unexpected(created.error());
+  co_return json_response(std::move(created->answer.body));
 }
 
 Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
@@ -254,6 +294,7 @@ Async<Handled> list_set_tasks(State& api, Request& request) {
   std::optional<std::uint32_t> next = page->next;
   for (const TaskPtr& task : page->tasks) {
     const auto shown = co_await render_whole(api, task);
+    if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     if (!shown) co_return std::unexpected(shown.error());
     commit = std::max(commit, task->commit);
     writer.raw(*shown);
@@ -279,29 +320,25 @@ Async<Handled> cancel_set(State& api, Request& request) {
 }
 
 Async<Handled> retry_set(State& api, Request& request) {
+  const auto once = once_of(request);
+  if (!once) co_return std::unexpected(once.error());
+  std::optional<KeysUnderWay::Hold> key;
+  if (*once) {
+    auto held = api.keys.hold(**once);
+    if (!held) co_return std::unexpected(held.error());
+    key.emplace(std::move(*held));
+    // A retry takes many turns, so its response is looked for first and stored last.
+    Handled earlier = co_await respond_once(api, request.principal, *once, std::nullopt);
+    if (earlier || earlier.error().code != Code::not_found) co_return earlier;
+  }
   const auto set = find_set(api, request);
   if (!set) co_return std::unexpected(set.error());
   const SetId id = (*set)->id;
   const auto hold = hold_set(api, id);
   if (!hold) co_return std::unexpected(hold.error());
-  Coordinator::Command<SetPtr> reopen = [id](Coordinator::Writer& writer) {
-    return writer.core.reopen_set(writer.now, id);
-  };
-  // Once this is durable, so are the places of all tasks that ended before.
-  const auto reopened = co_await api.coordinator().apply(std::move(reopen));
-  if (!reopened) co_return std::unexpected(reopened.error());
-  Renewed renewed;
-  for (std::optional<std::uint32_t> next = 0; next;) {
-    Result<SetPage> page = api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether);
-    if (!page) co_return std::unexpected(page.error());
-    next = page->next;
-    std::erase_if(page->tasks, [](const TaskPtr& task) { return !can_be_retried(*task); });
-    const Result<> retried =
-        co_await retry_tasks(api, request.principal, std::move(page->tasks), renewed);
-    if (!retried) co_return std::unexpected(retried.error());
-  }
-  auto now_known = find_set(api, request);
-  co_return co_await show(api, std::move(now_known));
+  const Result<> retried = co_await retry_members(api, request.principal, id);
+  if (!retried) co_return std::unexpected(retried.error());
+  co_return co_await respond_once(api, request.principal, *once, id);
 }
 
 }  // namespace vcp::api

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <unordered_set>
 #include <vector>
 
 #include "answers.hpp"
@@ -8,6 +9,7 @@
 #include "proved_calls.hpp"
 #include "render.hpp"
 #include "submission.hpp"
+#include "vcp/mesh/after.hpp"
 
 namespace vcp::api {
 
@@ -137,6 +139,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
     if (!task) co_return std::unexpected(task.error());
     if (!*task || !sees(request.principal, (*task)->spec->owner)) continue;
     const auto shown = co_await render_whole(api, *task);
+    if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     if (!shown) co_return std::unexpected(shown.error());
     commit = std::max(commit, (*task)->commit);
     writer.raw(*shown);
@@ -209,6 +212,42 @@ Async<Result<Created>> create_task(State& api, const http::Principal& who,
       {.token = token_of(who), .once = once, .command = std::move(command)});
 }
 
+/// Takes deleted tasks and sets out of `after`. Those whose files are still needed stay, so that
+/// the submission is refused.
+void drop_deleted_predecessors(const coordinator::Views& views, mesh::TaskSpec& spec) {
+  if (spec.after.is_usual()) return;
+  std::unordered_set<mesh::WorkId> lenders;
+  if (spec.borrowed) {
+    for (const mesh::BorrowedFiles& files : *spec.borrowed) lenders.insert(files.from);
+  }
+  mesh::After after = *spec.after;
+  std::erase_if(after.work, [&](const mesh::WorkId& id) {
+    if (lenders.contains(id) || views.sets.find({id.bytes})) return false;
+    const auto task = views.tasks.find({id.bytes});
+    return task && !*task;
+  });
+  if (after.work.empty()) after = {};
+  spec.after = std::move(after);
+}
+
+Async<Result<Prepared>> prepare_retry(State& api, const Request& request) {
+  const auto task = find_task(api, request);
+  if (!task) co_return std::unexpected(task.error());
+  if (!is_final((*task)->status)) co_return fail(Code::conflict, "the task has not ended");
+  if ((*task)->spec->training) {
+    co_return fail(Code::conflict, "only its job can repeat a training task");
+  }
+  if ((*task)->next) {
+    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
+  }
+  auto submission = co_await submission_of(api, **task);
+  if (!submission) co_return std::unexpected(submission.error());
+  submission->spec.set.reset();  // its set has it already
+  http::Principal owner = request.principal;
+  owner.owner = (*task)->spec->owner;
+  co_return co_await prepare(api, owner, std::move(*submission));
+}
+
 }  // namespace
 
 Async<Result<Submission>> submission_of(State& api, const Task& task) {
@@ -217,6 +256,8 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
                    .input_blob = {},
                    .keeps_private = task.spec->is_private(),
                    .salt = given_salt(*task.spec)};
+  // Otherwise, deleting the predecessor that failed would let the task run without it.
+  if (!mesh::was_stopped_by_predecessor(task)) drop_deleted_predecessors(api.views(), again.spec);
   const mesh::Payload& input = task.spec->input;
   if (input.content && api.views().blobs.find(task.spec->owner, *input.content)) {
     again.input_blob = *input.content;
@@ -309,21 +350,7 @@ Async<Handled> post_task(State& api, Request& request) {
 Async<Handled> retry_task(State& api, Request& request) {
   const auto once = once_of(request);
   if (!once) co_return std::unexpected(once.error());
-  const auto task = find_task(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  if (!is_final((*task)->status)) co_return fail(Code::conflict, "the task has not ended");
-  if ((*task)->spec->training) {
-    co_return fail(Code::conflict, "only its job can repeat a training task");
-  }
-  if ((*task)->next) {
-    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
-  }
-  auto submission = co_await submission_of(api, **task);
-  if (!submission) co_return std::unexpected(submission.error());
-  submission->spec.set.reset();  // its set has it already
-  http::Principal owner = request.principal;
-  owner.owner = (*task)->spec->owner;
-  auto prepared = co_await prepare(api, owner, std::move(*submission));
+  auto prepared = co_await prepare_retry(api, request);
   auto created = co_await create_task(api, request.principal, *once, prepared);
   if (!created) co_return std::unexpected(created.error());
   co_return created_response(std::move(*created), kTasks);

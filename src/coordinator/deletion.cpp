@@ -16,9 +16,14 @@ using store::Table;
 
 namespace {
 
-/// In Table::meta, followed by the id of a set that is gone and may still have tasks. The value is
-/// the id of its newest task, then its owner.
+/// In Table::meta, followed by the id of a set that is gone and may still have tasks.
 constexpr std::string_view kDeletedSetPrefix = "deleted_set/";
+
+/// In Table::meta, followed by the ids of a set and of a task that a retry replaced in it.
+constexpr std::string_view kReplacedPrefix = "replaced/";
+
+/// Decoding this many bytes of a record weighs as much as deleting a task.
+constexpr std::size_t kBytesPerWeight = 4'096;
 
 /// One step reads the ids of this many tasks of a set.
 constexpr std::uint32_t kMaxCheckedMembers = 10'000;
@@ -35,19 +40,54 @@ std::string deleted_set_key(const mesh::SetId& id) {
   return std::string(kDeletedSetPrefix).append(id.view());
 }
 
+std::string replaced_prefix(const mesh::SetId& set) {
+  return std::string(kReplacedPrefix).append(set.view());
+}
+
+/// Whether the task reused the result of another that is still fit for reuse.
+bool has_sound_original(const Views& views, const EndedTask& task) {
+  if (!task.original || !views.tasks.is_kept(*task.original).value_or(false)) return false;
+  const mesh::TaskPtr original = views.tasks.find(*task.original).value_or(nullptr);
+  return original && !is_refuted(views.store, views.tasks, *original).value_or(true);
+}
+
 /// Takes the task out of the reuse index. If it reused a result, the original takes its place.
 void erase_equal(Writer& writer, const EndedTask& task) {
-  const Views& views = writer.views;
   for (const std::string& key : task.equality) {
-    if (key.empty()) continue;
-    const auto known = views.store.get(Table::equal, key);
-    if (!known || !*known || **known != task.id.view()) continue;
-    if (task.original && views.tasks.is_kept(*task.original).value_or(false)) {
+    const auto is_noted = [&] {
+      const auto known = writer.views.store.get(Table::equal, key);
+      return known && *known && **known == task.id.view();
+    };
+    if (key.empty() || !is_noted()) continue;
+    // An earlier turn may have deleted the task that refutes the original, and this entry with it.
+    // The store has both until that is durable, and then neither, so the entry is read last.
+    if (has_sound_original(writer.views, task) && is_noted()) {
       writer.batch.put(Table::equal, key, task.original->view());
     } else {
       writer.batch.erase(Table::equal, key);
     }
   }
+}
+
+/// The place of a task that was replaced belongs to its successor, which is found by it.
+void erase_place(Writer& writer, const mesh::SetPlace& place, const TaskId& task) {
+  const std::string key = replaced_prefix(place.set).append(task.view());
+  if (writer.views.store.get(Table::meta, key).value_or(std::nullopt)) {
+    writer.batch.erase(Table::meta, key);
+  } else {
+    writer.batch.erase(Table::set_tasks, place_key(place));
+  }
+}
+
+/// Adds the task unless it is gone, and returns its share of kMaxDeletedPerTurn.
+std::size_t add_member(const Views& views, const TaskId& id, std::vector<EndedTask>& members) {
+  if (!views.tasks.is_kept(id).value_or(true)) return 1;
+  const auto record = views.store.get(Table::finished, id.view());
+  if (record && !*record) return 1;
+  const Result<mesh::Task> task = record ? decode_task(**record) : std::unexpected(record.error());
+  if (task) return members.emplace_back(*task).weight() + (*record)->size() / kBytesPerWeight;
+  spdlog::warn("keeping an ended task that cannot be read: {}", task.error().message);
+  return 1;
 }
 
 void erase_task(Writer& writer, const EndedTask& task) {
@@ -57,7 +97,7 @@ void erase_task(Writer& writer, const EndedTask& task) {
   batch.erase(Table::by_owner, owned);
   batch.erase(Table::dead, owned);
   for (const std::string& key : task.tags) batch.erase(Table::by_tag, key);
-  if (task.place) batch.erase(Table::set_tasks, place_key(*task.place));
+  if (task.place) erase_place(writer, *task.place, task.id);
   erase_equal(writer, task);
   ReceiptLog::forget(batch, task.id);
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));
@@ -113,20 +153,22 @@ Result<DeletedTasks> delete_tasks(Writer& writer, std::span<const EndedTask> tas
 
 // --- Sets
 
-Result<std::vector<SetDeletion>> SetDeletion::unfinished(const store::Backend& backend) {
+void note_replaced(store::Batch& batch, const mesh::SetId& set, const TaskId& task) {
+  batch.put(Table::meta, replaced_prefix(set).append(task.view()), "");
+}
+
+Result<std::vector<SetDeletion>> SetDeletion::unfinished(const store::Backend& backend,
+                                                         std::string_view only) {
+  const std::string prefix = std::string(kDeletedSetPrefix).append(only);
   std::vector<SetDeletion> all;
-  const auto visit = [&all](std::string_view key, std::string_view value) {
-    if (!key.starts_with(kDeletedSetPrefix)) return false;
+  const auto visit = [&](std::string_view key, std::string_view) {
+    if (!key.starts_with(prefix)) return false;
     SetDeletion deletion;
-    const std::size_t id_size = std::min(value.size(), deletion.newest_.bytes.size());
     deletion.id_ = id_at_end<mesh::SetId>(key);
-    deletion.newest_ = id_at_end<TaskId>(value.substr(0, id_size));
-    deletion.owner_ = value.substr(id_size);
     all.push_back(std::move(deletion));
     return true;
   };
-  const Result<> scanned =
-      backend.scan(Table::meta, kDeletedSetPrefix, "", store::Order::ascending, visit);
+  const Result<> scanned = backend.scan(Table::meta, prefix, "", store::Order::ascending, visit);
   if (!scanned) return std::unexpected(scanned.error());
   return all;
 }
@@ -149,7 +191,7 @@ Result<> SetDeletion::remove_set(Writer& writer) {
   if (!all_checked) return std::unexpected(all_checked.error());
   if (!*all_checked) return {};
   writer.core.forget_set(id_);
-  writer.batch.put(Table::meta, deleted_set_key(id_), std::string(newest_.view()) + owner_);
+  writer.batch.put(Table::meta, deleted_set_key(id_), "");
   set_.reset();
   return {};
 }
@@ -161,7 +203,6 @@ Result<bool> SetDeletion::check_members(const Writer& writer) {
   std::optional<TaskId> needed;
   const auto visit = [&](std::string_view, std::string_view value) {
     const auto id = id_at_end<TaskId>(value);
-    newest_ = std::max(newest_, id);
     if (writer.core.is_awaited({id.bytes})) needed = id;
     return !needed;
   };
@@ -177,25 +218,28 @@ Result<bool> SetDeletion::check_members(const Writer& writer) {
   return end == set_->submitted;
 }
 
-/// Table::set_tasks lacks the tasks that a retry replaced, so this goes through all of the owner's
-/// tasks whose ids lie between those of the set and of its newest task.
+/// Goes through the set's places, and then through the tasks that retries replaced.
 Result<> SetDeletion::delete_members(Writer& writer) {
-  if (next_.empty()) next_ = owned_key(owner_, id_.view());
-  const std::string first = next_;
-  const std::string last = std::max(first, owned_key(owner_, newest_.view()) + '\0');
   std::vector<EndedTask> members;
   std::size_t weight = 0;
-  const auto visit = [&](std::string_view key, std::string_view) {
-    next_ = std::string(key) + '\0';
-    const Result<mesh::TaskPtr> task = writer.views.tasks.find(id_at_end<TaskId>(key));
-    if (!task) spdlog::warn("keeping an ended task that cannot be read: {}", task.error().message);
-    const bool is_member = task && *task && (*task)->spec->set && (*task)->spec->set->set == id_;
-    weight += is_member ? members.emplace_back(**task).weight() : 1;
-    return weight < kMaxDeletedPerTurn;
+  const auto walk = [&](Table table, const std::string& prefix) {
+    const auto visit = [&](std::string_view key, std::string_view value) {
+      next_ = std::string(key) + '\0';
+      weight += add_member(writer.views, id_at_end<TaskId>(at_replaced_ ? key : value), members);
+      return weight < kMaxDeletedPerTurn;
+    };
+    const std::string first = next_.empty() ? prefix : next_;
+    const std::string last = prefix + std::string(TaskId{}.bytes.size() + 1, '\xff');
+    return writer.views.store.scan(table, first, last, store::Order::ascending, visit);
   };
-  const Result<> scanned =
-      writer.views.store.scan(Table::by_owner, first, last, store::Order::ascending, visit);
-  if (!scanned) return scanned;
+  if (!at_replaced_) {
+    if (const Result<> read = walk(Table::set_tasks, std::string(id_.view())); !read) return read;
+    at_replaced_ = weight < kMaxDeletedPerTurn;
+    if (at_replaced_) next_.clear();
+  }
+  if (at_replaced_) {
+    if (const Result<> read = walk(Table::meta, replaced_prefix(id_)); !read) return read;
+  }
   const Result<DeletedTasks> counts = delete_tasks(writer, members);
   if (!counts) return std::unexpected(counts.error());
   postponed_ = postponed_ || counts->needed > 0;

@@ -224,6 +224,11 @@ void Loop::turn(std::vector<Step> steps) {
       if (durable) begin(task);
     });
   }
+  for (const mesh::SetId& id : changes.removed_sets) {
+    turn.when_durable.emplace_back([this, id](const Result<>& durable) {
+      if (durable) finish_set_deletions(id.view());
+    });
+  }
 
   remove_unreferenced(turn);
   if (!batch.empty()) parts_.views.usage.record(batch);

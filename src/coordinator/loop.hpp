@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -102,7 +103,7 @@ class Loop {
   [[nodiscard]] std::uint64_t surplus() const;
   void forget_sets(const Sweep& sweep);
   void forget(Turn& turn, const Sweep& sweep);
-  void finish_set_deletions();
+  void finish_set_deletions(std::string_view only = {});
   void sweep_blobs(Time now);
   template <class Deletion>
   void run_deletion(Deletion deletion);

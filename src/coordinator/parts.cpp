@@ -52,7 +52,8 @@ Result<> Views::may_store(const std::string& owner, std::uint64_t bytes,
               "owner " + owner + " has stored " + std::to_string(stored) + " bytes; the limit is " +
                   std::to_string(most) +
                   ". To free space, delete ended work with `vcp tasks rm` or `vcp sets rm`, and "
-                  "then the files that it was given with `vcp blobs rm --orphaned`");
+                  "then the files that it was given with `vcp blobs rm --orphaned`. "
+                  "`vcp blobs rm --unused` also deletes uploads that no task has used");
 }
 
 Result<> Views::may_store(const std::string& owner, const StoredFile& content,

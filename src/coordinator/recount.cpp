@@ -6,10 +6,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "reuse.hpp"
 #include "usage_records.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/coordinator/deletion.hpp"
 #include "vcp/coordinator/fl_records.hpp"
 #include "vcp/coordinator/records.hpp"
 
@@ -24,6 +26,9 @@ constexpr std::string_view kOldTotalPrefix = "stored_bytes/";
 
 /// About this many holdings are kept in memory, and written or erased in one commit.
 constexpr std::size_t kRecountBatch = 5'000;
+
+/// During the count, the holdings under this name sum up those of all owners. No owner has it.
+constexpr std::string_view kAllOwners;
 
 /// Adds the erasure of up to `limit` keys of Table::meta with this prefix to the batch.
 Result<> erase_prefix(const store::Backend& backend, std::string_view prefix, std::size_t limit,
@@ -62,7 +67,8 @@ class Recount {
     if (done) done = count_table(Table::finished, decode_task);
     if (done) done = count_table(Table::fl_jobs, decode_fl_job);
     if (done) done = count_table(Table::fl_updates, decode_fl_update);
-    return done ? flush() : done;
+    if (done) done = flush();
+    return done ? raise_contents() : done;
   }
 
   [[nodiscard]] const Usage::ByOwner& totals() const { return totals_; }
@@ -83,7 +89,7 @@ class Recount {
       } else {
         spdlog::warn("not counting a record that cannot be read: {}", record.error().message);
       }
-      if (counted_.size() < kRecountBatch) return true;
+      if (counted_.size() + places_.size() < kRecountBatch) return true;
       next = std::string(key) + '\0';
       return false;
     };
@@ -111,6 +117,7 @@ class Recount {
   }
 
   void add(std::string_view /*key*/, const mesh::Task& task) {
+    if (task.spec->set) places_.emplace_back(*task.spec->set, task.id);
     for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
       for (const mesh::Payload* payload : payloads) {
         refer(task.spec->owner, {*payload->content, payload->size});
@@ -130,6 +137,11 @@ class Recount {
   }
 
   Holding& refer(const std::string& owner, const StoredFile& file) {
+    add_reference(kAllOwners, file);
+    return add_reference(owner, file);
+  }
+
+  Holding& add_reference(std::string_view owner, const StoredFile& file) {
     Counted& counted = counted_[holding_key(owner, file.digest)];
     counted.owner = owner;
     counted.holding = {
@@ -139,24 +151,75 @@ class Recount {
 
   /// Adds the holdings in memory to those in the store.
   Result<> flush() {
-    if (counted_.empty()) return {};
-    if (totals_.empty()) spdlog::info("counting what each owner stores; this is done once");
     store::Batch batch;
+    if (const Result<> noted = note_replaced_tasks(batch); !noted) return noted;
+    if (totals_.empty() && !counted_.empty()) {
+      spdlog::info("counting what each owner stores; this is done once");
+    }
     for (auto& [key, counted] : counted_) {
       const Result<Holding> stored = read_holding(backend_, key);
       if (!stored) return std::unexpected(stored.error());
-      if (stored->references == 0) totals_[counted.owner] += counted.holding.size;
+      if (stored->references == 0 && counted.owner != kAllOwners) {
+        totals_[counted.owner] += counted.holding.size;
+      }
       counted.holding.references += stored->references;
       put_holding(batch, key, counted.holding);
     }
     counted_.clear();
-    return backend_.commit(batch);
+    return batch.empty() ? Result<>() : backend_.commit(batch);
+  }
+
+  /// Earlier releases did not record which tasks of a set a retry replaced.
+  Result<> note_replaced_tasks(store::Batch& batch) {
+    for (const auto& [place, task] : std::exchange(places_, {})) {
+      const auto holder = backend_.get(Table::set_tasks, place_key(place));
+      if (!holder) return std::unexpected(holder.error());
+      if (*holder && **holder != task.view()) note_replaced(batch, place.set, task);
+    }
+    return {};
+  }
+
+  /// Release 0.2.0 could release content twice. With too few references in Table::content, a
+  /// deletion would remove a file that others still have. Erases the sums that it has used.
+  Result<> raise_contents() {
+    const std::string prefix = std::string(kHoldingPrefix) + owned_key(kAllOwners, "");
+    for (std::string next = prefix;;) {
+      store::Batch batch;
+      Result<> raised;
+      const auto visit = [&](std::string_view key, std::string_view) {
+        if (!key.starts_with(prefix)) return false;
+        raised = raise_content(key, key.substr(prefix.size()), batch);
+        next = key;
+        return raised && batch.size() < kRecountBatch;
+      };
+      const std::string first = next;
+      Result<> done = backend_.scan(Table::meta, first, "", store::Order::ascending, visit);
+      if (done) done = raised;
+      if (!done || batch.empty()) return done;
+      if (done = backend_.commit(batch); !done) return done;
+    }
+  }
+
+  Result<> raise_content(std::string_view key, std::string_view digest, store::Batch& batch) const {
+    const Result<Holding> sum = read_holding(backend_, key);
+    if (!sum) return std::unexpected(sum.error());
+    const auto bytes = backend_.get(Table::content, digest);
+    if (!bytes) return std::unexpected(bytes.error());
+    const Result<ContentRecord> stored = *bytes ? decode_content(**bytes) : ContentRecord{};
+    // Content whose record is damaged is never removed.
+    if (stored && stored->references < sum->references) {
+      batch.put(Table::content, digest,
+                encode(ContentRecord{.size = sum->size, .references = sum->references}));
+    }
+    batch.erase(Table::meta, key);
+    return {};
   }
 
   store::Backend& backend_;
   Time now_;
   std::map<std::string, Counted> counted_;  // by key
   std::map<std::string, std::string, std::less<>> job_owners_;
+  std::vector<std::pair<mesh::SetPlace, TaskId>> places_;
   Usage::ByOwner totals_;
 };
 

@@ -9,6 +9,8 @@ namespace vcp::coordinator {
 
 /// Counts what each owner stores from the records, unless the store has that count already. All
 /// content is taken to have been used at `now`, because earlier releases did not record its use.
+/// Also raises counts in Table::content that are too low, and notes the tasks that retries
+/// replaced.
 ///
 /// Commits to the store, so it must be called before the first turn. Takes bounded memory. If it is
 /// interrupted, the next call starts again.

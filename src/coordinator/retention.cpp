@@ -157,9 +157,9 @@ void Loop::run_deletion(Deletion deletion) {
   });
 }
 
-/// Deletes the tasks of deleted sets that a crash left behind, or that were still needed.
-void Loop::finish_set_deletions() {
-  auto unfinished = SetDeletion::unfinished(backend_);
+/// Deletes the tasks of deleted sets that a request or a crash left behind, or that were needed.
+void Loop::finish_set_deletions(std::string_view only) {
+  auto unfinished = SetDeletion::unfinished(backend_, only);
   if (!unfinished) return spdlog::warn("cannot read deleted sets: {}", unfinished.error().message);
   for (SetDeletion& deletion : *unfinished) run_deletion(std::move(deletion));
 }

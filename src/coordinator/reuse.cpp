@@ -157,7 +157,8 @@ bool refutes(const mesh::Task& checked, const mesh::Task& task) {
   });
 }
 
-/// Whether the coordinator has run an equal task itself, with another result.
+}  // namespace
+
 Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
                         const mesh::Task& task) {
   if (task.rechecked) return false;
@@ -169,8 +170,6 @@ Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
   }
   return false;
 }
-
-}  // namespace
 
 std::string equality_key(const TaskSpec& spec) { return key_in_mode(spec, spec.verification.mode); }
 
@@ -195,7 +194,8 @@ void add_refuted(const store::Backend& backend, const TaskStore& tasks, const me
                           VerificationMode::recheck, VerificationMode::automatic}) {
     std::string key = key_in_mode(*checked.spec, mode);
     const auto task = task_at(backend, tasks, key);
-    if (!task || (*task && refutes(checked, **task))) keys.push_back(std::move(key));
+    // Without a task, a deletion may just have given the entry to another.
+    if (!task || !*task || refutes(checked, **task)) keys.push_back(std::move(key));
   }
 }
 

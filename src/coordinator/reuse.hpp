@@ -23,6 +23,10 @@ namespace vcp::coordinator {
 /// Everything that a task was answered with that may be a file.
 [[nodiscard]] std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task);
 
+/// Whether the coordinator has run an equal task itself, with another result.
+[[nodiscard]] Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
+                                      const mesh::Task& task);
+
 /// Adds the keys of Table::equal whose results the coordinator's own run for `checked` refutes, or
 /// that cannot be read.
 void add_refuted(const store::Backend& backend, const TaskStore& tasks, const mesh::Task& checked,

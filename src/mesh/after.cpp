@@ -3,7 +3,10 @@
 //
 // No circle can form. A task waits only for what was there before it, and a task of a set also only
 // for what was there before its set, or for tasks of the same set.
+#include "vcp/mesh/after.hpp"
+
 #include <algorithm>
+#include <string_view>
 
 #include "quorum.hpp"
 #include "spec_size.hpp"
@@ -15,7 +18,14 @@ namespace {
 /// So many are looked at in one turn, so that others need not wait for long.
 constexpr std::size_t kMaxReleased = 1'000;
 
+/// Stored tasks are recognised by this end of their detail, so it must not change.
+constexpr std::string_view kStoppedByPredecessor = ", which it was to come after";
+
 }  // namespace
+
+bool was_stopped_by_predecessor(const Task& task) {
+  return task.status == TaskStatus::cancelled && task.detail.ends_with(kStoppedByPredecessor);
+}
 
 /// Whether it has not ended. What is not known here has.
 bool Core::State::is_open(const WorkId& id) {
@@ -125,7 +135,9 @@ TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage
 void Core::State::release_successors(const WorkId& id, std::string failure) {
   auto waiting = successors.extract(id);
   if (waiting.empty()) return;
-  released.push_back({.tasks = std::move(waiting.mapped()), .failure = std::move(failure)});
+  if (!failure.empty()) released_failures.insert(id);
+  released.push_back(
+      {.predecessor = id, .tasks = std::move(waiting.mapped()), .failure = std::move(failure)});
 }
 
 /// Returns whether something that the task comes after has not ended. The search resumes where the
@@ -146,12 +158,15 @@ void Core::State::go_on_with_released() {
     const std::string failure = first.failure;
     const TaskId id = first.tasks.front();
     first.tasks.erase(id);
-    if (first.tasks.empty()) released.pop_front();
+    if (first.tasks.empty()) {
+      if (!failure.empty()) released_failures.erase(released_failures.find(first.predecessor));
+      released.pop_front();
+    }
     HeldTask* const held = find(id);
     if (!held) continue;  // it was cancelled
     const After& after = *held->record->spec->after;
     if (!failure.empty() && after.on_failure == AfterFailure::cancel) {
-      cancel(*held, failure + ", which it was to come after");
+      cancel(*held, failure + std::string(kStoppedByPredecessor));
     } else if (!still_waits(*held)) {
       begin(*held);
     }
@@ -161,7 +176,9 @@ void Core::State::go_on_with_released() {
 void Core::restore_failure(const TaskId& id) { state_->restored_failures.insert(id); }
 
 bool Core::is_awaited(const WorkId& id) const {
-  return state_->successors.contains(id) || state_->lenders.contains(id);
+  // After a crash, only the record of a failure keeps its remaining successors from running.
+  return state_->successors.contains(id) || state_->lenders.contains(id) ||
+         state_->released_failures.contains(id);
 }
 
 }  // namespace vcp::mesh

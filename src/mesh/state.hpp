@@ -98,6 +98,7 @@ struct HeldSet : Held<Set> {
 
 /// Tasks that may have waited for the last time: what they come after has ended.
 struct Released {
+  WorkId predecessor;
   IdSequence<TaskId> tasks;
   std::string failure;  ///< what it was, unless it completed
 };
@@ -192,6 +193,7 @@ struct Core::State {
   std::set<SetId> given_up_sets;  ///< those with tasks to cancel
   std::unordered_map<WorkId, IdSequence<TaskId>> successors;
   std::deque<Released> released;
+  std::multiset<WorkId> released_failures;  ///< the predecessors there that did not complete
   std::map<LateRunKey, LateRun> late_runs;
   std::unordered_map<WorkId, std::uint64_t> lenders;  ///< whose files others wait for
   Borrowers borrowers;

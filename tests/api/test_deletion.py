@@ -4,6 +4,7 @@
 import json
 import os
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from urllib.parse import quote
 
@@ -96,7 +97,7 @@ def test_an_owner_above_the_limit_is_told_how_to_free_space_and_can(limited):
     lease = node.leased(ann, module_id=module, input_blob=blob)
     ok(node.result(lease, os.urandom(100_000)))
     told = problem(ann.post("tasks", json=tasks.parked(module)), 507)["detail"]
-    assert "vcp tasks rm" in told and "vcp blobs rm --orphaned" in told
+    assert "vcp tasks rm" in told and "vcp blobs rm --orphaned" in told and "--unused" in told
     status(ann.delete(f"tasks/{lease['task_id']}"), 204)
     assert ok(ann.post("blobs/delete?which=orphaned"))["deleted"] == 1
     assert stored(ann) == ann.items("modules")[0]["size"]
@@ -248,6 +249,55 @@ def test_many_sets_are_deleted_by_filter(client):
     assert [each["set_id"] for each in client.items("sets")] == [running]
 
 
+# --- retries ------------------------------------------------------------------------------------
+
+def test_a_retry_does_without_a_deleted_predecessor(client, module, node):
+    first, second = new_set(client, 1), new_set(client, 1)
+    ok(node.result(node.leased(client, module_id=module, set_id=first), b""))
+    task = cancelled(client, module, set_id=second, after=[first])
+    status(client.delete(f"sets/{first}"), 204)
+    ok(client.post(f"tasks/{task}/retry"), 201)
+    assert ok(client.post(f"sets/{second}/retry"))["pending"] == 1
+
+
+@pytest.mark.parametrize("needs", ["success", "files"])
+def test_a_retry_is_refused_without_a_predecessor_that_it_needs(client, module, node, needs):
+    first = tasks.park(client, module, limits=KEPT)["task_id"]
+    if needs == "success":
+        task = tasks.park(client, module, after=[first])["task_id"]
+    else:
+        task = cancelled(client, module, files=[{"path": "in", "from": first}], after_failure="run")
+    ok(client.post(f"tasks/{first}/cancel"))
+    status(client.delete(f"tasks/{first}"), 204)
+    assert "no such task" in str(problem(client.post(f"tasks/{task}/retry"), 422))
+
+
+def test_a_repeated_retry_gets_the_first_response(client, module):
+    task, headers = cancelled(client, module), {"Idempotency-Key": str(uuid.uuid4())}
+    first = ok(client.post(f"tasks/{task}/retry", headers=headers), 201)
+    status(client.delete(f"tasks/{task}"), 204)
+    assert ok(client.post(f"tasks/{task}/retry", headers=headers), 201) == first
+
+    of, headers = new_set(client, 1), {"Idempotency-Key": str(uuid.uuid4())}
+    cancelled(client, module, set_id=of)
+    first = ok(client.post(f"sets/{of}/retry", headers=headers))
+    ok(client.post(f"sets/{of}/cancel"))
+    assert ok(client.post(f"sets/{of}/retry", headers=headers)) == first
+    assert ok(client.get(f"sets/{of}"))["status"] == "cancelled"
+
+
+def test_reads_that_race_a_deletion_are_no_server_errors(client, server, module, node):
+    of = new_set(client, 10)
+    for _ in range(10):
+        ok(node.result(node.leased(client, module_id=module, set_id=of), os.urandom(200_000)))
+    reader = server.submitter(ok(client.get("whoami"))["owner"])
+    with ThreadPoolExecutor(1) as pool:
+        deleted = pool.submit(client.delete, f"sets/{of}")
+        while not deleted.done():
+            assert reader.get(f"sets/{of}/tasks").status in (200, 404)
+    status(deleted.result(), 204)
+
+
 # --- blobs --------------------------------------------------------------------------------------
 
 def test_only_blobs_of_deleted_tasks_are_orphaned(client, module):
@@ -267,6 +317,45 @@ def test_only_blobs_of_deleted_tasks_are_orphaned(client, module):
     assert ok(client.post(f"blobs/delete?which=unused&used_before={since}"))["deleted"] == 0
     assert ok(client.post("blobs/delete?which=unused")) == {"deleted": 2, "bytes": 7}
     assert [each["blob_id"] for each in client.items("blobs")] == [used]
+
+
+def test_a_renewed_blob_is_not_orphaned(server, client, module):
+    blob = upload(client, os.urandom(10))
+    status(client.delete(f"tasks/{cancelled(client, module, input_blob=blob)}"), 204)
+    ok(client.get(f"blobs/{blob}"))
+    problem(server.admin.get(f"blobs/{blob}?renew=true"), 404)
+    assert ok(client.post("blobs/delete?which=orphaned&dry_run=true"))["deleted"] == 1
+    ok(client.get(f"blobs/{blob}?renew=true"))
+    assert ok(client.post("blobs/delete?which=orphaned"))["deleted"] == 0
+
+
+def test_an_administrator_keeps_to_its_own_blobs(server, client, programs, names, tmp_path):
+    content, owner = os.urandom(100_000), ok(client.get("whoami"))["owner"]
+    blob, token = upload(client, content), server.token("admin", names("boss"))
+    (tmp_path / "data").write_bytes(content)
+    module, boss = tasks.upload(client, modules.echo()), server.client(token)
+    problem(boss.get(f"modules/{module}?own=true"), 404)
+    tasks.upload(boss, modules.echo())
+    ok(boss.get(f"modules/{module}?own=true"))
+
+    def vcp(*arguments):
+        return programs.run("vcp", "--server", server.url, "--token-file", server.token_file(token),
+                            *arguments, cwd=tmp_path)
+
+    run = vcp("submit", module, "--file", "data", "--label", "placed=never", "--no-wait")
+    assert run.returncode == 0, run
+    vcp("tasks", "cancel", run.stdout.decode().strip())
+    assert [vcp("blobs", "rm", blob).returncode for _ in range(2)] == [0, 1]
+    with ambient_vcp.Mesh(server.url, token, ca_file=server.ca_file) as mesh:
+        for _ in range(2):
+            mesh.submit(module, files={"data": content}, **NOWHERE).cancel()
+            mesh.blobs.delete(blob)
+        with pytest.raises(ambient_vcp.ApiError, match="no such blob"):
+            mesh.blobs.delete(blob)
+    problem(server.submitter(names("other")).delete(f"blobs/{blob}?owner={owner}"), 404)
+    ok(client.get(f"blobs/{blob}"))
+    assert vcp("blobs", "rm", blob, "--owner", owner).returncode == 0
+    problem(client.get(f"blobs/{blob}"), 404)
 
 
 # --- vcp and Python -----------------------------------------------------------------------------
@@ -294,10 +383,12 @@ def test_vcp_frees_the_space_of_submitted_files(server, programs, names, tmp_pat
         vcp("tasks", "rm", *wrong, code=2)
     vcp("tasks", "--status", "failed", "rm", "--all", code=2)
     vcp("tasks", "rm", "--all", "--name", "", code=1)
-    assert vcp("tasks", "rm", "--older-than", "1h") == "Deleted 0 tasks.\n"
-    assert vcp("tasks", "rm", "--tag", "a=b", "--tag", "c=d") == "Deleted 1 task.\n"
+    hint = ("vcp: all unused uploads take 10 bytes in 1 blob; to free that space, run "
+            "`vcp blobs rm --unused`\n")
+    assert vcp("tasks", "rm", "--older-than", "1h") == "Deleted 0 tasks.\n" + hint
+    assert vcp("tasks", "rm", "--tag", "a=b", "--tag", "c=d") == "Deleted 1 task.\n" + hint
     assert "vcp sets rm" in vcp("tasks", "rm", "--tag", "a=b")
-    assert json.loads(vcp("sets", "rm", "--all", "--json"))["deleted"] == 1
+    assert json.loads(vcp("sets", "rm", "--all", "--json").removesuffix(hint))["deleted"] == 1
     assert "vcp blobs rm --orphaned" in vcp("tasks", "rm", task)
     assert "orphaned" in vcp("blobs")
     assert vcp("blobs", "rm", "--orphaned") == "Deleted 1 blob with 100000 bytes.\n"

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <random>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "fixture.hpp"
 #include "recount.hpp"
+#include "reuse.hpp"
 
 namespace vcp::coordinator {
 namespace {
@@ -153,6 +155,14 @@ class Deletion : public CoordinatorTest {
     return views().blobs.find("ann", *file.content) != nullptr;
   }
 
+  /// Restarts as if release 0.2.0 had written the batch last.
+  void upgrade_with(store::Batch& batch) {
+    coordinator_.reset();
+    batch.put(Table::meta, "stored_bytes/", "");
+    ASSERT_TRUE(backend_.commit(batch).has_value());
+    open();
+  }
+
   void change_at_random(std::mt19937& random);
   void expect_right_counts();
 
@@ -208,16 +218,114 @@ TEST_F(Deletion, ALargeSetGoesInStepsAndIsFinishedAfterACrash) {
   constexpr std::uint32_t kTasks = 2'100;
   SetDeletion deletion(ended_set("ann", kTasks, content(100)));
   ended_task(content(7));
-  step(deletion);
-  step(deletion);
-  ASSERT_FALSE(deletion.done());
+  write([&](Writer& writer) {
+    EXPECT_TRUE(deletion.step(writer) && deletion.step(writer));
+    EXPECT_EQ(writer.forgotten, kMaxDeletedPerTurn / 2);
+  });
   ASSERT_EQ(records(Table::sets), 0U);
-  ASSERT_EQ(records(Table::finished), kTasks + 1 - kMaxDeletedPerTurn / 2);
+  ASSERT_GT(records(Table::finished), 1U);
   open();
   run_until([&] { return meta_with(backend_, "deleted_set/").empty(); });
   EXPECT_EQ(records(Table::finished), 1U);
   EXPECT_EQ(records(Table::set_tasks), 0U);
   EXPECT_EQ(usage(), 7U);
+}
+
+TEST_F(Deletion, TheLoopFinishesASetWhoseCallerHasStopped) {
+  SetDeletion deletion(ended_set("ann", 3, content(100)));
+  step(deletion);
+  run_until([&] { return records(Table::finished) == 0; });
+  EXPECT_EQ(usage(), 0U);
+}
+
+TEST_F(Deletion, OtherTasksDoNotSlowTheDeletionOfASet) {
+  mesh::TaskSpec member = spec("ann");
+  write([&](Writer& writer) {
+    member.set = mesh::SetPlace{.set = writer.core.create_set(writer.now, {.owner = "ann"})->id};
+    for (std::size_t i = 0; i < kMaxDeletedPerTurn; ++i) cancelled(writer, spec("ann"));
+    cancelled(writer, member);
+  });
+  SetDeletion deletion(views().sets.find(member.set->set));
+  write([&](Writer& writer) { EXPECT_TRUE(deletion.step(writer) && deletion.step(writer)); });
+  EXPECT_TRUE(deletion.done());
+  EXPECT_EQ(records(Table::finished), kMaxDeletedPerTurn);
+}
+
+TEST_F(Deletion, TasksThatWereReplacedBeforeTheUpgradeGoWithTheirSet) {
+  const mesh::SetId id = ended_set("ann", 1, content(100))->id;
+  write([&](Writer& writer) {
+    mesh::TaskSpec again = spec("ann");
+    again.set = mesh::SetPlace{.set = id, .index = 0};
+    const TaskPtr task = writer.submit(std::move(again), mesh::TaskStatus::cancelled).value();
+    EXPECT_TRUE(writer.cancel(task->id).has_value());
+  });
+  store::Batch old;
+  upgrade_with(old);
+  SetDeletion deletion(views().sets.find(id));
+  while (!deletion.done()) step(deletion);
+  EXPECT_EQ(records(Table::finished), 0U);
+  EXPECT_EQ(records(Table::set_tasks), 0U);
+  EXPECT_TRUE(meta_with(backend_, "replaced/").empty());
+}
+
+TEST_F(Deletion, TheUpgradeRaisesCountsOfContentThatAreTooLow) {
+  const std::vector files{content(1), content(2), content(3)};
+  write([&](Writer& writer) {
+    for (const mesh::Payload& file : files) {
+      for (const char* owner : {"ann", "bob"}) upload(writer, owner, file);
+    }
+  });
+  store::Batch old;
+  old.erase(Table::content, files[0].content->view());
+  old.put(Table::content, files[1].content->view(), encode(ContentRecord{2, 1}));
+  old.put(Table::content, files[2].content->view(), encode(ContentRecord{3, 5}));
+  upgrade_with(old);
+  const auto references = [&](const mesh::Payload& file) {
+    const auto record = backend_.get(Table::content, file.content->view()).value();
+    return record ? decode_content(*record).value().references : 0;
+  };
+  EXPECT_EQ(references(files[0]), 2U);
+  EXPECT_EQ(references(files[1]), 2U);
+  EXPECT_EQ(references(files[2]), 5U);
+}
+
+TEST_F(Deletion, AFailureStaysUntilAllOfItsSuccessorsAreCancelled) {
+  const TaskId first = await(submit()).value()->id;
+  mesh::TaskSpec later = spec("ann");
+  later.after = mesh::After{.work = {{first.bytes}}};
+  write([&](Writer& writer) { EXPECT_TRUE(writer.submit(std::move(later)).has_value()); });
+  write([&](Writer& writer) {
+    EXPECT_TRUE(writer.cancel(first).has_value());
+    EXPECT_TRUE(writer.core.is_awaited({first.bytes}));
+  });
+  write([&](Writer& writer) { EXPECT_FALSE(writer.core.is_awaited({first.bytes})); });
+}
+
+TEST_F(Deletion, ARefutedResultDoesNotReturnWhileTheRefutationIsBeingDeleted) {
+  ASSERT_TRUE(await(add_node("node")).has_value());
+  const TaskPtr original = completed_task();
+  const auto copy = std::make_shared<mesh::Task>(*completed_task());
+  copy->reused = mesh::Reused{.task = original->id, .receipt = {}, .engine = {}};
+  const auto checked = std::make_shared<mesh::Task>(*completed_task());
+  checked->rechecked = true;
+  auto other = std::make_shared<mesh::TaskResult>(*checked->answers.at(0).result);
+  other->output_sha256 = sha256("other");
+  checked->answers.at(0).result = std::move(other);
+  const std::string key = equality_key(*copy->spec);
+  write([&](Writer& writer) {
+    for (const auto& task : {copy, checked}) {
+      writer.batch.put(Table::finished, task->id.view(),
+                       [&task](std::string& out) { append_task(out, *task); });
+    }
+    writer.batch.put(Table::equal, key, copy->id.view());
+    writer.batch.put(Table::equal, own_run_key(*checked), checked->id.view());
+  });
+  open();
+  write([&](Writer& writer) {
+    EXPECT_EQ(erase(writer, checked), 1U);
+    EXPECT_EQ(erase(writer, copy), 1U);
+  });
+  EXPECT_FALSE(backend_.get(Table::equal, key).value().has_value());
 }
 
 TEST_F(Deletion, BlobsAreKeptForEverByDefault) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -53,16 +54,21 @@ struct DeletedTasks {
 /// tasks that have been deleted already.
 [[nodiscard]] Result<DeletedTasks> delete_tasks(Writer& writer, std::span<const EndedTask> tasks);
 
+/// Records that a retry gave the task's place to another, so that it still goes with its set.
+void note_replaced(store::Batch& batch, const mesh::SetId& set, const TaskId& task);
+
 /// Deletes a set, and then its tasks, in steps of bounded size. The commit that removes the set
-/// also records that its tasks are to be deleted, so that this can be finished after a crash.
+/// also records that its tasks are to be deleted, so that this can be finished after a crash. The
+/// loop takes steps too from then on, in case the caller stops.
 class SetDeletion {
  public:
   /// The record of `set` must be durable.
-  explicit SetDeletion(mesh::SetPtr set)
-      : id_(set->id), owner_(set->spec.owner), set_(std::move(set)) {}
+  explicit SetDeletion(mesh::SetPtr set) : id_(set->id), set_(std::move(set)) {}
 
-  /// Returns the deletions of sets that are gone, but may still have tasks.
-  [[nodiscard]] static Result<std::vector<SetDeletion>> unfinished(const store::Backend& backend);
+  /// Returns the deletions of sets that are gone, but may still have tasks. `only` is the id of
+  /// one set as bytes, or empty for all.
+  [[nodiscard]] static Result<std::vector<SetDeletion>> unfinished(const store::Backend& backend,
+                                                                   std::string_view only);
 
   /// Takes the next step. Fails with `conflict`, and deletes nothing, if the set has not ended or
   /// unfinished tasks need its files.
@@ -78,11 +84,10 @@ class SetDeletion {
   [[nodiscard]] Result<> delete_members(Writer& writer);
 
   mesh::SetId id_;
-  std::string owner_;
   mesh::SetPtr set_;           // null once it is removed
   std::uint32_t checked_ = 0;  // how many of its tasks nothing needs
-  TaskId newest_;              // of its tasks
-  std::string next_;           // the key in Table::by_owner to continue at
+  bool at_replaced_ = false;   // the tasks in Table::set_tasks are done with
+  std::string next_;           // the key to continue at
   bool postponed_ = false;     // some task had to stay for now
   bool done_ = false;
 };

@@ -67,8 +67,9 @@ std::shared_ptr<Removal> declare_removal(CLI::App& group, const std::string& nou
         return parse_age(text) ? "" : "must be a whole number followed by s, m, h or d";
       })
       ->excludes(removal->one);
-  verb.add_option("--owner", removal->owner, "for administrators: those of this owner")
-      ->excludes(removal->one);
+  CLI::Option* const owner =
+      verb.add_option("--owner", removal->owner, "for administrators: those of this owner");
+  if (noun != "blob") owner->excludes(removal->one);  // Only blobs of several owners share an id.
   verb.add_flag("--json", removal->json, "print JSON")->excludes(removal->one);
   return removal;
 }
@@ -123,25 +124,49 @@ Result<Exit> remove_many(Session& session, const Removal& removal, std::string q
   return print(*summary);
 }
 
-Result<Exit> remove_one(Session& session, const Removal& removal) {
-  std::string target = removal.path() + "/" + client::percent_encode(removal.id);
+Result<Exit> remove_one(Session& session, const Removal& removal, const std::string& query = {}) {
+  std::string target = removal.path() + "/" + client::percent_encode(removal.id) + query;
   return quietly(session.remove(std::move(target), kDeletionTimeout));
 }
 
-/// Deleting a task keeps its blobs, because their owner may want them for other tasks.
-void tell_of_orphans(Session& session, const Removal& removal) {
-  std::string target = "/blobs/delete?which=orphaned&dry_run=true";
+/// Always names the owner, or an administrator could delete another owner's blob of the same id.
+Result<Exit> remove_blob(Session& session, const Removal& removal) {
+  std::string owner = removal.owner;
+  if (!removal.has("--owner")) {
+    const auto answer = session.get("/whoami");
+    if (!answer) return std::unexpected(answer.error());
+    json::Document document;
+    const auto who = read(document, *answer);
+    if (!who) return std::unexpected(who.error());
+    owner = text_at(*who, "owner");
+  }
+  return remove_one(session, removal, "?owner=" + client::percent_encode(owner));
+}
+
+/// Says what `vcp blobs rm --WHICH` would free, if that is more than `known` blobs. Returns their
+/// number.
+std::uint64_t tell_of_blobs(Session& session, const Removal& removal, const std::string& which,
+                            std::string_view subject, std::uint64_t known) {
+  std::string target = "/blobs/delete?dry_run=true&which=" + which;
   add_filter(target, removal, "owner");
   const auto answer = session.post(target, {}, {});
-  if (!answer) return;  // The deletion itself has succeeded.
+  if (!answer) return 0;  // The deletion itself has succeeded.
   json::Document document;
   const auto counts = read(document, *answer);
-  if (!counts || integer_at(*counts, "deleted") == 0) return;
-  std::cerr << "vcp: files of deleted tasks still take "
-            << counted(integer_at(*counts, "bytes"), "byte") << " in "
-            << counted(integer_at(*counts, "deleted"), "blob")
-            << "; to free that space, run `vcp blobs rm --orphaned"
-            << (removal.owner.empty() ? "" : " --owner " + removal.owner) << "`\n";
+  const std::uint64_t blobs = counts ? integer_at(*counts, "deleted") : 0;
+  if (blobs <= known) return blobs;
+  std::cerr << "vcp: " << subject << " take " << counted(integer_at(*counts, "bytes"), "byte")
+            << " in " << counted(blobs, "blob") << "; to free that space, run `vcp blobs rm --"
+            << which << (removal.owner.empty() ? "" : " --owner " + removal.owner) << "`\n";
+  return blobs;
+}
+
+/// Deleting a task keeps its blobs, because their owner may want them for other tasks. Blobs from
+/// before an upgrade, and those of a refused submission, are unused without being orphaned.
+void tell_of_orphans(Session& session, const Removal& removal) {
+  const std::uint64_t orphaned =
+      tell_of_blobs(session, removal, "orphaned", "files of deleted tasks still", 0);
+  tell_of_blobs(session, removal, "unused", "all unused uploads", orphaned);
 }
 
 /// The group accepts the options of its list, such as `--limit`. Ignoring one would delete more
@@ -171,7 +196,7 @@ Result<Exit> remove_work(Session& session, const Removal& removal) {
 
 Result<Exit> remove_blobs(Session& session, const Removal& removal) {
   if (const auto refused = refuse_list_options(removal)) return *refused;
-  if (removal.has("id")) return remove_one(session, removal);
+  if (removal.has("id")) return remove_blob(session, removal);
   if (!removal.has("--orphaned") && !removal.has("--unused")) {
     return usage_error("name a blob, or give --orphaned or --unused");
   }

@@ -89,9 +89,10 @@ Result<> add_folder(const Named& folder, std::span<const Named> all,
 }
 
 Result<std::string> upload_blob(Session& session, std::string_view bytes) {
-  // Whoever submits often has most files there already.
+  // Whoever submits often has most files there already. Renewing one keeps it from being deleted
+  // as orphaned before the submission arrives.
   std::string id = sha256(bytes).to_string();
-  if (session.get("/blobs/" + id)) return id;
+  if (session.get("/blobs/" + id + "?renew=true")) return id;
   const auto answer = session.post("/blobs", bytes, "application/octet-stream");
   if (!answer) return std::unexpected(answer.error());
   return id;

@@ -134,7 +134,7 @@ class AsyncSets:
 
     async def retry(self, /, id: str) -> SetInfo:
         """Runs a set's failed and cancelled tasks again. The new tasks take their places."""
-        answer = await self._mesh.request("POST", f"/sets/{id}/retry", timeout=3600)
+        answer = await self._mesh.request("POST", f"/sets/{id}/retry", headers=once(), timeout=3600)
         return SetInfo.read(answer.json())
 
     async def delete(self, /, id: str) -> None:

@@ -26,8 +26,9 @@ def before(name: str, age: timedelta | None) -> dict[str, str]:
     return {name: (datetime.now(timezone.utc) - age).isoformat(timespec="milliseconds")}
 
 
-async def delete_one(mesh: AsyncMesh, collection: str, id: str) -> None:
-    await mesh.request("DELETE", f"/{collection}/{quote(id, safe=':')}", timeout=TIMEOUT)
+async def delete_one(mesh: AsyncMesh, collection: str, id: str, **query: str) -> None:
+    path = f"/{collection}/{quote(id, safe=':')}"
+    await mesh.request("DELETE", path, params=query, timeout=TIMEOUT)
 
 
 async def delete_many(mesh: AsyncMesh, collection: str, query: Mapping[str, Any]) -> dict[str, int]:
@@ -69,9 +70,12 @@ class AsyncBlobs:
         """This owner's blobs. Returns all of them unless there is a limit."""
         return Table([BlobInfo.read(item) async for item in self._mesh._items("/blobs", {}, limit)])
 
-    async def delete(self, /, id: str) -> None:
-        """Deletes a blob. Raises ApiError while unfinished tasks need it."""
-        await delete_one(self._mesh, "blobs", id)
+    async def delete(self, /, id: str, *, owner: str | None = None) -> None:
+        """Deletes a blob of this owner; an administrator may name another. Raises ApiError while
+        unfinished tasks need it."""
+        if owner is None:
+            owner = (await self._mesh.request("GET", "/whoami")).json()["owner"]
+        await delete_one(self._mesh, "blobs", id, owner=str(owner))
 
     async def delete_orphaned(self, /, *, older_than: timedelta | None = None) -> dict[str, int]:
         """Deletes the blobs whose tasks have all been deleted. Returns how many were `deleted`,

@@ -121,7 +121,8 @@ class Work:
         id = f"sha256:{interpreter.SHA256}"
 
         async def upload() -> str:
-            if await self._exists(f"/modules/{id}"):
+            # An administrator also sees the modules of other owners, but cannot run them.
+            if await self._exists(f"/modules/{id}", own="true"):
                 return id
             return await self.upload(interpreter.read())
 
@@ -179,15 +180,17 @@ class Work:
 
         key = b"blob" + sha256(content).digest()
         known = self._modules.get(key)
-        # The blob may have been deleted since this client uploaded it.
-        is_gone = known and known.done() and not await self._exists(f"/blobs/{digest(content)}")
+        # The blob may have been deleted since this client uploaded it. If it is there, renewing it
+        # keeps it from being deleted as orphaned before the submission arrives.
+        path = f"/blobs/{digest(content)}"
+        is_gone = known and known.done() and not await self._exists(path, renew="true")
         if is_gone and self._modules.get(key) is known:
             del self._modules[key]
         return await self._once(key, upload)
 
-    async def _exists(self, path: str) -> bool:
+    async def _exists(self, path: str, **query: str) -> bool:
         try:
-            await self._api.request("GET", path)
+            await self._api.request("GET", path, params=query)
         except ApiError as error:
             if error.status != 404:
                 raise
