@@ -263,3 +263,16 @@ def test_the_coordinators_own_node_is_offline_after_it_was_turned_off(
     daemon.args[1] = "0"
     daemon.restart()
     assert ok(daemon.admin.get("nodes/local"))["status"] == "offline"
+
+
+def test_status_finds_the_only_node_whatever_its_id(
+    programs: Programs, server: Daemon, tmp_path: Path
+) -> None:
+    node = NodeAgent(programs, tmp_path / "logs", server, node_id="garage")
+    node.env = {"XDG_STATE_HOME": str(tmp_path)}
+    node.launch(
+        ["--coordinator", server.url, "--token-file", node.token_file, "--node-id", "garage"]
+    )
+    eventually(lambda: b"Node garage" in programs.run("vcp-node", "status", env=node.env).stdout,
+               "the status")
+    programs.end(node)

@@ -28,13 +28,14 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
     interval = std::min(interval, watchdog / 3);
   }
   bool ready = false;
-  for (bool first = true; true; first = false) {
+  const auto started = std::chrono::steady_clock::now();
+  while (true) {
     const agent::AgentSummary summary = agent.summary();
     recorder.set_state(summary.state);
     if (summary.registered) recorder.set_node_id(summary.node_id);
     // A coordinator that refuses the node at once is an error of the start. One that cannot be
     // reached is none: nobody, least of all a machine that boots, waits for it.
-    if (!ready && (summary.registered || !first)) {
+    if (!ready && (summary.registered || std::chrono::steady_clock::now() - started >= interval)) {
       systemd::notify("READY=1");
       ready = true;
     }
@@ -42,7 +43,8 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
                                " running, " + std::to_string(summary.reported) +
                                " results so far; " + summary.state;
     systemd::notify(status);
-    Timer timer(executor, interval);
+    // The first registration usually takes milliseconds, and is shown as soon as it is done.
+    Timer timer(executor, ready ? interval : interval / 20);
     co_await timer.async_wait(use_async);
   }
 }

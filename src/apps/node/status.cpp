@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <ostream>
 #include <ranges>
 #include <system_error>
@@ -43,6 +44,16 @@ Result<std::vector<fs::path>> candidates(const Settings& settings) {
   return found;
 }
 
+/// Finds the directory of a node that was started with --node-id, unless there are several.
+std::optional<fs::path> only_record_in(const fs::path& parent) {
+  std::vector<fs::path> found;
+  std::error_code ignored;
+  for (const fs::directory_entry& entry : fs::directory_iterator(parent, ignored)) {
+    if (fs::exists(entry.path() / Recorder::kFile, ignored)) found.push_back(entry.path());
+  }
+  return found.size() == 1 ? std::optional(found.front()) : std::nullopt;
+}
+
 Result<fs::path> find_record(const Settings& settings) {
   const auto directories = candidates(settings);
   if (!directories) return std::unexpected(directories.error());
@@ -54,8 +65,11 @@ Result<fs::path> find_record(const Settings& settings) {
                   directory.string() + " belongs to another user: ask as that user, or with sudo");
     }
   }
+  if (settings.data_dir.empty() && settings.node_id.empty()) {
+    if (auto only = only_record_in(directories->front().parent_path())) return std::move(*only);
+  }
   return fail(Code::not_found, "no node has kept a record in " + directories->front().string() +
-                                   "; --data-dir or --config says where else to look");
+                                   "; --node-id, --data-dir or --config says where else to look");
 }
 
 std::string describe(std::chrono::milliseconds time) {
