@@ -45,7 +45,9 @@ daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings) {
 
 /// Carries out --new-log-key or --new-log, and prints the new verifier keys.
 Result<> change_log_keys(const daemon_::Settings& settings) {
-  if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
+  if (settings.new_log_key) {
+    if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
+  }
   const std::string database = daemon_::is_shared(settings) ? settings.store : "";
   const auto keys = settings.new_log ? daemon_::begin_new_log(guard_options(settings), database)
                                      : daemon_::add_log_key(guard_options(settings));

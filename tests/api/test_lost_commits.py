@@ -326,3 +326,53 @@ def test_a_mesh_can_move_in_and_out_again_and_again(
             blobs.append(add_work(ready(daemon.start())))
     assert all(serves_blob(daemon, blob) for blob in blobs)
     assert checkpoint_of(daemon)[:2] == (log, 5)
+
+
+@pytest.mark.parametrize("has_arrived", [False, True])
+def test_an_interrupted_move_in_is_finished_by_a_second_run(
+        make_daemon: MakeDaemon, databases: Databases, *, has_arrived: bool) -> None:
+    daemon = make_daemon(args=["--store", "rocksdb"]).start()
+    blob, log = add_work(daemon), checkpoint_of(daemon)[0]
+    assert daemon.terminate() == 0
+    daemon.args = ["--store", databases.url(databases.create())]
+    run_vcpd(daemon, "--move-in")
+    (daemon.data_dir / "store/rocksdb.moved").rename(daemon.data_dir / "store/rocksdb")
+    if not has_arrived:
+        daemon.args = ["--store", databases.url(databases.create())]
+
+    refused = daemon.programs.run("vcpd", "--data-dir", daemon.data_dir)
+    run_vcpd(daemon, "--move-in")
+
+    assert (refused.returncode, b"--move-in" in refused.stderr) == (1, True)
+    assert serves_blob(ready(daemon.start()), blob)
+    assert checkpoint_of(daemon)[0] == log
+
+
+def test_an_interrupted_move_out_is_finished_by_a_second_run(mesh: Mesh) -> None:
+    daemon = mesh.first
+    assert daemon.terminate() == 0
+    run_vcpd(daemon, "--move-out")
+    (daemon.data_dir / "store").rename(daemon.data_dir / "store.new")
+
+    for store in (mesh.url, "rocksdb"):
+        refused = daemon.programs.run("vcpd", "--data-dir", daemon.data_dir, "--store", store)
+        assert (refused.returncode, b"--move-out" in refused.stderr) == (1, True)
+    run_vcpd(daemon, "--move-out")
+
+    refused = daemon.programs.run("vcpd", "--data-dir", daemon.data_dir, *daemon.args)
+    assert b"remove the setting `store`" in refused.stderr
+    daemon.args = ["--store", "rocksdb"]
+    assert serves_blob(daemon.start(), mesh.old_blob)
+
+
+def test_content_that_is_already_lost_does_not_stop_a_move(
+        make_daemon: MakeDaemon, databases: Databases) -> None:
+    daemon = make_daemon(args=["--store", "rocksdb"]).start()
+    lost, kept = add_work(daemon), add_work(daemon)
+    assert daemon.terminate() == 0
+    next(path for path in daemon.data_dir.glob("content/*/*") if path.read_bytes() == lost).unlink()
+    daemon.args = ["--store", databases.url(databases.create())]
+
+    run_vcpd(daemon, "--move-in")
+
+    assert serves_blob(ready(daemon.start()), kept)

@@ -46,6 +46,7 @@ class SharedStore {
   /// The state of a database that has not been opened.
   struct Summary {
     bool is_empty = true;  ///< nothing was ever committed to it
+    bool is_whole = true;  ///< see Lead::set_whole
     std::string note;      ///< see Lead::set_note
   };
 

@@ -148,6 +148,8 @@ Async<Result<End>> Lifecycle::drain(const Serving& serving) {
   if (serving.local_agent) serving.local_agent->stop();
   coordinator_.close();
   const bool is_deposed = serving.lead != nullptr && !serving.lead->holds();
+  // Without the lead, its last reports take seconds to fail. /healthz must answer meanwhile.
+  if (is_deposed) co_await local_agent_ended_.wait();
   const auto timeout = is_deposed ? kDrainWithoutLead : serving.drain_timeout;
   co_await serving.server.drain(timeout);
   co_await local_agent_ended_.wait();

@@ -44,7 +44,7 @@ Result<Opened> open_database(const fs::path& data_dir, const std::string& databa
                                    .check_note = [](std::string_view) { return Result<>(); }},
                                   random);
   if (!shared) return std::unexpected(shared.error());
-  spdlog::info("waiting until no coordinator leads");
+  spdlog::info("waiting until no coordinator leads: stop all of them if this goes on");
   auto lead = (*shared)->stand_by("nowhere: the mesh is being moved", {});
   if (!lead) return std::unexpected(lead.error());
   return Opened{.shared = std::move(*shared), .lead = std::move(*lead)};
@@ -65,12 +65,21 @@ Result<std::vector<Digest>> contents_of(const store::Backend& records) {
   return all;
 }
 
+/// A move loses nothing more by going on without content that is already lost.
+bool skip_if_lost(const Digest& digest, const Error& error) {
+  if (error.code != Code::not_found) return false;
+  spdlog::error("content {} is missing, and so is not moved. Uploading it again repairs that",
+                digest.to_string());
+  return true;
+}
+
 Result<> send_contents(const store::Backend& records, const store::ContentStore& files,
                        store::ContentOrigin& to) {
   const auto contents = contents_of(records);
   if (!contents) return std::unexpected(contents.error());
   for (const Digest& digest : *contents) {
     const Result<File> file = File::open(files.path(digest), O_RDONLY);
+    if (!file && skip_if_lost(digest, file.error())) continue;
     if (!file) return std::unexpected(file.error());
     if (Result<> sent = to.put(digest, *file); !sent) return sent;
   }
@@ -102,6 +111,10 @@ Result<> retire_replica(const DataDirectory& directory) {
   return rename_durably(directory.replica() / "records", place_for_replica(directory, *target));
 }
 
+Result<> set_place(DataDirectory& directory, Place place) {
+  return directory.set_label({.mesh = directory.mesh(), .place = place});
+}
+
 /// Copies a mesh that has been claimed.
 Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
                        const SharedNote& note, const std::string& database) {
@@ -119,21 +132,45 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
     if (done) done = send_contents(original, *files, to->lead->contents());
     if (done) done = store::copy_records(original, to->lead->records());
     if (done) done = to->lead->set_note(to_text(note));
+    // The directory lets go before the database takes over, so that only one of them can go on.
+    if (done) done = retire_replica(directory);
+    if (done) done = set_place(directory, Place::database);
     if (done) done = to->lead->set_whole(true);
     if (!done) return std::unexpected(done.error());
   }
   const Result<Opened> copy = open_database(data_dir, database, random);
   if (!copy) return std::unexpected(copy.error());
   Result<Digest> same = compare(original, copy->lead->records());
-  Result<> settled = same ? retire_replica(directory) : copy->lead->set_whole(false);
-  if (same && settled) {
-    settled = rename_durably(directory.store() / "rocksdb", directory.store() / "rocksdb.moved");
-  }
-  if (same && settled) {
-    settled = directory.set_label({.mesh = directory.mesh(), .place = Place::database});
-  }
-  if (!settled) return std::unexpected(settled.error());
+  if (same) return same;
+  Result<> undone = copy->lead->set_whole(false);
+  if (undone) undone = set_place(directory, Place::directory);
+  if (!undone) spdlog::error("the move could not be undone: {}", undone.error().message);
   return same;
+}
+
+Result<Digest> claim_and_copy_in(MeshGuard& guard, const std::string& database) {
+  DataDirectory& directory = guard.directory();
+  if (directory.is_moving_in()) {
+    const Result<> taken_back = set_place(directory, Place::directory);
+    if (!taken_back) return std::unexpected(taken_back.error());
+  }
+  const auto original = guard.open_local();
+  if (!original) return std::unexpected(original.error());
+  const auto keys = guard.claim(**original, nullptr);
+  if (!keys) return std::unexpected(keys.error());
+  return copy_in(directory, **original, guard.note(), database);
+}
+
+Result<Digest> digest_of_store(const fs::path& path) {
+  const auto records = store::open_rocksdb(path);
+  return records ? store::digest_of(**records) : std::unexpected(records.error());
+}
+
+/// The last step of a move, which a second run repeats if the first was interrupted before it.
+Result<Digest> rename_if(Result<Digest> copied, const fs::path& from, const fs::path& to) {
+  const Result<> renamed = copied ? rename_durably(from, to) : Result<>();
+  if (!renamed) return std::unexpected(renamed.error());
+  return copied;
 }
 
 /// Makes room for a new `store/`. The one from before the move into the database is kept.
@@ -150,8 +187,11 @@ Result<> retire_store(const DataDirectory& directory) {
 Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   SystemRandom random;
   const fs::path& data_dir = directory.path;
-  const fs::path unfinished = data_dir / "store.new";
-  if (const Result<> removed = remove_path(unfinished); !removed) {
+  const fs::path unfinished = directory.new_store();
+  // The label must not vouch for the copy of an earlier run while that is made again.
+  Result<> removed = directory.is_moving_out() ? set_place(directory, Place::database) : Result<>();
+  if (removed) removed = remove_path(unfinished);
+  if (!removed) {
     return std::unexpected(removed.error());
   }
   const Result<Opened> from = open_database(data_dir, database, random);
@@ -164,7 +204,7 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   if (!contents) return std::unexpected(contents.error());
   for (const Digest& digest : *contents) {
     const Result<std::uint64_t> fetched = files->size(digest);
-    if (!fetched) return std::unexpected(fetched.error());
+    if (!fetched && !skip_if_lost(digest, fetched.error())) return std::unexpected(fetched.error());
   }
   {
     const auto copy = store::open_rocksdb(unfinished);
@@ -180,9 +220,8 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   if (!same) return same;
   // The database is closed before the new store appears: there must never be two meshes that go on.
   Result<> done = retire_store(directory);
-  if (done) done = directory.set_label({.mesh = directory.mesh(), .place = Place::directory});
+  if (done) done = set_place(directory, Place::directory);
   if (done) done = from->lead->set_whole(false);
-  if (done) done = rename_durably(unfinished, directory.store());
   if (!done) return std::unexpected(done.error());
   return same;
 }
@@ -198,7 +237,7 @@ Result<Digest> clean_up(const DataDirectory& directory, Result<Digest> moved) {
 
 Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
   DataDirectory& directory = guard.directory();
-  if (directory.uses_database()) {
+  if (directory.uses_database() && !directory.is_moving_in()) {
     return fail(Code::conflict,
                 "the mesh of " + directory.path.string() + " is in a database already");
   }
@@ -207,12 +246,14 @@ Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
   }
   const auto summary = SharedStore::inspect(database);
   if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_empty) return database_is_taken();
-  const auto original = guard.open_local();
-  if (!original) return std::unexpected(original.error());
-  const auto keys = guard.claim(**original, nullptr);
-  if (!keys) return std::unexpected(keys.error());
-  return clean_up(directory, copy_in(directory, **original, guard.note(), database));
+  if (!summary->is_whole) return no_whole_mesh(directory);
+  const bool has_arrived =
+      directory.is_moving_in() && parse_shared_note(summary->note).mesh == directory.mesh();
+  if (!has_arrived && !summary->is_empty) return database_is_taken();
+  Result<Digest> copied =
+      has_arrived ? digest_of_store(directory.store()) : claim_and_copy_in(guard, database);
+  return rename_if(clean_up(directory, std::move(copied)), directory.store() / "rocksdb",
+                   directory.store() / "rocksdb.moved");
 }
 
 Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
@@ -222,13 +263,19 @@ Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
   }
   const auto summary = SharedStore::inspect(database);
   if (!summary) return std::unexpected(summary.error());
+  if (!summary->is_whole && directory.is_moving_out()) {
+    return rename_if(clean_up(directory, digest_of_store(directory.new_store())),
+                     directory.new_store(), directory.store());
+  }
+  if (!summary->is_whole) return no_whole_mesh(directory);
   if (summary->is_empty) return fail(Code::not_found, "there is no mesh in the database");
   const SharedNote note = parse_shared_note(summary->note);
   Result<> fits = check_database(directory, note, false);
   // The keys are needed only to start the mesh, so they may be copied afterwards.
   if (fits && !directory.key_file.keys.empty()) fits = check_keys(directory, note);
   if (!fits) return std::unexpected(fits.error());
-  return clean_up(directory, copy_out(directory, database));
+  return rename_if(clean_up(directory, copy_out(directory, database)), directory.new_store(),
+                   directory.store());
 }
 
 }  // namespace vcp::daemon

@@ -79,11 +79,17 @@ Result<VerifierKeys> add_log_key(const MeshGuard::Options& options) {
   const auto guard = MeshGuard::create(options);
   if (!guard) return std::unexpected(guard.error());
   DataDirectory& directory = (*guard)->directory();
+  const std::optional<Progress>& seen = (*guard)->progress().seen();
+  const std::string name =
+      seen ? std::string(key_name_of(seen->checkpoint.origin)) : options.log_name;
+  if (directory.key_file.keys.empty() && !directory.has_store && !directory.belongs_to_a_mesh()) {
+    spdlog::warn("there is no mesh in {}, so this is the first key of a new one",
+                 directory.path.string());
+  }
   SystemRandom random;
-  if (const Result<> added = directory.add_key(options.log_name, random); !added) {
+  if (const Result<> added = directory.add_key(name, random); !added) {
     return std::unexpected(added.error());
   }
-  const std::optional<Progress>& seen = (*guard)->progress().seen();
   std::vector<log::SignerKey> keys;
   if (seen) keys = signers_of(seen->checkpoint.origin, directory.key_file);
   if (keys.empty()) keys = directory.key_file.keys;

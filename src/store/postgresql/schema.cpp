@@ -73,8 +73,7 @@ Result<> prepare_schema(Connection& connection) {
 Result<> check_schema(std::uint64_t schema) {
   if (schema == kNotWhole) {
     return fail(Code::conflict,
-                "the mesh was moved out of the database, or moving one in was broken off: drop the "
-                "tables vcp_mesh, vcp_log, vcp_snapshot and vcp_content to begin anew");
+                "the mesh was moved out of the database, or is still being moved in");
   }
   if (schema <= kSchema) return {};
   return fail(Code::conflict, "the database has version " + std::to_string(schema) +

@@ -71,10 +71,13 @@ Result<SharedStore::Summary> SharedStore::inspect(const std::string& database,
       "select schema, note, (select coalesce(max(position), 0) from vcp_log) from vcp_mesh");
   if (!mesh) return std::unexpected(mesh.error());
   if (mesh->count() != 1) return fail(Code::unavailable, std::string(kBeingRestored));
-  if (const Result<> known = check_schema(mesh->number(0, 0)); !known) {
+  const bool is_whole = mesh->number(0, 0) != kNotWhole;
+  if (const Result<> known = check_schema(mesh->number(0, 0)); is_whole && !known) {
     return std::unexpected(known.error());
   }
-  return Summary{.is_empty = mesh->number(0, 2) == 0, .note = std::string(mesh->bytes(0, 1))};
+  return Summary{.is_empty = mesh->number(0, 2) == 0,
+                 .is_whole = is_whole,
+                 .note = std::string(mesh->bytes(0, 1))};
 }
 
 Result<std::unique_ptr<SharedStore>> SharedStore::open(Options options, Random& random,

@@ -390,7 +390,7 @@ class AsyncMesh:
     async def request(self, /, method: str, path: str, **options: Any) -> httpx.Response:
         """Sends a request to the API, relative to /api/v1. Options are those of httpx.
 
-        The request is repeated while the coordinator is unreachable, so give it an Idempotency-Key
-        if it creates anything.
+        The request is repeated while the coordinator is unreachable. A POST gets an Idempotency-Key
+        unless it has one, or uploads a blob, a module or a model update, which count once anyway.
         """
         return await self._api.request(method, path, **options)

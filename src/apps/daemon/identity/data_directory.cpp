@@ -77,7 +77,7 @@ Result<DataDirectory> DataDirectory::read(const fs::path& path) {
   std::error_code ignored;
   found.has_store = fs::exists(found.store() / "rocksdb", ignored);
   found.has_moved_store = fs::exists(found.store() / "rocksdb.moved", ignored);
-  found.has_unfinished_store = fs::exists(path / "store.new", ignored);
+  found.has_unfinished_store = fs::exists(found.new_store(), ignored);
   found.has_replica = fs::exists(found.replica(), ignored);
   found.has_content = fs::exists(found.content() / "unfinished", ignored);
   found.has_progress = fs::exists(found.progress(), ignored);
@@ -92,6 +92,14 @@ const MeshId& DataDirectory::mesh() const {
 bool DataDirectory::uses_database() const {
   if (label.place == Place::database) return true;
   return !has_store && (has_moved_store || (has_replica && !label.place));
+}
+
+bool DataDirectory::is_moving_in() const {
+  return label.place == Place::database && has_store && !store_mesh.empty() && store_mesh == mesh();
+}
+
+bool DataDirectory::is_moving_out() const {
+  return label.place == Place::directory && !has_store && has_unfinished_store;
 }
 
 bool DataDirectory::belongs_to_a_mesh() const {

@@ -29,6 +29,7 @@ struct DataDirectory {
   [[nodiscard]] static Result<DataDirectory> read(const std::filesystem::path& path);
 
   [[nodiscard]] std::filesystem::path store() const { return path / "store"; }
+  [[nodiscard]] std::filesystem::path new_store() const { return path / "store.new"; }
   [[nodiscard]] std::filesystem::path content() const { return path / "content"; }
   [[nodiscard]] std::filesystem::path replica() const { return path / "replica"; }
   [[nodiscard]] std::filesystem::path keys() const { return path / "log.key"; }
@@ -39,6 +40,12 @@ struct DataDirectory {
 
   /// Whether the records are in a database. For release 0.2.0, the files that are here show it.
   [[nodiscard]] bool uses_database() const;
+
+  /// Whether --move-in has handed the mesh to the database, but not yet retired the store.
+  [[nodiscard]] bool is_moving_in() const;
+
+  /// Whether --move-out has made its copy, but not yet put that in place.
+  [[nodiscard]] bool is_moving_out() const;
 
   /// Whether anything here shows that a mesh exists, which must not be begun a second time.
   [[nodiscard]] bool belongs_to_a_mesh() const;

@@ -103,6 +103,7 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
                                                                    const std::stop_token& stop) {
   const auto summary = store::SharedStore::inspect(url, stop);
   if (!summary) return std::unexpected(summary.error());
+  if (!summary->is_whole) return no_whole_mesh(directory_);
   note_ = parse_shared_note(summary->note);
   Result<> fits = check_database(directory_, note_, summary->is_empty);
   if (fits) fits = check_note_keys();

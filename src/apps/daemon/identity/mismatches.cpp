@@ -53,9 +53,8 @@ std::unexpected<Error> store_is_local(const DataDirectory& directory, const Shar
   }
   if (!note.mesh.empty() && note.mesh == directory.store_mesh) {
     return mismatch(
-        "both {} and the database hold the mesh {}, as after a move that was interrupted or a "
-        "restore. To go on with the directory, remove the setting `store`; --move-in can then move "
-        "it into an empty database. To go on with the database, {}",
+        "both {} and the database hold the mesh {}, and only one of them may go on. If it is the "
+        "directory, drop the database and remove the setting `store`. If it is the database, {}",
         path, note.mesh, kHowToJoin);
   }
   return mismatch(
@@ -72,6 +71,11 @@ std::unexpected<Error> other_mesh(const DataDirectory& directory, const MeshId& 
       "and "
       "`store`. To join the store's mesh, {}",
       directory.path.string(), directory.mesh(), mesh, kHowToJoin);
+}
+
+std::unexpected<Error> unfinished_move_out(const DataDirectory& directory) {
+  return mismatch("a move out of the database was interrupted. To finish it, run {}",
+                  command_for(directory, "--store URL --move-out"));
 }
 
 /// The records of releases up to 0.2.0 name no mesh, so only their logs show where they belong.
@@ -132,6 +136,10 @@ Result<> check_parts(const DataDirectory& directory) {
 
 Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss) {
   const std::string path = directory.path.string();
+  if (directory.is_moving_in()) {
+    return mismatch("a move into the database was interrupted. To finish it, run {}",
+                    command_for(directory, "--store URL --move-in"));
+  }
   if (directory.uses_database()) {
     return mismatch(
         "the mesh of {} is in a database, but the setting `store` does not name one. Set `store` "
@@ -146,12 +154,7 @@ Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss
         "mesh's own store back, or restore a backup into a new directory",
         directory.store().string(), directory.store_mesh, directory.mesh());
   }
-  if (directory.has_unfinished_store && directory.label.place) {
-    return mismatch(
-        "--move-out was interrupted. Run it again. If it says that the mesh was moved out of the "
-        "database, the copy is complete: rename {0}.new to {0}",
-        directory.store().string());
-  }
+  if (directory.is_moving_out()) return unfinished_move_out(directory);
   if (!directory.belongs_to_a_mesh()) return {};
   if (!directory.label.place && !directory.has_content && !directory.has_progress) {
     return mismatch(
@@ -174,10 +177,9 @@ Result<> check_database(const DataDirectory& directory, const SharedNote& note, 
   if (is_empty && note.keys.empty() && directory.belongs_to_a_mesh()) {
     return mismatch(
         "the database that `store` names is empty, but {} belongs to an existing mesh. Check the "
-        "setting `store`, or restore the database with pg_restore. If the mesh is still in a "
-        "coordinator's own store, run `vcpd --store URL --move-in` there first. To begin a new "
-        "mesh, "
-        "use a new data directory without this log.key",
+        "setting `store`. If the mesh is in a coordinator's own store, run `vcpd --store URL "
+        "--move-in` there. If its database is lost, restore that with pg_restore. To begin a new "
+        "mesh, use a new data directory without this log.key",
         directory.path.string());
   }
   if (differ(directory.mesh(), note.mesh)) return other_mesh(directory, note.mesh);
@@ -210,6 +212,22 @@ Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
         directory.path.string(), seen->checkpoint.origin);
   }
   return check_log_name(directory, stored);
+}
+
+std::unexpected<Error> no_whole_mesh(const DataDirectory& directory) {
+  if (directory.is_moving_out()) return unfinished_move_out(directory);
+  constexpr std::string_view kState =
+      "the mesh was moved out of the database, or moving it in was interrupted";
+  if (directory.has_store) {
+    return mismatch(
+        "{}. To serve the mesh in {}, remove the setting `store`. To move it in, drop the tables "
+        "vcp_mesh, vcp_log, vcp_snapshot and vcp_content, and run {}",
+        kState, directory.path.string(), command_for(directory, "--store URL --move-in"));
+  }
+  return mismatch(
+      "{}. The mesh is in the data directory of the coordinator that made the move, and this one "
+      "cannot serve until it is in the database again",
+      kState);
 }
 
 std::unexpected<Error> stale_store(const DataDirectory& directory) {

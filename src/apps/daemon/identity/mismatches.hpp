@@ -29,6 +29,9 @@ namespace vcp::daemon {
 [[nodiscard]] Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
                                      const std::optional<Progress>& seen);
 
+/// The error for a database that a mesh has left, or has not arrived in completely.
+[[nodiscard]] std::unexpected<Error> no_whole_mesh(const DataDirectory& directory);
+
 /// The error for a store that lacks what the replica beside it has.
 [[nodiscard]] std::unexpected<Error> stale_store(const DataDirectory& directory);
 

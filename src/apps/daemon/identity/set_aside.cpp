@@ -40,7 +40,7 @@ bool can_link(const std::filesystem::path& file, const std::filesystem::path& di
 Result<std::filesystem::path> make_set_aside(const DataDirectory& directory) {
   std::string name = to_rfc3339(SystemClock().now());
   std::erase(name, ':');  // tar and scp take what stands before a colon for a host.
-  const std::filesystem::path target = directory.path / kSetAside / name;
+  std::filesystem::path target = directory.path / kSetAside / name;
   if (const Result<> made = make_directory(target); !made) return std::unexpected(made.error());
   return target;
 }
