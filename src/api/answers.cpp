@@ -102,6 +102,10 @@ Result<Query> Query::parse(const Request& request, std::initializer_list<std::st
   return query;
 }
 
+Result<Query> Query::parse_if_named(const Request& request, std::string_view name) {
+  return request.query.contains(name) ? parse(request, {name}) : Query();
+}
+
 std::optional<std::string_view> Query::find(std::string_view name) const {
   const auto found = std::ranges::find(params_, name, &Request::QueryParam::name);
   if (found == params_.end()) return std::nullopt;

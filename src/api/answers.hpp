@@ -71,6 +71,11 @@ class Query {
                                            std::initializer_list<std::string_view> known,
                                            std::string_view repeatable = {});
 
+  /// For a route that had no parameters in an earlier release, and so ignored them all: a query
+  /// that does not mention `name` counts as empty.
+  [[nodiscard]] static Result<Query> parse_if_named(const http::Request& request,
+                                                    std::string_view name);
+
   [[nodiscard]] std::optional<std::string_view> find(std::string_view name) const;
 
   /// All values of a repeatable parameter.

@@ -156,7 +156,7 @@ Async<void> post_blob(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> get_blob(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {"renew"});
+  const auto query = Query::parse_if_named(request, "renew");
   if (!query) co_return std::unexpected(query.error());
   const auto renew = query->flag("renew");
   if (!renew) co_return std::unexpected(renew.error());
@@ -181,7 +181,7 @@ Async<void> get_blob_content(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> delete_blob(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {"owner"});
+  const auto query = Query::parse_if_named(request, "owner");
   if (!query) co_return std::unexpected(query.error());
   const auto owner = query->find("owner");
   const auto blob =

@@ -72,6 +72,16 @@ void describe(Visitor& visit, const BlobsOutcome& r) {
 
 // --- Requests
 
+/// Refuses filters in the body, since ignoring them would delete more than was meant.
+Result<Query> deletion_query(const http::Request& request,
+                             std::initializer_list<std::string_view> known,
+                             std::string_view repeatable = {}) {
+  if (!request.body.empty() && request.body != "{}") {
+    return fail(Code::invalid, "this route takes its filters in the query, and has no body");
+  }
+  return Query::parse(request, known, repeatable);
+}
+
 /// Administrators see all owners, but delete many things only of an owner that they name.
 Result<std::string> owner_to_free(const http::Principal& who, const Query& query) {
   const std::string_view owner = query.find("owner").value_or(who.owner);
@@ -109,7 +119,7 @@ Result<DeletionScope> deletion_scope(const http::Principal& who, const Query& qu
 }
 
 Result<BlobDeletion::Filter> blob_filter_of(const http::Request& request) {
-  const auto query = Query::parse(request, {"which", "used_before", "dry_run", "owner"});
+  const auto query = deletion_query(request, {"which", "used_before", "dry_run", "owner"});
   if (!query) return std::unexpected(query.error());
   const std::string_view which = query->find("which").value_or("");
   if (which != "orphaned" && which != "unused") {
@@ -266,10 +276,10 @@ Async<Handled> delete_task(State& api, http::Request& request) {
 }
 
 Async<Handled> delete_tasks(State& api, http::Request& request) {
-  const auto query = Query::parse(request,
-                                  {"all", "status", "task_type", "module_id", "name", "tag",
-                                   "created_after", "created_before", "ended_before", "owner"},
-                                  "tag");
+  const auto query = deletion_query(request,
+                                    {"all", "status", "task_type", "module_id", "name", "tag",
+                                     "created_after", "created_before", "ended_before", "owner"},
+                                    "tag");
   if (!query) co_return std::unexpected(query.error());
   auto scope = deletion_scope(
       request.principal, *query,
@@ -292,7 +302,7 @@ Async<Handled> delete_set(State& api, http::Request& request) {
 }
 
 Async<Handled> delete_sets(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {"all", "name", "ended_before", "owner"});
+  const auto query = deletion_query(request, {"all", "name", "ended_before", "owner"});
   if (!query) co_return std::unexpected(query.error());
   const auto scope = deletion_scope(request.principal, *query, {"name"});
   if (!scope) co_return std::unexpected(scope.error());

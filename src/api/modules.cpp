@@ -247,7 +247,7 @@ Async<Handled> list_modules(State& api, http::Request& request) {
 }
 
 Async<Handled> get_module(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {"own"});
+  const auto query = Query::parse_if_named(request, "own");
   if (!query) co_return std::unexpected(query.error());
   const auto own = query->flag("own");
   if (!own) co_return std::unexpected(own.error());

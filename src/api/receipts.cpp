@@ -30,10 +30,8 @@ const ReceiptLog::Ended* find_ended(State& api, const Request& request) {
   return nullptr;
 }
 
-/// Reads `?witnessed=`. Other parameters alone are ignored, such as those that defeat caches.
 Result<bool> wants_witnessed(const Request& request) {
-  if (!request.query.contains("witnessed")) return false;
-  const auto query = Query::parse(request, {"witnessed"});
+  const auto query = Query::parse_if_named(request, "witnessed");
   if (!query) return std::unexpected(query.error());
   const std::string_view value = query->find("witnessed").value_or("false");
   if (value != "true" && value != "false") return fail_field("?witnessed", "must be true or false");

@@ -125,10 +125,10 @@ bool Contents::in_use(const Digest& digest) const {
     if (pins_->counts.contains(digest)) return true;
   }
   const std::lock_guard lock(mutex_);
-  const auto counts = [](const Result<ContentRecord>& counted) {
-    return !counted || counted->references > 0;
-  };
-  return counts(record(digest)) || counts(stored(digest));
+  // Until a change is durable, a crash may undo it, or stop at an earlier one that refers to this.
+  if (fresh_.contains(digest)) return true;
+  const Result<ContentRecord> counted = stored(digest);
+  return !counted || counted->references > 0;
 }
 
 Result<> Contents::remove_all_unused() {

@@ -264,8 +264,10 @@ void Loop::turn(std::vector<Step> steps) {
 void Loop::remove_unreferenced(Turn& turn) {
   if (turn.writer.unreferenced.empty()) return;
   turn.when_durable.emplace_back(
-      [this, files = std::move(turn.writer.unreferenced)](const Result<>& durable) {
+      [this, commit = turn.writer.commit,
+       files = std::move(turn.writer.unreferenced)](const Result<>& durable) {
         if (!durable) return;
+        parts_.contents.forget(commit);
         for (const Digest& digest : files) parts_.remove_later(digest);
       });
 }

@@ -48,12 +48,16 @@ Result<> Views::may_store(const std::string& owner, std::uint64_t bytes,
   if (most == UINT64_MAX) return {};
   const std::uint64_t stored = usage.of(owner);
   if (stored <= most && most - stored >= bytes) return {};
-  return fail(Code::no_space,
-              "owner " + owner + " has stored " + std::to_string(stored) + " bytes; the limit is " +
-                  std::to_string(most) +
-                  ". To free space, delete ended work with `vcp tasks rm` or `vcp sets rm`, and "
-                  "then the files that it was given with `vcp blobs rm --orphaned`. "
-                  "`vcp blobs rm --unused` also deletes uploads that no task has used");
+  std::string message = "owner " + owner + " has stored " + std::to_string(stored) + " bytes";
+  if (bytes > 0) message += " and needs " + std::to_string(bytes) + " more";
+  message += "; the limit is " + std::to_string(most);
+  message +=
+      bytes > most
+          ? ". Only an administrator can raise it"
+          : ". To free space, delete ended work with `vcp tasks rm` or `vcp sets rm`, and then "
+            "its files with `vcp blobs rm --orphaned`. `vcp blobs rm --unused` also deletes "
+            "uploads that no task has used, and `vcp modules rm` deletes programs";
+  return fail(Code::no_space, std::move(message));
 }
 
 Result<> Views::may_store(const std::string& owner, const StoredFile& content,

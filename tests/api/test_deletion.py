@@ -421,3 +421,17 @@ def test_python_frees_the_space_of_submitted_files(server, names):
         mesh.submit(program, files=files, **NOWHERE).cancel()  # uploads the file again
         mesh.blobs.delete(mesh.blobs.list()[0].id)
         assert not mesh.blobs.list()
+
+
+def test_filters_in_a_body_are_refused_and_not_ignored(client):
+    task = tasks.park(client)["task_id"]
+    ok(client.post(f"tasks/{task}/cancel"))
+    assert client.post("tasks/delete?all=true", json={"name": "another"}).status == 422
+    assert client.get(f"tasks/{task}").status == 200
+
+
+def test_older_routes_still_ignore_parameters_that_they_do_not_know(client):
+    blob = ok(client.send("POST", "blobs", "application/octet-stream", b"bytes"), 201)["blob_id"]
+    assert client.get(f"modules/{tasks.park(client)['module_id']}?_=1").status == 200
+    assert client.get(f"blobs/{blob}?_=1").status == 200
+    assert client.delete(f"blobs/{blob}?_=1").status == 204

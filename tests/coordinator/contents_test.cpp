@@ -26,6 +26,7 @@ class ContentsTest : public testing::Test {
     store::Batch batch;
     const bool last = contents_.release(batch, ++commit_, digest).last;
     EXPECT_TRUE(backend_.commit(batch).has_value());
+    contents_.forget(commit_);
     return last;
   }
 
@@ -97,6 +98,15 @@ TEST_F(ContentsTest, HoldsAPinThatWasMovedOnce) {
   }
   contents_.remove_if_unused(kDigest);
   EXPECT_FALSE(exists(kDigest));
+}
+
+TEST_F(ContentsTest, KeepsWhatACommitOnItsWayRefersTo) {
+  ASSERT_TRUE(contents_.put(kBytes).has_value());
+  store::Batch unwritten;
+  contents_.refer(unwritten, 1, kDigest, kBytes.size());
+  EXPECT_TRUE(contents_.release(unwritten, 2, kDigest).last);
+  contents_.remove_if_unused(kDigest);
+  EXPECT_TRUE(exists(kDigest));
 }
 
 TEST_F(ContentsTest, CountsReferences) {
