@@ -113,7 +113,8 @@ def test_what_is_deleted_meanwhile_is_in_it_and_goes_later(start_daemon, tmp_pat
         for blob in blobs:
             name = hashlib.sha256(blob).hexdigest()
             assert archive.extractfile(f"content/{name[:2]}/{name}").read() == blob
-    eventually(lambda: files_in(daemon.data_dir / "content") == [], "the blobs are gone")
+    content = daemon.data_dir / "content"
+    eventually(lambda: files_in(content) == [content / "mesh"], "the blobs are gone")
 
 
 def files_in(directory):

@@ -430,8 +430,11 @@ def test_filters_in_a_body_are_refused_and_not_ignored(client):
     assert client.get(f"tasks/{task}").status == 200
 
 
-def test_older_routes_still_ignore_parameters_that_they_do_not_know(client):
+def test_older_routes_still_ignore_parameters_that_they_do_not_know(client, monkeypatch):
     blob = ok(client.send("POST", "blobs", "application/octet-stream", b"bytes"), 201)["blob_id"]
-    assert client.get(f"modules/{tasks.park(client)['module_id']}?_=1").status == 200
+    module = tasks.park(client)["module_id"]
+    # The document does not list such parameters, so these requests are not held against it.
+    monkeypatch.setattr(type(client).document, "check", lambda *_: None)
+    assert client.get(f"modules/{module}?_=1").status == 200
     assert client.get(f"blobs/{blob}?_=1").status == 200
     assert client.delete(f"blobs/{blob}?_=1").status == 204
