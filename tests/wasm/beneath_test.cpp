@@ -40,7 +40,7 @@ class Beneath : public DataDirectory {
     opened_ = Descriptor(::open(data.c_str(), O_PATH | O_CLOEXEC));
   }
 
-  ~Beneath() override { ::setfsuid(::geteuid()); }
+  void TearDown() override { ::setfsuid(::geteuid()); }
 
   static Seen seen(const Located& found) {
     if (!found) return {found.error(), 0};

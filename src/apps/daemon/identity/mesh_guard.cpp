@@ -138,8 +138,9 @@ std::optional<Progress> MeshGuard::progress_of(const store::Backend& replica) co
   const Result<StoredMesh> stored = StoredMesh::read(replica);
   const std::vector<log::SignerKey>& keys = directory_.key_file.keys;
   if (!stored || keys.empty()) return std::nullopt;
-  if (!stored->mesh.empty() && !note_.mesh.empty() && stored->mesh != note_.mesh)
+  if (!stored->mesh.empty() && !note_.mesh.empty() && stored->mesh != note_.mesh) {
     return std::nullopt;
+  }
   const std::string& name =
       stored->log_name.empty() ? keys.front().verifier().name : stored->log_name;
   if (signers_of(name, directory_.key_file).empty()) return std::nullopt;
@@ -186,8 +187,7 @@ void MeshGuard::warn_of_other_keys() {
     if (std::ranges::find(note_.keys, key.verifier()) != note_.keys.end()) continue;
     warnings.push_back(
         fmt::format("the key {} is here, but the last leader did not sign with it. If it is new, "
-                    "copy {} to the "
-                    "other coordinators; if it is retired, delete its line",
+                    "copy {} to the other coordinators; if it is retired, delete its line",
                     key.verifier().to_string(), file));
   }
   if (warnings == key_warnings_) return;
@@ -212,6 +212,10 @@ Result<std::filesystem::path> MeshGuard::set_replica_aside() {
     if (const Result<> asked = ask_to_end(seen->checkpoint.origin); !asked) {
       return std::unexpected(asked.error());
     }
+    spdlog::error(
+        "the database has lost commits: this coordinator has seen commit {} and {} receipts in the "
+        "log {}. The next leader will begin a new log",
+        seen->commit, seen->checkpoint.tree.size, seen->checkpoint.origin);
   }
   const Result<std::filesystem::path> target = set_aside();
   if (!target) return target;
@@ -277,8 +281,9 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
   const std::string name = loss ? next_log_name(*old_name, random_) : *old_name;
   std::vector<log::SignerKey> keys = signers_of(name, directory_.key_file);
   store::Batch batch;
-  if (loss)
+  if (loss) {
     done = end_log(batch, records, *stored, signers_of(*old_name, directory_.key_file), *loss);
+  }
   if (name != stored->log_name) coordinator::StoredLog::put_name(batch, name);
   if (mesh != stored->mesh) StoredMesh::put_mesh(batch, mesh);
   if (done && !batch.empty()) done = records.commit(batch);
@@ -301,8 +306,9 @@ Result<std::string> MeshGuard::name_log(const StoredMesh& stored) {
   if (directory_.key_file.keys.empty()) {
     std::string name = options_.log_name;
     // A restored server must not use the name of the original, which may still be running.
-    if (!name.empty() && !stored.ended_logs.empty())
+    if (!name.empty() && !stored.ended_logs.empty()) {
       name += fmt::format("/{:016x}", random_.next());
+    }
     if (const Result<> added = directory_.add_key(name, random_); !added) {
       return std::unexpected(added.error());
     }
