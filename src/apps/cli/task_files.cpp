@@ -89,8 +89,8 @@ Result<> add_folder(const Named& folder, std::span<const Named> all,
 }
 
 Result<std::string> upload_blob(Session& session, std::string_view bytes) {
-  // Whoever submits often has most files there already. Renewing one keeps it from being deleted
-  // as orphaned before the submission arrives.
+  // Repeated submissions have usually uploaded the file already. Renewing it keeps it from being
+  // deleted as orphaned before the submission arrives.
   std::string id = sha256(bytes).to_string();
   if (session.get("/blobs/" + id + "?renew=true")) return id;
   const auto answer = session.post("/blobs", bytes, "application/octet-stream");

@@ -27,7 +27,7 @@ Result<> wait_if_failed(const Result<>& checked) {
 /// Ends the log with a last checkpoint, as a backup does.
 Result<> end_log(store::Batch& batch, const store::Backend& records, const StoredMesh& stored,
                  const std::vector<log::SignerKey>& keys, const Loss& loss) {
-  // Of a forked log, only the empty tree is sure not to contradict what was signed before.
+  // After a fork, only the empty tree is consistent with every earlier checkpoint.
   const log::Checkpoint last{.origin = keys.front().verifier().name,
                              .tree = loss.is_fork ? log::Tree().head() : stored.tree.head()};
   coordinator::StoredLog::put_ended(batch, stored.ended_logs.size(),
@@ -147,7 +147,7 @@ std::optional<Progress> MeshGuard::progress_of(const store::Backend& replica) co
   return stored->progress(name, std::nullopt);
 }
 
-/// Whoever asks for a new log may begin it with a new key, since the old ones may be lost.
+/// Accepts a new key for --new-log, because the old keys may be lost.
 Result<> MeshGuard::check_note_keys() const {
   const bool may_replace_keys = options_.is_new_log_wanted && !note_.keys.empty() &&
                                 !signers_of(note_.keys.front().name, directory_.key_file).empty();
