@@ -234,7 +234,8 @@ class Daemon(Process):
         if token is None:
             return self.data_dir / "admin.token"
         path = self.work_dir / f"{token[-12:]}.token"
-        path.write_text(token + "\n")
+        if not path.exists():  # writing it again would empty it under a program that reads it
+            path.write_text(token + "\n")
         return path
 
     def load(self, scenario, *args, **options):
