@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vcp: the command line of a coordinator.
+// vcp: the command-line client of a coordinator.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -28,7 +28,7 @@ namespace {
 using vcp::cli::Commands;
 using vcp::cli::Exit;
 
-/// Ids that a shell is told of, at most, and how long it waits for them.
+/// Limits on shell completion: the number of ids fetched, and the time spent waiting for them.
 constexpr std::size_t kMaxCompletions = 100;
 constexpr unsigned kCompletionSeconds = 3;
 
@@ -44,7 +44,7 @@ void declare(CLI::App& app, Settings& settings) {
                  "URL of the coordinator, or VCP_SERVER; separate several with commas")
       ->capture_default_str();
   app.add_option("--token-file", settings.token_file,
-                 "file with a bearer token; or VCP_TOKEN, the token itself")
+                 "file with a bearer token; alternatively, set VCP_TOKEN to the token itself")
       ->type_name("FILE");
   app.add_option("--ca-file", settings.ca_file,
                  "PEM file of certificate authorities to trust in addition to the system's")
@@ -57,13 +57,13 @@ void print(const vcp::Error& error) {
   if (error.code == vcp::Code::unauthenticated) {
     std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n";
   }
-  if (error.fields.size() < 2) return;  // the message has named the only one
+  if (error.fields.size() < 2) return;  // The message already names a single field.
   for (const auto& [pointer, detail] : error.fields) {
     std::cerr << "  " << pointer << ": " << detail << '\n';
   }
 }
 
-/// The session with the token of the file, if one is named; else with that of the environment.
+/// Opens a session with the token from `--token-file` or, without that flag, from the environment.
 vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& settings,
                                                              int attempts) {
   const char* const variable = std::getenv("VCP_TOKEN");
@@ -76,7 +76,7 @@ vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& set
                                   .attempts = attempts});
 }
 
-/// The help of the command that the words name, as far as there is one.
+/// Returns the help of the command named by `words`, stopping at the first unknown word.
 std::string help_of(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* named = &app;
   std::string before;
@@ -96,7 +96,7 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
   auto command = std::ranges::find_if(
       commands, [](const vcp::cli::Command& candidate) { return candidate.app->parsed(); });
   if (command == commands.end()) {
-    std::cerr << app.help();  // that of the last command, which says what may follow
+    std::cerr << app.help();  // Lists the subcommands of the last command that was parsed.
     return Exit::usage;
   }
   auto session = open_session(settings, vcp::client::SessionOptions().attempts);
@@ -106,8 +106,8 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
   return command->run(**session);
 }
 
-/// What a shell asks for while somebody types: a word, a tab and what it is on each line. Nobody
-/// sees its errors.
+/// Prints completions for a shell, one per line: the word, a tab and a description. Errors are
+/// ignored, because the user would not see them.
 void print_completions(CLI::App& app, const std::vector<std::string>& words,
                        const Settings& settings) {
   ::alarm(kCompletionSeconds);
@@ -160,11 +160,11 @@ int main(int argc, char** argv) {
   vcp::cli::add_backup(app, commands);
   std::string shell;
   CLI::App* script = app.add_subcommand("completion", "Print a completion script for a shell");
-  script->add_option("shell", shell, "as in: source <(vcp completion bash)")
+  script->add_option("shell", shell, "the shell; for example: source <(vcp completion bash)")
       ->check(CLI::IsMember({"bash", "zsh", "fish"}))
       ->required();
   std::vector<std::string> words;
-  CLI::App* completions = app.add_subcommand("complete", "For the scripts of `completion`");
+  CLI::App* completions = app.add_subcommand("complete", "Used by the completion scripts");
   completions->group("")->add_option("--word,WORDS", words)->allow_extra_args(false);
   CLI::App* help = app.add_subcommand("help", "Print the help of a command");
   help->group("")->add_option("--word,WORDS", words)->allow_extra_args(false);
@@ -185,7 +185,7 @@ int main(int argc, char** argv) {
   } else {
     exit = run(app, settings, commands, compiler);
   }
-  // Nothing went well whose output is lost.
+  // A command has failed if its output could not be written.
   if (const auto written = vcp::finish_output(std::cout); exit && !written) {
     exit = std::unexpected(written.error());
   }

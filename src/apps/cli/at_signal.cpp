@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
 
-// For SignalHold: a handler can reach nothing else.
+// The state of SignalHold. It is global because a signal handler can only reach globals.
 volatile std::sig_atomic_t held = 0;
 std::string_view notice_of_hold;
 
@@ -32,7 +32,7 @@ AtSignal::AtSignal(std::function<void()> act) : act_(std::move(act)), older_(new
   newest = this;
   if (older_ != nullptr) return;
   for (const int signal : kSignals) {
-    // One that is ignored, as by nohup, does not end the program.
+    // A signal that is ignored, as under nohup, must stay ignored.
     if (std::signal(signal, handle) == SIG_IGN) std::signal(signal, SIG_IGN);
   }
 }

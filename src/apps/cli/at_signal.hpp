@@ -7,12 +7,11 @@
 
 namespace vcp::cli {
 
-/// Something that is done should a signal (SIGINT, SIGTERM or SIGHUP) end the program while this
-/// object lives. The newest comes first, and then the program ends by the signal as it would have.
-/// One thread.
+/// Runs a callback if SIGINT, SIGTERM or SIGHUP arrives during this object's lifetime. Callbacks
+/// run newest first, and then the signal terminates the program as usual. Not thread-safe.
 class AtSignal {
  public:
-  /// `act` may only do what a signal handler may: see signal-safety(7).
+  /// `act` must be async-signal-safe: see signal-safety(7).
   explicit AtSignal(std::function<void()> act);
   ~AtSignal();
   AtSignal(const AtSignal&) = delete;
@@ -27,12 +26,13 @@ class AtSignal {
   AtSignal* older_;
 };
 
-/// Puts off the end by such a signal until this object is gone, so that what was begun can be
-/// undone first. A second signal ends the program at once. One such object at a time, and no
-/// AtSignal.
+/// Defers termination by SIGINT, SIGTERM or SIGHUP until this object is destroyed, so that partial
+/// work can be undone first. A second signal terminates the program immediately. Only one
+/// SignalHold may exist at a time, and no SignalCallback may exist with it.
 class SignalHold {
  public:
-  explicit SignalHold(std::string_view notice);  ///< for standard error, when the signal comes
+  /// `notice` is written to standard error when a signal arrives.
+  explicit SignalHold(std::string_view notice);
   ~SignalHold();
   SignalHold(const SignalHold&) = delete;
   SignalHold& operator=(const SignalHold&) = delete;

@@ -12,10 +12,10 @@ namespace vcp::cli {
 
 namespace {
 
-/// The server reads its copy whole before it sends any of it.
+/// The timeout is long because the server reads its whole copy before it sends the first byte.
 constexpr std::chrono::hours kBackupPatience{2};
 
-/// Writes an archive as it comes, but for what may be its seal.
+/// Streams an archive to a file, holding back the last bytes because they may be the seal.
 class SealedFile {
  public:
   explicit SealedFile(const std::string& path) : file_(path, 0600) {}
@@ -31,7 +31,7 @@ class SealedFile {
     return {};
   }
 
-  /// What the server remarks; an error if the archive did not come whole.
+  /// Verifies the seal and returns the server's remark from it. Fails if the archive is incomplete.
   Result<std::string> finish() {
     auto remark = tar::open_seal(held_back_, hash_.finish());
     if (!remark) return fail(Code::io, "the backup is incomplete: the server's log says why");

@@ -14,7 +14,7 @@ Result<fs::path> cache_directory() {
   if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0') {
     return fs::path(home) / ".cache" / "ambient-vcp";
   }
-  return fail(Code::io, "neither XDG_CACHE_HOME nor HOME says where the cache is");
+  return fail(Code::io, "cannot locate the cache directory: set XDG_CACHE_HOME or HOME");
 }
 
 }  // namespace vcp::cli

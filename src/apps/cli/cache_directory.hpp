@@ -7,7 +7,7 @@
 
 namespace vcp::cli {
 
-/// Where this user's programs keep what can be found out again.
+/// Returns the user's cache directory, for data that can be recomputed.
 [[nodiscard]] Result<std::filesystem::path> cache_directory();
 
 }  // namespace vcp::cli

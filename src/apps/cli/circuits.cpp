@@ -29,7 +29,7 @@ struct CircuitArguments {
   bool json = false;
 };
 
-/// Refuses here what the server would refuse, so that an unsafe key goes nowhere.
+/// Uploads a verification key. Validates it locally first, so that an unsafe key is never sent.
 Result<std::string> upload_key(Session& session, const std::string& path) {
   const auto key = read_file(path, kMaxVerifyingKeyBytes);
   if (!key) return key;
@@ -40,7 +40,7 @@ Result<std::string> upload_key(Session& session, const std::string& path) {
   return session.post("/circuits", *body, "application/json");
 }
 
-/// Gives a circuit one of its files, if there is one to give.
+/// Uploads one of a circuit's files. Does nothing if `path` is empty.
 Result<> give_file(Session& session, const std::string& id, std::string_view kind,
                    const std::string& path,
                    std::string_view media_type = "application/octet-stream") {
@@ -59,7 +59,7 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
                  {"--proving-key", arguments.proving_key, FileKind::zkey},
                  {"--witness-generator", arguments.witness_generator, FileKind::wasm},
                  {"--manifest", arguments.manifest, FileKind::manifest}}};
-  // Before anything is sent: a witness or a salt in the wrong place must not reach the server.
+  // Check the files first: a witness or a salt given by mistake must not reach the server.
   if (const Result<> good = files.check_inputs(); !good) return std::unexpected(good.error());
   const auto circuit = upload_key(session, arguments.key);
   if (!circuit) return std::unexpected(circuit.error());
@@ -92,22 +92,23 @@ Columns circuit_columns() {
 
 void add_circuits(CLI::App& app, Commands& commands) {
   CLI::App* circuits = app.add_subcommand(
-      "circuits", "Register, list and make circuits, which proofs are verified against");
+      "circuits", "Register, list and build the circuits that proofs are verified against");
   auto arguments = std::make_shared<CircuitArguments>();
 
   CLI::App* add_app = circuits->add_subcommand("add", "Register a circuit and print its id");
   add_app
       ->add_option(
           "key", arguments->key,
-          "verification key from snarkjs, gnark or arkworks, or a circuit as for POST /circuits")
+          "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
       ->required();
   add_app->add_option("--proving-key", arguments->proving_key,
-                      "snarkjs' .zkey, so that nodes can create proofs");
-  add_app->add_option("--witness-generator", arguments->witness_generator,
-                      "circom's .wasm or NAME.witness.wasm, for the same purpose");
+                      ".zkey file from snarkjs, so that nodes can create proofs");
+  add_app->add_option(
+      "--witness-generator", arguments->witness_generator,
+      ".wasm file from circom, or NAME.witness.wasm, so that nodes can create proofs");
   add_app->add_option(
       "--manifest", arguments->manifest,
-      "NAME.json of vcp circuits compile, so that proofs of calls need no bindings");
+      "NAME.json from vcp circuits compile, so that proofs of calls need no bindings");
   add_app
       ->add_flag("--replace", arguments->replace,
                  "replace a witness generator and a manifest that were registered by mistake")

@@ -12,10 +12,10 @@
 
 namespace vcp::cli {
 
-/// What a command came to: its program's exit code.
+/// The outcome of a command, used as the program's exit code.
 enum class Exit : int { success = 0, failure = 1, usage = 2 };
 
-/// A verb with nothing below it: how it is called, and what it does then.
+/// A runnable subcommand: its argument parser and the function that runs it.
 struct Command {
   CLI::App* app;
   std::function<Result<Exit>(Session&)> run;
@@ -23,10 +23,10 @@ struct Command {
 
 using Commands = std::vector<Command>;
 
-/// Says what is wrong with the arguments, where CLI11 could not.
+/// Prints an argument error that CLI11 cannot detect, and returns Exit::usage.
 [[nodiscard]] Exit usage_error(std::string_view message);
 
-// Each declares its verbs in `app` and adds what they do to `commands`.
+// Each function declares its subcommands in `app` and adds their handlers to `commands`.
 void add_submit(CLI::App& app, Commands& commands);
 void add_tasks(CLI::App& app, Commands& commands);
 void add_nodes(CLI::App& app, Commands& commands);

@@ -28,8 +28,8 @@ struct CommitArguments {
   SaltArguments salt;
 };
 
-/// Replaces null with 0 for public arguments. They do not enter the commitment, and whoever vouches
-/// for the private ones may not know them.
+/// Replaces null with 0 for public arguments. They are not part of the commitment, and the party
+/// that vouches for the private arguments may not know them.
 std::string fill_public_arguments(const circuit::ProvedFunction& function,
                                   const std::string& args) {
   json::Document document;
@@ -47,7 +47,7 @@ std::string fill_public_arguments(const circuit::ProvedFunction& function,
   return filled;
 }
 
-/// Takes the call from the flags, or else from the salt's file.
+/// Reads the call from the flags or, if they give none, from the salt file.
 Result<CallText> read_committed_call(const circuit::ProvedFunction& function,
                                      const CommitArguments& arguments,
                                      const std::optional<GivenSalt>& salt) {
@@ -66,7 +66,7 @@ Result<CallText> read_committed_call(const circuit::ProvedFunction& function,
   return CallText{.input = *bytes};
 }
 
-/// Writes the members of GET /tasks/{id}/opening.
+/// Saves the opening in the format of GET /tasks/{id}/opening.
 Result<> save_opening(const std::string& path, const std::string& commitment, const zk::Fr& salt,
                       const std::string& args) {
   std::string opening;
@@ -124,12 +124,12 @@ CLI::Option* add_text(CLI::App& verb, const std::string& name, std::optional<std
 }
 
 void declare_salt(CLI::App& verb, SaltArguments& arguments) {
-  CLI::Option* const number =
-      add_text(verb, "--salt", arguments.number,
-               "salt of the commitment to the private arguments, in decimal or after 0x; other "
-               "users of this machine can see it, so prefer --salt-file");
+  CLI::Option* const number = add_text(
+      verb, "--salt", arguments.number,
+      "salt for the commitment to the private arguments, in decimal or in hex with 0x; other "
+      "users of this machine can see it, so prefer --salt-file");
   add_text(verb, "--salt-file", arguments.file,
-           "file with that salt: the number alone, or JSON as vcp proofs commit writes it")
+           "file with the salt: just the number, or the JSON written by vcp proofs commit")
       ->type_name("FILE")
       ->excludes(number);
 }
@@ -171,14 +171,14 @@ std::string ExpectedCommitment::find_flaw(std::string_view public_signals) const
   auto signal = signals->begin();
   for (std::size_t i = 0; i < index_; ++i) ++signal;
   const std::string found = (*signal).value.as_string().value_or("");
-  return found == commitment_ ? "" : "the proof is of another commitment, " + found;
+  return found == commitment_ ? "" : "the proof is for a different commitment, " + found;
 }
 
 void add_commit(CLI::App& proofs, Commands& commands) {
   CLI::App* verb = proofs.add_subcommand(
       "commit", "Print the commitment to a function's private arguments, without a server");
   auto arguments = std::make_shared<CommitArguments>();
-  verb->add_option("MANIFEST", arguments->manifest, "NAME.json of vcp circuits compile")
+  verb->add_option("MANIFEST", arguments->manifest, "NAME.json from vcp circuits compile")
       ->required();
   CLI::Option* const args =
       verb->add_option("--args", arguments->args,
@@ -186,13 +186,14 @@ void add_commit(CLI::App& proofs, Commands& commands) {
                        "(default: those in --salt-file)")
           ->type_name("JSON");
   verb->add_option("--input", arguments->input,
-                   "file with the input of a function of bytes, or - for standard input")
+                   "input file for a function that takes bytes, or - for standard input")
       ->type_name("FILE")
       ->excludes(args);
   declare_salt(*verb, arguments->salt);
-  verb->add_option("-o,--out", arguments->out,
-                   "file for the commitment and its salt, readable only by you; the salt is new "
-                   "unless you give one")
+  verb->add_option(
+          "-o,--out", arguments->out,
+          "file for the commitment and its salt, readable only by you; a new salt is generated "
+          "unless you give one")
       ->type_name("FILE");
   commands.push_back({verb, [arguments](Session&) {
                         return files_of_commit(*arguments).run([&arguments] {

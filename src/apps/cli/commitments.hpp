@@ -11,7 +11,7 @@
 #include "cli/salts.hpp"
 #include "vcp/circuit/call.hpp"
 
-// Commitments to private arguments that are made before the proof, and checked after it.
+// Commitments to private arguments, which are created before a proof and checked against it.
 
 namespace vcp::cli {
 
@@ -21,7 +21,7 @@ CLI::Option* add_text(CLI::App& verb, const std::string& name, std::optional<std
 
 void declare_salt(CLI::App& verb, SaltArguments& arguments);
 
-/// The manifest of `vcp circuits compile`.
+/// A manifest written by `vcp circuits compile`.
 struct Manifest {
   std::string text;
   circuit::ProvedFunction function;
@@ -32,11 +32,12 @@ struct Manifest {
 /// The commitment that a verifier expects in a proof.
 class ExpectedCommitment {
  public:
-  /// Fails if `number` is no commitment, or if the manifest's circuit has none.
+  /// Fails if `number` is not a valid commitment, or if the manifest's circuit has no commitment.
   [[nodiscard]] static Result<ExpectedCommitment> read(std::string_view number,
                                                        const std::string& manifest_path);
 
-  /// Says why the public signals of a valid proof lack this commitment; empty if they have it.
+  /// Checks that the public signals of a valid proof contain this commitment. Returns the reason if
+  /// they do not, and "" if they do.
   [[nodiscard]] std::string find_flaw(std::string_view public_signals) const;
 
  private:
@@ -45,7 +46,7 @@ class ExpectedCommitment {
   std::size_t signals_ = 0;
 };
 
-/// Adds `vcp proofs commit`.
+/// Declares `vcp proofs commit`.
 void add_commit(CLI::App& proofs, Commands& commands);
 
 }  // namespace vcp::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Circuits made of WebAssembly functions on this machine.
+// Compiles WebAssembly functions to circuits on the local machine.
 #include "cli/compile.hpp"
 
 #include <memory>
@@ -30,7 +30,7 @@ Result<Exit> compile(const CompileArguments& arguments) {
                   {"NAME.witness.wasm", out + ".witness.wasm", FileKind::wasm},
                   {"NAME.json", out + ".json", FileKind::manifest}}};
   if (const Result<> free = files.check_outputs(); !free) return std::unexpected(free.error());
-  // This program, whose main begins as that of a compiler must.
+  // This executable can act as the compiler, because its main() calls CompilerProgram::enter().
   const wasm::Compiler compiler(wasm::CompilerProgram::at("/proc/self/exe"));
   auto binary = read_file(arguments.module, wasm::ShapeLimits{}.module_bytes);
   if (binary && !wasm::is_binary(*binary)) binary = compiler.wat_to_wasm(*binary);
@@ -56,35 +56,40 @@ void add_compile(CLI::App& circuits, Commands& commands) {
   CLI::App* verb = circuits.add_subcommand(
       "compile",
       "Compile a WebAssembly function to a circuit: NAME.r1cs, NAME.witness.wasm, NAME.json");
-  verb->add_option("MODULE", arguments->module, "WebAssembly, binary or text")->required();
-  verb->add_option(
-          "--function", options.function,
-          "an exported function of integers, or a reactor's run, which takes and returns bytes")
+  verb->add_option("MODULE", arguments->module, "WebAssembly file, binary or text")->required();
+  verb->add_option("--function", options.function,
+                   "exported function to compile: one that takes integers, or a reactor's run, "
+                   "which takes and returns bytes")
       ->required();
   verb->add_option("--private", options.private_arguments,
-                   "arguments to keep private, such as 1,2, counted from 0; the proof has only a "
-                   "commitment to them")
+                   "zero-based positions of the arguments to keep private, such as 1,2; the proof "
+                   "contains only a commitment to them")
       ->delimiter(',');
-  verb->add_option("-o,--output", arguments->out, "NAME of the files (default: the function's)");
-  verb->add_option("--max-rounds", options.max_rounds,
-                   "most rounds of a loop whose end depends on the arguments; without this flag, a "
-                   "loop that the program itself bounds gets all its rounds")
+  verb->add_option("-o,--output", arguments->out,
+                   "NAME of the output files (default: the function's name)");
+  verb->add_option(
+          "--max-rounds", options.max_rounds,
+          "maximum iterations of a loop whose end depends on the arguments; without this flag, a "
+          "loop that the program itself bounds is unrolled completely")
       ->check(CLI::Range(1U, 1'000'000U))
       ->each([&options](const std::string&) { options.max_rounds_is_explicit = true; })
       ->capture_default_str();
-  verb->add_option("--input-bytes", options.input_bytes, "most bytes that run takes")
+  verb->add_option("--input-bytes", options.input_bytes,
+                   "maximum input size of a reactor's run, in bytes")
       ->check(CLI::Range(0U, 65'536U))
       ->capture_default_str();
   verb->add_option("--output-bytes", options.output_bytes,
-                   "most bytes that run returns, if that depends on its input")
+                   "maximum output size of a reactor's run, in bytes, if it depends on the input")
       ->check(CLI::Range(0U, 65'536U))
       ->capture_default_str();
-  verb->add_option("--max-constraints", options.max_constraints, "give up beyond this many")
+  verb->add_option("--max-constraints", options.max_constraints,
+                   "fail if the circuit needs more constraints than this")
       ->check(CLI::Range(1U, 1U << 26U))
       ->capture_default_str();
-  verb->add_option("--revision", options.revision,
-                   "of the compiler: 1 gives the circuits of vcp 0.2.0, 2 often smaller ones "
-                   "(default: 1 where it suffices)")
+  verb->add_option(
+          "--revision", options.revision,
+          "compiler revision: 1 produces the same circuits as vcp 0.2.0, 2 often smaller ones "
+          "(default: 1 if that is sufficient, otherwise 2)")
       ->check(CLI::Range(1U, 2U));
   commands.push_back({verb, [arguments](Session&) { return compile(*arguments); }});
 }

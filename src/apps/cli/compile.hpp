@@ -5,7 +5,7 @@
 
 namespace vcp::cli {
 
-/// `vcp circuits compile`, which needs no server.
+/// Declares `vcp circuits compile`, which needs no server.
 void add_compile(CLI::App& circuits, Commands& commands);
 
 }  // namespace vcp::cli

@@ -7,8 +7,8 @@ namespace vcp::cli {
 
 namespace {
 
-// Each reads lines of a word, a tab and what the word is. bash splits `--flag=value` into three
-// words, and leaves out what it cannot show.
+// Each script reads lines that consist of a word, a tab and a description. bash splits
+// `--flag=value` into three words, and drops the descriptions because it cannot show them.
 
 constexpr std::string_view kBash = R"(# bash completion for vcp
 _vcp() {
@@ -48,7 +48,7 @@ end
 complete -c vcp -f -a '(__vcp_complete)'
 )";
 
-/// The names between the braces of a type such as "TEXT:{online,offline}".
+/// Returns the names between the braces of a type such as "TEXT:{online,offline}".
 std::vector<std::string> choices_of(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   const std::size_t open = type.find('{');
@@ -57,7 +57,7 @@ std::vector<std::string> choices_of(const CLI::Option& option) {
   return CLI::detail::split(type.substr(open + 1, close - open - 1), ',');
 }
 
-/// Follows what has been typed.
+/// Tracks which subcommand and option the words typed so far have reached.
 class Position {
  public:
   explicit Position(CLI::App& app) { enter(app); }
@@ -105,7 +105,7 @@ class Position {
     if (equals < word.size()) give(word.substr(equals + 1));
   }
 
-  /// The value of the flag before it; one of the program itself is set.
+  /// Consumes the value of the preceding flag, and applies it if the flag is global.
   void give(const std::string& value) {
     CLI::App* root = app_;
     while (root->get_parent() != nullptr) root = root->get_parent();
@@ -142,8 +142,8 @@ class Position {
   }
 
   CLI::App* app_ = nullptr;
-  std::vector<CLI::Option*> arguments_;  ///< that are to come, last first
-  CLI::Option* option_ = nullptr;        ///< whose value is due
+  std::vector<CLI::Option*> arguments_;  ///< remaining positional arguments, in reverse order
+  CLI::Option* option_ = nullptr;        ///< the option that is waiting for its value, if any
 };
 
 }  // namespace

@@ -11,10 +11,10 @@
 
 namespace vcp::cli {
 
-/// The script that has a shell ask `vcp complete` for what may follow: "bash", "zsh" or "fish".
+/// Returns the completion script for "bash", "zsh" or "fish". The script calls `vcp complete`.
 [[nodiscard]] std::string_view completion_script(std::string_view shell);
 
-/// A word that may follow, and what it is.
+/// A possible completion and its description.
 struct Candidate {
   std::string word = {};
   std::string description = {};
@@ -22,12 +22,12 @@ struct Candidate {
   friend bool operator==(const Candidate&, const Candidate&) = default;
 };
 
-/// Asks the server for ids of a kind.
+/// A callback that fetches the ids of one kind from the server.
 using ListIds = std::function<std::vector<Candidate>(const IdKind&)>;
 
-/// What may stand in place of the last of `words`, which somebody is typing: verbs, flags, values
-/// or ids. Nothing where a file is meant. Flags of `app` itself that are among the words are set,
-/// so that `list` may ask the server that they name.
+/// Returns the completions of the last of `words`: subcommands, flags, values or ids. Returns none
+/// where a file name is expected. Applies the global flags among `words` to `app`, so that `list`
+/// queries the right server.
 [[nodiscard]] std::vector<Candidate> complete(CLI::App& app, const std::vector<std::string>& words,
                                               const ListIds& list);
 

@@ -50,7 +50,7 @@ bool is_exponent_or_empty(std::string_view text) {
   return skip_digits(text) && text.empty();
 }
 
-/// What separates the cells of a row: the most frequent of these outside quotes, if there is any.
+/// Returns the most frequent separator outside quotes in a row, or nullopt if it has none.
 std::optional<char> separator_in(std::string_view row) {
   std::size_t most = 0;
   std::optional<char> separator;
@@ -69,7 +69,7 @@ std::optional<char> separator_in(std::string_view row) {
   return separator;
 }
 
-/// The character that separates cells, by the first row that has several.
+/// Detects the separator from the first row that has more than one cell.
 char separator_of(std::string_view text) {
   bool quoted = false;
   std::size_t start = 0;
@@ -78,7 +78,7 @@ char separator_of(std::string_view text) {
     if (at < text.size() && (quoted || text[at] != '\n')) continue;
     std::string_view row = text.substr(start, at - start);
     if (row.ends_with('\r')) row.remove_suffix(1);
-    // Below the name of a single column the comma is part of the number.
+    // Below a single-column header, the comma is part of the number.
     if (start > 0 && has_decimal_comma(trimmed(row))) return ';';
     if (const auto separator = separator_in(row)) return *separator;
     start = at + 1;
@@ -86,7 +86,7 @@ char separator_of(std::string_view text) {
   return ',';
 }
 
-/// Takes the line away by which a file tells Excel its separator, as in "sep=;".
+/// Consumes Excel's separator directive, such as "sep=;", if present, and returns the separator.
 std::optional<char> take_directive(std::string_view& text) {
   const std::string_view line = text.substr(0, text.find('\n'));
   const bool ends = line.size() == 5 || (line.size() == 6 && line.ends_with('\r'));
@@ -95,14 +95,14 @@ std::optional<char> take_directive(std::string_view& text) {
   return line[4];
 }
 
-/// Cuts a text into rows. After an error there are no more.
+/// Splits text into rows. Must not be used after an error.
 class Rows {
  public:
   Rows(std::string_view text, char separator, std::size_t first_line)
       : text_(text), separator_(separator), next_line_(first_line) {}
 
   [[nodiscard]] bool done() const { return text_.empty(); }
-  [[nodiscard]] std::size_t line() const { return line_; }  ///< where the last row began
+  [[nodiscard]] std::size_t line() const { return line_; }  ///< where the last row read began
 
   Result<Cells> next() {
     line_ = next_line_;
@@ -149,9 +149,9 @@ class Rows {
                       text_.front() == '\r';
     if (ends) return cell;
     const std::string advice =
-        "; separate cells with commas, not blanks (in R, use write.csv with row.names = FALSE)";
+        "; separate cells with commas, not spaces (in R, use write.csv with row.names = FALSE)";
     return wrong(line_,
-                 "there is text behind a closing quote" + (text_.front() == ' ' ? advice : ""));
+                 "there is text after a closing quote" + (text_.front() == ' ' ? advice : ""));
   }
 
   std::string_view text_;
@@ -160,7 +160,7 @@ class Rows {
   std::size_t next_line_;
 };
 
-/// Names the usual causes of a row with more cells than there are columns.
+/// Returns hints about the usual causes of a row with more cells than there are columns.
 std::string advice_on_extra_cells(const Cells& cells, const Csv& csv) {
   std::string advice;
   if (csv.rows.empty() && cells.size() == csv.names.size() + 1) {
@@ -171,13 +171,13 @@ std::string advice_on_extra_cells(const Cells& cells, const Csv& csv) {
       cells,
       [](const std::string& a, const std::string& b) { return has_decimal_comma(a + "," + b); });
   if (split == cells.end()) {
-    return advice + "; a cell with a comma needs quotes, with no blank before them";
+    return advice + "; a cell with a comma needs quotes, with no space before them";
   }
   return advice + "; if " + *split + "," + *std::next(split) +
          " has a decimal comma, write it with a point, or separate the cells with semicolons";
 }
 
-/// Gives a row as many cells as there are columns.
+/// Drops surplus empty cells from the end of a row. Fails unless one cell per column remains.
 Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
   while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
   if (cells.size() == csv.names.size()) return {};
@@ -188,7 +188,7 @@ Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
                    (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : ""));
 }
 
-/// Whether these can be the names of columns, below a row that has a single cell: a title.
+/// Returns whether the cells look like column names. If so, a single cell above them is a title.
 bool are_names(const Cells& cells) {
   return cells.size() > 1 && std::ranges::all_of(cells, [](const std::string& cell) {
            return !cell.empty() && std::isalpha(static_cast<unsigned char>(cell.front())) != 0;
@@ -229,8 +229,8 @@ Result<Csv> read_csv(std::string_view bytes) {
     }
     return wrong(line, "is not UTF-8; save the table as \"CSV UTF-8\"");
   }
-  if (text.contains('\0')) return fail(Code::invalid, "is not a text");
-  // The ends of lines of old Macs, which Excel still offers.
+  if (text.contains('\0')) return fail(Code::invalid, "is not a text file");
+  // Convert classic Mac OS line endings, which Excel still offers.
   if (!text.contains('\n') && text.contains('\r')) {
     converted = std::string(text);
     std::ranges::replace(converted, '\r', '\n');
@@ -295,11 +295,11 @@ bool has_decimal_comma(std::string_view text) {
 }
 
 std::string escape_formula(std::string cell) {
-  // East Asian spreadsheets also take the full-width signs.
+  // East Asian spreadsheets also accept the full-width signs.
   constexpr std::array<std::string_view, 8> kSigns{"=",      "+",      "-",      "@",
                                                    "\uFF1D", "\uFF0B", "\uFF0D", "\uFF20"};
   if (is_plain_number(trimmed(cell))) return cell;
-  // Spreadsheets may drop blanks and control characters before they look for a sign.
+  // Spreadsheets may drop spaces and control characters before they look for a sign.
   const auto visible = std::ranges::find_if(cell, [](unsigned char c) { return c > ' '; });
   const std::string_view before(cell.begin(), visible);
   const std::string_view rest(visible, cell.end());

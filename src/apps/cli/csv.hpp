@@ -8,19 +8,19 @@
 
 #include "vcp/base/result.hpp"
 
-/// Comma-separated values (RFC 4180), and what spreadsheets make of them.
+/// Comma-separated values (RFC 4180), including the dialects that spreadsheets write.
 namespace vcp::cli {
 
 struct Csv {
-  std::vector<std::string> names;  ///< of the columns: the first row
+  std::vector<std::string> names;  ///< column names, from the first row
   std::vector<std::vector<std::string>> rows;
-  std::vector<std::size_t> lines;  ///< the line in which each row begins
+  std::vector<std::size_t> lines;  ///< the line on which each row begins
   char separator = ',';
 };
 
-/// Reads a table that was typed or saved by a spreadsheet. Commas, semicolons or tabs separate its
-/// cells, whichever the first row has most of. Empty rows and a title above the names are left out.
-/// Anything that is not clear is `invalid`, with its line. read_numbers() interprets the cells.
+/// Parses a table written by hand or saved by a spreadsheet. The separator is a comma, semicolon or
+/// tab, whichever is most frequent in the first row. Skips empty rows and a title above the header.
+/// Ambiguous input fails with `invalid` and its line number. read_numbers() interprets the cells.
 [[nodiscard]] Result<Csv> read_csv(std::string_view bytes);
 
 /// Appends a cell without a separator, in quotes if it needs them.
@@ -32,11 +32,11 @@ void append_csv(std::string& out, const std::vector<std::string>& cells);
 /// Returns whether the text is a decimal number, such as -1.5 or +3e5, and nothing else.
 [[nodiscard]] bool is_plain_number(std::string_view text);
 
-/// Returns whether the text is such a number with a comma in place of the point: 0,5 or 1,5E-05.
+/// Returns whether the text is a decimal number with a comma in place of the point: 0,5 or 1,5E-05.
 [[nodiscard]] bool has_decimal_comma(std::string_view text);
 
-/// Puts an apostrophe before a cell that a spreadsheet would take for a formula. Numbers and other
-/// text stay as they are.
+/// Prefixes a cell with an apostrophe if a spreadsheet would treat it as a formula. Numbers and
+/// other text are returned unchanged.
 [[nodiscard]] std::string escape_formula(std::string cell);
 
 }  // namespace vcp::cli

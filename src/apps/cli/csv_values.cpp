@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::string_view kDecimalDigits = "0123456789";
 
-/// A number as programs read it, without what spreadsheets show people in it: the typographic minus
-/// sign, and blanks between thousands that are no ordinary ones. Other text as it is.
+/// Removes a spreadsheet's display formatting from a number: the typographic minus sign, and thin
+/// or no-break spaces between thousands. Returns any other text unchanged.
 std::string plain_number(const std::string& cell) {
   constexpr std::string_view kMinus = "\u2212";
   constexpr std::array<std::string_view, 3> kThinBlanks{"\u00A0", "\u2009", "\u202F"};
@@ -47,7 +47,7 @@ std::string plain_number(const std::string& cell) {
   return number.find_first_of(kDecimalDigits) == std::string::npos ? cell : number;
 }
 
-/// Such as 12,000 or 1,234.5: commas between thousands, as far as can be seen.
+/// Matches numbers that appear to use commas as thousands separators, such as 12,000 or 1,234.5.
 bool is_grouped(std::string_view cell) {
   if (cell.starts_with('-') || cell.starts_with('+')) cell.remove_prefix(1);
   if (cell.find_first_not_of("0123456789,.") != std::string_view::npos) return false;
@@ -67,31 +67,31 @@ bool is_grouped(std::string_view cell) {
   return false;
 }
 
-/// Such as 1.234,5: whether the point means anything cannot be known.
+/// Matches numbers such as 1.234,5, in which the meaning of the point is ambiguous.
 bool has_both_marks(std::string_view cell) {
   return cell.contains('.') && cell.contains(',') &&
          cell.find_first_not_of("0123456789.,+-") == std::string_view::npos;
 }
 
-/// Such as 128,64,32, which is no number in any country.
+/// Matches lists such as 128,64,32, which are not a number in any locale.
 bool is_number_list(std::string_view cell) {
   return std::ranges::count(cell, ',') > 1 && !is_grouped(cell) &&
          cell.find_first_not_of("0123456789,+-") == std::string_view::npos;
 }
 
-/// Such as 12.000: where the comma is the decimal mark, a point separates thousands.
+/// Matches numbers such as 12.000. In locales with a decimal comma, the point separates thousands.
 bool is_grouped_by_points(std::string cell) {
   if (cell.contains(',')) return false;
   std::ranges::replace(cell, '.', ',');
   return is_grouped(cell);
 }
 
-/// Such as 0.5, which shows that the point is the table's decimal mark.
+/// Matches numbers such as 0.5, which show that the table uses a decimal point.
 bool has_decimal_point(const std::string& cell) {
   return cell.contains('.') && is_plain_number(cell) && !is_grouped_by_points(cell);
 }
 
-/// Such as 64,32, which is as likely a list as a number; unlike 0,25, 1,5 and 12,25E3.
+/// Matches cells that are as likely to be a list as a number: 64,32, but not 0,25, 1,5 or 12,25E3.
 bool may_be_pair(std::string_view cell) {
   const std::size_t comma = cell.find(',');
   return comma > 1 && comma + 2 < cell.size() && cell[comma + 1] != '0' &&
@@ -110,7 +110,7 @@ std::string with_plain_blanks(std::string_view text) {
   return plain;
 }
 
-/// Such as 5%, $12, (1.25), 1.25- or 12 000, of which most programs read a part or nothing.
+/// Matches numbers that most programs misread or reject, such as 5%, $12, (1.25), 1.25- or 12 000.
 bool is_formatted_number(std::string cell) {
   constexpr std::array<std::string_view, 6> kMarks{"%", "$", "\u20AC", "\u00A3", "(", ")"};
   if (is_plain_number(cell) || has_decimal_comma(cell)) return false;
@@ -132,34 +132,34 @@ std::string line_of(const Csv& csv, std::size_t row) {
   return "line " + std::to_string(csv.lines[row]) + ": ";
 }
 
-/// What the other cells tell about a comma in one cell.
+/// Evidence from other cells about the meaning of a comma in a cell.
 struct CommaEvidence {
   bool table_has_points = false;
   bool column_has_lists = false;
 };
 
-/// Says why a cell cannot be read; empty if it can.
+/// Returns the reason why a cell cannot be interpreted, or "" if it can.
 std::string number_flaw(const std::string& cell, char separator) {
   const bool grouped = is_grouped(cell);
   if (has_both_marks(cell) && (grouped || separator != ',')) {
-    return "write '" + cell + "' without separators of thousands";
+    return "write '" + cell + "' without thousands separators";
   }
-  // Which of them a tab comes with depends on the country.
+  // Tab-separated files use the comma either way, depending on the locale.
   if (separator == '\t' && grouped) {
     return "'" + cell +
-           "' may have a decimal comma or a separator of thousands: write the number with a "
+           "' may have a decimal comma or a thousands separator: write the number with a "
            "point, or without the comma";
   }
   return {};
 }
 
-/// Converts a decimal comma, if the cell has one. Returns what is doubtful about the reading.
+/// Converts the cell's decimal comma, if any. Returns a warning if the cell is ambiguous, or "".
 std::string read_number(std::string& cell, const Csv& csv, CommaEvidence evidence) {
   const bool has_comma = has_decimal_comma(cell);
   if (has_comma && csv.separator != ',' && !evidence.column_has_lists) {
     const std::string written = cell;
     std::ranges::replace(cell, ',', '.');
-    // Semicolons are the separator of those countries that write decimal commas.
+    // Locales with a decimal comma use the semicolon as their separator.
     if (csv.separator == ';' && csv.names.size() > 1 && !evidence.table_has_points) return {};
     return "'" + written + "' is read as the number " + cell +
            "; write numbers with a point, and lists in quotes in a table separated by commas";
@@ -176,12 +176,12 @@ std::string read_number(std::string& cell, const Csv& csv, CommaEvidence evidenc
   }
   if (is_formatted_number(cell)) return unchanged("if that is a number, write it as a plain one");
   if (cell.size() > 1 && cell.starts_with('"') && cell.ends_with('"')) {
-    return unchanged("if the quotes are not part of it, remove the blank before them");
+    return unchanged("if the quotes are not part of it, remove the space before them");
   }
   return {};
 }
 
-/// Returns the first label of a row in lower case, without a colon at its end.
+/// Returns the first label of a row in lower case, without a trailing colon.
 std::string label_of(const std::vector<std::string>& row) {
   const auto first = std::ranges::find_if(
       row, [](const std::string& cell) { return !cell.empty() && !is_plain_number(cell); });
@@ -197,7 +197,7 @@ bool has_totals_label(const Csv& csv, std::size_t row) {
       "total", "totals",      "subtotal",       "summe",  "gesamt", "insgesamt",
       "somme", "gesamtsumme", "gesamtergebnis", "totale", "totaal", "zwischensumme",
       "suma",  "summa",       "razem",          "Итого",  "合計"};
-  // These are common values of parameters too, so they count only below other rows of numbers.
+  // These are also common parameter values, so they only count in the last of several rows.
   constexpr std::array<std::string_view, 4> kStatistics{"sum", "mean", "average", "mittelwert"};
   const std::vector<std::string>& cells = csv.rows[row];
   const std::string label = label_of(cells);
@@ -211,7 +211,7 @@ bool has_totals_label(const Csv& csv, std::size_t row) {
 bool ends_with_sums(const Csv& csv) {
   constexpr double kTolerance = 1e-6;
   const std::vector<std::string>& last = csv.rows.back();
-  // Two rows add up by chance too often, as in 1, 2, 3, unless the third also has a gap.
+  // Two rows often add up to a third by chance (1, 2, 3), so then it must also have an empty cell.
   const bool has_gap = std::ranges::any_of(last, &std::string::empty);
   if (csv.rows.size() < (has_gap ? 3U : 4U)) return false;
   bool has_sum = false;
@@ -228,7 +228,7 @@ bool ends_with_sums(const Csv& csv) {
   return has_sum;
 }
 
-/// Such as [mm], (kg) or m/s.
+/// Matches units such as [mm], (kg) or m/s.
 bool is_unit(std::string_view cell) {
   constexpr std::array<std::string_view, 24> kUnits{
       "%",  "m",  "mm", "cm",      "km", "nm",  "\u00B5m", "s",  "ms", "h",   "g",   "kg",
@@ -238,8 +238,8 @@ bool is_unit(std::string_view cell) {
   return in_brackets || std::ranges::find(kUnits, cell) != kUnits.end();
 }
 
-/// Returns whether the first row has no number, but a unit above a column of numbers, or text above
-/// several.
+/// Returns whether the first row looks like units: it contains no numbers, and has either a unit
+/// above one numeric column or text above several.
 bool begins_with_units(const Csv& csv) {
   const std::vector<std::string>& first = csv.rows.front();
   const auto is_numeric = [](const std::string& cell) {
@@ -256,7 +256,7 @@ bool begins_with_units(const Csv& csv) {
   return false;
 }
 
-/// Such as #N/A, #DIV/0!, #NAME? or Err:502, in the languages of spreadsheets; unlike #FF0000.
+/// Matches error values such as #N/A, #DIV/0!, #NAME? or Err:502, localised too, but not #FF0000.
 bool is_spreadsheet_error(std::string_view cell) {
   constexpr std::array<std::string_view, 7> kMissing{"#N/A", "#NV",     "#N/D",          "#N/B",
                                                      "#N/V", "#SAKNAS", "#\u041D/\u0414"};
@@ -269,7 +269,7 @@ bool is_spreadsheet_error(std::string_view cell) {
          std::ranges::find(kMissing, cell) != kMissing.end();
 }
 
-/// Warns of the first error of a spreadsheet in a column; empty if there is none.
+/// Returns a warning about the first spreadsheet error value in a column, or "" if there is none.
 std::string find_error_cell(const Csv& csv, std::size_t column) {
   for (std::size_t row = 0; row < csv.rows.size(); ++row) {
     const std::string& cell = csv.rows[row][column];
@@ -280,7 +280,7 @@ std::string find_error_cell(const Csv& csv, std::size_t column) {
   return {};
 }
 
-/// Warns of the first cell that is no number in a column in which most are; empty if there is none.
+/// Returns a warning about the first non-numeric cell in a mostly numeric column, or "".
 std::string find_odd_cell(const Csv& csv, std::size_t column, std::size_t first_row) {
   std::size_t numbers = 0;
   std::size_t odd = csv.rows.size();
@@ -289,7 +289,7 @@ std::string find_odd_cell(const Csv& csv, std::size_t column, std::size_t first_
     if (is_plain_number(cell)) {
       ++numbers;
     } else if (!has_decimal_comma(cell) && !is_grouped(cell) && !is_number_list(cell) &&
-               !is_formatted_number(cell)) {  // read_numbers() deals with those
+               !is_formatted_number(cell)) {  // read_numbers() handles these.
       odd = std::min(odd, row);
     }
   }

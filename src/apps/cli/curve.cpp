@@ -22,7 +22,7 @@ std::string label(double value) {
   return text.data();
 }
 
-/// How many eighths of a line a value is high, at least one.
+/// Returns the height of a value's bar in eighths of a line; always at least one.
 std::size_t eighths(double value, double low, double high, std::size_t height) {
   if (high <= low) return kEighths * height / 2;
   const double share = (value - low) / (high - low);

@@ -7,8 +7,9 @@
 
 namespace vcp::cli {
 
-/// Numbers as columns of blocks, the newest at the right, `height` lines of at most `width`
-/// characters with the range at the left; numbers that do not fit are left out at the old end.
+/// Draws a bar chart with block characters, `height` lines high and at most `width` characters
+/// wide, with the range on the left and the newest value on the right. Drops the oldest values
+/// that do not fit.
 [[nodiscard]] std::string curve(std::span<const double> values, std::size_t width,
                                 std::size_t height);
 

@@ -23,10 +23,10 @@ namespace vcp::cli {
 
 namespace {
 
-/// A million tasks are deleted in some minutes.
+/// Deleting a million tasks takes several minutes.
 constexpr std::chrono::hours kDeletionTimeout{1};
 
-/// A verb `rm`: it takes either an id, or options that select many things.
+/// The arguments of an `rm` subcommand: either one id, or options that select many items.
 struct Removal {
   std::string noun;  ///< "task", "set" or "blob"
   CLI::App* verb = nullptr;
@@ -68,14 +68,14 @@ std::shared_ptr<Removal> declare_removal(CLI::App& group, const std::string& nou
       })
       ->excludes(removal->one);
   CLI::Option* const owner =
-      verb.add_option("--owner", removal->owner, "for administrators: those of this owner");
-  if (noun != "blob") owner->excludes(removal->one);  // Only blobs of several owners share an id.
+      verb.add_option("--owner", removal->owner, "for administrators: delete this owner's data");
+  if (noun != "blob") owner->excludes(removal->one);  // Only blob ids can be ambiguous.
   verb.add_flag("--json", removal->json, "print JSON")->excludes(removal->one);
   return removal;
 }
 
-/// Adds the values of an option to a query. Empty ones stay, so that the server refuses them
-/// instead of deleting more than was meant.
+/// Adds the values of an option to a query. Keeps empty values, so that the server rejects them
+/// instead of deleting more than was intended.
 void add_filter(std::string& query, const Removal& removal, const std::string& name) {
   const CLI::Option* const option = removal.verb->get_option_no_throw("--" + name);
   if (option == nullptr) return;
@@ -95,7 +95,7 @@ std::string counted(std::uint64_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
-/// Describes the response to a deletion of many things.
+/// Summarises the response to a bulk deletion.
 Result<std::string> summarize_deletion(const std::string& answer, const std::string& noun) {
   json::Document document;
   const auto counts = read(document, answer);
@@ -129,7 +129,8 @@ Result<Exit> remove_one(Session& session, const Removal& removal, const std::str
   return quietly(session.remove(std::move(target), kDeletionTimeout));
 }
 
-/// Always names the owner, or an administrator could delete another owner's blob of the same id.
+/// Deletes one blob. Always names the owner, because an administrator could otherwise delete
+/// another owner's blob with the same id.
 Result<Exit> remove_blob(Session& session, const Removal& removal) {
   std::string owner = removal.owner;
   if (!removal.has("--owner")) {
@@ -143,8 +144,8 @@ Result<Exit> remove_blob(Session& session, const Removal& removal) {
   return remove_one(session, removal, "?owner=" + client::percent_encode(owner));
 }
 
-/// Says what `vcp blobs rm --WHICH` would free, if that is more than `known` blobs. Returns their
-/// number.
+/// Returns how many blobs `vcp blobs rm --WHICH` would delete. Prints a hint with their size if
+/// there are more than `known`.
 std::uint64_t tell_of_blobs(Session& session, const Removal& removal, const std::string& which,
                             std::string_view subject, std::uint64_t known) {
   std::string target = "/blobs/delete?dry_run=true&which=" + which;
@@ -161,20 +162,21 @@ std::uint64_t tell_of_blobs(Session& session, const Removal& removal, const std:
   return blobs;
 }
 
-/// Deleting a task keeps its blobs, because their owner may want them for other tasks. Blobs from
-/// before an upgrade, and those of a refused submission, are unused without being orphaned.
+/// Prints hints about blobs that could be deleted too. Deleting a task keeps its blobs, because the
+/// owner may want them for other tasks. Blobs from before an upgrade or from a rejected submission
+/// are unused but not orphaned.
 void tell_of_orphans(Session& session, const Removal& removal) {
   const std::uint64_t orphaned =
       tell_of_blobs(session, removal, "orphaned", "files of deleted tasks still", 0);
   tell_of_blobs(session, removal, "unused", "all unused uploads", orphaned);
 }
 
-/// The group accepts the options of its list, such as `--limit`. Ignoring one would delete more
-/// than was meant.
+/// Rejects options of `list`, such as `--limit`, which the parent command also accepts. Ignoring
+/// them would delete more than was intended.
 std::optional<Exit> refuse_list_options(const Removal& removal) {
   for (const CLI::Option* option : removal.verb->get_parent()->get_options()) {
     if (option->count() == 0) continue;
-    return usage_error(option->get_name() + " is taken as an option of the list here, not of rm");
+    return usage_error(option->get_name() + " is parsed as an option of list here, not of rm");
   }
   return std::nullopt;
 }
@@ -213,9 +215,10 @@ CLI::Option* add_selector(const Removal& removal, const std::string& name,
 
 std::shared_ptr<Removal> add_work_rm(CLI::App& group, Commands& commands, const std::string& noun,
                                      const std::string& help) {
-  auto removal = declare_removal(group, noun, help, "those that ended at least this long ago");
-  add_selector(*removal, "--all", "all that have ended");
-  removal->verb->add_option("--name", "those with this name")
+  auto removal =
+      declare_removal(group, noun, help, "delete those that ended at least this long ago");
+  add_selector(*removal, "--all", "delete all that have ended");
+  removal->verb->add_option("--name", "delete those with this name")
       ->type_name("TEXT")
       ->excludes(removal->one);
   commands.push_back({removal->verb, [removal](Session& s) { return remove_work(s, *removal); }});
@@ -227,11 +230,11 @@ std::shared_ptr<Removal> add_work_rm(CLI::App& group, Commands& commands, const 
 void add_tasks_rm(CLI::App& tasks, Commands& commands) {
   const auto removal =
       add_work_rm(tasks, commands, "task", "Delete ended tasks with their results and receipts");
-  removal->verb->add_option("--status", "those that ended in this state")
+  removal->verb->add_option("--status", "delete tasks that ended in this state")
       ->type_name("TEXT")
       ->check(CLI::IsMember({"completed", "failed", "cancelled"}))
       ->excludes(removal->one);
-  removal->verb->add_option("--tag", "K=V, those with this tag; can be repeated")
+  removal->verb->add_option("--tag", "delete tasks with this tag, as K=V; can be repeated")
       ->type_name("TEXT")
       ->take_all()
       ->excludes(removal->one);
@@ -242,11 +245,13 @@ void add_sets_rm(CLI::App& sets, Commands& commands) {
 }
 
 void add_blobs_rm(CLI::App& blobs, Commands& commands) {
-  const auto removal = declare_removal(blobs, "blob", "Delete blobs",
-                                       "only those last uploaded or used at least this long ago");
+  const auto removal =
+      declare_removal(blobs, "blob", "Delete blobs",
+                      "delete only blobs last uploaded or used at least this long ago");
   CLI::Option* const orphaned =
-      add_selector(*removal, "--orphaned", "those whose tasks have all been deleted");
-  add_selector(*removal, "--unused", "also those that no task has used since their upload")
+      add_selector(*removal, "--orphaned", "delete blobs whose tasks have all been deleted");
+  add_selector(*removal, "--unused",
+               "delete orphaned blobs, and blobs that no task has used since their upload")
       ->excludes(orphaned);
   commands.push_back({removal->verb, [removal](Session& s) { return remove_blobs(s, *removal); }});
 }

@@ -3,7 +3,7 @@
 
 #include "cli/command.hpp"
 
-/// The verb `rm` of tasks, sets and blobs, with which owners free space.
+/// The `rm` subcommands for tasks, sets and blobs, which let owners free space.
 namespace vcp::cli {
 
 void add_tasks_rm(CLI::App& tasks, Commands& commands);

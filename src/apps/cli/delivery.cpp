@@ -20,7 +20,7 @@ namespace vcp::cli {
 
 namespace {
 
-/// The flag that gives more of what a task ended for want of; empty for other reasons.
+/// Returns the flag that raises the limit behind a failure reason, or "" if there is no such flag.
 std::string_view flag_for(std::string_view reason) {
   if (reason == "out_of_gas") return "--gas";
   if (reason == "timeout") return "--max-time-sec";

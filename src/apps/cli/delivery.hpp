@@ -9,10 +9,10 @@
 
 namespace vcp::cli {
 
-/// Waits for the end of a task, of which `submitted` is what is known, and writes its output to
-/// standard output, or the task as JSON; the files that it wrote into the folder, if one is named;
-/// its log and the reason of a failure to standard error. `inputs` are the task's files on this
-/// machine, which are not removed from the folder.
+/// Waits for a task to end and writes out its result. `submitted` is the task's last known JSON.
+/// The output, or the task as JSON, goes to standard output; the log and any failure reason go to
+/// standard error; and the task's files go to `folder`, unless that is empty. `inputs` are the
+/// task's local input files, which are never removed from the folder.
 [[nodiscard]] Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
                                    const std::string& folder,
                                    const std::set<std::string>& inputs = {});

@@ -10,30 +10,30 @@
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 
-/// What people see of the server's JSON.
+/// Reads fields from the server's JSON and formats them for display.
 namespace vcp::cli {
 
-/// Parses an answer, which must outlive the document.
+/// Parses a response, which must outlive the document.
 [[nodiscard]] Result<json::Value> read(json::Document& document, std::string_view answer);
 
-/// The member at a path of names with dots between them; "" if it is absent or null. Strings as
-/// they are, everything else as JSON.
+/// Returns the member at a dotted path, or "" if it is absent or null. Strings are returned without
+/// quotes, and all other values as JSON.
 [[nodiscard]] std::string text_at(const json::Value& object, std::string_view path);
 
-/// A number at a path, rounded to one decimal; "-" if there is none.
+/// Returns the number at a dotted path, rounded to one decimal place, or "-" if there is none.
 [[nodiscard]] std::string rounded_at(const json::Value& object, std::string_view path);
 
-/// The first digits of "sha256:…", enough to tell modules apart.
+/// Returns the first digits of "sha256:…", enough to tell modules apart.
 [[nodiscard]] std::string short_hash(std::string_view hash);
 
-/// How long ago a time of the API was: "12 s", "3 min", "5 h", "9 d".
+/// Formats the time elapsed since an API timestamp: "12 s", "3 min", "5 h" or "9 d".
 [[nodiscard]] std::string age(std::string_view rfc3339, Time now);
 
-/// A line for each member that is there, those of nested objects by their paths; without those of
-/// the name `left_out`.
+/// Returns a table with one row per non-empty member, except members named `left_out`. Members of
+/// nested objects are listed by their dotted paths.
 [[nodiscard]] Table describe(const json::Value& object, std::string_view left_out);
 
-/// A member that is an unsigned integer; 0 if there is none.
+/// Returns an unsigned integer member, or 0 if there is none.
 [[nodiscard]] std::uint64_t integer_at(const json::Value& object, std::string_view name);
 
 }  // namespace vcp::cli

@@ -92,17 +92,17 @@ FileKind kind_of_file(const std::string& path) {
   return is_key ? FileKind::verification_key : FileKind::unknown;
 }
 
-/// Whether a file of the kind `found` may be what an argument of the kind `wanted` needs.
+/// Returns whether a file of kind `found` may be valid for an argument of kind `wanted`.
 bool may_serve_as(FileKind found, FileKind wanted) {
   if (found == wanted || found == FileKind::unknown || wanted == FileKind::unknown) return true;
-  // An unrecognised JSON object may be a journal, or a damaged key, which its reader explains best.
+  // An unrecognised JSON object may be a journal or a damaged key; let its parser report that.
   if (found == FileKind::inputs) return kind_info(wanted).magic.empty();
-  // A circuit may call its signals anything, so every JSON object may be its inputs.
+  // Signals can have any name, so any JSON object may be a circuit's inputs.
   return wanted == FileKind::inputs && kind_info(found).magic.empty() &&
          found != FileKind::public_signals;
 }
 
-/// "a.zkey, given as WTNS,"
+/// Returns the start of a message, such as "a.zkey, given as WTNS,".
 std::string given_as(const FileArgument& file) {
   return file.path + ", given as " + std::string(file.role) + ",";
 }
@@ -111,7 +111,7 @@ std::string is_of_kind(const FileArgument& file, FileKind kind) {
   return given_as(file) + " is " + std::string(kind_info(kind).name);
 }
 
-/// Names the argument that holds what `input` lacks; empty if there is none.
+/// Describes the argument that names the kind of file that `input` needs, or returns "".
 std::string find_swapped(const FileArguments& files, const FileArgument& input) {
   for (const auto* list : {&files.inputs, &files.outputs}) {
     for (const FileArgument& other : *list) {
@@ -124,7 +124,7 @@ std::string find_swapped(const FileArguments& files, const FileArgument& input) 
   return {};
 }
 
-/// Whether two paths name one regular file, or will once it is written.
+/// Returns whether two paths name the same regular file, or will once it is written.
 bool are_one_file(const std::string& a, const std::string& b) {
   std::error_code ignored;
   if (is_regular_argument(a) && is_regular_argument(b)) return fs::equivalent(a, b, ignored);

@@ -10,13 +10,13 @@
 #include "cli/command.hpp"
 #include "vcp/base/result.hpp"
 
-// The commands for circuits and proofs take several files, and snarkjs takes them in other orders.
-// This recognises such files by their content, to name a mix-up and to keep it from doing damage.
+// The circuit and proof commands take several files, in a different order than snarkjs does.
+// Recognising the files by their content lets vcp report a mix-up before it does any damage.
 
 namespace vcp::cli {
 
 enum class FileKind : std::uint8_t {
-  unknown,  ///< as the kind of an argument: any file will do
+  unknown,  ///< not recognised; for an argument, any file is accepted
   r1cs,
   ptau,
   zkey,
@@ -25,42 +25,42 @@ enum class FileKind : std::uint8_t {
   verification_key,
   manifest,
   proof,
-  proof_record,  ///< what `vcp proofs get` prints
+  proof_record,  ///< the output of `vcp proofs get`
   public_signals,
   batch,
   inputs,  ///< any other JSON object
-  salt,    ///< inputs with a salt, the opening of a commitment, or the number alone
+  salt,    ///< inputs with a salt, the opening of a commitment, or just the number
 };
 
-/// Whether the argument names a regular file, and not "-", a pipe or a device.
+/// Returns whether the argument names a regular file, rather than "-", a pipe or a device.
 [[nodiscard]] bool is_regular_argument(const std::string& path);
 
-/// Returns the text without the white space at its ends.
+/// Returns the text without leading and trailing white space.
 [[nodiscard]] std::string_view without_blanks(std::string_view text);
 
-/// Whether the text is nothing but a number that could be a salt.
+/// Returns whether the text consists only of a number that is a valid salt.
 [[nodiscard]] bool is_bare_salt(std::string_view text);
 
 struct FileArgument {
-  std::string_view role;  ///< as the command's help calls it, such as "ZKEY" or "--ptau"
+  std::string_view role;  ///< the argument's name in the help, such as "ZKEY" or "--ptau"
   std::string path;       ///< empty if it was not given
-  FileKind kind;          ///< what the command reads or writes there
+  FileKind kind;          ///< the kind of file that the command reads or writes there
 };
 
-/// The files of one command. Only regular files are looked at, so no pipe loses any bytes.
+/// The file arguments of one command. Only regular files are inspected, so pipes are not consumed.
 struct FileArguments {
   std::vector<FileArgument> inputs = {};
   std::vector<FileArgument> outputs = {};
 
-  /// Fails, saying which file is what, if an input is evidently of another kind.
+  /// Fails if an input is clearly of the wrong kind. The error says what each file actually is.
   [[nodiscard]] Result<> check_inputs() const;
 
-  /// Fails if an output would replace an input, another output, or a file of another kind that is
-  /// hard to make again.
+  /// Fails if an output would overwrite an input, another output, or a file of a different kind
+  /// that is hard to recreate.
   [[nodiscard]] Result<> check_outputs() const;
 
-  /// Runs the command unless check_outputs() fails. If either fails and the inputs are mixed up,
-  /// the error says that instead.
+  /// Runs the command unless check_outputs() fails. On any failure, reports mixed-up inputs instead
+  /// if check_inputs() finds them.
   [[nodiscard]] Result<Exit> run(const std::function<Result<Exit>()>& command) const;
 };
 

@@ -18,14 +18,14 @@ namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{1} << 20;
 
-/// After this long without a byte somebody may wonder what the program waits for.
+/// How long to wait for the first byte before telling the user that vcp is reading standard input.
 constexpr int kPatienceMs = 3'000;
 
 std::unexpected<Error> failed(const std::string& name) {
   return fail(Code::io, name + ": " + std::generic_category().message(errno));
 }
 
-/// All that is left of an open file, called `name`.
+/// Reads the rest of an open file. `name` is used in error messages.
 Result<std::string> read_rest(int descriptor, const std::string& name, std::size_t max_bytes) {
   std::string bytes;
   std::string part(kReadBytes, '\0');

@@ -38,7 +38,7 @@ std::string job_path(std::string_view id) { return "/fl/jobs/" + client::percent
 
 // --- create
 
-/// A budget that does not last is told at once: it may be weeks until the job ends of it.
+/// Warns up front if the privacy budget does not cover all rounds, since a job can run for weeks.
 void warn_of_budget(const json::Value& job) {
   const std::string affordable = text_at(job, "affordable_rounds");
   const std::string rounds = text_at(job, "rounds");
@@ -48,8 +48,8 @@ void warn_of_budget(const json::Value& job) {
                "that all rounds fit\n";
 }
 
-/// Gives the new job its first model. If that comes to nothing the job goes, too, or is named: a
-/// second try would leave one behind that nobody knows of.
+/// Uploads a new job's initial model. On failure, deletes the job or else names it in the error, so
+/// that a retry does not leave an orphaned job behind.
 Result<std::string> start(Session& session, const std::string& id, const std::string& model) {
   auto started = session.put(job_path(id) + "/model", model, "application/vnd.safetensors");
   if (started) return started;
@@ -86,15 +86,15 @@ Result<Exit> create(Session& session, const FlArguments& arguments) {
 
 // --- watch
 
-/// What is shown of a job while it runs.
+/// The state that `vcp fl watch` displays while a job runs.
 struct Training {
   std::string state;
-  std::string reason;             ///< why it is paused, or ended before its last round
-  std::string line;               ///< where it stands, in words
-  std::uint64_t closed = 0;       ///< rounds that were looked at
-  std::string metric;             ///< the one that is drawn; empty until a round has one
-  std::vector<double> values;     ///< of it, round by round
-  std::vector<std::string> news;  ///< a line for each closed round that is to be told
+  std::string reason;             ///< why the job is paused, or ended before its last round
+  std::string line;               ///< the status line
+  std::uint64_t closed = 0;       ///< the number of closed rounds fetched so far
+  std::string metric;             ///< the metric to plot; empty until a round reports one
+  std::vector<double> values;     ///< the metric's value in each round
+  std::vector<std::string> news;  ///< one line per closed round that is not yet printed
 };
 
 void take_round(const json::Value& round, Training& training) {
@@ -112,7 +112,7 @@ void take_round(const json::Value& round, Training& training) {
   training.news.push_back(std::move(line));
 }
 
-/// Asks how the job stands and for the rounds that were closed since.
+/// Fetches the job's state and the rounds that have closed since the last call.
 Result<> look(Session& session, const FlArguments& arguments, Training& training) {
   auto answer = session.get(job_path(arguments.id));
   if (!answer) return std::unexpected(answer.error());
@@ -147,7 +147,7 @@ std::string picture(const Training& training) {
   return text + training.metric + "\n" + curve(training.values, terminal_width(), kCurveHeight);
 }
 
-/// What to show after a look; off the terminal a line for each round that is over.
+/// Returns the text to print after a poll: a full screen on a terminal, or else a line per round.
 std::string news(const Training& training, bool on_terminal) {
   if (on_terminal) return screen(picture(training), {});
   std::string text;
@@ -155,7 +155,7 @@ std::string news(const Training& training, bool on_terminal) {
   return text;
 }
 
-/// Until the job is completed or paused: a curve on a terminal, else a line for each round.
+/// Follows a job until it completes or pauses. Shows a chart on a terminal, or a line per round.
 Result<Exit> watch(Session& session, const FlArguments& arguments) {
   const bool on_terminal = isatty(STDOUT_FILENO) != 0;
   Training training;
@@ -223,9 +223,10 @@ void add_fl(CLI::App& app, Commands& commands) {
   CLI::App* create_app = fl->add_subcommand("create", "Create a job and print its id");
   create_app
       ->add_option("FILE", arguments->file,
-                   "JSON file as for POST /fl/jobs, or - for standard input")
+                   "JSON file with a request body for POST /fl/jobs, or - for standard input")
       ->required();
-  create_app->add_option("--model", arguments->model, "the first model, which starts the job");
+  create_app->add_option("--model", arguments->model,
+                         "file with the initial model, which starts the job");
   create_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({create_app, [arguments](Session& s) { return create(s, *arguments); }});
 
@@ -236,20 +237,20 @@ void add_fl(CLI::App& app, Commands& commands) {
                       }});
 
   CLI::App* watch_app =
-      add_verb("watch", "Follow a job to its end; exits with 1 if it pauses or ends early");
-  watch_app->add_option("--metric", arguments->metric, "which of the clients' metrics to draw");
+      add_verb("watch", "Follow a job until it ends; exits with 1 if it pauses or ends early");
+  watch_app->add_option("--metric", arguments->metric, "which of the clients' metrics to plot");
   commands.push_back({watch_app, [arguments](Session& s) { return watch(s, *arguments); }});
 
-  CLI::App* model_app = add_verb("model", "Write a global model");
+  CLI::App* model_app = add_verb("model", "Download a job's global model");
   model_app->add_option("--round", arguments->round,
-                        "the model that this round trains from (default: the newest)");
+                        "download the model that this round starts from (default: the latest)");
   model_app
       ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
       ->type_name("FILE");
   commands.push_back({model_app, [arguments](Session& s) { return save_model(s, *arguments); }});
 
   auto declare_filter = [arguments](CLI::App& verb) {
-    verb.add_option("--state", arguments->state, "only those in this state")
+    verb.add_option("--state", arguments->state, "only jobs in this state")
         ->check(CLI::IsMember({"waiting", "running", "paused", "completed"}));
     declare_list(verb, arguments->list);
   };

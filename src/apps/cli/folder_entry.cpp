@@ -54,7 +54,7 @@ std::optional<struct stat> FolderEntry::status() const {
 
 bool FolderEntry::read(const std::function<bool(std::string_view)>& take) const {
   constexpr std::size_t kChunkBytes = 64 << 10;
-  // Opening a pipe would wait for its writer.
+  // Without O_NONBLOCK, opening a pipe would wait for a writer.
   const OwnedDescriptor file = open_entry(folder, name, O_RDONLY | O_NONBLOCK);
   struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) return false;
@@ -105,7 +105,7 @@ bool ReplacingFile::create() {
   tidy_.emplace([this] { ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0); });
   const auto old = entry_.status();
   if (!old || !S_ISREG(old->st_mode)) return true;
-  // Only root may give a file away, and some file systems have no modes.
+  // Ignore failures: only root may change the owner, and some file systems have no modes.
   if (::fchown(file_.get(), old->st_uid, old->st_gid) != 0) errno = 0;
   ::fchmod(file_.get(), old->st_mode & 0777);
   return true;
@@ -115,7 +115,7 @@ bool ReplacingFile::write(std::string_view bytes) { return write_fully(file_.get
 
 bool ReplacingFile::replace() {
   const int folder = entry_.folder.get();
-  // Without the sync, a power cut may leave the new name with nothing behind it.
+  // Without the sync, a power cut could leave an empty file under the new name.
   if (::fsync(file_.get()) != 0) return false;
   if (::renameat(folder, temporary_.c_str(), folder, entry_.name.c_str()) != 0) return false;
   tidy_.reset();

@@ -13,8 +13,8 @@
 #include "cli/at_signal.hpp"
 #include "vcp/base/hash.hpp"
 
-/// Access to files that never follows a link, even if one appears while it is in progress. After a
-/// failure, `errno` has the reason.
+/// File access that never follows symbolic links, even if one appears during the operation. After a
+/// failure, `errno` holds the reason.
 namespace vcp::cli {
 
 /// Owns a file descriptor, or -1.
@@ -38,27 +38,27 @@ class OwnedDescriptor {
   int descriptor_;
 };
 
-/// A name in an open folder. There need not be anything of that name.
+/// A name in an open folder. The entry need not exist.
 struct FolderEntry {
   OwnedDescriptor folder;
   std::string name;
 
-  /// Walks from `root` to the last name of a relative path. `make_folder` is called with each entry
-  /// on the way that is no folder, and its path; the walk ends unless it returns true.
+  /// Walks from `root` to the last component of a relative path. If a component on the way is not a
+  /// folder, calls `make_folder` with its entry and path, and fails unless that returns true.
   [[nodiscard]] static std::optional<FolderEntry> find(
       const OwnedDescriptor& root, const std::string& path,
       const std::function<bool(const FolderEntry&, const std::string&)>& make_folder = {});
 
-  /// Returns the entry of the folder that has this one, without a new walk from the root.
+  /// Returns the entry of the containing folder, without walking from the root again.
   [[nodiscard]] std::optional<FolderEntry> parent(std::string folder_name) const;
 
   [[nodiscard]] std::optional<struct stat> status() const;
 
-  /// Passes the content of a regular file to `take` in parts, for as long as that returns true.
-  /// Returns whether all of it was taken.
+  /// Passes the content of a regular file to `take` in chunks, until `take` returns false. Returns
+  /// whether the whole file was read.
   [[nodiscard]] bool read(const std::function<bool(std::string_view)>& take) const;
 
-  /// Returns the hash of a regular file that can be read.
+  /// Returns the hash of the content, or nullopt if this is not a readable regular file.
   [[nodiscard]] std::optional<Digest> content() const;
 
   [[nodiscard]] bool remove_file() const;
@@ -68,8 +68,8 @@ struct FolderEntry {
   [[nodiscard]] std::optional<std::string> set_aside() const;
 };
 
-/// A file that is written under a temporary name, and then replaces an entry at once. It is removed
-/// if that does not happen.
+/// A file that is written under a temporary name and then atomically replaces an entry. The
+/// temporary file is removed unless replace() succeeds.
 class ReplacingFile {
  public:
   explicit ReplacingFile(FolderEntry entry) : entry_(std::move(entry)) {}
@@ -82,10 +82,10 @@ class ReplacingFile {
   /// Creates the file, with the mode and owner of the regular file that it will replace.
   [[nodiscard]] bool create();
 
-  /// Appends to the file, also after replace().
+  /// Appends to the file. May also be called after replace().
   [[nodiscard]] bool write(std::string_view bytes);
 
-  /// Gives the file the entry's name.
+  /// Syncs the file and renames it to the entry's name.
   [[nodiscard]] bool replace();
 
  private:

@@ -28,7 +28,7 @@ const IdKind* id_kind(std::string_view type) {
 }
 
 std::optional<Span> made_between(std::string_view beginning) {
-  constexpr int kDigits = 12;  // of milliseconds, before all others (RFC 9562, section 5.7)
+  constexpr int kDigits = 12;  // the leading timestamp, in ms (RFC 9562, section 5.7)
   std::uint64_t value = 0;
   int digits = 0;
   for (const char c : beginning) {
@@ -39,7 +39,7 @@ std::optional<Span> made_between(std::string_view beginning) {
     digits += digits < kDigits ? 1 : 0;
   }
   const int missing = 4 * (kDigits - digits);
-  // An id may be a little ahead of its task, and a clock ends before the digits do.
+  // An id's timestamp may be slightly ahead of its task's, and may exceed the range of RFC 3339.
   constexpr Duration kSlack = std::chrono::seconds(1);
   constexpr std::uint64_t kLatest = 253'402'300'798'000;  // in the year 9999
   const Duration first(std::min(value << missing, kLatest));

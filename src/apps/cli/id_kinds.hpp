@@ -7,26 +7,28 @@
 
 #include "vcp/base/time.hpp"
 
-/// An argument that is an id is declared by its type: `add_option(…)->type_name("TASK")`. From that
-/// it may be abbreviated, and shells complete it.
+/// An id argument is declared by its type name: `add_option(…)->type_name("TASK")`. Users can then
+/// abbreviate it, and shells can complete it.
 namespace vcp::cli {
 
-/// What has ids, and where the server lists it.
+/// A kind of resource that has ids, and how to list it.
 struct IdKind {
-  std::string_view type;  ///< the option's type
-  std::string_view list;
-  std::string_view member;       ///< that is the id
-  std::string_view description;  ///< the member that says most of it
+  std::string_view type;         ///< the option's type name
+  std::string_view list;         ///< the route that lists the resources
+  std::string_view member;       ///< the JSON member that holds the id
+  std::string_view description;  ///< the JSON member shown next to a completion
 };
 
-/// The kind of a type's name; null if there is none.
+/// Returns the kind with this type name, or null if there is none.
 [[nodiscard]] const IdKind* id_kind(std::string_view type);
 
-/// The moments between which a UUID of version 7 that begins so was made; nothing if none can.
 struct Span {
   Time from;
   Time until;
 };
+
+/// Returns the period in which a version 7 UUID with this prefix must have been created, or nullopt
+/// if the text is not a UUID prefix.
 [[nodiscard]] std::optional<Span> made_between(std::string_view beginning);
 
 }  // namespace vcp::cli

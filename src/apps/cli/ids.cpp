@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kHash = "sha256:";
 
-/// Of longer lists only the begin is searched.
+/// The number of list entries that are searched for a prefix. Later entries are ignored.
 constexpr std::size_t kSearched = 10'000;
 
 constexpr std::size_t kNamedMatches = 5;
@@ -27,13 +27,13 @@ std::string_view without_prefix(std::string_view id) {
 }
 
 bool is_whole(Session& session, const IdKind& kind, const std::string& typed) {
-  if (kind.type == "NODE") {  // a name, which may be the beginning of another
+  if (kind.type == "NODE") {  // Node ids are names, and one may be a prefix of another.
     return session.get("/nodes/" + client::percent_encode(typed)).has_value();
   }
   return TaskId::parse(typed) || Digest::parse(typed);
 }
 
-/// A module's id is the hash of its binary.
+/// Returns the id of the module in a file, which is the hash of its binary form.
 Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProgram& compiler) {
   auto bytes = read_file(path, kMaxModuleBytes);
   if (bytes && !bytes->starts_with(std::string_view("\0asm", 4))) {
@@ -43,7 +43,7 @@ Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProg
   return sha256(*bytes).to_string();
 }
 
-/// Nothing if no module has that name.
+/// Returns the id of the module with this name, or nullopt if there is none.
 std::optional<std::string> id_of_name(Session& session, const std::string& name) {
   const auto module = session.get("/modules/" + client::percent_encode(name));
   if (!module) return std::nullopt;
@@ -52,7 +52,7 @@ std::optional<std::string> id_of_name(Session& session, const std::string& name)
   return found ? std::optional(text_at(*found, "module_id")) : std::nullopt;
 }
 
-/// All ids that begin so, as far as the list is searched.
+/// Returns all ids with this prefix among the first kMaxSearchedIds entries of the list.
 Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
                                         std::string_view beginning) {
   std::string list(kind.list);

@@ -10,12 +10,12 @@
 
 namespace vcp::cli {
 
-/// The only id of a kind that begins with what was typed; an error if there are several, or none.
+/// Returns the id of this kind that begins with `typed`. Fails unless exactly one id matches.
 [[nodiscard]] Result<std::string> find_id(Session& session, const IdKind& kind,
                                           const std::string& typed);
 
-/// Puts whole ids in place of their beginnings and, for modules, of files, among the arguments of
-/// `verb`.
+/// Expands the id arguments of `verb`: replaces id prefixes, and the files and names of modules,
+/// with full ids.
 [[nodiscard]] Result<> complete_ids(Session& session, CLI::App& verb,
                                     const wasm::CompilerProgram& compiler);
 

@@ -24,7 +24,7 @@ char Keys::next(std::chrono::milliseconds wait) {
   char key = 0;
   pollfd input{.fd = restore_ ? STDIN_FILENO : -1, .events = POLLIN, .revents = 0};
   if (::poll(&input, 1, static_cast<int>(wait.count())) > 0 && ::read(STDIN_FILENO, &key, 1) != 1) {
-    std::this_thread::sleep_for(wait);  // the terminal is gone
+    std::this_thread::sleep_for(wait);  // The terminal has been closed.
   }
   return key;
 }

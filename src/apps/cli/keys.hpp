@@ -10,8 +10,8 @@
 
 namespace vcp::cli {
 
-/// Keys as they are pressed, without Enter and without an echo, while this object lives. Where
-/// standard input is no terminal none ever is.
+/// Reads single key presses, with line buffering and echo turned off during its lifetime. If
+/// standard input is not a terminal, it never reports a key.
 class Keys {
  public:
   Keys();
@@ -19,12 +19,12 @@ class Keys {
   Keys(const Keys&) = delete;
   Keys& operator=(const Keys&) = delete;
 
-  /// The next key, or 0 if none is pressed within `wait`.
+  /// Returns the next key, or 0 if none is pressed within `wait`.
   [[nodiscard]] char next(std::chrono::milliseconds wait);
 
  private:
   termios before_{};
-  std::unique_ptr<AtSignal> restore_;  ///< null: there is no terminal
+  std::unique_ptr<AtSignal> restore_;  ///< null if standard input is not a terminal
 };
 
 }  // namespace vcp::cli

@@ -76,10 +76,12 @@ void add_modules(CLI::App& app, Commands& commands) {
   auto arguments = std::make_shared<ModuleArguments>();
 
   CLI::App* add_app = modules->add_subcommand("add", "Upload a module and print its id");
-  add_app->add_option("file", arguments->file, "WebAssembly, binary or text")->required();
+  add_app->add_option("file", arguments->file, "WebAssembly file, binary or text")->required();
   auto* name =
       add_app->add_option("--name", arguments->name, "a name to submit tasks with, such as python");
-  add_app->add_flag("--replace", arguments->replace, "also if another module has the name")
+  add_app
+      ->add_flag("--replace", arguments->replace,
+                 "take the name even if another module already has it")
       ->needs(name);
   add_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({add_app, [arguments](Session& s) {

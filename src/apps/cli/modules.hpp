@@ -7,8 +7,8 @@
 
 namespace vcp::cli {
 
-/// What the server says of the module that `module` names: a file in binary or text form, which is
-/// uploaded, or a name, an id or the beginning of one.
+/// Returns the server's JSON for a module. `module` is a name, an id, an id prefix, or a file in
+/// binary or text form, which is uploaded first.
 [[nodiscard]] Result<std::string> find_module(Session& session, const std::string& module);
 
 }  // namespace vcp::cli

@@ -82,13 +82,13 @@ void add_nodes(CLI::App& app, Commands& commands) {
          auto answer = s.post(path_of(*arguments) + "/undrain", {}, {});
          return print_object(answer, arguments->json);
        }});
-  commands.push_back({add_verb("rm", "Remove a node; its tasks go to others"),
+  commands.push_back({add_verb("rm", "Remove a node; its tasks move to other nodes"),
                       [arguments](Session& s) { return quietly(s.remove(path_of(*arguments))); }});
 
   auto declare_filter = [arguments](CLI::App& verb) {
-    verb.add_option("--status", arguments->status, "only those in this state")
+    verb.add_option("--status", arguments->status, "only nodes in this state")
         ->check(CLI::IsMember({"online", "safe_mode", "draining", "offline"}));
-    verb.add_option("--region", arguments->region, "only those in this region");
+    verb.add_option("--region", arguments->region, "only nodes in this region");
     verb.add_option("--sort", arguments->sort, "show the least healthy or the busiest first")
         ->check(CLI::IsMember({"health", "load"}));
     declare_list(verb, arguments->list);

@@ -57,13 +57,13 @@ Result<> OutputFile::open() {
         mode_ = old.st_mode & 07777;
       else
         mode_ &= ~current_umask();
-      // Only root may give a file away; then it stays whose it was.
+      // Keep the previous owner if possible. Only root may change the owner, so ignore a failure.
       if (exists && ::fchown(descriptor_, old.st_uid, old.st_gid) != 0) errno = 0;
       return {};
     }
     if (!exists) return failed();
   }
-  // A device, or a file in a directory where nothing new may be.
+  // Write directly to a device, or to a file in a directory where files cannot be created.
   descriptor_ = ::open(path_.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC);
   if (descriptor_ < 0) return failed();
   return {};
@@ -79,7 +79,7 @@ Result<> OutputFile::finish() {
   if (auto opened = open(); !opened) return opened;
   if (descriptor_ == STDOUT_FILENO) return {};
   if (!unfinished_.empty() && ::fchmod(descriptor_, mode_) != 0) return failed();
-  // Else a power cut may leave the new name with nothing behind it.
+  // Without the sync, a power cut could leave an empty file under the new name.
   if (!unfinished_.empty() && ::fsync(descriptor_) != 0) return failed();
   if (::close(std::exchange(descriptor_, -1)) != 0) return failed();
   if (unfinished_.empty()) return {};

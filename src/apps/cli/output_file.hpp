@@ -12,12 +12,12 @@
 
 namespace vcp::cli {
 
-/// Where a command writes bytes: a file, or standard output if the path is "" or "-". A file gets
-/// all of its new content at once, in finish(): until then, and if anything goes wrong, it is as
-/// it was. What is no regular file, such as a device or a pipe, is written to as the bytes come.
+/// The destination of a command's output: a file, or standard output if the path is "" or "-". A
+/// regular file is replaced atomically in finish(), and is unchanged until then or after an error.
+/// Other files, such as devices and pipes, are written directly.
 class OutputFile {
  public:
-  /// `mode` is a new file's, less the umask. Nothing is opened yet.
+  /// `mode` applies to a new file, before the umask. The file is opened on first use.
   explicit OutputFile(std::string path, mode_t mode = 0666);
   ~OutputFile();
   OutputFile(const OutputFile&) = delete;
@@ -25,7 +25,7 @@ class OutputFile {
 
   [[nodiscard]] Result<> write(std::string_view bytes);
 
-  /// Once, after all of the bytes.
+  /// Completes the file. Call it once, after the last write().
   [[nodiscard]] Result<> finish();
 
  private:
@@ -35,19 +35,19 @@ class OutputFile {
   std::string path_;
   mode_t mode_;
   int descriptor_ = -1;
-  std::string target_ = {};      ///< the file itself, behind links
-  std::string unfinished_ = {};  ///< beside it, until finish(); "" if it is written to directly
-  std::optional<AtSignal> tidy_ = {};  ///< removes that
+  std::string target_ = {};            ///< the path with symbolic links resolved
+  std::string unfinished_ = {};        ///< the temporary file; "" when writing directly
+  std::optional<AtSignal> tidy_ = {};  ///< removes the temporary file on a signal
 };
 
 /// Writes all bytes to an open file. Returns false if that fails, with the reason in `errno`.
 [[nodiscard]] bool write_fully(int descriptor, std::string_view bytes);
 
-/// Gives a file this content.
+/// Replaces a file's content with `bytes`, as OutputFile does.
 [[nodiscard]] Result<> write_file(const std::string& path, std::string_view bytes, mode_t mode);
 
-/// Creates a folder for results, if it is not there. Before work begins, so that nothing is lost
-/// when it can't be one.
+/// Creates a folder for results unless it exists. Call it before starting the work, so that no
+/// results are lost if the folder cannot be created.
 [[nodiscard]] Result<> make_folder(const std::string& path);
 
 }  // namespace vcp::cli

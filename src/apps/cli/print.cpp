@@ -11,7 +11,7 @@ namespace vcp::cli {
 
 namespace {
 
-/// `{"items": […], "next_cursor": null}`, as the API has lists.
+/// Wraps items in the API's list format: `{"items": […], "next_cursor": null}`.
 std::string items_json(const std::vector<std::string>& items) {
   std::string text;
   json::Writer writer(text);
@@ -35,7 +35,7 @@ Result<std::string> table_of(const std::vector<std::string>& items, const Column
 }
 
 void declare_list(CLI::App& app, ListArguments& arguments) {
-  app.add_option("--limit", arguments.limit, "most entries to show")
+  app.add_option("--limit", arguments.limit, "maximum number of entries to show")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
   app.add_flag("--json", arguments.json, "print JSON");
@@ -53,7 +53,7 @@ void add_list(CLI::App& group, const std::string& help, Commands& commands,
 
 Result<Exit> print(std::string_view text) {
   if (auto written = finish_output(std::cout); !written) return std::unexpected(written.error());
-  OutputFile output("-");  // unlike a stream it knows why a write failed
+  OutputFile output("-");  // Unlike a stream, this reports why a write failed.
   return quietly(output.write(text));
 }
 
@@ -81,7 +81,7 @@ Result<Exit> print_object(const Result<std::string>& answer, bool as_json) {
   json::Document document;
   auto object = read(document, *answer);
   if (!object) return std::unexpected(std::move(object.error()));
-  return print(describe(*object, "output").render());  // that is long, and base64
+  return print(describe(*object, "output").render());  // The output is long and in base64.
 }
 
 Result<Exit> print_member(const Result<std::string>& answer, std::string_view member,
@@ -92,7 +92,7 @@ Result<Exit> print_member(const Result<std::string>& answer, std::string_view me
   if (!object) return std::unexpected(std::move(object.error()));
   const std::string text = text_at(*object, member);
   auto printed = print(text + "\n");
-  // What has been made is there all the same.
+  // The resource has been created regardless, so the user needs its id.
   if (!printed && member.ends_with("_id")) printed.error().message += "; its id is " + text;
   return printed;
 }

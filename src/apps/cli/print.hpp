@@ -10,20 +10,20 @@
 #include "cli/session.hpp"
 #include "vcp/base/json.hpp"
 
-/// How answers reach standard output.
+/// Prints the server's responses to standard output.
 namespace vcp::cli {
 
-/// How the items of a list become rows.
+/// The header of a table, and the function that converts a list item to a row.
 struct Columns {
   std::vector<std::string> header;
   std::function<std::vector<std::string>(const json::Value& item)> row;
 };
 
-/// A table of items, each given as JSON, cut to the terminal.
+/// Renders JSON items as a table, truncated to the width of the terminal.
 [[nodiscard]] Result<std::string> table_of(const std::vector<std::string>& items,
                                            const Columns& columns);
 
-/// What all lists can be told.
+/// The options that all list commands share.
 struct ListArguments {
   std::size_t limit = 100;
   bool json = false;
@@ -32,31 +32,31 @@ struct ListArguments {
 /// Declares `--limit` and `--json`.
 void declare_list(CLI::App& app, ListArguments& arguments);
 
-/// Makes `list` what a group of verbs does: `vcp GROUP list`, and `vcp GROUP` by itself. `declare`
-/// adds its options to either. Called last of the group, because a verb goes before its group.
+/// Makes both `vcp GROUP list` and plain `vcp GROUP` run `list`. `declare` adds the options to
+/// each. Call it after adding the group's other subcommands, because the first match is run.
 void add_list(CLI::App& group, const std::string& help, Commands& commands,
               const std::function<void(CLI::App&)>& declare,
               const std::function<Result<Exit>(Session&)>& list);
 
-/// Writes text to standard output at once. An error if that cannot be: nobody may take half of it
-/// for the whole.
+/// Writes text to standard output without buffering. Fails if the write does, so that partial
+/// output is not mistaken for the whole.
 [[nodiscard]] Result<Exit> print(std::string_view text);
 
-/// Writes the bytes at `target` to a file, or to standard output if none is named.
+/// Downloads `target` to a file, or to standard output if `path` is empty.
 [[nodiscard]] Result<Exit> save(Session& session, std::string target, const std::string& path);
 
-/// Prints the list at `target`: a table for people, the items for programs.
+/// Prints the list at `target` as a table, or as JSON with `--json`.
 [[nodiscard]] Result<Exit> print_list(Session& session, const std::string& target,
                                       const ListArguments& arguments, const Columns& columns);
 
-/// Prints one answer: its members for people, as it is for programs.
+/// Prints a response as a table of its members, or unchanged if `as_json` is set.
 [[nodiscard]] Result<Exit> print_object(const Result<std::string>& answer, bool as_json);
 
-/// Prints one member of an answer, or all of it for programs.
+/// Prints one member of a response, or the whole response if `as_json` is set.
 [[nodiscard]] Result<Exit> print_member(const Result<std::string>& answer, std::string_view member,
                                         bool as_json);
 
-/// Success without a word.
+/// Converts a result to a command's outcome without printing anything.
 [[nodiscard]] Result<Exit> quietly(Result<> done);
 
 }  // namespace vcp::cli

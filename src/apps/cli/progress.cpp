@@ -17,10 +17,10 @@ using std::chrono::seconds;
 
 constexpr std::size_t kBarWidth = 30;
 
-/// Where nobody watches, what passes sooner is not worth a line in a log.
+/// Without a terminal, nothing is printed until the operation has taken this long.
 constexpr seconds kWorthTelling{10};
 
-/// Back to the line's begin, and clears it (ECMA-48: EL).
+/// Moves the cursor to the start of the line and clears the line (ECMA-48: EL).
 constexpr std::string_view kClearLine = "\r\x1b[K";
 
 }  // namespace

@@ -8,8 +8,8 @@
 
 namespace vcp::cli {
 
-/// Tells on standard error how something goes that takes long: on a terminal a line that is always
-/// the newest, and wiped away at the end; elsewhere a line for each reason that lasts.
+/// Reports the progress of a long operation on standard error. On a terminal, it updates one line
+/// in place and erases it at the end. Otherwise it prints a line whenever the reason changes.
 class Progress {
  public:
   Progress();
@@ -17,11 +17,11 @@ class Progress {
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
-  /// Whether somebody watches.
+  /// Returns whether standard error is a terminal.
   [[nodiscard]] bool visible() const { return visible_; }
 
-  /// `done`, from 0 to 1, is the share that is done, if that is known; `reason` is why it is not
-  /// further.
+  /// Updates the display. `done` is the completed fraction, from 0 to 1, if known. `reason` says
+  /// what the operation is waiting for.
   void show(std::string_view status, std::optional<double> done, const std::string& reason);
 
  private:
@@ -29,13 +29,14 @@ class Progress {
 
   bool visible_;
   Clock::time_point start_ = Clock::now();
-  std::string told_ = {};  ///< the reason that was told last, if nobody watches
+  std::string told_ = {};  ///< the last reason printed, when not on a terminal
 };
 
-/// Clears the line of progress, so that something else can be written to standard error.
+/// Clears the progress line, so that something else can be written to standard error.
 void clear_line();
 
-/// "running  [######........]  12 s: on worker"; no bar if nothing is known of what is done.
+/// Formats a line such as "running  [######........]  12 s: on worker". Omits the bar if `done` is
+/// unknown.
 [[nodiscard]] std::string progress_line(std::string_view status, std::optional<double> done,
                                         std::chrono::seconds elapsed, std::string_view reason);
 

@@ -32,7 +32,7 @@ struct ProofArguments {
   bool json = false;
 };
 
-/// A file that cannot be read, or says what no file of its kind may.
+/// Reports an unreadable or malformed file, and returns exit code 2.
 Exit unreadable(const Error& error) {
   std::cerr << "vcp: " << error.message << '\n';
   return Exit::usage;
@@ -43,7 +43,8 @@ void render(json::Writer& writer, const zk::Outcome& outcome) {
   if (!outcome.valid) writer.member("reason", outcome.reason);
 }
 
-/// Prints a verdict; one that is lost must not look like another.
+/// Prints a verdict and returns its exit code, or 2 if printing fails, so that a lost verdict is
+/// not mistaken for a different one.
 Exit tell(std::string_view text, bool valid) {
   if (const auto printed = print(text); !printed) return unreadable(printed.error());
   return valid ? Exit::success : Exit::failure;
@@ -108,8 +109,8 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
   auto outcome =
       zk::verify_files({.key = key, .proof = *proof, .statement = *statement}, verifiers);
   if (!outcome || !outcome->valid) {
-    // A seal and a journal cannot be told apart by their looks, so try the other order. It is not
-    // accepted: the caller would go on to read the public signals from the wrong file.
+    // A seal and a journal cannot be told apart by their content, so try the other order. Even if
+    // that verifies, fail: the user would then read the public signals from the wrong file.
     const auto swapped =
         zk::verify_files({.key = key, .proof = *statement, .statement = *proof}, verifiers);
     if (swapped && swapped->valid) {
@@ -156,7 +157,7 @@ struct GetArguments {
   std::string statement;
 };
 
-/// The proof that a task was accepted with, as the server has it or in files for `proofs verify`.
+/// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
 Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
   const auto answer = session.get("/tasks/" + arguments.task);
   if (!answer) return std::unexpected(answer.error());
@@ -179,7 +180,7 @@ Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
   const std::string signals = text_at(*proof, "public_signals");
   if (!written || arguments.statement.empty()) return quietly(std::move(written));
   if (!signals.empty()) return quietly(write_file(arguments.statement, signals, 0666));
-  // Of a zkVM the output is what is proved.
+  // A zkVM proof has no public signals: its statement is the task's output.
   return save(session, "/tasks/" + arguments.task + "/output", arguments.statement);
 }
 
@@ -196,7 +197,8 @@ void add_get(CLI::App& group, Commands& commands) {
   verb->add_option("id", arguments->task, "the task")->type_name("TASK")->required();
   verb->add_option("--proof", arguments->proof, "write the proof to this file instead")
       ->type_name("FILE");
-  verb->add_option("--public", arguments->statement, "write what it proves to this file instead")
+  verb->add_option("--public", arguments->statement,
+                   "write the proved statement to this file instead")
       ->type_name("FILE");
   commands.push_back({verb, [arguments](Session& s) { return run_get_proof(s, *arguments); }});
 }
@@ -206,26 +208,26 @@ void add_get(CLI::App& group, Commands& commands) {
 void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler) {
   CLI::App* group = app.add_subcommand("proofs", "Create and verify zero-knowledge proofs");
   CLI::App* verify = group->add_subcommand(
-      "verify", "Verify a proof from files, without a server: 0 valid, 1 invalid, 2 unreadable");
+      "verify", "Verify a proof offline; exits with 0 if valid, 1 if invalid, 2 if unreadable");
   auto arguments = std::make_shared<ProofArguments>();
   verify
       ->add_option(
           "KEY", arguments->key,
-          "verification key from snarkjs, gnark or arkworks, or a circuit as for POST /circuits")
+          "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
       ->required();
   verify->add_option("PROOF", arguments->proof, "the proof, or the seal of a receipt");
   verify->add_option("PUBLIC", arguments->statement,
-                     "its public signals, journal or public values");
+                     "the proof's public signals, journal or public values");
   CLI::Option* const batch =
       verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key");
   CLI::Option* const commitment =
       add_text(*verify, "--commitment", arguments->commitment,
-               "accept only a proof of the private arguments with this commitment");
-  CLI::Option* const manifest =
-      verify->add_option("--manifest", arguments->manifest,
-                         "NAME.json of vcp circuits compile, which only says where the commitment "
-                         "is. It is not compared with KEY: to tie them, compile the module again "
-                         "and run snarkjs zkey verify and zkey export verificationkey");
+               "accept the proof only if it has this commitment to the private arguments");
+  CLI::Option* const manifest = verify->add_option(
+      "--manifest", arguments->manifest,
+      "NAME.json from vcp circuits compile, used only to locate the commitment. "
+      "It is not compared with KEY: to check that they match, compile the module again "
+      "and run snarkjs zkey verify and zkey export verificationkey");
   commitment->needs(manifest)->excludes(batch);
   manifest->type_name("FILE")->needs(commitment);
   verify->add_option("--allow-withdrawn", arguments->allowed,

@@ -50,13 +50,13 @@ Result<std::string> run_proved(Session& session, const std::string& body, const 
   if (!task) return std::unexpected(task.error());
   if (text_at(*task, "status") == "completed") return ended;
   std::string detail = text_at(*task, "failure.detail");
-  // A compiled generator refuses a call rather than make a witness that its own circuit rejects.
+  // A compiled generator never produces a witness that its circuit rejects, so the key is wrong.
   if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
   return fail(Code::invalid,
               "task " + text_at(*task, "task_id") + " " + text_at(*task, "status") + ": " + detail);
 }
 
-/// What the server hides the private arguments of the task with; zero if there are none.
+/// Fetches the salt of the task's commitment. Returns zero if there are no private arguments.
 Result<Fr> fetch_salt(Session& session, const circuit::ProvedFunction& function,
                       const std::string& task_id) {
   if (function.private_arguments.empty()) return Fr();
@@ -66,16 +66,16 @@ Result<Fr> fetch_salt(Session& session, const circuit::ProvedFunction& function,
   const auto members = read(document, *opening);
   if (!members) return std::unexpected(members.error());
   const auto salt = Fr::from_decimal(text_at(*members, "salt"));
-  if (!salt) return fail(Code::malformed, "the server's answer has no salt");
+  if (!salt) return fail(Code::malformed, "the server's response has no salt");
   return *salt;
 }
 
-/// That the proof holds, and is of these signals. The server's word is not needed for it.
+/// Verifies the proof locally, without trusting the server, and checks its public signals.
 Result<> check_proof(const std::string& key, const json::Value& proof,
                      const std::vector<Fr>& expected) {
   const auto signals = proof.find("public_signals");
   const auto points = proof.find("proof");
-  if (!signals || !points) return fail(Code::malformed, "the answer has no proof");
+  if (!signals || !points) return fail(Code::malformed, "the server's response has no proof");
   auto verifiers = zk::ReceiptVerifiers::make();
   if (!verifiers) return std::unexpected(std::move(verifiers.error()));
   const auto outcome =
@@ -86,7 +86,7 @@ Result<> check_proof(const std::string& key, const json::Value& proof,
   std::vector<std::string> found;
   for (const auto& item : *signals) found.push_back(item.value.as_string().value_or(""));
   if (std::ranges::equal(found, expected, {}, {}, &Fr::to_decimal)) return {};
-  return fail(Code::invalid, "the proof is of other arguments or results");
+  return fail(Code::invalid, "the proof is for different arguments or results");
 }
 
 Result<> save_files(const std::string& name, const std::string& key, const json::Value& proof,
@@ -98,14 +98,15 @@ Result<> save_files(const std::string& name, const std::string& key, const json:
        {.ending = ".public.json", .bytes = proof.find("public_signals")->source()}});
 }
 
-/// Refuses a file of the circuit in place of its name, and inputs that the results would replace.
+/// Rejects a circuit name with a file extension, and input files that the results would overwrite.
 Result<> check_circuit_name(const std::string& name, const std::string& input,
                             const std::string& salt_file) {
   std::error_code ignored;
   for (const std::string_view ending : {".zkey", ".json", ".r1cs", ".witness.wasm", ".wasm"}) {
     if (!name.ends_with(ending) || std::filesystem::exists(name + ".json", ignored)) continue;
-    return fail(Code::invalid, "--prove takes the name of the circuit's files without an ending: " +
-                                   name.substr(0, name.size() - ending.size()));
+    return fail(Code::invalid,
+                "--prove takes the name of the circuit's files without an extension: " +
+                    name.substr(0, name.size() - ending.size()));
   }
   for (const char* const ending : {".inputs.json", ".key.json", ".proof.json", ".public.json"}) {
     const std::string output = name + ending;
@@ -121,7 +122,7 @@ Result<> check_circuit_name(const std::string& name, const std::string& input,
   return {};
 }
 
-/// Returns the salt that the user gave for the call; nothing if the server is to pick one.
+/// Returns the salt that the user gave for the call, or nullopt if the server should pick one.
 Result<std::optional<Fr>> choose_salt(const SaltArguments& arguments,
                                       const circuit::ProvedFunction& function,
                                       const circuit::Call& call) {
@@ -147,20 +148,20 @@ std::string all_signals(const circuit::ProvedFunction& function, const circuit::
   return protocol::input_signals(order, input);
 }
 
-/// A call to be proved, and what is needed to check its proof.
+/// A call to be proved, with the data needed to check its proof.
 struct CallToProve {
   const std::string& name;
   const circuit::ProvedFunction& function;
   const circuit::Call& call;
   const std::string& input;
   const std::string& key;
-  std::optional<Fr> salt;  ///< nothing if the server picks it
+  std::optional<Fr> salt;  ///< nullopt if the server picks it
 };
 
 /// Checks the proof of a completed task, saves the files, and prints the output.
 Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const json::Value& task) {
   const auto output = from_base64(text_at(task, "result.output"));
-  if (!output) return fail(Code::malformed, "the server's answer has no good output");
+  if (!output) return fail(Code::malformed, "the server's response has no valid output");
   const Result<Fr> salt =
       asked.salt ? *asked.salt : fetch_salt(session, asked.function, text_at(task, "task_id"));
   if (!salt) return std::unexpected(salt.error());

@@ -9,10 +9,10 @@
 
 namespace vcp::cli {
 
-/// `vcp submit MODULE … --prove NAME`: has a node prove the call with the files of the circuit
-/// NAME, checks the proof here, and prints the output. NAME.proof.json, NAME.public.json and
-/// NAME.key.json are for snarkjs; NAME.inputs.json keeps the salt and what it hides. The
-/// files of an earlier call with another salt are renamed, not replaced.
+/// Implements `vcp submit MODULE … --prove NAME`: has a node prove the call with circuit NAME,
+/// verifies the proof locally, and prints the output. Writes NAME.proof.json, NAME.public.json and
+/// NAME.key.json for snarkjs, and saves the salt and the private arguments in NAME.inputs.json.
+/// Files from an earlier call with a different salt are renamed, not overwritten.
 [[nodiscard]] Result<Exit> submit_proved(Session& session, Submission submission,
                                          const std::string& module_id, const Input& input,
                                          const std::string& name, const SaltArguments& salt);

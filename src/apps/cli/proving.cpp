@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Proofs made on this machine, from the files of circom and snarkjs.
+// Creates witnesses and proofs on the local machine, from circom and snarkjs files.
 #include "cli/proving.hpp"
 
 #include <chrono>
@@ -76,7 +76,7 @@ struct WitnessArguments {
   std::uint64_t memory_mb = 2048;
 };
 
-/// The calculator in machine code, which is kept for the next time.
+/// Compiles a witness calculator to machine code, or loads it from the cache.
 Result<std::shared_ptr<const wasm::CompiledModule>> load_calculator(
     const std::string& path, const wasm::CompilerProgram& program) {
   const auto cache = cache_directory();
@@ -156,7 +156,7 @@ void add_prove(CLI::App& proofs, Commands& commands) {
   verb->add_option("--proof", arguments->proof, "file for the proof")->capture_default_str();
   verb->add_option("--public", arguments->statement, "file for the public signals")
       ->capture_default_str();
-  verb->add_option("--threads", arguments->threads, "most threads to use")
+  verb->add_option("--threads", arguments->threads, "maximum number of threads")
       ->check(CLI::Range(1U, 1024U))
       ->capture_default_str();
   commands.push_back({verb, [arguments](Session&) { return run_prove(*arguments); }});

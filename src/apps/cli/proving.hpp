@@ -9,11 +9,11 @@
 
 namespace vcp::cli {
 
-/// The verbs of `vcp proofs` that make witnesses and proofs.
+/// Declares `vcp proofs witness` and `vcp proofs prove`.
 void add_proving(CLI::App& proofs, Commands& commands, const wasm::CompilerProgram& compiler);
 
-/// Whether the witness that a calculator computes for `inputs` can be proved with the key, which
-/// shows that the two files are of one circuit. Fails if there is no witness to try.
+/// Returns whether `zkey` can prove the witness that `calculator` computes for `inputs`, which
+/// shows that both files belong to the same circuit. Fails if the witness cannot be computed.
 [[nodiscard]] Result<bool> can_prove(const std::string& calculator, const std::string& zkey,
                                      std::string_view inputs);
 

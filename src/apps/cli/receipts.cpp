@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `vcp receipts`, and its verb `get`.
+// The `vcp receipts` group and its `get` subcommand.
 #include "cli/receipts.hpp"
 
 #include <cstddef>
@@ -25,8 +25,8 @@ struct GetReceiptArguments {
   bool no_chain = false;
 };
 
-/// Returns a function that gets linked receipts from the server and adds them to `chain`, so that
-/// the check can be made offline. Those that would make the file too large to check are left out.
+/// Returns a callback that fetches linked receipts from the server and appends them to `chain`, for
+/// offline verification. Omits receipts that would make the file too large to verify.
 log::FetchReceipt recording_links(Session& session, std::size_t evidence_bytes,
                                   std::vector<std::string>& chain) {
   constexpr std::size_t kPunctuationBytes = 64;
@@ -105,7 +105,7 @@ void add_receipts_get(CLI::App& group, Commands& commands) {
       ->type_name("TASK")
       ->required();
   verb->add_flag("--no-chain", arguments->no_chain,
-                 "leave out the receipts of the tasks that it rests on");
+                 "omit the receipts of the tasks that this one depends on");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
   commands.push_back(

@@ -8,7 +8,7 @@
 
 namespace vcp::cli {
 
-// Each declares one verb of `vcp receipts` in `group` and adds what it does to `commands`.
+// Each function declares a subcommand of `vcp receipts` and adds its handler to `commands`.
 void add_receipts_verify(CLI::App& group, Commands& commands);
 void add_receipts_monitor(CLI::App& group, Commands& commands);
 void add_receipts_replay(CLI::App& group, Commands& commands,

@@ -27,7 +27,7 @@ namespace {
 
 constexpr std::uint64_t kMaxExpectedOutMb = std::uint64_t{16} << 10;
 
-/// Returns the value without the white space around it, or nothing if it is not JSON.
+/// Returns the JSON text without surrounding white space, or nullopt if it is not valid JSON.
 std::optional<std::string> trimmed_json(const std::string& text) {
   json::Document document;
   const auto value = document.parse(text);
@@ -47,16 +47,16 @@ std::string check_json_option(const std::string& text) {
   return trimmed_json(text) ? "" : "is not JSON";
 }
 
-/// A module's name would have to be looked up on the server, whose word is what is being checked.
+/// Accepts only a file or a full id. Resolving a name would require trusting the server.
 std::string check_local_module(const std::string& module) {
   std::error_code ignored;
   const bool is_known = Digest::parse(module) || std::filesystem::is_regular_file(module, ignored);
-  return is_known ? "" : "'" + module + "' is neither a file nor the whole id of a module";
+  return is_known ? "" : "'" + module + "' is neither a file nor a full module id";
 }
 
-/// The beginning of an id would have to be looked up there too.
+/// Accepts only a full id. Resolving a prefix would require trusting the server.
 std::string check_whole_task_id(const std::string& id) {
-  return TaskId::parse(id) ? "" : "'" + id + "' is not the whole id of a task";
+  return TaskId::parse(id) ? "" : "'" + id + "' is not a full task id";
 }
 
 std::string check_commitment_option(const std::string& text) {
@@ -68,34 +68,34 @@ void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
   const auto is_pair = [](const std::string& pair) {
     return pair.contains('=') ? "" : "is not K=V";
   };
-  verb.add_option("--task", asked.task, "the task's whole id")
+  verb.add_option("--task", asked.task, "the task's full id")
       ->type_name("TASK")
       ->check(check_whole_task_id);
   verb.add_option("--module", asked.module_id, "the module's file, or its id")
       ->type_name("MODULE")
       ->check(check_local_module);
   add_text(verb, "--function", asked.function, "the function that was called");
-  verb.add_option("--args", asked.args, "JSON array of its arguments")
+  verb.add_option("--args", asked.args, "JSON array of the function's arguments")
       ->type_name("JSON")
       ->check(check_json_option);
   verb.add_option("--argv,ARGS", asked.argv,
-                  "arguments of the program; put those that begin with - after --")
+                  "the program's arguments; put any that begin with - after --")
       ->allow_extra_args(false);
-  verb.add_option("--env", asked.env, "K=V, an environment variable; can be repeated")
+  verb.add_option("--env", asked.env, "an environment variable, as K=V; can be repeated")
       ->check(is_pair)
       ->allow_extra_args(false);
   CLI::Option* const input =
       verb.add_option("--input", asked.input, "file with the input, or - for standard input")
           ->type_name("FILE");
-  verb.add_option("--inputs", asked.inputs, "JSON that was the input")
+  verb.add_option("--inputs", asked.inputs, "JSON that was used as the input")
       ->check(check_json_option)
       ->excludes(input);
   declare_files(verb, asked.files);
   verb.add_option("--source", asked.sources,
-                  "whole id of a task whose files it read; can be repeated")
+                  "full id of a task whose files this task read; can be repeated")
       ->check(check_whole_task_id)
       ->allow_extra_args(false);
-  verb.add_option("--commitment", asked.commitment, "the commitment to its private arguments")
+  verb.add_option("--commitment", asked.commitment, "the commitment to the private arguments")
       ->check(check_commitment_option);
 }
 
@@ -103,22 +103,24 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
   const auto is_verification = [](const std::string& value) {
     return verification_json(value) ? "" : "is neither a mode nor a JSON object";
   };
-  verb.add_option("--verify", asked.verify, "the verification that was asked for, or its JSON")
+  verb.add_option("--verify", asked.verify,
+                  "the requested verification, as a mode or a JSON object")
       ->type_name("{none,quorum,refereed,recheck,auto,proof}")
       ->check(is_verification);
-  add_count(verb, "--gas", asked.gas, "its instruction limit");
-  add_count(verb, "--memory-mb", asked.memory_mb, "its memory limit in MiB");
-  add_count(verb, "--output-bytes", asked.output_bytes, "its limit on the output");
-  add_count(verb, "--out-mb", asked.out_mb, "its limit on the files below /out")
+  add_count(verb, "--gas", asked.gas, "the task's instruction limit");
+  add_count(verb, "--memory-mb", asked.memory_mb, "the task's memory limit in MiB");
+  add_count(verb, "--output-bytes", asked.output_bytes, "the task's output limit in bytes");
+  add_count(verb, "--out-mb", asked.out_mb, "the task's limit on files under /out, in MiB")
       ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
-  add_count(verb, "--seed", asked.seed, "its seed");
-  add_count(verb, "--nodes", asked.nodes, "how many nodes ran it at once");
-  add_count(
-      verb, "--segments", asked.segments,
-      "it ended a run of at most so many segments, whose first has --task, --file and --seed");
-  verb.add_flag("--reuse", asked.reuse, "the result of an equal task was acceptable");
+  add_count(verb, "--seed", asked.seed, "the task's seed");
+  add_count(verb, "--nodes", asked.nodes, "how many nodes ran the task in parallel");
+  add_count(verb, "--segments", asked.segments,
+            "the task ended a run of at most this many segments; --task, --file and --seed then "
+            "describe the first segment");
+  verb.add_flag("--reuse", asked.reuse,
+                "the task was allowed to reuse the result of an identical task");
   verb.add_flag("--exact", asked.exact,
-                "flags that are left out here were left out of the submission too");
+                "require that flags omitted here were also omitted from the submission");
 }
 
 void write_hashed(json::Writer& writer, std::string_view name, std::string_view bytes) {
@@ -231,7 +233,7 @@ void declare_expectation(CLI::App& verb, ExpectationArguments& arguments) {
       ->type_name("DIR")
       ->check(CLI::ExistingDirectory);
   verb.add_option("--exit-code", arguments.exit_code, "the exit code that you received");
-  // An empty value would count as not given, and its comparison would be left out.
+  // An empty value would count as omitted, and its comparison would be skipped.
   const auto not_empty = [](const std::string& value) { return value.empty() ? "is empty" : ""; };
   for (const char* const name : {"--input", "--output", "--gas", "--memory-mb", "--output-bytes",
                                  "--seed", "--nodes", "--segments", "--exit-code"}) {

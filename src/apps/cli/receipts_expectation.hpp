@@ -13,8 +13,8 @@
 
 namespace vcp::cli {
 
-/// What `vcp receipts verify` is told of the request and the result. The request has the flags of
-/// `vcp submit`. What was not given is not compared, unless `exact` is set.
+/// The request and result that `vcp receipts verify` should expect. The request uses the same flags
+/// as `vcp submit`. Omitted flags are not compared, unless `exact` is set.
 struct ExpectationArguments {
   std::optional<std::string> task = {};
   std::optional<std::string> module_id = {};
@@ -45,8 +45,8 @@ struct ExpectationArguments {
 
 void declare_expectation(CLI::App& verb, ExpectationArguments& arguments);
 
-/// Reads and hashes the files that the arguments name. The receipt, which is not yet checked, only
-/// tells in which form its output was printed.
+/// Builds the expectation, reading and hashing the files that the arguments name. `receipt` is not
+/// yet verified, and is used only to determine the form in which its output was printed.
 [[nodiscard]] Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
                                                         const json::Value& receipt);
 

@@ -16,17 +16,17 @@ namespace vcp::cli {
 
 namespace {
 
-/// The server reads a part of a file before it sends it.
+/// The timeout allows for the server reading each chunk of a file before sending it.
 constexpr std::chrono::minutes kStateDownloadPatience{5};
 
-/// The limit on a download also applies to an error that the server sends in its place.
+/// Extra room in a download's size limit, which also applies to an error response.
 constexpr std::uint64_t kMaxProblemBytes = std::uint64_t{64} << 10;
 
 std::string files_target(const std::string& task) {
   return "/tasks/" + client::percent_encode(task) + "/files";
 }
 
-/// Adds the way out to the server's refusal to list a segment's files.
+/// Rewrites the server's refusal to list a segment's files so that it says what to do.
 Error explain_missing_state(Error error) {
   if (error.code == Code::conflict) {
     error.message =
@@ -56,7 +56,8 @@ Result<LocalFile> download_given_file(Session& session, const json::Value& recei
   auto content = zk::MappedFile::open(place);
   if (!content) return std::unexpected(std::move(content.error()));
   if (sha256(content->bytes()) != file.sha256) {
-    return fail(Code::corrupt, "the server's " + json::quote(file.path) + " is not the receipt's");
+    return fail(Code::corrupt,
+                "the server's " + json::quote(file.path) + " does not match the receipt");
   }
   return LocalFile{.path = file.path, .source = place, .content = std::move(*content)};
 }
@@ -104,11 +105,12 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
     const auto given = list_given_files(session, text_at(receipt, "task_id"));
     if (!given) return std::unexpected(given.error());
     if (!are_files_of(receipt, *given)) {
-      return fail(Code::corrupt, "the server's list of the segment's files is not the receipt's");
+      return fail(Code::corrupt,
+                  "the server's list of the segment's files does not match the receipt");
     }
     for (const ListedFile& file : *given) {
       if (std::ranges::binary_search(local, file.path, {}, &ListedFile::path)) continue;
-      // Numbers as names keep the server's paths out of this machine's file system.
+      // Use numbered names, so that paths from the server never reach the local file system.
       const std::filesystem::path place = folder / ("given-" + std::to_string(files->size()));
       auto fetched = download_given_file(session, receipt, file, place);
       if (!fetched) return std::unexpected(std::move(fetched.error()));

@@ -14,19 +14,19 @@
 
 namespace vcp::cli {
 
-/// Returns the paths, sizes and hashes of the files, as a receipt's lists have them.
+/// Returns the paths, sizes and hashes of the files, in the form used by receipts.
 [[nodiscard]] std::vector<ListedFile> list_local_files(std::span<const LocalFile> files);
 
 /// Returns whether the task of a receipt was given exactly these files.
 [[nodiscard]] bool are_files_of(const json::Value& receipt, std::span<const ListedFile> files);
 
 /// Returns the server's list of the files that a segment was given. Fails with `conflict` if the
-/// server no longer has them, or does not hand them out.
+/// server no longer has them, or is too old to serve them.
 [[nodiscard]] Result<std::vector<ListedFile>> list_given_files(Session& session,
                                                                const std::string& task);
 
-/// Returns the files that the task of a verified receipt was given. These are the files that
-/// `arguments` of `--file` name. Those that a segment needs besides are downloaded into `folder`.
+/// Returns the input files for replaying the task of a verified receipt. `arguments` are the values
+/// of `--file`. Any other files that a segment needs are downloaded into `folder`.
 [[nodiscard]] Result<std::vector<LocalFile>> files_to_replay(
     Session& session, const json::Value& receipt, const std::vector<std::string>& arguments,
     const std::filesystem::path& folder);

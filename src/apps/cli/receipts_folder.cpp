@@ -19,7 +19,7 @@ namespace vcp::cli {
 
 namespace {
 
-/// Names the files that are not as the folder's record has them; "" if there is no record.
+/// Lists the files that differ from the folder's result record. Returns "" if there is no record.
 std::string compare_with_record(const std::string& folder, const std::vector<ListedFile>& files) {
   const auto text = read_file(folder + "/" + std::string(kResultRecordName), kMaxResultRecordBytes);
   if (!text) return {};

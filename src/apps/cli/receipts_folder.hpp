@@ -8,13 +8,13 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 
-/// The folder of `vcp receipts verify --out`.
+/// Compares the folder given to `vcp receipts verify --out` with a receipt.
 namespace vcp::cli {
 
-/// Lists and hashes all files below a folder, except the folder's own record of results.
+/// Lists and hashes all files under a folder, except its result record.
 [[nodiscard]] Result<std::vector<ListedFile>> list_received_files(const std::string& folder);
 
-/// Says what can be told offline about how a folder differs from the files of a receipt.
+/// Describes how a folder differs from the files in a receipt, as far as that is known offline.
 [[nodiscard]] std::string describe_folder_difference(const std::string& folder,
                                                      const json::Value& receipt);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `vcp receipts monitor`: follows the log, and fails if it does anything but grow.
+// `vcp receipts monitor`: follows the log, and fails unless it is append-only.
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -37,7 +37,7 @@ log::ReadTile tiles_of(Session& session) {
   };
 }
 
-/// Returns the checkpoint that was seen last, or nothing if this is the first look.
+/// Returns the last checkpoint seen, or nullopt if none has been saved yet.
 Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
                                                  const log::TrustPolicy& policy) {
   std::error_code error;
@@ -49,7 +49,7 @@ Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
   return opened->checkpoint;
 }
 
-/// Prints and saves a checkpoint that failed to extend the one in `state`, if that is a fork.
+/// Prints and saves a checkpoint if `error` shows that it forks from the checkpoint in `state`.
 void keep_fork(const Error& error, const std::string& note, const std::string& state) {
   if (error.code != Code::corrupt) return;
   const std::string file = state + ".fork";
@@ -83,7 +83,7 @@ Result<std::string> find_unwitnessed(Session& session, const log::Checkpoint& se
   return std::unexpected(grown.error());
 }
 
-/// Looks once: the new checkpoint must be signed and witnessed, and the log must only have grown.
+/// Checks the log once: the new checkpoint must be signed, witnessed and consistent with the last.
 Result<> look_at_log(Session& session, const MonitorArguments& arguments,
                      const log::TrustPolicy& policy) {
   const auto seen = last_seen(arguments.state, policy);
@@ -95,7 +95,7 @@ Result<> look_at_log(Session& session, const MonitorArguments& arguments,
   const log::Checkpoint& next = opened->checkpoint;
   Result<> good = *seen ? log::check_growth(**seen, next, tiles_of(session)) : Result<>();
   if (!good) keep_fork(good.error(), *note, arguments.state);
-  // It is kept before the wait, so that a later fork is noticed even while the witnesses are down.
+  // Save it before waiting, so that a later fork is detected even while the witnesses are down.
   if (good) good = write_file(arguments.state, *note, 0666);
   if (good) {
     good = await_witnesses(
@@ -109,7 +109,7 @@ Result<> look_at_log(Session& session, const MonitorArguments& arguments,
   return {};
 }
 
-/// Returns whether the server or the witnesses did not answer, which says nothing of the log.
+/// Returns whether the server or witnesses were unavailable, which is not evidence against the log.
 bool is_outage(const Error& error) {
   return error.code == Code::io || error.code == Code::timed_out || error.code == Code::unavailable;
 }
@@ -133,7 +133,7 @@ Result<Exit> monitor_log(Session& session, const MonitorArguments& arguments) {
 void add_receipts_monitor(CLI::App& group, Commands& commands) {
   const auto arguments = std::make_shared<MonitorArguments>();
   CLI::App* const verb = group.add_subcommand(
-      "monitor", "Follow the log; exits with 1 if it ever did anything but grow");
+      "monitor", "Follow the log; exits with 1 if its history is ever changed");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
   verb->add_option("--state", arguments->state, "file for the last checkpoint seen")

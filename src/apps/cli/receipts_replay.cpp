@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `vcp receipts replay`: checks receipts, runs their tasks again, and ties segments together.
+// `vcp receipts replay`: verifies receipts, reruns their tasks, and checks that segments connect.
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
@@ -51,7 +51,7 @@ struct CheckedReceipt {
 /// The parsed receipt points into its text, which therefore must not move.
 using CheckedPtr = std::unique_ptr<CheckedReceipt>;
 
-/// Returns the files that the next segment must be given: the same ones, with the new state.
+/// Returns the files that the next segment must receive: this segment's files, with the new state.
 std::vector<ListedFile> files_handed_on(const Rerun& rerun) {
   std::vector<ListedFile> files = rerun.given;
   std::erase_if(files, [](const ListedFile& file) { return file.path.starts_with("state/"); });
@@ -63,7 +63,7 @@ std::vector<ListedFile> files_handed_on(const Rerun& rerun) {
   return files;
 }
 
-/// Says how the next segment did not begin where this one ended; "" if it did.
+/// Returns "" if the next segment started where this one ended, and otherwise the difference.
 std::string find_handover_flaw(const Rerun& rerun, const json::Value& next) {
   if (rerun.clock_ns != integer_at(next, "clock_ns")) {
     return "clock: " + std::to_string(rerun.clock_ns) + " ns here, " + text_at(next, "clock_ns") +
@@ -127,7 +127,7 @@ class Replayer {
       if (number < segments.size()) after = segments[number];
       Result<CheckedPtr> next = check_next(**own, after);
       if (!next) return std::unexpected(next.error());
-      // Later segments have the same files with another state, and get them from the server.
+      // Later segments have the same files with a different state, and fetch them from the server.
       const auto files = number == 1 ? arguments_.files : std::vector<std::string>();
       const auto rerun = rerun_up_to(**own, files, after, next->get());
       const std::string name = "segment " + std::to_string(number) + ", task " + (*own)->task();
@@ -168,7 +168,7 @@ class Replayer {
   Result<CheckedPtr> check_with_chain(const std::string& task) {
     Result<CheckedPtr> checked = check(task, links_from_server(session_));
     if (!checked) return checked;
-    // The replay vouches for this task, so its own level is of no interest.
+    // The replay itself verifies this task, so its own assurance level does not matter.
     const log::ReceiptReport& report = (*checked)->report;
     if (report.links > 0 || report.weakest.level == log::Assurance::unknown) {
       tell_assurance(report, policy_);
@@ -181,7 +181,7 @@ class Replayer {
     if (!after || !after->is_completed()) return nullptr;
     Result<CheckedPtr> next = check(after->task_id, links_among({{own.task(), own.evidence}}));
     if (!next) return next;
-    // Receipts of release 0.2.0 do not name the segment before.
+    // Receipts from release 0.2.0 do not name the previous segment.
     const json::Value& receipt = (*next)->receipt();
     const bool follows =
         !receipt.find("previous") || text_at(receipt, "previous.task_id") == own.task();
@@ -190,8 +190,8 @@ class Replayer {
                 harmless("task " + after->task_id + " does not continue " + own.task()));
   }
 
-  /// Runs a task again, and compares its end with the start of the segment `after` it, whose
-  /// receipt is `next` unless that is null.
+  /// Reruns a task, and compares its final state with the start of the following segment, `after`.
+  /// `next` is that segment's receipt, or null if it has none.
   Result<Rerun> rerun_up_to(const CheckedReceipt& own, const std::vector<std::string>& files,
                             const std::optional<RunSegment>& after, const CheckedReceipt* next) {
     Result<Rerun> rerun = rerun_task(session_, own.receipt(), files, directory_, program_);

@@ -25,21 +25,22 @@ namespace vcp::cli {
 
 namespace {
 
-/// What a receipt says that is needed to run its task again.
+/// The fields of a receipt that are needed to rerun its task.
 struct Replay {
   agent::Lease lease;
   std::string output_sha256;
   std::int64_t exit_code = 0;
-  std::optional<std::uint64_t> gas_used;  ///< none: not to be compared
+  std::optional<std::uint64_t> gas_used;  ///< nullopt if gas should not be compared
   std::string engine;
-  std::string written_sha256;  ///< of the files that it left; "" if the task kept none
-  std::set<std::pair<std::uint64_t, std::uint64_t>> answered_gas;  ///< rank and gas, if accepted
+  std::string written_sha256;  ///< hash of the output files; "" if the task kept none
+  /// The rank and gas of each accepted result.
+  std::set<std::pair<std::uint64_t, std::uint64_t>> answered_gas;
 };
 
-/// What all ranks came to.
+/// The combined result of all ranks.
 struct Replayed {
   agent::Report report;
-  bool has_answered_gas = true;  ///< whether each rank used the gas of an accepted answer
+  bool has_answered_gas = true;  ///< whether each rank's gas matches an accepted result
 };
 
 std::vector<std::string> texts_in(json::Value object, std::string_view member) {
@@ -56,10 +57,12 @@ Result<Replay> read_replay(json::Value receipt) {
     return fail(Code::invalid, "a proof cannot be run again: verify the one named by proof_id");
   }
   if (receipt.find("commitment")) {
-    return fail(Code::invalid, "its arguments are private: verify the proof of its proof_id");
+    return fail(Code::invalid,
+                "the task's arguments are private: verify the proof named by proof_id");
   }
   if (type == "federated_learning") {
-    return fail(Code::invalid, "a training cannot be run again: its data belongs to the nodes");
+    return fail(Code::invalid,
+                "a training task cannot be run again: its data belongs to the nodes");
   }
   Replay replay;
   const auto module = Digest::parse(text_at(receipt, "module_id"));
@@ -71,7 +74,7 @@ Result<Replay> read_replay(json::Value receipt) {
   }
   const auto function = receipt.find("function");
   replay.lease = {
-      // Its randomness is that of the task that was run.
+      // A reused result got its random numbers from the task that actually ran.
       .task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id"),
       .module_id = *module,
       .function = function ? function->as_string().value_or("") : "",
@@ -87,7 +90,7 @@ Result<Replay> read_replay(json::Value receipt) {
   for (const auto& [name, value] : *env) {
     replay.lease.env.emplace_back(name, value.as_string().value_or(""));
   }
-  std::ranges::sort(replay.lease.env);  // as the coordinator does, by bytes
+  std::ranges::sort(replay.lease.env);  // Sort bytewise, as the coordinator does.
   replay.output_sha256 = text_at(receipt, "output.sha256");
   replay.exit_code = exit_code->as_int64().value_or(0);
   replay.gas_used = integer_at(receipt, "gas_used");
@@ -105,7 +108,7 @@ Result<Replay> read_replay(json::Value receipt) {
   return replay;
 }
 
-/// Runs every rank once more in this process, and returns their outputs in order and their gas.
+/// Reruns every rank in this process. Returns their concatenated outputs and their total gas.
 Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_view input,
                            std::span<const LocalFile> files, const std::string& directory,
                            const wasm::CompilerProgram& program) {
@@ -133,7 +136,7 @@ Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_
     all.output += part.output;
     all.gas_used += part.gas_used;
     all.exit_code = part.exit_code;
-    all.files = part.files;  // only tasks of one rank keep any
+    all.files = part.files;  // Only single-rank tasks keep files.
     all.file_bytes = part.file_bytes;
     all.clock_ns = part.clock_ns;
     all.status = part.status;
@@ -179,8 +182,8 @@ Result<Rerun> compare_replay(const Replay& claimed, const Replayed& replayed) {
   std::cerr << "vcp: the output, the files and the exit code match, but the receipt has "
             << claimed_gas << " gas";
   if (replayed.has_answered_gas) {
-    std::cerr
-        << "; a quorum does not verify gas, and another accepted answer has that of the replay";
+    std::cerr << "; a quorum does not verify gas, and another accepted result used the same gas as "
+                 "the replay";
   }
   std::cerr << '\n';
   return replayed.has_answered_gas ? same : rerun_differs("gas", gas, claimed_gas);
@@ -219,7 +222,7 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
   const auto input = download_for_replay(session, "/tasks/" + task + "/input", "input",
                                          text_at(receipt, "input.sha256"));
   if (!input) return std::unexpected(input.error());
-  // The module cache wants a directory of its own, with the same private mode.
+  // The module cache needs its own directory, with the same private mode.
   std::error_code ignored;
   std::filesystem::create_directory(directory + "/run", directory, ignored);
   const auto found = run_again(*claimed, *module, *input, *given, directory + "/run", program);

@@ -13,18 +13,18 @@
 
 namespace vcp::cli {
 
-/// The outcome of running one task again.
+/// The outcome of rerunning one task.
 struct Rerun {
   bool is_same = false;
-  std::string verdict = {};    ///< one line: what is the same, or the first difference
-  std::uint64_t clock_ns = 0;  ///< where a segment's clock ended
+  std::string verdict = {};    ///< one line: the matching result, or the first difference
+  std::uint64_t clock_ns = 0;  ///< a segment's final clock value
   std::vector<ListedFile> given = {};
   std::vector<ListedFile> written = {};
 };
 
-/// Runs the task of a verified receipt on this machine, and compares the results. `files` are the
-/// arguments of `--file`, and `directory` is a private temporary one. Fails with `conflict` if the
-/// state that a segment started from cannot be had.
+/// Runs the task of a verified receipt locally and compares the results. `files` are the values of
+/// `--file`, and `directory` is a private temporary directory. Fails with `conflict` if a segment's
+/// initial state is unavailable.
 [[nodiscard]] Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                                        const std::vector<std::string>& files,
                                        const std::string& directory,

@@ -114,7 +114,7 @@ bool has_log_key(const TrustArguments& arguments) {
 }
 
 void declare_trust(CLI::App& verb, TrustArguments& arguments) {
-  // An empty shell variable must not quietly stand for the server's own key.
+  // An empty shell variable must not silently fall back to the server's own key.
   const auto not_empty = [](const std::string& key) { return key.empty() ? "is empty" : ""; };
   verb.add_option("--key", arguments.key,
                   "the log's verifier key, or a file with such keys (default: VCP_LOG_KEY)")

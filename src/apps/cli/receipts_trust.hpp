@@ -15,7 +15,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/log/receipt_check.hpp"
 
-/// What the verbs of `vcp receipts` share: whom they trust, and how they fetch and check receipts.
+/// Code shared by the `vcp receipts` subcommands: trusted keys, and fetching and checking receipts.
 namespace vcp::cli {
 
 struct TrustArguments {
@@ -31,10 +31,10 @@ struct TrustArguments {
 /// Declares `--key`, `--witness` and `--witnesses`.
 void declare_trust(CLI::App& verb, TrustArguments& arguments);
 
-/// Declares `--wait`, for the verbs that get cosignatures from the server.
+/// Declares `--wait`, for the subcommands that fetch cosignatures from the server.
 void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
 
-/// Reads the keys. Without a log key, asks the server for its own and says so, unless `quiet`.
+/// Reads the trusted keys. If no log key is given, uses the server's and warns unless `quiet`.
 [[nodiscard]] Result<log::TrustPolicy> read_policy(Session& session,
                                                    const TrustArguments& arguments,
                                                    bool quiet = false);
@@ -43,7 +43,7 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
 [[nodiscard]] Result<std::string> find_witness_shortfall(const std::string& checkpoint,
                                                          const log::TrustPolicy& policy);
 
-/// Calls `find_shortfall` until it returns "". Fails with `timed_out` after the time of `--wait`.
+/// Calls `find_shortfall` until it returns "". Fails with `timed_out` when `--wait` expires.
 [[nodiscard]] Result<> await_witnesses(const TrustArguments& arguments,
                                        const std::function<Result<std::string>()>& find_shortfall);
 
@@ -52,19 +52,19 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
                                                 const TrustArguments& arguments,
                                                 const log::TrustPolicy& policy);
 
-/// Returns a function that gets linked receipts from the server. `session` must outlive it.
+/// Returns a callback that fetches linked receipts from the server. `session` must outlive it.
 [[nodiscard]] log::FetchReceipt links_from_server(Session& session);
 
-/// Returns a function that finds linked receipts among these, which are given by their tasks' ids.
+/// Returns a callback that looks up linked receipts in `receipts`, which is keyed by task id.
 [[nodiscard]] log::FetchReceipt links_among(std::map<std::string, std::string> receipts);
 
-/// Returns the expectation that a receipt is that of this task.
+/// Returns the expectation that a receipt belongs to this task.
 [[nodiscard]] log::Expectation expect_task(const std::string& task);
 
-/// Returns the id as receipts spell it, in lower case.
+/// Returns the id in lower case, as it appears in receipts.
 [[nodiscard]] std::string spelled_task_id(const std::string& typed);
 
-/// Returns whether a check failed in the step of this name.
+/// Returns whether `error` comes from the named step of the receipt check.
 [[nodiscard]] bool failed_in(const Error& error, std::string_view step);
 
 /// Calls log::check_receipt, and makes its error safe to print.
@@ -73,7 +73,7 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
                                                            const log::Expectation& expectation,
                                                            const log::FetchReceipt& fetch);
 
-/// Tells standard error of the witnesses and of the weakest link.
+/// Prints the number of cosigning witnesses and the weakest link to standard error.
 void tell_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy);
 
 }  // namespace vcp::cli

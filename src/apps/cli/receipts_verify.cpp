@@ -54,11 +54,11 @@ log::FetchReceipt links_from_file(const SavedChain& chain) {
 }
 
 struct RunLength {
-  std::size_t segments = 1;  ///< that the receipts name
-  bool is_whole = false;     ///< whether they reach the first
+  std::size_t segments = 1;  ///< the number of segments that the receipts name
+  bool is_whole = false;     ///< whether the receipts reach the first segment
 };
 
-/// Counts the segments of a run. Follows only links that the check has followed.
+/// Counts the segments of a run. Follows only links that the receipt check has verified.
 RunLength measure_run(json::Value receipt, const SavedChain& chain) {
   RunLength length;
   while (!text_at(receipt, "previous").empty()) {
@@ -68,7 +68,7 @@ RunLength measure_run(json::Value receipt, const SavedChain& chain) {
     if (!is_linked || before == chain.end() || length.segments > log::kMaxLinks + 1) return length;
     receipt = before->second.find("receipt").value();
   }
-  // A later segment of release 0.2.0 names no predecessor either, but it always has files.
+  // In release 0.2.0, later segments do not name a predecessor either, but they always have files.
   length.is_whole =
       integer_at(receipt, "clock_ns") == 0 && (receipt.find("previous") || !receipt.find("files"));
   return length;
@@ -87,10 +87,10 @@ std::vector<std::string> find_uncompared(const ExpectationArguments& given,
     if (!given.files.empty()) flags += ", --file";
     if (given.seed) flags += ", --seed";
     if (!given.sources.empty()) flags += ", --source";
-    lines.push_back(
-        flags +
-        ": the chain does not reach the run's first segment; `vcp receipts get` "
-        "adds it unless --no-chain is given, or the receipts are gone or of release 0.2.0");
+    lines.push_back(flags +
+                    ": the chain does not reach the run's first segment; `vcp receipts get` "
+                    "adds it unless --no-chain is given, or the receipts were deleted or are from "
+                    "release 0.2.0");
   } else if (!given.sources.empty() && is_open("sources")) {
     lines.emplace_back("--source: the receipt names no sources, or not all of them");
   }
@@ -106,7 +106,7 @@ std::vector<std::string> find_uncompared(const ExpectationArguments& given,
   return lines;
 }
 
-/// Applies what the flags demand beyond the shared check to a receipt that has passed it.
+/// Checks a verified receipt against the flags that the shared receipt check does not cover.
 Result<> check_demands(const VerifyReceiptArguments& arguments, const json::Value& receipt,
                        const SavedChain& chain, log::ReceiptReport& report) {
   const ExpectationArguments& given = arguments.expectation;
@@ -150,7 +150,7 @@ bool is_saved_receipt(const std::string& path) {
   return object && object->find("receipt") && object->find("checkpoint");
 }
 
-/// Adds what this machine can tell about the cause of a failed check.
+/// Adds locally available details about the cause of a failed check to its error.
 Result<Exit> explain_failed_check(Error error, const ExpectationArguments& given,
                                   const json::Value& receipt) {
   const auto second = std::ranges::find_if(given.argv, is_saved_receipt);
@@ -207,13 +207,14 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
 void add_receipts_verify(CLI::App& group, Commands& commands) {
   const auto arguments = std::make_shared<VerifyReceiptArguments>();
   const auto is_level = [](const std::string& name) {
-    return log::parse_assurance(name) ? "" : "is not a level of verification";
+    return log::parse_assurance(name) ? "" : "is not a verification level";
   };
   CLI::App* const verb = group.add_subcommand(
       "verify", "Verify a receipt offline, against what you asked for and what you received");
   verb->add_option("FILE", arguments->file, "a receipt from vcp receipts get")->required();
   declare_trust(*verb, arguments->trust);
-  verb->add_option("--at-least", arguments->at_least, "fail if the weakest link is below this")
+  verb->add_option("--at-least", arguments->at_least,
+                   "fail if the weakest link is below this verification level")
       ->type_name("{unchecked,quorum,refereed,rechecked,proof}")
       ->check(is_level);
   verb->add_flag("--json", arguments->json, "print the receipt");

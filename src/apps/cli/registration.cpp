@@ -42,7 +42,7 @@ Result<std::string> read_generator(const LocalCircuit& circuit) {
                                  ".json was made with: run vcp circuits compile again");
 }
 
-/// Gives the registered circuit `known` its files.
+/// Uploads the files of a registered circuit. `known` is the server's JSON for the circuit.
 Result<> give_circuit_files(Session& session, const LocalCircuit& circuit, const json::Value& known,
                             const std::string& generator, std::string_view signals) {
   const std::string route = "/circuits/" + client::percent_encode(text_at(known, "circuit_id"));
@@ -84,7 +84,7 @@ Result<> give_circuit_files(Session& session, const LocalCircuit& circuit, const
 }  // namespace
 
 std::string wrong_key_advice(const std::string& name) {
-  return name + ".zkey was made for another circuit than " + name + ".json and " + name +
+  return name + ".zkey was made for another circuit, not for " + name + ".json and " + name +
          ".witness.wasm. Use the files that belong to it, or make a new key from " + name +
          ".r1cs with vcp circuits setup and contribute";
 }

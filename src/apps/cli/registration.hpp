@@ -18,14 +18,14 @@ struct LocalCircuit {
   const std::string& key;  ///< the verification key in `zkey`
 };
 
-/// Registers the circuit, gives it the files that the server lacks, and returns its id.
+/// Registers the circuit, uploads the files that the server lacks, and returns the circuit's id.
 ///
-/// If the server has another witness generator for the key, one of the two is a mistake. The
-/// server's is replaced only if this machine can prove the input `signals` with the local files.
+/// If the server has a different witness generator for the key, one of the two is wrong. The
+/// server's copy is replaced only if the local files can prove the input `signals`.
 [[nodiscard]] Result<std::string> register_circuit(Session& session, const LocalCircuit& circuit,
                                                    std::string_view signals);
 
-/// Says that NAME.zkey does not fit the other files of the circuit, and what to do about it.
+/// Returns a message saying that NAME.zkey does not match the other files, and how to fix that.
 [[nodiscard]] std::string wrong_key_advice(const std::string& name);
 
 }  // namespace vcp::cli

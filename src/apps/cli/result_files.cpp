@@ -16,7 +16,7 @@ namespace vcp::cli {
 
 namespace {
 
-/// The server reads a part before it sends it.
+/// The timeout allows for the server reading each chunk before sending it.
 constexpr std::chrono::minutes kDownloadPatience{5};
 
 Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
@@ -33,7 +33,7 @@ Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
   return files;
 }
 
-/// Takes an archive apart as it comes. The list says which files are in it, in their order.
+/// Extracts a tar archive as it is received. `files` lists the expected files in archive order.
 class Unpacking {
  public:
   Unpacking(std::vector<ListedFile> files, ResultFolder& folder, std::string prefix)
@@ -50,7 +50,7 @@ class Unpacking {
   [[nodiscard]] bool done() const { return next_ == files_.size(); }
 
  private:
-  /// What stands before the content of the next file, and behind that of the last.
+  /// Consumes the previous file's padding and the next file's header.
   Result<> take_header(std::string_view& part) {
     const std::uint64_t skipped = std::min<std::uint64_t>(to_skip_, part.size());
     part.remove_prefix(skipped);
@@ -94,11 +94,11 @@ class Unpacking {
   std::vector<ListedFile> files_;
   ResultFolder& folder_;
   std::string prefix_;
-  std::size_t next_ = 0;       // the file that comes now
-  std::uint64_t to_skip_ = 0;  // before the next header
-  std::string header_;         // as much of it as has come
-  std::uint64_t written_ = 0;  // of the content
-  bool in_file_ = false;       // while the content comes
+  std::size_t next_ = 0;       // index of the current file
+  std::uint64_t to_skip_ = 0;  // bytes to skip before the next header
+  std::string header_;         // the part of the header received so far
+  std::uint64_t written_ = 0;  // bytes of the current file written so far
+  bool in_file_ = false;       // whether file content is being received
 };
 
 Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFolder& folder) {
@@ -138,7 +138,8 @@ Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& fo
       target, [&unpacking](std::string_view part) { return unpacking.take(part); },
       kDownloadPatience, std::numeric_limits<std::uint64_t>::max());
   if (!received) return received;
-  return unpacking.done() ? Result<>() : fail(Code::io, "the files did not all come");
+  return unpacking.done() ? Result<>()
+                          : fail(Code::io, "the download ended before all files were received");
 }
 
 Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder) {

@@ -11,16 +11,16 @@
 
 namespace vcp::cli {
 
-/// Whether the files that the program writes are part of the task's result. The task is given as
-/// the server shows it, here and below.
+/// Returns whether the files that the program writes are part of the task's result. Here and below,
+/// `task` is the server's JSON for the task.
 [[nodiscard]] bool keeps_files(const json::Value& task);
 
-/// Downloads the files that a task left into a folder, with `prefix` before their paths. Fails with
-/// `invalid` if the task keeps none.
+/// Downloads a task's output files into a folder, prepending `prefix` to their paths. Fails with
+/// `invalid` if the task keeps no files.
 [[nodiscard]] Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& folder,
                                    const std::string& prefix = {});
 
-/// Copies the files of a run on this machine into a folder, and finishes it.
+/// Copies the output files of a local run into a folder, and calls its finish().
 [[nodiscard]] Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder);
 
 }  // namespace vcp::cli

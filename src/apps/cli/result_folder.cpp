@@ -21,7 +21,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Renames what would be taken for a record, so that no program can have files removed.
+/// Renames any path component that has the record's name, so that a program cannot forge a record
+/// and get files removed.
 std::string avoid_record_name(const std::string& path) {
   fs::path safe;
   for (const fs::path& name : fs::path(path)) {
@@ -37,7 +38,7 @@ bool has_path_below(const std::map<std::string, Value>& files, const std::string
   return first != files.end() && first->first.starts_with(folder + "/");
 }
 
-/// Removes the folders on the path of a removed file that have become empty.
+/// Removes the parent folders of a deleted file, as long as they are empty.
 void remove_empty_parents(const FolderEntry& file, std::string_view path) {
   std::optional<FolderEntry> parent;
   for (std::size_t end = path.rfind('/'); end != std::string_view::npos; end = path.rfind('/')) {
@@ -82,12 +83,13 @@ Result<> ResultFolder::write(std::string_view bytes) {
 Result<> ResultFolder::end_file(const std::optional<Digest>& expected) {
   const Digest content = file_hash_.finish();
   if (expected && content != *expected) {
-    return fail(Code::corrupt, plain_text(file_path_) + " did not come as the task left it");
+    return fail(Code::corrupt,
+                plain_text(file_path_) + " does not match the file that the task wrote");
   }
-  // The line comes first, so that an interrupted run leaves no result that is not recorded.
+  // Record the file first, so that an interrupted run never leaves an unrecorded result.
   if (record_ && !record_->write(result_record_line(file_path_, content))) return failed();
   if (!make_room(file_->entry(), content) || !file_->replace()) return failed();
-  // Where names ignore case, this file may also be an earlier result of another name.
+  // On a case-insensitive file system, the record may list this file under another name.
   if (const auto status = file_->entry().status()) spared_.emplace(status->st_dev, status->st_ino);
   earlier_.files.erase(file_path_);
   written_[file_path_] = content;
@@ -127,7 +129,7 @@ Result<> ResultFolder::open() {
   // The user named the folder itself, so it may be a link.
   root_ = OwnedDescriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!root_) return failed();
-  // On a file system without locks, runs at the same time may leave each other's files unrecorded.
+  // On a file system without locks, concurrent runs may leave each other's files unrecorded.
   if (::flock(root_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     std::cerr << "vcp: waiting for another run that is writing into " << plain_text(path_) << '\n';
     ::flock(root_.get(), LOCK_EX);
@@ -178,7 +180,7 @@ bool ResultFolder::make_subfolder(const FolderEntry& entry, const std::string& p
   return ::mkdirat(entry.folder.get(), entry.name.c_str(), kFolderMode) == 0;
 }
 
-/// Prepares the entry for being replaced by the current file, which has this content.
+/// Prepares the entry to be replaced by the current file, whose hash is `content`.
 bool ResultFolder::make_room(const FolderEntry& entry, const Digest& content) {
   const auto old = entry.status();
   if (!old) return true;
@@ -239,7 +241,7 @@ bool ResultFolder::remove_if_unchanged(const FolderEntry& entry, const std::stri
   return true;
 }
 
-/// Lists what the run has not written. A folder without any of its files counts as one entry.
+/// Lists the entries that this run did not write. A folder with no new results is listed only once.
 std::vector<std::string> ResultFolder::leftovers() const {
   std::vector<std::string> others;
   std::error_code error;

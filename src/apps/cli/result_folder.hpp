@@ -19,32 +19,32 @@
 
 namespace vcp::cli {
 
-/// What becomes of the results of earlier runs that this run has not replaced. A run that failed
-/// keeps them, so that it does not cost the results of the last one that worked.
+/// Whether to remove results of earlier runs that this run has not replaced. A failed run keeps
+/// them, so that the results of the last successful run are not lost.
 enum class EarlierResults : std::uint8_t { keep, remove };
 
 /// The folder of `--out` while one run writes into it.
 ///
-/// Its record tells the results of earlier runs from the user's files. Only files that still have
-/// the recorded content are removed. Links below the folder are never followed: like changed
-/// results, they are renamed if a new result needs their place. Each file appears when it is whole.
+/// A record in the folder distinguishes earlier results from the user's files. A file is removed
+/// only if it still has the recorded content. Links inside the folder are never followed; like
+/// modified results, they are renamed if a new result needs their path. Files appear atomically.
 class ResultFolder {
  public:
-  /// Opens nothing yet. `inputs` are the paths of files that the run read, which are not removed.
+  /// The folder is opened on first use. `inputs` are files that the run read; they are not removed.
   explicit ResultFolder(std::string path, const std::set<std::string>& inputs = {});
 
-  /// Begins a file, of which there is one at a time. Fails with `invalid` if its path leaves the
-  /// folder.
+  /// Starts a file. Only one may be open at a time. Fails with `invalid` if the path leads outside
+  /// the folder.
   [[nodiscard]] Result<> begin_file(const std::string& path);
   [[nodiscard]] Result<> write(std::string_view bytes);
 
-  /// Puts the file in its place. Fails with `corrupt` if its hash is not the expected one.
+  /// Moves the file into place. Fails with `corrupt` if its hash differs from `expected`.
   [[nodiscard]] Result<> end_file(const std::optional<Digest>& expected = {});
 
-  /// Does all three for a file in memory.
+  /// Writes a whole file by calling begin_file(), write() and end_file().
   [[nodiscard]] Result<> write_file(const std::string& path, std::string_view bytes);
 
-  /// Ends the run, and warns of everything in the folder that it has not written.
+  /// Ends the run, and warns about any files in the folder that it did not write.
   [[nodiscard]] Result<> finish(EarlierResults earlier);
 
  private:
@@ -66,8 +66,8 @@ class ResultFolder {
   std::map<std::string, Digest> written_;
   std::set<std::pair<dev_t, ino_t>> spared_;  ///< the run's inputs and results
   std::vector<std::string> removed_;
-  std::vector<std::string> overwritten_;  ///< files that the record does not have
-  std::optional<ReplacingFile> record_;   ///< open for more lines, if it could be written
+  std::vector<std::string> overwritten_;  ///< replaced files that were not in the record
+  std::optional<ReplacingFile> record_;   ///< open for appending, if it could be written
 
   std::string file_path_;
   std::optional<ReplacingFile> file_;

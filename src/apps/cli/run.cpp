@@ -31,8 +31,8 @@ struct RunArguments {
   std::vector<std::string> env;
   std::string input;
   std::vector<std::string> files;
-  std::string out;              ///< the folder for what it writes; empty: it may not write
-  std::uint64_t out_mb = 1024;  ///< as much as it may write
+  std::string out;              ///< the folder for output files; if empty, there is no /out
+  std::uint64_t out_mb = 1024;  ///< the limit on their total size
   std::uint64_t seed = 0;
   std::uint64_t gas = UINT64_MAX;
   std::uint64_t memory_mb = 256;
@@ -40,7 +40,7 @@ struct RunArguments {
   std::uint32_t max_time_sec = 3'600;
 };
 
-/// The program in machine code, which is kept for the next time.
+/// Compiles the program to machine code, or loads it from the cache.
 Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
                                                          const std::string& path,
                                                          const wasm::CompilerProgram& program) {
@@ -58,7 +58,7 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
   return modules->get(sha256(*binary), *binary);
 }
 
-/// Standard input only if it is there, and the program can read it.
+/// Reads `--input`, or else standard input if it is redirected and the program can read it.
 Result<std::string> read_input(const RunArguments& arguments, const wasm::ModuleInfo& info) {
   if (!arguments.input.empty()) return read_file(arguments.input, kMaxInputBytes);
   const bool reads = std::ranges::any_of(
@@ -66,7 +66,7 @@ Result<std::string> read_input(const RunArguments& arguments, const wasm::Module
   return reads && has_standard_input() ? read_standard_input(kMaxInputBytes) : std::string();
 }
 
-/// The output to standard output, the files to their folder, the rest to standard error.
+/// Writes the output to standard output, the files to `folder`, and the rest to standard error.
 Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder,
                              const std::set<std::string>& inputs) {
   const KeptLog log{
@@ -135,23 +135,24 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->type_name("FILE")
       ->required();
   verb->add_option("--argv,ARGS", arguments->argv,
-                   "arguments of the program; put those that begin with - after --")
+                   "the program's arguments; put any that begin with - after --")
       ->allow_extra_args(false);
   verb->add_option("--env", arguments->env,
-                   "K=V, an environment variable for the program; can be repeated")
+                   "an environment variable for the program, as K=V; can be repeated")
       ->allow_extra_args(false);
   verb->add_option("--input", arguments->input,
                    "file to use as the program's input, or - for standard input")
       ->type_name("FILE");
   declare_files(*verb, arguments->files);
   auto* out = verb->add_option("--out", arguments->out,
-                               "folder for the files that the program writes below /out")
+                               "folder for the files that the program writes under /out")
                   ->type_name("FOLDER");
-  add_count(*verb, "--out-mb", arguments->out_mb, "limit on those files together")
+  add_count(*verb, "--out-mb", arguments->out_mb,
+            "limit on the total size of the files under /out, in MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 20))
       ->needs(out)
       ->capture_default_str();
-  add_count(*verb, "--seed", arguments->seed, "seed of the program's random numbers")
+  add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
       ->capture_default_str();
   add_count(*verb, "--gas", arguments->gas, "instruction limit, such as 1e12 (default: none)")
       ->default_str("");

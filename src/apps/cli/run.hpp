@@ -5,7 +5,7 @@
 
 namespace vcp::cli {
 
-/// `vcp run`: a program in the sandbox of this machine, as a node runs it.
+/// Declares `vcp run`, which runs a program locally in the same sandbox that nodes use.
 void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
 
 }  // namespace vcp::cli

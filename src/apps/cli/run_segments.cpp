@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kNextSegmentExitCode = "75";
 
-/// No set has more tasks.
+/// The maximum number of tasks in a set.
 constexpr std::size_t kMaxRunSegments = 1'000'000;
 
 }  // namespace
@@ -34,7 +34,7 @@ bool receipt_wants_next(const json::Value& receipt) {
 Result<std::vector<RunSegment>> list_segments(Session& session, const std::string& id) {
   const std::string target = "/sets/" + client::percent_encode(id) + "/tasks";
   std::vector<RunSegment> segments;
-  // The first task tells a run from a sweep, whose list can be very long.
+  // Fetch one task first to distinguish a run from a sweep, whose list can be very long.
   for (const std::size_t limit : {std::size_t{1}, kMaxRunSegments}) {
     const auto items = session.list(target, limit);
     if (!items && items.error().code == Code::not_found) return std::vector<RunSegment>();
@@ -62,7 +62,7 @@ Result<std::optional<RunSegment>> find_next_segment(Session& session, const std:
   json::Document document;
   const auto object = read(document, *answer);
   if (!object) return std::unexpected(object.error());
-  // Its `next_segment` may have failed, and been repeated under another id.
+  // The task's `next_segment` may have failed and been retried under another id.
   const auto segments = list_segments(session, text_at(*object, "set_id"));
   if (!segments) return std::unexpected(segments.error());
   const auto own = std::ranges::find(*segments, task, &RunSegment::task_id);

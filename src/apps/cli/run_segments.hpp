@@ -23,7 +23,7 @@ struct RunSegment {
 /// Returns whether a task is a segment whose program asked for another one.
 [[nodiscard]] bool task_wants_next(const json::Value& task);
 
-/// Returns the same for the task of a receipt.
+/// Returns whether a receipt is for a segment whose program asked for another one.
 [[nodiscard]] bool receipt_wants_next(const json::Value& receipt);
 
 /// Returns the segments of the run with this set id in order, or none if there is no such set.
@@ -31,15 +31,15 @@ struct RunSegment {
 [[nodiscard]] Result<std::vector<RunSegment>> list_segments(Session& session,
                                                             const std::string& id);
 
-/// Returns the segment after a task, or nothing if there is none.
+/// Returns the segment that follows a task, or nullopt if there is none.
 [[nodiscard]] Result<std::optional<RunSegment>> find_next_segment(Session& session,
                                                                   const std::string& task);
 
 /// Fails unless the last of `segments`, which must not be empty, completed the run.
 [[nodiscard]] Result<> require_run_result(const std::vector<RunSegment>& segments);
 
-/// Tells standard error if a task is a segment that did not end its run. With `or_last`, also if it
-/// is the last of several.
+/// Prints a note to standard error if the task is a segment that did not end its run. With
+/// `or_last`, also prints it for the last of several segments.
 void tell_of_segment(Session& session, const std::string& task, bool or_last = false);
 
 }  // namespace vcp::cli

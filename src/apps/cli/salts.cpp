@@ -25,7 +25,7 @@ constexpr std::size_t kMaxSaltFileBytes = std::size_t{16} << 20;
 constexpr std::size_t kMaxNeighbours = 1000;
 constexpr std::size_t kMaxNeighbourBytes = std::size_t{64} << 10;
 
-/// Spells an input signal, which may be a string and unsigned, as an argument of a task.
+/// Converts an input signal, which may be a string and unsigned, to the form of a task argument.
 std::string as_argument(const json::Value& signal, std::uint32_t bits) {
   std::string text = signal.as_string().value_or(std::string(signal.source()));
   std::uint64_t number = 0;
@@ -82,7 +82,7 @@ Result<GivenSalt> read_salt_file(const std::string& path, const circuit::ProvedF
   return given;
 }
 
-/// Whether the file is an opening of this commitment, or lists it as a public signal.
+/// Returns whether the file is an opening of this commitment, or lists it as a public signal.
 bool has_as_commitment(const fs::path& path, const std::string& number) {
   if (path.extension() != ".json" || !is_regular_argument(path.string())) return false;
   const auto text = read_text_file(path.string(), kMaxNeighbourBytes);
@@ -94,8 +94,8 @@ bool has_as_commitment(const fs::path& path, const std::string& number) {
   return path.string().ends_with("public.json") && text->contains(json::quote(number));
 }
 
-/// Names a file in the folder that has the number as a commitment; empty if none has. A commitment
-/// and a salt look alike, so only such a file can tell them apart.
+/// Returns a file in the folder that contains the number as a commitment, or "" if there is none.
+/// Commitments and salts look alike, so this is the only way to tell them apart.
 std::string find_as_commitment(const fs::path& folder, const std::string& number) {
   std::error_code error;
   fs::directory_iterator entry(folder.empty() ? fs::path(".") : folder, error);
@@ -116,7 +116,7 @@ Result<> check_is_no_commitment(const GivenSalt& given, const zk::Fr& salt) {
                                  "commit --out wrote, or a NAME.inputs.json");
 }
 
-/// Whether the salt's file shows that it hides other private arguments than those of `call`.
+/// Returns whether the salt file shows that the salt was made for different private arguments.
 bool hides_other_arguments(const GivenSalt& given, const circuit::ProvedFunction& function,
                            const circuit::Call& call) {
   if (!given.call) return false;
@@ -147,15 +147,16 @@ Result<zk::Fr> check_salt(const GivenSalt& given, const circuit::ProvedFunction&
   if (!given.commitment.empty()) {
     if (circuit::read_field_element(given.commitment) == *commitment) return salt;
     return fail(Code::invalid,
-                "the commitment in " + given.file + " is not to these private arguments");
+                "the commitment in " + given.file + " does not match these private arguments");
   }
   if (const Result<> secret = check_is_no_commitment(given, *salt); !secret) {
     return std::unexpected(secret.error());
   }
   if (hides_other_arguments(given, function, call)) {
-    print_warning(given.source +
-                  " was used for other private arguments. This is another commitment, and whoever "
-                  "learns the salt can try values against both");
+    print_warning(
+        given.source +
+        " was used for other private arguments. This creates a second commitment, and anyone who "
+        "learns the salt can test guesses against both");
   }
   return salt;
 }
@@ -166,7 +167,7 @@ void warn_of_weak_salt(std::string_view inputs) {
   const auto signals = document.parse(as_utf8(inputs, converted));
   if (!signals || !signals->is(json::Kind::object) || !signals->find("salt")) return;
   if (!signals->find("arguments") && !signals->find("length")) return;
-  // A signal may have a sign or leading zeros, and may stand in an array.
+  // A signal may have a sign or leading zeros, and may be wrapped in an array.
   std::string salt = text_at(*signals, "salt");
   std::erase_if(salt, [](char c) { return std::string_view("[]\"- \t\r\n").contains(c); });
   if (!salt.starts_with("0x")) salt.erase(0, salt.find_first_not_of('0'));

@@ -24,8 +24,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxSecretBytes = std::size_t{64} << 20;
 
-/// Makes commands that run side by side take turns in the folder of a file, for as long as they
-/// write a few small files. Does nothing on a file system that cannot lock folders.
+/// Locks the folder that contains a file, so that concurrent commands take turns writing a few
+/// small files there. Does nothing on a file system that cannot lock folders.
 class FolderTurn {
  public:
   explicit FolderTurn(const fs::path& file)
@@ -58,7 +58,7 @@ Result<> restrict_to_owner(const std::string& path) {
   return fail(Code::io, path + " cannot be made readable only by you: " + error.message());
 }
 
-/// Whether writing `bytes` could destroy a salt. A file that cannot be read may have one.
+/// Returns whether writing `bytes` could destroy a salt. Assumes that an unreadable file has one.
 bool would_lose_salt(const std::string& path, std::string_view bytes) {
   if (!is_regular_argument(path)) return false;
   const auto earlier = read_text_file(path, kMaxSecretBytes);
@@ -125,7 +125,7 @@ Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
     const auto kept = set_aside(stem, files);
     if (!kept) return std::unexpected(kept.error());
     for (const std::string& ending : salted) {
-      // Somebody else's file keeps the mode that its owner gave it.
+      // This fails for a file owned by another user, which then keeps its mode.
       static_cast<void>(restrict_to_owner(*kept + ending));
       std::cerr << "vcp: the earlier salt is kept in " << *kept << ending << '\n';
     }

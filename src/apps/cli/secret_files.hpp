@@ -15,16 +15,16 @@ namespace vcp::cli {
 /// Copies STEM.ENDING to STEM.N.ENDING, with the first free N, and returns that path.
 [[nodiscard]] Result<std::string> keep_copy(const std::string& path);
 
-/// One of several files whose names differ only in their ending.
+/// One of several files whose names differ only in their extension.
 struct FileContent {
   std::string ending;  ///< such as ".proof.json"
   std::string_view bytes;
 };
 
-/// Writes a secret that may have a salt, and the public files that belong to it.
+/// Writes a secret file that may contain a salt, and the public files that belong to it.
 ///
-/// A salt cannot be made again. So if any of them would replace a file with a salt, the earlier
-/// files are first renamed to STEM.N.ENDING, with the first free N, and standard error says so.
+/// A lost salt cannot be recovered. So if a file with a salt would be overwritten, all the earlier
+/// files are first renamed to STEM.N.ENDING, with the first free N, and a note is printed.
 [[nodiscard]] Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
                                           const std::vector<FileContent>& others = {});
 

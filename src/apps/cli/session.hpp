@@ -9,8 +9,8 @@ namespace vcp::cli {
 
 using client::Session;
 
-/// From now on a coordinator that cannot be reached is waited for. Standard error hears of it once
-/// each time, with `why`: what the wait is for, and what goes on without it.
+/// Makes the session wait for an unreachable coordinator instead of failing. Each outage is
+/// reported once on standard error, followed by `why`, which says what continues in the meantime.
 void outlast_silence(Session& session, std::string why);
 
 }  // namespace vcp::cli

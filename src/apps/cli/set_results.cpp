@@ -28,10 +28,10 @@ constexpr std::size_t kPage = 200;
 constexpr std::size_t kMaxFileName = 100;
 constexpr mode_t kFileMode = 0666;
 
-/// Of the standard output of a task that also left files, which are in a folder.
+/// The extension for a task's standard output if the task also has a folder of output files.
 constexpr std::string_view kOutputEnding = ".stdout";
 
-/// The output of a task; nothing if it did not complete.
+/// Returns a task's output, or nullopt if the task did not complete.
 Result<std::optional<std::string>> output_of(const json::Value& task) {
   if (text_at(task, "status") != "completed") return std::nullopt;
   auto bytes = from_base64(text_at(task, "result.output"));
@@ -39,15 +39,15 @@ Result<std::optional<std::string>> output_of(const json::Value& task) {
   return bytes;
 }
 
-/// An output as one of several: text ends with the end of a line, so that the next one begins a new
-/// one. Other bytes stay as they are.
+/// Ends text with a newline, so that the next task's output starts on a new line. Returns binary
+/// output unchanged.
 std::string among_others(std::string output) {
   const bool open = !output.empty() && !output.ends_with('\n');
   if (open && is_utf8(output)) output += '\n';
   return output;
 }
 
-/// A table of tasks: the index, the parameters, how each ended, and one more column.
+/// A CSV table with a row per task: its index, parameters, status, failure and one more column.
 class TaskTable {
  public:
   TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
@@ -65,7 +65,7 @@ class TaskTable {
     rows_.push_back(std::move(row));
   }
 
-  /// Fails with `too_large` if the tasks have so few parameters in common that it would be huge.
+  /// Renders the table. Fails with `too_large` if it would have too many empty cells.
   [[nodiscard]] Result<std::string> take_text() {
     const std::uint64_t empty_cells = std::uint64_t{rows_.size()} * names_.size() - filled_cells_;
     if (empty_cells > kMaxEmptyCells) {
@@ -94,7 +94,7 @@ class TaskTable {
 
   struct Row {
     /// The index and the parameters, sorted by their columns. Tasks that were submitted through the
-    /// API may each have other parameters, so most columns can be empty.
+    /// API may each have different parameters, so most columns can be empty.
     std::vector<std::pair<std::size_t, std::string>> head;
     std::vector<std::string> tail;
   };
@@ -122,12 +122,12 @@ class TaskTable {
   std::string last_;
   bool raw_;
   std::vector<std::string> names_{"index"};
-  std::unordered_map<std::string, std::size_t> columns_;  // of the parameters
+  std::unordered_map<std::string, std::size_t> columns_;  // each parameter's column
   std::vector<Row> rows_;
-  std::uint64_t filled_cells_ = 0;  // in the heads of the rows
+  std::uint64_t filled_cells_ = 0;  // total size of all `head` vectors
 };
 
-/// "007" or "007-north.csv": in the order of the set, and told apart by the file that it read.
+/// Names a task's output after its padded index and its input file: "007" or "007-north.csv".
 std::string file_name(const json::Value& task, std::size_t digits) {
   std::string name = text_at(task, "set_index");
   name.insert(0, digits - std::min(digits, name.size()), '0');
@@ -199,14 +199,15 @@ Result<> write_table(Session& session, const std::string& set, const SetTarget& 
 }  // namespace
 
 void declare(CLI::App& app, SetTarget& target) {
-  auto* csv = app.add_option("--csv", target.csv, "write the outputs to this table, one row each")
-                  ->type_name("FILE");
+  auto* csv =
+      app.add_option("--csv", target.csv, "write the outputs to this CSV file, one row per task")
+          ->type_name("FILE");
   app.add_option("-o,--out", target.folder,
                  "write the outputs, and the files that the program writes, to this folder")
       ->type_name("FOLDER")
       ->excludes(csv);
   app.add_flag("--raw", target.raw,
-               "for programs: no apostrophe before cells that spreadsheets take for formulas");
+               "do not put an apostrophe before cells that spreadsheets would treat as formulas");
 }
 
 Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
@@ -251,7 +252,7 @@ Result<> collect(Session& session, const std::string& set, const SetTarget& targ
       return printed ? Result<>() : std::unexpected(printed.error());
     });
   }
-  // A sweep can have both: one from its file, and one from a flag.
+  // A sweep can have both targets: one from its file, and one from a flag.
   Result<> written;
   if (!target.folder.empty()) written = write_folder(session, set, target);
   if (written && !target.csv.empty()) written = write_table(session, set, target);

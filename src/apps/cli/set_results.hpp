@@ -11,29 +11,29 @@
 
 namespace vcp::cli {
 
-/// The table that lists the tasks in a folder of results.
+/// The name of the table that lists the tasks in a result folder.
 inline constexpr const char* kIndexFile = "index.csv";
 
-/// Where the outputs of a set go: into a folder or a table, or one after the other to standard
+/// The destination of a set's outputs: a folder, a CSV table or, if both are empty, standard
 /// output.
 struct SetTarget {
   std::string folder = {};
   std::string csv = {};
-  bool raw = false;  ///< leave cells of tables unchanged, even if they look like formulas
-  std::set<std::string> inputs = {};  ///< files that the set read, which stay in the folder
+  bool raw = false;  ///< leave table cells unchanged, even if they look like formulas
+  std::set<std::string> inputs = {};  ///< the set's input files, which are never removed
 };
 
 void declare(CLI::App& app, SetTarget& target);
 
-/// Calls `visit` for the tasks of a set in order, those with that status if one is given.
+/// Calls `visit` for each task of a set, in order. A non-empty `status` filters the tasks.
 [[nodiscard]] Result<> for_each_task(Session& session, const std::string& set,
                                      const std::string& status,
                                      const std::function<Result<>(const json::Value&)>& visit);
 
-/// The parameters of a task as "alpha=0.1, file=north.csv".
+/// Formats a task's parameters as "alpha=0.1, file=north.csv".
 [[nodiscard]] std::string parameters_of(const json::Value& task);
 
-/// Writes what the completed tasks of a set gave.
+/// Writes the outputs of a set's completed tasks to `target`.
 [[nodiscard]] Result<> collect(Session& session, const std::string& set, const SetTarget& target);
 
 }  // namespace vcp::cli

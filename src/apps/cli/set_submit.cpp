@@ -42,11 +42,11 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxTableBytes = std::size_t{1} << 30;
 
-/// Tasks that are submitted together: so many, or so many bytes of them.
+/// Limits on one batch of submissions, in tasks and in bytes.
 constexpr std::size_t kMaxBatch = 1'000;
 constexpr std::size_t kMaxBatchBytes = std::size_t{8} << 20;
 
-/// Before the server is asked again that has no room for more tasks now.
+/// The delay before retrying when the server has no room for more tasks.
 constexpr std::chrono::seconds kPause{2};
 
 struct SweepArguments {
@@ -76,7 +76,7 @@ Result<> add_table(Combinations& all, const std::string& path) {
   return all.add(std::move(csv->names), std::move(csv->rows));
 }
 
-/// The names of the files in a folder, in order, without hidden ones.
+/// Adds the parameter `file`, whose values are the sorted names of a folder's non-hidden files.
 Result<> add_folder(Combinations& all, const std::string& path) {
   std::vector<std::string> names;
   std::vector<std::string> others;
@@ -136,7 +136,7 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
   return all;
 }
 
-/// The inputs of many tasks, of which some may be the same.
+/// Reads the inputs of many tasks. Uploads each large file once, and caches the last small one.
 class Inputs {
  public:
   explicit Inputs(Session& session) : session_(session) {}
@@ -170,15 +170,15 @@ class Inputs {
 
   Session& session_;
   std::map<std::string, std::string> blobs_;
-  std::string path_;   ///< of the last small one
-  std::string bytes_;  ///< likewise
+  std::string path_;   ///< the path of the last small input
+  std::string bytes_;  ///< the content of the last small input
 };
 
-/// What came of a batch: how many of its tasks were taken, and why the next one was not.
+/// The result of submitting a batch: how many tasks were accepted, and why the next was rejected.
 struct Taken {
   std::uint32_t tasks = 0;
   std::string refusal = {};
-  bool for_now = false;  ///< it may be taken later
+  bool for_now = false;  ///< whether the rejection is temporary
 };
 
 Result<Taken> submit_batch(Session& session, const std::string& lines) {
@@ -202,7 +202,7 @@ Result<Taken> submit_batch(Session& session, const std::string& lines) {
   return taken;
 }
 
-/// Submits a program with all its parameters.
+/// Submits the tasks of a sweep as one set.
 class Run {
  public:
   Run(Session& session, const SweepArguments& arguments, SweepPaths& paths, const Combinations& all,
@@ -214,7 +214,7 @@ class Run {
         count_(count),
         inputs_(session) {}
 
-  /// Whether every task can be made at all, before any is.
+  /// Checks that every task can be built, before any is submitted.
   [[nodiscard]] Result<> check() {
     Replicates replicates;
     Roundings roundings(arguments_.pattern, all_.at(0));
@@ -247,7 +247,7 @@ class Run {
   /// Returns the files on this machine that the tasks read, if the results go into files.
   [[nodiscard]] std::set<std::string> take_sources() { return std::move(sources_); }
 
-  /// The id of the set.
+  /// Creates the set, submits its tasks, and returns its id.
   Result<std::string> submit() {
     const auto module = find_module(session_, arguments_.pattern.module);
     if (!module) return std::unexpected(module.error());
@@ -267,7 +267,7 @@ class Run {
     if (!sent) return std::unexpected(sent.error());
     files_ = std::move(*sent);
     const SignalHold interruption(
-        "\nvcp: cancelling the set, of which not all tasks are submitted\n");
+        "\nvcp: cancelling the set, because not all of its tasks have been submitted\n");
     if (Result<> created = create(); !created) return std::unexpected(created.error());
     Progress progress;
     for (std::uint32_t next = 0;;) {
@@ -289,7 +289,7 @@ class Run {
   }
 
  private:
-  /// Checks that the table of results has a place, and destroys nothing there.
+  /// Checks that the result table's folder exists, and that the table will not overwrite an input.
   [[nodiscard]] Result<> check_target() const {
     const SetTarget& target = arguments_.target;
     if (arguments_.no_wait) return {};
@@ -347,7 +347,7 @@ class Run {
     return submit_batch(session_, lines);
   }
 
-  /// Half a set is of no use to anybody.
+  /// Cancels the incomplete set, which is useless, and adds the outcome to `error`.
   std::unexpected<Error> give_up(Error error) {
     const auto cancelled =
         session_.post("/sets/" + client::percent_encode(set_) + "/cancel", {}, {});
@@ -427,18 +427,19 @@ void add_set_submit(CLI::App& sets, Commands& commands) {
   auto arguments = std::make_shared<SweepArguments>();
   // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
   run_app
-      ->add_option("sweep", arguments->file, "the description; these options can also be set in it")
+      ->add_option("sweep", arguments->file,
+                   "TOML file that describes the sweep; it can also set any of these options")
       ->type_name("FILE")
       ->required();
   run_app
       ->add_option("--program", arguments->pattern.module,
                    "WebAssembly file, binary or text, or a module's name or id")
       ->type_name("FILE");
-  run_app->add_option("--argv", arguments->pattern.argv, "arguments of the program")
+  run_app->add_option("--argv", arguments->pattern.argv, "the program's arguments")
       ->allow_extra_args(false);
   run_app
       ->add_option("--parameters-file", arguments->table,
-                   "table (CSV) with a column for each parameter")
+                   "CSV file with a column for each parameter")
       ->type_name("FILE");
   run_app
       ->add_option("--input-folder", arguments->folder,

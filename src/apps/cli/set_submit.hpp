@@ -5,8 +5,8 @@
 
 namespace vcp::cli {
 
-/// `vcp sets submit sweep.toml`: one program with many parameters, and a task for each of their
-/// combinations.
+/// Declares `vcp sets submit`, which runs one program as a parameter sweep, with a task for each
+/// combination of parameters.
 void add_set_submit(CLI::App& sets, Commands& commands);
 
 }  // namespace vcp::cli

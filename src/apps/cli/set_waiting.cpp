@@ -23,10 +23,10 @@ namespace {
 
 using std::chrono::seconds;
 
-/// How long one request waits for the end of a set.
+/// How long each long poll waits for a set to end.
 constexpr seconds kSetWait{10};
 
-/// Of tasks that did not complete, so many are named.
+/// The maximum number of failed tasks to list.
 constexpr std::size_t kNamedFailures = 10;
 
 double number_at(const json::Value& set, std::string_view name) {
@@ -34,7 +34,7 @@ double number_at(const json::Value& set, std::string_view name) {
   return value ? value->as_double().value_or(0) : 0;
 }
 
-/// "about 3 min left"; empty if that is not known.
+/// Returns an estimate such as "about 3 min left", or "" if there is none.
 std::string time_left(const json::Value& set) {
   const auto value = set.find("seconds_left");
   const auto left = value ? value->as_double() : std::nullopt;
@@ -44,7 +44,7 @@ std::string time_left(const json::Value& set) {
   return "about " + std::to_string(std::lround(*left / 3600)) + " h left";
 }
 
-/// How far it is. In a log, where every change is a line, by tenths.
+/// Describes a set's progress. Without a terminal every change adds a line, so it uses 10 % steps.
 std::string state_of_set(const json::Value& set, double done, bool watched) {
   if (!watched) return std::to_string(std::lround(std::floor(done * 10) * 10)) + " % done";
   std::string text = text_at(set, "completed") + " of " + text_at(set, "tasks") + " tasks";
@@ -53,7 +53,7 @@ std::string state_of_set(const json::Value& set, double done, bool watched) {
   return text;
 }
 
-/// Asks why no node can run the set's first pending task; empty if one can, or a request fails.
+/// Asks why no node can run the set's first pending task. Returns "" if one can, or on an error.
 std::string ask_for_obstacle(Session& session, const std::string& set) {
   const auto listed =
       session.get("/sets/" + client::percent_encode(set) + "/tasks?status=pending&limit=1");
@@ -72,7 +72,7 @@ std::string ask_for_obstacle(Session& session, const std::string& set) {
   return reason_of(*explanation);
 }
 
-/// Fetches the last line of a task's log; empty if there is none, or the request fails.
+/// Fetches the last line of a task's log. Returns "" if there is none, or on an error.
 std::string fetch_last_line(Session& session, const std::string& task) {
   const auto answer = session.get("/tasks/" + task);
   if (!answer) return {};
@@ -81,11 +81,11 @@ std::string fetch_last_line(Session& session, const std::string& task) {
   return object ? last_log_line(*object) : std::string();
 }
 
-/// Names what did not complete.
+/// Prints the first failed tasks and a summary of the set to standard error.
 Result<> tell_failures(Session& session, const std::string& id, const json::Value& set) {
   std::size_t named = 0;
   const auto name = [&](const json::Value& task) -> Result<> {
-    if (++named > kNamedFailures) return fail(Code::conflict, "");  // enough
+    if (++named > kNamedFailures) return fail(Code::conflict, "");  // Stops the iteration.
     const std::string parameters = parameters_of(task);
     std::cerr << "vcp: task " << text_at(task, "set_index");
     if (!parameters.empty()) std::cerr << " (" << harmless(parameters) << ')';

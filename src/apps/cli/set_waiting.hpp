@@ -8,8 +8,8 @@
 
 namespace vcp::cli {
 
-/// Waits for the end of a set, also while the server restarts, and shows how far it is. A failure
-/// unless all of its tasks completed; standard error names some of the others.
+/// Waits for a set to end, even across server restarts, and shows its progress. Returns
+/// Exit::failure unless all tasks completed, and lists the first failed tasks on standard error.
 [[nodiscard]] Result<Exit> wait_for_set(Session& session, const std::string& set);
 
 }  // namespace vcp::cli

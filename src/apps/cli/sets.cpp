@@ -17,7 +17,7 @@ namespace vcp::cli {
 
 namespace {
 
-/// A set of a million tasks is submitted again in some minutes.
+/// Retrying a set of a million tasks takes several minutes.
 constexpr std::chrono::hours kRetryTimeout{1};
 
 struct SetArguments {
@@ -61,7 +61,7 @@ Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
 
 void add_sets(CLI::App& app, Commands& commands) {
   CLI::App* sets =
-      app.add_subcommand("sets", "Submit, follow, repeat, cancel and delete sets of tasks");
+      app.add_subcommand("sets", "Submit, follow, retry, cancel and delete sets of tasks");
   auto arguments = std::make_shared<SetArguments>();
   auto add_verb = [sets, arguments](const char* name, const char* help) {
     CLI::App* verb = sets->add_subcommand(name, help);
@@ -97,7 +97,7 @@ void add_sets(CLI::App& app, Commands& commands) {
                       }});
 
   CLI::App* tasks_app = add_verb("tasks", "List the tasks of a set, in order");
-  tasks_app->add_option("--status", arguments->status, "only those in this state")
+  tasks_app->add_option("--status", arguments->status, "only tasks in this state")
       ->check(
           CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
   declare_list(*tasks_app, arguments->list);

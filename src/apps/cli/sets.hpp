@@ -5,7 +5,7 @@
 
 namespace vcp::cli {
 
-/// `vcp sets` and its verbs.
+/// Declares `vcp sets` and its subcommands.
 void add_sets(CLI::App& app, Commands& commands);
 
 }  // namespace vcp::cli

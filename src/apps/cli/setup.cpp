@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys of circuits made on this machine, in the files of circom and snarkjs.
+// Creates circuit keys on the local machine, in the file formats of circom and snarkjs.
 #include "cli/setup.hpp"
 
 #include <filesystem>
@@ -29,13 +29,14 @@ struct SetupArguments {
   unsigned threads = usable_processors();
 };
 
-/// A key may be contributed to in place: the new one has all earlier contributions.
+/// Returns whether the input key is also the output. That is safe, because the new key includes all
+/// earlier contributions.
 bool is_in_place(const SetupArguments& arguments) {
   std::error_code ignored;
   return std::filesystem::equivalent(arguments.in, arguments.out, ignored);
 }
 
-/// Keeps a copy of a key with contributions, which nobody can make again.
+/// Backs up the key at `path` if it has contributions, because they cannot be recreated.
 Result<> keep_finished_key(const std::string& path) {
   if (!is_regular_argument(path)) return {};
   const auto file = zk::MappedFile::open(path);
@@ -46,7 +47,7 @@ Result<> keep_finished_key(const std::string& path) {
   return {};
 }
 
-/// Writes the key, and prints the hash that people compare.
+/// Writes the key, and prints the hash that participants compare.
 Result<Exit> save_key(const Result<zk::NewKey>& made, const SetupArguments& arguments) {
   if (!made) return std::unexpected(made.error());
   const Result<> kept = is_in_place(arguments) ? Result<>() : keep_finished_key(arguments.out);
@@ -103,7 +104,7 @@ Result<Exit> run_export_key(const SetupArguments& arguments) {
 }
 
 void add_threads(CLI::App& verb, SetupArguments& arguments) {
-  verb.add_option("--threads", arguments.threads, "most threads to use")
+  verb.add_option("--threads", arguments.threads, "maximum number of threads")
       ->check(CLI::Range(1U, 1024U))
       ->capture_default_str();
 }
@@ -114,13 +115,13 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   auto arguments = std::make_shared<SetupArguments>();
 
   CLI::App* setup = circuits.add_subcommand(
-      "setup", "Create a circuit's first proving key and print its hash, without a server");
+      "setup", "Create a circuit's initial proving key and print its hash, without a server");
   setup->add_option("R1CS", arguments->in, "the .r1cs from circom")->required();
   setup
       ->add_option("ZKEY", arguments->out,
                    "file for the key, which needs a contribution before it can be used")
       ->required();
-  setup->add_option("--ptau", arguments->ptau, "snarkjs' powers of tau, prepared for phase 2")
+  setup->add_option("--ptau", arguments->ptau, "powers of tau from snarkjs, prepared for phase 2")
       ->required();
   add_threads(*setup, *arguments);
   commands.push_back({setup, [arguments](Session&) { return run_set_up(*arguments); }});
@@ -128,7 +129,7 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   CLI::App* contribution = circuits.add_subcommand(
       "contribute", "Contribute a secret to a proving key and print the contribution's hash");
   contribution->add_option("IN", arguments->in, "the current .zkey")->required();
-  contribution->add_option("OUT", arguments->out, "file for the new one")->required();
+  contribution->add_option("OUT", arguments->out, "file for the new .zkey")->required();
   contribution->add_option("--name", arguments->name, "name of the contributor, which is public");
   add_threads(*contribution, *arguments);
   commands.push_back({contribution, [arguments](Session&) { return run_contribute(*arguments); }});

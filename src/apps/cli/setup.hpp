@@ -5,7 +5,7 @@
 
 namespace vcp::cli {
 
-/// The verbs of `vcp circuits` that make keys, without a server.
+/// Declares the `vcp circuits` subcommands that create keys. They need no server.
 void add_setup(CLI::App& circuits, Commands& commands);
 
 }  // namespace vcp::cli

@@ -76,7 +76,7 @@ void write_call(json::Writer& writer, const Submission& submission, const Input&
 struct FilesFrom {
   std::string path;  ///< where the program finds them
   std::string from;
-  std::string from_path;  ///< of one file; empty: all of them
+  std::string from_path;  ///< the path of one file, or empty for all files
 };
 
 /// Splits `[NAME=]TASK/PATH` or `NAME=ID`.
@@ -148,17 +148,18 @@ void declare(CLI::App& app, Submission& task) {
                                 "WebAssembly file, binary or text, or a module's name or id")
                      ->type_name("FILE");
   app.add_option("--argv,ARGS", task.argv,
-                 "arguments of the program; put those that begin with - after --")
+                 "the program's arguments; put any that begin with - after --")
       ->allow_extra_args(false);
   app.add_option("--circuit", task.circuit,
                  "prove the input with this circuit, instead of running a module")
       ->type_name("CIRCUIT")
       ->excludes(module);
-  auto* segments = add_count(app, "--segments", task.segments,
-                             "run it in up to N parts, which keep their state below /state")
-                       ->check(CLI::Range(1, 100'000));
+  auto* segments =
+      add_count(app, "--segments", task.segments,
+                "run the program in up to this many segments, which keep their state under /state")
+          ->check(CLI::Range(1, 100'000));
   app.add_flag("--keep-state", task.keep_state,
-               "keep the state of every part, so that each can be replayed")
+               "keep the state of every segment, so that each can be replayed")
       ->needs(segments);
   declare_options(app, task);
 }
@@ -169,30 +170,31 @@ void declare_options(CLI::App& app, Submission& task) {
                     ->type_name("FILE");
   app.add_option("--inputs", task.inputs, "JSON to use as the program's input")->excludes(input);
   app.add_option("--function", task.function, "exported function to call");
-  app.add_option("--args", task.args, "JSON array of its arguments")->type_name("JSON");
+  app.add_option("--args", task.args, "JSON array of the function's arguments")->type_name("JSON");
   auto add_list = [&app](const char* name, std::vector<std::string>& list, const char* help) {
     app.add_option(name, list, help)->allow_extra_args(false);
   };
-  add_list("--env", task.env, "K=V, an environment variable for the program; can be repeated");
+  add_list("--env", task.env, "an environment variable for the program, as K=V; can be repeated");
   app.add_option("--verify", task.verify, "how the result is verified")
       ->type_name("{none,quorum,refereed,recheck,auto}");
   add_count(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");
   add_count(app, "--output-bytes", task.output_bytes, "limit on the output, in bytes");
   add_list("--file-from", task.files_from,
-           "[NAME=]TASK/PATH for a file that another task writes below /out, or NAME=ID for all "
+           "[NAME=]TASK/PATH for a file that another task writes under /out, or NAME=ID for all "
            "files of a task or set; can be repeated");
   add_count(app, "--out-mb", task.out_mb,
-            "keep the files that the program writes below /out, up to this many megabytes")
+            "keep the files that the program writes under /out, up to this many MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
   add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
       ->capture_default_str();
-  add_count(app, "--nodes", task.nodes, "run on this many nodes at once")->capture_default_str();
+  add_count(app, "--nodes", task.nodes, "run on this many nodes in parallel")
+      ->capture_default_str();
   app.add_flag("--gpu", task.gpu, "only on nodes with a GPU");
   add_list("--region", task.regions, "only on nodes in this region; can be repeated");
   app.add_option("--node-type", task.node_type, "only on nodes of this type")
       ->type_name("{compute,gateway,storage,validator,any}");
-  add_list("--label", task.labels, "K=V, only on nodes with this label; can be repeated");
+  add_list("--label", task.labels, "only on nodes with this label, as K=V; can be repeated");
   app.add_option("--min-health", task.min_health, "only on nodes with at least this health score");
   app.add_option("--min-bandwidth-mbps", task.min_bandwidth_mbps,
                  "only on nodes with at least this bandwidth");
@@ -202,21 +204,24 @@ void declare_options(CLI::App& app, Submission& task) {
                  "only on nodes with at least this much memory");
   app.add_option("--strategy", task.strategy, "how nodes are chosen")
       ->type_name("{weighted,round_robin,least_loaded,latency_aware,spread}");
-  add_count(app, "--priority", task.priority, "0 to 9; 9 goes first")->check(CLI::Range(0, 9));
-  add_count(app, "--max-retries", task.max_retries, "how often to retry the task");
+  add_count(app, "--priority", task.priority, "priority from 0 to 9; higher runs first")
+      ->check(CLI::Range(0, 9));
+  add_count(app, "--max-retries", task.max_retries, "maximum number of times to retry the task");
   app.add_option("--name", task.name, "a name to find the task by");
-  add_list("--tag", task.tags, "K=V, to find the task by; can be repeated");
+  add_list("--tag", task.tags, "a tag to find the task by, as K=V; can be repeated");
   add_list("--after", task.after, "wait for this task or set to end first; can be repeated");
-  app.add_option("--after-failure", task.after_failure, "what to do if that does not complete")
+  app.add_option("--after-failure", task.after_failure,
+                 "what to do if a task or set given with --after does not complete")
       ->type_name("{cancel,run}");
   add_count(app, "--seed", task.seed,
-            "number that its random numbers follow from (default: its id, or 0 with --reuse)");
-  app.add_flag("--reuse", task.reuse, "accept the result of an equal task that has completed");
+            "seed for the program's random numbers (default: the task's id, or 0 with --reuse)");
+  app.add_flag("--reuse", task.reuse,
+               "reuse the result of an identical task that has already completed");
 }
 
 Result<> check(const Submission& submission) {
   if (submission.module.empty() && submission.circuit.empty()) {
-    return fail(Code::invalid, "module: is required, or --circuit");
+    return fail(Code::invalid, "module: is required unless --circuit is given");
   }
   Result<> good = check_json("--args", submission.args, true);
   if (good) good = check_json("--inputs", submission.inputs, false);
@@ -225,9 +230,8 @@ Result<> check(const Submission& submission) {
   if (good) good = check_pairs("--tag", submission.tags);
   for (const std::string& file : submission.files_from) {
     if (!good || split_files_from(file)) continue;
-    good =
-        fail(Code::invalid, "--file-from: '" + file +
-                                "' is none of TASK/PATH, NAME=TASK/PATH, NAME=TASK and NAME=SET");
+    good = fail(Code::invalid, "--file-from: '" + file +
+                                   "' must be TASK/PATH, NAME=TASK/PATH, NAME=TASK or NAME=SET");
   }
   return good;
 }

@@ -14,10 +14,10 @@
 
 namespace vcp::cli {
 
-/// What `vcp submit` can be told of a task; what it is not told is the server's to choose.
+/// The task options of `vcp submit`. The server chooses defaults for any that are not set.
 struct Submission {
   std::string module = {};   ///< a file, a name or an id
-  std::string circuit = {};  ///< an id: prove the input under it, in place of a module
+  std::string circuit = {};  ///< a circuit id: prove the input instead of running a module
   std::string input = {};    ///< a file, "-" for standard input, "" if not given
   std::string inputs = {};   ///< JSON
   std::string function = {};
@@ -25,8 +25,8 @@ struct Submission {
   std::vector<std::string> argv = {};
   std::vector<std::string> env = {};  ///< K=V
   std::string verify = {};
-  std::string proved_under = {};  ///< an id: have the call proved under this circuit
-  bool keeps_private = false;     ///< refuse it unless that keeps arguments private
+  std::string proved_under = {};  ///< a circuit id: prove the call with this circuit
+  bool keeps_private = false;     ///< require that circuit to keep arguments private
   std::optional<std::uint64_t> gas = {};
   std::optional<std::uint32_t> memory_mb = {};
   std::optional<std::uint64_t> output_bytes = {};
@@ -53,8 +53,9 @@ struct Submission {
   bool keep_state = false;
   std::vector<std::string> files = {};       ///< see map_files
   std::vector<std::string> files_from = {};  ///< [NAME=]TASK/PATH, or NAME=ID
-  std::optional<std::uint64_t> out_mb = {};  ///< that it may write below /out; none: it has no /out
-  // Of a set's tasks.
+  std::optional<std::uint64_t> out_mb = {};  ///< the size limit of /out; nullopt disables /out
+
+  // Only for tasks in a set.
   std::string set_id = {};
   std::optional<std::uint64_t> set_index = {};
   std::vector<std::pair<std::string, std::string>> parameters = {};
@@ -62,26 +63,27 @@ struct Submission {
 
 void declare(CLI::App& app, Submission& submission);
 
-/// All but the program and what excludes it.
+/// Declares the options that `vcp submit` and `vcp sets submit` share.
 void declare_options(CLI::App& app, Submission& submission);
 
-/// Checks what CLI11 cannot: `invalid`, naming the flag.
+/// Validates the options that CLI11 cannot. Fails with `invalid`, naming the flag.
 [[nodiscard]] Result<> check(const Submission& submission);
 
-/// The input of a task, as it goes into its submission.
+/// A task's input in a submission: either inline bytes or a blob.
 struct Input {
   std::optional<std::string> bytes = {};
-  std::string blob_id = {};  ///< instead of the bytes; "" if there is none
+  std::string blob_id = {};  ///< replaces `bytes` unless it is empty
 };
 
-/// A file of a task, likewise.
+/// One of a task's files in a submission: either inline bytes or a blob.
 struct SentFile {
   std::string_view path;
   std::string_view bytes = {};
-  std::string blob_id = {};  ///< instead of the bytes; "" if there is none
+  std::string blob_id = {};  ///< replaces `bytes` unless it is empty
 };
 
-/// The body of POST /tasks. The submission has been checked; `module_id` is empty for a circuit.
+/// Returns the body for POST /tasks. `submission` must have passed check(). `module_id` is empty
+/// for a circuit.
 [[nodiscard]] std::string submission_body(const Submission& submission,
                                           const std::string& module_id, const Input& input,
                                           std::span<const SentFile> files = {});

@@ -21,12 +21,12 @@ namespace vcp::cli {
 
 namespace {
 
-/// Unless `--out-mb` says else.
+/// The default for `--out-mb` when `--out` is given.
 constexpr std::uint64_t kDefaultOutMb = 1024;
 
 struct SubmitArguments {
   Submission submission;
-  std::string out;  ///< the folder for the files that it writes; empty: they stay on the server
+  std::string out;  ///< the folder for output files; if empty, they stay on the server
   bool wait = false;
   bool no_wait = false;
   bool json = false;
@@ -34,22 +34,22 @@ struct SubmitArguments {
   SaltArguments salt = {};
 };
 
-/// Says which flag does not go with `--prove`, or without it; empty if all do.
+/// Returns an error message if a flag conflicts with `--prove` or requires it, and otherwise "".
 std::string_view find_proving_conflict(const SubmitArguments& arguments) {
   if (!arguments.prove) return arguments.salt.are_given() ? "a salt needs --prove NAME" : "";
   if (arguments.prove->empty()) return "--prove: the name is empty";
-  if (!arguments.submission.files.empty()) return "--file: a proved call has none";
+  if (!arguments.submission.files.empty()) return "--file: a proved call cannot read files";
   return arguments.submission.out_mb ? "--out: a proved call writes no files" : "";
 }
 
-/// Whether standard input is meant for the task, though nobody said so.
+/// Returns whether standard input is implicitly the task's input.
 bool takes_standard_input(const Submission& submission) {
   const bool is_call = !submission.function.empty() || !submission.args.empty();
   return submission.input.empty() && submission.inputs.empty() && !is_call && has_standard_input();
 }
 
-/// Whether a program can read at all. One that cannot must not take the lines of the loop that it
-/// stands in, nor wait for the end of a pipe. Without the server's word it may.
+/// Returns whether a program can read its input, assuming so if the server does not say. If it
+/// cannot, vcp must not consume the input of an enclosing shell loop or wait for a pipe to close.
 bool can_read(const json::Value& module) {
   const auto imports = module.find("imports");
   if (!imports || text_at(module, "abi") != "wasi-command") return true;
@@ -93,8 +93,8 @@ Result<Input> read_input(Session& session, const Submission& submission, const P
   return Input{.blob_id = text_at(*blob, "blob_id")};
 }
 
-/// A program that goes by a name is an interpreter, as a rule: if its first argument is a file
-/// here, that is its script, and goes along.
+/// Adds the first argument to `files` if it is a local file and the module was given by name. A
+/// named module is usually an interpreter, and that file is its script.
 Result<> add_script(Submission& submission, std::vector<LocalFile>& files) {
   const std::string& module = submission.module;
   std::error_code ignored;
@@ -145,7 +145,7 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   const auto sent = send_files(session, *files);
   if (!sent) return std::unexpected(sent.error());
 
-  // Without a wait, so that the task's id is known from the start.
+  // Submit without waiting, so that the task's id is known from the start.
   const std::string body = submission_body(arguments.submission, program->module_id, *input, *sent);
   const auto answer = session.post("/tasks", body, "application/json");
   if (!answer || arguments.no_wait) return print_member(answer, "task_id", arguments.json);
@@ -163,11 +163,11 @@ void add_submit(CLI::App& app, Commands& commands) {
   declare_files(*submit_app, arguments->submission.files);
   auto* out = submit_app
                   ->add_option("--out", arguments->out,
-                               "folder for the files that the program writes below /out")
+                               "folder for the files that the program writes under /out")
                   ->type_name("FOLDER");
   auto* prove =
       add_text(*submit_app, "--prove", arguments->prove,
-               "prove the call with NAME.zkey and the files of vcp circuits compile -o NAME");
+               "prove the call with NAME.zkey and the files from vcp circuits compile -o NAME");
   prove->type_name("NAME")->excludes("--circuit")->excludes("--verify");
   declare_salt(*submit_app, arguments->salt);
   auto* wait = submit_app->add_flag("--wait", arguments->wait, "wait for the result (the default)");

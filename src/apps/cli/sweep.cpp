@@ -20,13 +20,13 @@ namespace {
 constexpr std::uint64_t kMaxTasks = 1'000'000;
 /// The server's limit for a task. Checking it here keeps the searches by name short.
 constexpr std::size_t kMaxParameters = 64;
-/// Many placeholders times a long value could fill the memory. This is four times the largest
-/// request that a server takes by default.
+/// Limits placeholder expansion, since many placeholders with a long value could exhaust memory.
+/// This is four times the largest request that a server accepts by default.
 constexpr std::size_t kMaxInsertedBytes = std::size_t{64} << 20;
 constexpr std::string_view kIndex = "index";
 constexpr std::string_view kRun = "run";
 
-/// Whether somebody who writes it in braces means a parameter: not so in JSON.
+/// Returns whether text in braces looks like a parameter name rather than, say, JSON.
 bool is_name(std::string_view text) {
   return !text.empty() && std::isalpha(static_cast<unsigned char>(text.front())) != 0 &&
          std::ranges::all_of(text, [](unsigned char c) {
@@ -34,7 +34,7 @@ bool is_name(std::string_view text) {
          });
 }
 
-/// For an error that has to do with them.
+/// Lists the parameter names, for appending to an error message.
 std::string names_of(const Parameters& parameters) {
   std::string text;
   for (const auto& [name, value] : parameters)
@@ -72,7 +72,7 @@ std::optional<NumberFormat> parse_format(std::string_view text) {
     text.remove_prefix(1);
   }
   format.width = static_cast<std::size_t>(take_count());
-  // `{n:3}` is an object of JavaScript, not a format.
+  // `{n:3}` is a JavaScript object, not a format.
   if (text == "d" || (text.empty() && format.fill == '0' && format.width > 0)) return format;
   if (text.starts_with('.')) {
     text.remove_prefix(1);
@@ -84,10 +84,10 @@ std::optional<NumberFormat> parse_format(std::string_view text) {
   return format;
 }
 
-/// Returns nothing unless the value is a number, and for `d` a whole one.
+/// Formats a number. Returns nullopt if the value is not a number or, for `d`, not an integer.
 std::optional<std::string> format_number(const std::string& value, const NumberFormat& format) {
   if (!is_plain_number(value)) return std::nullopt;
-  // A long double holds every integer of 64 bits.
+  // A long double represents every 64-bit integer exactly.
   const long double whole = std::strtold(value.c_str(), nullptr);
   const double real = std::strtod(value.c_str(), nullptr);
   const bool is_whole = whole == std::trunc(whole) && std::abs(whole) < 0x1p64L;
@@ -96,7 +96,7 @@ std::optional<std::string> format_number(const std::string& value, const NumberF
   if (format.type == 'd') {
     text = (whole < 0 ? "-" : "") + std::to_string(static_cast<std::uint64_t>(std::abs(whole)));
   } else {
-    std::array<char, 512> digits{};  // for up to 309 before the point and 99 after it
+    std::array<char, 512> digits{};  // Fits 309 digits before the point and 99 after it.
     std::chars_format style = std::chars_format::general;
     if (format.type == 'e') style = std::chars_format::scientific;
     if (format.type == 'f') style = std::chars_format::fixed;
@@ -108,10 +108,10 @@ std::optional<std::string> format_number(const std::string& value, const NumberF
   return text.insert(after_sign, format.width - std::min(format.width, text.size()), format.fill);
 }
 
-/// A pair of braces without others between them.
+/// A pair of braces with no other braces between them.
 struct Braces {
   std::size_t begin = 0;
-  std::size_t end = 0;  ///< after the closing one
+  std::size_t end = 0;  ///< one past the closing brace
   std::string_view name;
   std::optional<NumberFormat> format;
 };
@@ -138,7 +138,7 @@ bool is_placeholder(std::string_view name, const Parameters& parameters) {
   return name == kIndex || find_parameter(parameters, name) != nullptr;
 }
 
-/// Returns whether braces that are no placeholder begin like one: `{ day }`, `{day:>3}`, `{day+1}`.
+/// Returns whether the text looks like a mistyped placeholder: `{ day }`, `{day:>3}`, `{day+1}`.
 bool resembles_placeholder(std::string_view content, const Parameters& parameters) {
   content.remove_prefix(std::min(content.find_first_not_of(' '), content.size()));
   const auto begins = [content](std::string_view name) {
@@ -150,7 +150,7 @@ bool resembles_placeholder(std::string_view content, const Parameters& parameter
          std::ranges::any_of(parameters, [&](const auto& each) { return begins(each.first); });
 }
 
-/// Returns whether a string of JSON is open after the text, given whether one was before it.
+/// Returns whether `text` ends inside a JSON string. `in_string` says whether it starts inside one.
 bool ends_in_string(std::string_view text, bool in_string) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '"') in_string = !in_string;
@@ -159,7 +159,7 @@ bool ends_in_string(std::string_view text, bool in_string) {
   return in_string;
 }
 
-/// Adds the size of the values that it inserts to `inserted`.
+/// Replaces the placeholders in `text`, and adds the size of the inserted values to `inserted`.
 Result<std::string> fill_text(std::string_view text, const Parameters& parameters,
                               std::uint32_t index, bool is_json, std::size_t& inserted) {
   std::string filled;
@@ -194,7 +194,7 @@ Result<std::string> fill_text(std::string_view text, const Parameters& parameter
     filled += before;
     in_string = is_json && ends_in_string(before, in_string);
     if (in_string) {
-      // Otherwise the program would find a tab in C:\temp.
+      // Escape the value, or the program would read the \t in C:\temp as a tab.
       const std::string quoted = json::quote(*shown);
       filled.append(quoted, 1, quoted.size() - 2);
     } else {

@@ -22,9 +22,9 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::string_view kReplicateAdvice =
-    "for replicates with random numbers of their own, use count = N";
+    "for replicates with independent random numbers, use count = N";
 
-/// Returns the flag that a parameter is named like, such as --max-time-sec.
+/// Converts a parameter name to the corresponding flag, such as --max-time-sec.
 std::string flag_named(std::string name) {
   std::ranges::transform(name, name.begin(), [](unsigned char c) {
     return c == '_' ? '-' : static_cast<char>(std::tolower(c));
@@ -32,7 +32,7 @@ std::string flag_named(std::string name) {
   return "--" + name;
 }
 
-/// Warns of placeholders in the settings that are the same for all tasks.
+/// Warns about placeholders in the settings that are the same for all tasks.
 void warn_of_fixed_settings(const CLI::App& app, const Parameters& parameters) {
   constexpr std::array<const char*, 8> kFixed{"program", "file", "out",   "csv",
                                               "name",    "tag",  "label", "region"};
@@ -46,8 +46,8 @@ void warn_of_fixed_settings(const CLI::App& app, const Parameters& parameters) {
   }
 }
 
-/// Returns whether an argument reads like several, such as "--alpha {a}". The only argument is also
-/// suspected if it reads like "{a} {b}" or "fit.py --fast".
+/// Returns whether one argument looks like several, such as "--alpha {a}". If it is the only
+/// argument, forms like "{a} {b}" and "fit.py --fast" also count.
 bool is_command_line(std::string_view argument, bool is_only, const Parameters& parameters) {
   const std::size_t end = argument.find_first_of(" ={");
   if (argument.starts_with('-') && end != std::string_view::npos && argument[end] == ' ') {
@@ -66,12 +66,12 @@ void warn_of_arguments(const std::vector<std::string>& argv, const Parameters& p
   for (const std::string& argument : argv) {
     if (!is_command_line(argument, argv.size() == 1, parameters)) continue;
     print_warning("argv: '" + argument +
-                  "' is passed on as one argument, with its blanks; for several, "
+                  "' is passed on as one argument, including its spaces; for several, "
                   "write a list such as argv = [\"--alpha\", \"{alpha}\"]");
   }
 }
 
-/// Returns whether a file has the heading of a table of results.
+/// Returns whether a file begins with the header row of a result table.
 bool is_result_table(const std::string& path) {
   constexpr std::size_t kMaxHeadingBytes = std::size_t{64} << 10;
   std::string start(kMaxHeadingBytes, '\0');
@@ -91,7 +91,7 @@ bool is_verification_mode(std::string_view value) {
 
 Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
                              const Parameters& parameters) {
-  std::set<std::string> used{"run"};  // as the seed
+  std::set<std::string> used{"run"};  // `run` always affects the seed.
   for (const std::string& text : templates_of(pattern)) {
     const Placeholders found = find_placeholders(text, parameters);
     used.insert(found.names.begin(), found.names.end());
@@ -116,8 +116,8 @@ Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
   }
   if (!unused.empty()) {
     print_warning("unused parameters: " + list_names(unused) +
-                  "; the program gets one only where {" + unused.front() +
-                  "} or the like is written, as in argv");
+                  "; the program only receives a parameter through a placeholder such as {" +
+                  unused.front() + "}, for example in argv");
   }
   return checked;
 }
@@ -175,7 +175,7 @@ void Roundings::add(const Parameters& parameters, std::uint32_t index) {
 }
 
 void Replicates::add(const Submission& task, std::uint32_t index) {
-  // Without either, each task has random numbers of its own.
+  // Without a seed or reuse, each task gets different random numbers.
   if (twins_ || (!task.seed && !task.reuse)) return;
   std::string given = std::to_string(task.seed.value_or(0));
   for (const std::string& text : templates_of(task)) given.append(1, '\0').append(text);

@@ -17,27 +17,27 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 
-/// Finds what a sweep can run with, but its author probably did not mean.
+/// Detects sweep settings that are valid but probably unintended.
 namespace vcp::cli {
 
-/// Warns of parameters that nothing uses, and of placeholders that are not replaced. `app` has the
-/// sweep's settings, and `parameters` are those of any task. Fails with `invalid` if verification
-/// was asked for as a parameter, because the results would go unchecked.
+/// Warns about unused parameters, and about placeholders that are not replaced. `app` holds the
+/// sweep's settings, and `parameters` may come from any of its tasks. Fails with `invalid` if
+/// `verify` was written as a parameter, because the results would then not be verified.
 [[nodiscard]] Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
                                            const Parameters& parameters);
 
-/// Warns of values in `[parameters]` that look like numbers, but that programs do not read as such.
+/// Warns about values in `[parameters]` that look like numbers but that programs cannot parse.
 void warn_of_odd_numbers(const std::string& name, const std::vector<std::string>& values);
 
-/// Fails with `invalid` if the coordinator would refuse a value for its control characters.
+/// Fails with `invalid` if a value contains control characters, which the coordinator rejects.
 [[nodiscard]] Result<> check_values(const Parameters& parameters);
 
-/// Fails with `invalid` if writing a table of results to `table` would destroy one of `inputs`. An
-/// earlier table of results may be replaced, because it is an input whenever its folder is.
+/// Fails with `invalid` if writing the results to `table` would overwrite one of `inputs`. An
+/// earlier result table may be overwritten, since it counts as an input whenever its folder does.
 [[nodiscard]] Result<> check_not_an_input(const std::string& table,
                                           const std::set<std::string>& inputs);
 
-/// Warns, once for each placeholder, if its format makes different values equal.
+/// Warns, once per placeholder, if its format rounds different values to the same text.
 class Roundings {
  public:
   Roundings(const Submission& pattern, const Parameters& parameters);
@@ -59,7 +59,7 @@ class Replicates {
  public:
   void add(const Submission& task, std::uint32_t index);
 
-  /// Warns of the first such pair, and returns whether there is one.
+  /// Warns about the first such pair of tasks, and returns whether there is one.
   [[nodiscard]] bool warn(const Combinations& all) const;
 
  private:

@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 SweepPaths::SweepPaths(const CLI::App& app, const std::string& sweep_file)
     : folder_(fs::path(sweep_file).parent_path()) {
   std::error_code ignored;
-  // A pipe, such as /dev/stdin, is in no folder that paths could be relative to.
+  // A pipe, such as /dev/stdin, has no folder that paths could be relative to.
   if (!fs::is_regular_file(sweep_file, ignored) || fs::equivalent(folder_, ".", ignored)) {
     folder_.clear();
   }
@@ -47,7 +47,7 @@ std::string SweepPaths::find(const std::string& setting, const std::string& path
                  : beside + " does not exist, so " + path + " in the current folder is used");
     return other;
   }
-  // Up to release 0.2.0, a flag meant the other one.
+  // Up to release 0.2.0, paths in flags were relative to the sweep file.
   if (is_flag && !fs::equivalent(expected, other, ignored)) {
     warn(path + " in the current folder is used, not " + beside);
   }

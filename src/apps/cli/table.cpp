@@ -28,7 +28,7 @@ std::string Table::render(std::size_t width, bool colours) const {
       begins.push_back(line.size());
       line += row[i];
       if (i + 1 == row.size()) break;
-      // One very wide cell must not cost its width in every row that is cut anyway.
+      // Cap the padding, so that one huge cell does not inflate rows that are truncated anyway.
       const std::size_t padding = widths[i] - width_of(row[i]) + 2;
       line.append(width == 0 ? padding : std::min(padding, width), ' ');
     }
@@ -37,7 +37,7 @@ std::string Table::render(std::size_t width, bool colours) const {
     if (colours && text.empty()) {
       line = std::string(kBold).append(line).append(kPlain);
     } else if (colours) {
-      for (std::size_t i = row.size(); i-- > 0;) {  // from the right, so that places stay true
+      for (std::size_t i = row.size(); i-- > 0;) {  // Right to left, so offsets stay valid.
         const std::string_view colour = colour_of(row[i]);
         if (colour.empty() ||
             !std::string_view(line).substr(std::min(begins[i], line.size())).starts_with(row[i]))

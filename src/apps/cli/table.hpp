@@ -7,19 +7,19 @@
 
 namespace vcp::cli {
 
-/// Rows for people: columns aligned, two spaces apart, each line cut to a width.
+/// A text table with aligned columns, two spaces apart, whose lines can be truncated to a width.
 class Table {
  public:
   explicit Table(std::vector<std::string> header) { rows_.push_back(std::move(header)); }
 
-  /// As many cells as the header has. Control characters in them become spaces.
+  /// Adds a row, which must have as many cells as the header. Control characters become spaces.
   void add(std::vector<std::string> cells);
 
-  /// With a line end after each row. `width` 0 is no bound; a line that was cut ends in "…". With
-  /// `colours` the header is bold, and states such as "failed" have their colours.
+  /// Renders the table, with a newline after each row. Lines longer than `width` are truncated with
+  /// "…"; 0 means no limit. `colours` makes the header bold and colours states such as "failed".
   [[nodiscard]] std::string render(std::size_t width, bool colours = false) const;
 
-  /// As suits what standard output is.
+  /// Renders the table with the width and colour support of standard output.
   [[nodiscard]] std::string render() const;
 
  private:

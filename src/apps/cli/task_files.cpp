@@ -14,20 +14,20 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Larger ones go up once as blobs, however many tasks use them.
+/// Larger files are uploaded once as blobs, however many tasks use them.
 constexpr std::size_t kMaxInlineBytes = std::size_t{64} << 10;
 
 std::unexpected<Error> wrong(const fs::path& path, std::string_view why) {
   return fail(Code::invalid, "--file: " + path.string() + " " + std::string(why));
 }
 
-/// Without dots and a slash at its end, where that can be.
+/// Normalises a path, removing dot components and a trailing slash where possible.
 fs::path tidy(const fs::path& path) {
   const fs::path normal = path.lexically_normal();
   return normal.has_filename() ? normal : normal.parent_path();
 }
 
-/// How the program sees a path that is given without a name.
+/// Returns the path that the program sees for a file given without `NAME=`.
 fs::path default_name(const fs::path& source) {
   fs::path named = tidy(source);
   if (named.empty()) return named;
@@ -35,13 +35,13 @@ fs::path default_name(const fs::path& source) {
   return inside ? named : tidy(fs::absolute(source)).filename();
 }
 
-/// A path in the program, and one on this machine.
+/// A path as the program sees it, and the corresponding local path.
 struct Named {
   std::string path;
   fs::path source;
 };
 
-/// Splits `NAME=PATH`, unless there is a file of the whole name.
+/// Splits `NAME=PATH`, unless the whole argument is the name of an existing file.
 Named split(const std::string& argument, const FindPath& find) {
   const std::size_t equals = argument.find('=');
   const fs::path whole = find(argument);
@@ -54,7 +54,8 @@ Named split(const std::string& argument, const FindPath& find) {
 }
 
 Result<> add(Named file, std::vector<LocalFile>& files) {
-  if (!fs::is_regular_file(file.source)) return wrong(file.source, "is neither file nor folder");
+  if (!fs::is_regular_file(file.source))
+    return wrong(file.source, "is neither a file nor a folder");
   if (const std::string_view flaw = path_flaw(file.path); !flaw.empty()) {
     return wrong(file.source,
                  "would be '" + file.path + "' in the program, which " + std::string(flaw));
@@ -69,8 +70,8 @@ Result<> add(Named file, std::vector<LocalFile>& files) {
   return {};
 }
 
-/// Adds the files below a folder. A link to a folder may lead anywhere, so it must be among `all`
-/// that the user named.
+/// Adds the files under a folder. A link to a folder may lead anywhere, so it is only accepted if
+/// the user named it in `all`.
 Result<> add_folder(const Named& folder, std::span<const Named> all,
                     std::vector<LocalFile>& files) {
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(folder.source)) {
@@ -115,14 +116,15 @@ Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& argumen
   for (const std::string& argument : arguments) all.push_back(split(argument, find));
   std::vector<LocalFile> files;
   for (const Named& named : all) {
-    if (!fs::exists(named.source)) return wrong(named.source, "is not there");
+    if (!fs::exists(named.source)) return wrong(named.source, "does not exist");
     Result<> added =
         fs::is_directory(named.source) ? add_folder(named, all, files) : add(named, files);
     if (!added) return std::unexpected(std::move(added.error()));
   }
   std::ranges::sort(files, {}, &LocalFile::path);
   const auto twice = std::ranges::adjacent_find(files, {}, &LocalFile::path);
-  if (twice != files.end()) return wrong(twice->source, "is not the only '" + twice->path + "'");
+  if (twice != files.end())
+    return wrong(twice->source, "is not the only file named '" + twice->path + "'");
   return files;
 } catch (const fs::filesystem_error& error) {
   return fail(Code::io, "--file: " + error.path1().string() + ": " + error.code().message());
@@ -165,10 +167,11 @@ Result<> leave_room_for_out(std::span<const LocalFile> files) {
     return file.path == "out" || file.path.starts_with("out/");
   });
   if (in_the_way == files.end()) return {};
-  return fail(Code::invalid, "--file: '" + in_the_way->path +
-                                 "' is where the program writes: name it otherwise, as in --file "
-                                 "NAME=" +
-                                 in_the_way->source.string());
+  return fail(Code::invalid,
+              "--file: '" + in_the_way->path +
+                  "' is where the program writes: give it another name, as in --file "
+                  "NAME=" +
+                  in_the_way->source.string());
 }
 
 }  // namespace vcp::cli

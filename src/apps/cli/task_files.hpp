@@ -15,46 +15,46 @@
 #include "vcp/wasm/files.hpp"
 #include "vcp/zk/mapped_file.hpp"
 
-/// The files of this machine that a program is given.
+/// The local files that are passed to a program.
 namespace vcp::cli {
 
-/// Adds `--file`, whose arguments map_files takes.
+/// Declares `--file`, whose values are passed to map_files().
 void declare_files(CLI::App& app, std::vector<std::string>& files);
 
 struct LocalFile {
-  std::string path;              ///< in the program, below `/`
-  std::filesystem::path source;  ///< on this machine
+  std::string path;              ///< the path that the program sees, relative to `/`
+  std::filesystem::path source;  ///< the local path
   zk::MappedFile content;
 };
 
-/// Returns where a path that the user wrote is on this machine.
+/// A callback that resolves a path written by the user to a local path.
 using FindPath = std::function<std::string(const std::string&)>;
 
-/// Every file named, and every one below the folders named, in the order of their paths. A relative
-/// path stays what it is, so that the program finds a file where it would find it if it ran here;
-/// of any other the last name counts. `NAME=` before a path gives it another name. A link to a
-/// folder that is not named itself is `invalid`.
+/// Maps the named files, and all files under the named folders, into memory, sorted by path. A
+/// relative path inside the current folder is kept, so that the program finds the file where it
+/// would locally. Other paths are reduced to their last component, and `NAME=PATH` renames a file.
+/// Fails with `invalid` on a link to a folder, unless the link is itself one of the arguments.
 [[nodiscard]] Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& arguments,
                                                        const FindPath& find = std::identity());
 
-/// Returns the paths on this machine of a task's files and of its input.
+/// Returns the local paths of a task's files and of its input.
 [[nodiscard]] std::set<std::string> sources_of(std::span<const LocalFile> files,
                                                const std::string& input);
 
-/// As the sandbox takes them, while they live.
+/// Converts the files to the form that the sandbox accepts. `files` must outlive the result.
 [[nodiscard]] std::vector<wasm::InputFile> inputs_of(std::span<const LocalFile> files);
 
-/// Of all files that go with one submission: a request may have 16 MiB by default, and base64 takes
-/// a third more.
+/// The limit on the total size of inline files in one submission. Requests are limited to 16 MiB by
+/// default, and base64 adds a third.
 inline constexpr std::size_t kMaxInlineFilesBytes = std::size_t{8} << 20;
 
-/// The files as a submission names them, while they live. Small ones go with it, as far as there is
-/// room for them; the others are uploaded, unless they are there already.
+/// Prepares the files for a submission. Small files are sent inline, up to `room` bytes in total.
+/// The others are uploaded as blobs unless the server has them. `files` must outlive the result.
 [[nodiscard]] Result<std::vector<SentFile>> send_files(Session& session,
                                                        std::span<const LocalFile> files,
                                                        std::size_t room = kMaxInlineFilesBytes);
 
-/// `invalid` if one of them is where the program writes.
+/// Fails with `invalid` if a file's path conflicts with /out, where the program writes.
 [[nodiscard]] Result<> leave_room_for_out(std::span<const LocalFile> files);
 
 }  // namespace vcp::cli

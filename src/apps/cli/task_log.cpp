@@ -23,17 +23,17 @@ namespace {
 
 using std::chrono::seconds;
 
-/// The server sends something every 15 seconds.
+/// The read timeout of the event stream. The server sends something at least every 15 seconds.
 constexpr seconds kLongestPause{60};
 constexpr seconds kBeforeNextTry{1};
 constexpr std::chrono::hours kFollowed{24};
 
 constexpr std::string_view kEndIsMissing = "[... the rest of the log is missing ...]";
 
-/// A longer last line is shown by its end.
+/// If the last line is longer than this, only its end is shown.
 constexpr std::size_t kMaxLastLineBytes = 1'000;
 
-/// Reads the log of a task's result. A cut outside the text is ignored.
+/// Reads the log from a task's result. Ignores a cut whose offset is outside the text.
 KeptLog kept_log_of(const json::Value& task) {
   KeptLog log{.text = text_at(task, "result.log")};
   const auto result = task.find("result");
@@ -72,7 +72,7 @@ std::string last_log_line(const json::Value& task) {
   if (lacks_end(log, is_log_truncated(task))) return std::string(kEndIsMissing);
   std::string_view end = std::string_view(log.text).substr(log.cut_at);
   end = end.substr(0, end.find_last_not_of(" \t\r\n") + 1);
-  // A progress bar ends each of its states with a carriage return.
+  // A progress bar ends each update with a carriage return.
   const std::string_view line = end.substr(end.find_last_of("\r\n") + 1);
   const std::string_view shown = utf8_suffix(line, kMaxLastLineBytes);
   return (shown.size() < line.size() ? "…" : "") + std::string(shown);
@@ -81,7 +81,7 @@ std::string last_log_line(const json::Value& task) {
 TaskLog::TaskLog(Session& session, const std::string& task)
     : session_(session), target_("/tasks/" + client::percent_encode(task) + "/events?") {}
 
-/// Of the stream, the lines that count are `id:` and `data:`, which is JSON.
+// Only the `id:` and `data:` lines of the event stream matter. The data is JSON.
 Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
   constexpr std::string_view kId = "id: ";
   constexpr std::string_view kData = "data: ";

@@ -14,7 +14,7 @@
 
 namespace vcp::cli {
 
-/// Returns the log of a task's result, with a line wherever a part of it is missing.
+/// Returns the log from a task's result, with a marker line wherever a part is missing.
 [[nodiscard]] std::string shown_log(const json::Value& task);
 
 /// Returns the last line of a task's log, which usually says why it failed. If the end of the log
@@ -24,11 +24,11 @@ namespace vcp::cli {
 /// Reads a task's log while the program writes it.
 class TaskLog {
  public:
-  /// `session` must outlive it.
+  /// `session` must outlive this object.
   TaskLog(Session& session, const std::string& task);
 
-  /// Gets all of the log so far, as shown_log() has it, whenever there is more. An error ends
-  /// the reading.
+  /// A callback that receives the whole log so far, formatted as by shown_log(), whenever it grows.
+  /// Returning an error stops the reading.
   using Show = std::function<Result<>(const std::string& log)>;
 
   /// Reads until the task has ended or the time is up. Returns whether it has ended.
@@ -39,19 +39,19 @@ class TaskLog {
 
   Session& session_;
   std::string target_;
-  std::string position_ = "0";  ///< where the log continues
+  std::string position_ = "0";  ///< the event id to resume from
   KeptLog log_;
   bool truncated_ = false;
   bool ended_ = false;
 };
 
-/// What has been printed of a log. It may turn out to be that of a run which does not count.
+/// Tracks how much of a log has been printed. The log restarts if its attempt is discarded.
 class PrintedLog {
  public:
-  /// `descriptor` is where it is printed. On a terminal, control characters become escapes.
+  /// `descriptor` is where the log is printed. On a terminal, control characters are escaped.
   explicit PrintedLog(int descriptor);
 
-  /// What to print next, given the log so far. Says on standard error if it starts over.
+  /// Returns the unprinted part of `log`. Warns on standard error if the log has restarted.
   [[nodiscard]] std::string next(std::string_view log);
 
  private:
@@ -59,7 +59,7 @@ class PrintedLog {
   std::string printed_;
 };
 
-/// Prints the log of an ended task, or with `follow` that of any task as it grows.
+/// Prints the log of an ended task. With `follow`, accepts any task and prints its log as it grows.
 [[nodiscard]] Result<Exit> print_log(Session& session, const std::string& task, bool follow);
 
 }  // namespace vcp::cli

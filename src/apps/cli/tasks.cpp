@@ -89,7 +89,7 @@ Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) 
   return saved;
 }
 
-/// Into a folder if one is named; else only what there is.
+/// Downloads a task's files into a folder, or only lists them if no folder is given.
 Result<Exit> files(Session& session, const TaskArguments& arguments) {
   if (arguments.file.empty()) {
     return print_list(session, path_of(arguments) + "/files", arguments.list,
@@ -105,7 +105,7 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
   if (!task) return std::unexpected(task.error());
   ResultFolder folder(arguments.file);
   const Result<> fetched = fetch_files(session, *task, folder);
-  // This is a download and not a run, so it can gather the files of several tasks.
+  // Keep earlier results, so that the files of several tasks can be collected in one folder.
   return quietly(fetched ? folder.finish(EarlierResults::keep) : fetched);
 }
 
@@ -136,7 +136,8 @@ void add_tasks(CLI::App& app, Commands& commands) {
                       [arguments](Session& s) { return explain(s, *arguments); }});
 
   CLI::App* wait_app = add_json_verb("wait", "Wait until a task has ended, and write its output");
-  wait_app->add_option("--out", arguments->file, "folder for the files that it writes below /out")
+  wait_app
+      ->add_option("--out", arguments->file, "folder for the files that the task writes under /out")
       ->type_name("FOLDER");
   commands.push_back({wait_app, [arguments](Session& s) { return wait(s, *arguments); }});
 
@@ -154,7 +155,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
       {output_app, [arguments](Session& s) { return save_task_output(s, *arguments); }});
 
   CLI::App* files_app = add_verb("files", "List or download the files that a task wrote");
-  files_app->add_option("-o,--out", arguments->file, "write them to this folder")
+  files_app->add_option("-o,--out", arguments->file, "download the files to this folder")
       ->type_name("FOLDER");
   declare_list(*files_app, arguments->list);
   commands.push_back({files_app, [arguments](Session& s) {
@@ -173,11 +174,11 @@ void add_tasks(CLI::App& app, Commands& commands) {
                       }});
 
   auto declare_filter = [arguments](CLI::App& verb) {
-    verb.add_option("--status", arguments->status, "only those in this state")
+    verb.add_option("--status", arguments->status, "only tasks in this state")
         ->check(
             CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
-    verb.add_option("--name", arguments->name, "only those with this name");
-    verb.add_option("--tag", arguments->tags, "K=V, only those with this tag; can be repeated")
+    verb.add_option("--name", arguments->name, "only tasks with this name");
+    verb.add_option("--tag", arguments->tags, "only tasks with this tag, as K=V; can be repeated")
         ->allow_extra_args(false);
     declare_list(verb, arguments->list);
   };

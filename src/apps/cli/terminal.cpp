@@ -43,7 +43,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 13> kColours
 
 bool continues_character(char byte) { return (static_cast<unsigned char>(byte) & 0xc0) == 0x80; }
 
-/// All zeros if it is no terminal.
+/// Returns the terminal's size, or all zeros if `descriptor` is not a terminal.
 winsize size_of(int descriptor) {
   winsize size{};
   if (isatty(descriptor) == 0 || ioctl(descriptor, TIOCGWINSZ, &size) != 0) return {};
@@ -99,7 +99,7 @@ std::string harmless(std::string text) {
   return text;
 }
 
-/// Progress bars go back to the start of their line: here each of their states is a line.
+// Carriage returns become newlines, so that each update of a progress bar gets its own line.
 std::string harmless_lines(std::string_view text) {
   std::string shown;
   while (true) {

@@ -43,7 +43,7 @@ Result<Exit> create(Session& session, const TokenArguments& arguments) {
   const auto token = session.post("/tokens", body, "application/json");
   auto printed = print_member(token, "token", arguments.json);
   if (printed || !token) return printed;
-  // It is shown only once: one that nobody has seen must not stay.
+  // The token is shown only once, so revoke it if it could not be printed.
   json::Document document;
   const auto made = read(document, *token);
   const bool revoked = made && session.remove("/tokens/" + text_at(*made, "token_id"));
@@ -72,19 +72,21 @@ void add_tokens(CLI::App& app, Commands& commands) {
   create_app->add_option("--role", arguments->role, "the token's role")
       ->check(CLI::IsMember({"admin", "submitter", "reader", "join", "fl_client"}))
       ->required();
-  create_app->add_option("--owner", arguments->owner, "the owner whose resources it can see");
-  create_app->add_option("--name", arguments->name, "what it is for");
+  create_app->add_option("--owner", arguments->owner,
+                         "the owner whose resources the token can see");
+  create_app->add_option("--name", arguments->name, "a name that says what the token is for");
   create_app->add_option("--expires-at", arguments->expires_at,
-                         "when it expires, such as 2030-01-01T00:00:00Z");
+                         "when the token expires, such as 2030-01-01T00:00:00Z");
   CLI::Option* job =
-      create_app->add_option("--job", arguments->job, "fl_client: the job")->type_name("JOB");
-  CLI::Option* client =
-      create_app->add_option("--client", arguments->client, "fl_client: the client's id");
+      create_app->add_option("--job", arguments->job, "for the fl_client role: the job")
+          ->type_name("JOB");
+  CLI::Option* client = create_app->add_option("--client", arguments->client,
+                                               "for the fl_client role: the client's id");
   job->needs(client);
   client->needs(job);
   create_app
       ->add_option("--max-nodes", arguments->max_nodes,
-                   "join: how many nodes may be registered with it at a time")
+                   "for the join role: how many nodes may be registered with the token at a time")
       ->check(CLI::Range(1, 1'000'000));
   create_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({create_app, [arguments](Session& s) { return create(s, *arguments); }});

@@ -34,7 +34,7 @@ Result<std::string> picture(Session& session) {
          " failed\n\n" + *table;
 }
 
-/// Until somebody presses q. A server that is away for a while does not end it.
+/// Refreshes the overview until the user presses q. Keeps running through a temporary outage.
 Result<Exit> watch(Session& session) {
   Keys keys;
   for (bool first = true;; first = false) {

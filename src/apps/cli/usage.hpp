@@ -5,7 +5,7 @@
 
 namespace vcp::cli {
 
-/// What owners have stored.
+/// Declares `vcp usage`, which shows how much each owner stores.
 void add_usage(CLI::App& app, Commands& commands);
 
 }  // namespace vcp::cli

@@ -19,10 +19,10 @@ namespace {
 
 using std::chrono::seconds;
 
-/// How long one request waits for the end of a task.
+/// How long each long poll waits for a task to end.
 constexpr seconds kTaskWait{10};
 
-/// The nodes whose part is done, of those that a task runs on.
+/// Returns the fraction of a task's nodes that have finished, or nullopt unless it has several.
 std::optional<double> share_done(const json::Value& task) {
   const auto answers = task.find("answers");
   const auto nodes = task.find("assigned_nodes");
@@ -34,7 +34,7 @@ std::optional<double> share_done(const json::Value& task) {
   return static_cast<double>(ranks.size()) / static_cast<double>(nodes->size());
 }
 
-/// "running segment 3 of 40, epoch 12"
+/// Describes a task's stage, such as "running segment 3 of 40, epoch 12".
 std::string stage_of(const json::Value& task) {
   std::string stage = text_at(task, "status");
   const auto index = task.find("set_index");
@@ -45,7 +45,7 @@ std::string stage_of(const json::Value& task) {
   return progress.empty() ? stage : stage + ", " + harmless(progress);
 }
 
-/// Where nobody watches, a task that simply runs is not worth a word.
+/// Asks what a task is waiting for. Without a terminal, returns "" for a task that is just running.
 std::string ask_for_reason(Session& session, const std::string& id, bool watched) {
   const auto answer = session.get("/tasks/" + id + "/explain");
   if (!answer) return {};
@@ -57,7 +57,7 @@ std::string ask_for_reason(Session& session, const std::string& id, bool watched
   return watched || !runs ? reason_of(*explanation) : std::string();
 }
 
-/// Shows the whole lines of a log above the progress.
+/// Prints the new complete lines of a log above the progress line.
 void show_lines(PrintedLog& printed, std::string_view log) {
   const std::string more = printed.next(log.substr(0, log.rfind('\n') + 1));
   if (more.empty()) return;
@@ -65,7 +65,7 @@ void show_lines(PrintedLog& printed, std::string_view log) {
   std::cerr << more << std::flush;
 }
 
-/// What to do with a task that nobody waits for any more. A run of segments is a set.
+/// Returns the hint for a task that continues after vcp stops waiting. For a run, it names the set.
 std::string goes_on(const TaskState& task) {
   const std::string kind = task.run.empty() ? "task" : "set";
   const std::string& id = task.run.empty() ? task.id : task.run;
@@ -89,10 +89,10 @@ Result<TaskState> state_of(const std::string& task) {
 std::string reason_of(const json::Value& explanation) {
   std::string reason = text_at(explanation, "explanation");
   if (!reason.empty()) return reason;
-  // A server that has no words for it says at least this.
+  // If the server sends no explanation, build one from `waiting_for`.
   const std::string waits_for = text_at(explanation, "waiting_for");
   if (waits_for.empty() || waits_for == "nothing") return {};
-  reason = "waits for " + waits_for;
+  reason = "waiting for " + waits_for;
   const auto constraints = explanation.find("constraints");
   const std::string nodes = text_at(explanation, "nodes_total");
   if (waits_for != "eligible_nodes" || !constraints) return reason;
@@ -128,7 +128,7 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
             return {};
           });
       if (followed) wait = seconds(0);
-      // Earlier releases of the server cannot show a log before the end.
+      // Older servers cannot stream a log before the task has ended.
       if (!followed) follows = client::may_pass(followed.error().code);
     }
     auto answer = session.get("/tasks/" + state->id + "?wait=" + std::to_string(wait.count()),

@@ -11,19 +11,19 @@
 
 namespace vcp::cli {
 
-/// How long one request waits for a task or set to end while somebody watches its progress.
+/// How long each long poll waits for a task or set to end while progress is shown on a terminal.
 inline constexpr std::chrono::seconds kWatchedWait{1};
 
-/// How much longer than the wait a response may take.
+/// The time added to a long poll's wait to get its request timeout.
 inline constexpr std::chrono::seconds kWaitMargin{30};
 
-/// What a command needs of a task's JSON.
+/// The fields of a task's JSON that are needed while waiting for it.
 struct TaskState {
   std::string id = {};
   std::string status = {};
-  std::string stage = {};           ///< the status, and how far its run is if it is a segment
-  std::string run = {};             ///< the set that this run is
-  std::optional<double> done = {};  ///< of several nodes' work, the share that has come
+  std::string stage = {};           ///< the status and, for a segment, its run's progress
+  std::string run = {};             ///< for a segment, its run's set id
+  std::optional<double> done = {};  ///< for a multi-node task, the fraction of ranks finished
 
   [[nodiscard]] bool ended() const {
     return status == "completed" || status == "failed" || status == "cancelled";
@@ -32,14 +32,14 @@ struct TaskState {
 
 [[nodiscard]] Result<TaskState> state_of(const std::string& task);
 
-/// Waits for the end of a task, or of its run, also while the server restarts, and tells what it
-/// waits for. `task` is what is known of it, and comes back as it is then. Whatever keeps it from
-/// waiting to the end, a signal too, names the task on standard error, which goes on. With
-/// `printed`, the log appears on a terminal while the program writes it.
+/// Waits for a task, or its whole run, to end, even across server restarts, and shows what it is
+/// waiting for. `task` is the task's last known JSON; the final JSON is returned. If an error or a
+/// signal interrupts the wait, the task continues and its id is reported on standard error. With
+/// `printed`, the log is streamed to the terminal while the program writes it.
 [[nodiscard]] Result<std::string> wait_for_end(Session& session, std::string task,
                                                PrintedLog* printed = nullptr);
 
-/// Why a task is not further, in a sentence; "" if the server does not say.
+/// Returns a sentence that says what a task is waiting for, or "" if the server does not say.
 [[nodiscard]] std::string reason_of(const json::Value& explanation);
 
 }  // namespace vcp::cli

@@ -17,7 +17,7 @@ inline void print_warning(std::string_view text) {
   std::cerr << "vcp: warning: " << plain_text(text) << '\n';
 }
 
-/// Lists names for a message, in order: "'a', 'b'", or the first ten "and 5 more".
+/// Formats sorted names for a message: "'a', 'b'". After ten names, it ends like "and 5 more".
 [[nodiscard]] inline std::string list_names(std::vector<std::string> names) {
   constexpr std::size_t kMaxListed = 10;
   std::ranges::sort(names);
