@@ -33,32 +33,33 @@ using Steady = std::chrono::steady_clock;
 constexpr seconds kWatchInterval{2};
 constexpr milliseconds kShortestHeartbeat{200};
 
-/// A lease that was to start soon and has waited for this long was misjudged: others may have it.
+/// A prefetched lease that has waited this long for a thread is handed back for other nodes to run.
 constexpr seconds kLongestWaiting{5};
 
-/// How long results may still be handed in after the grace.
+/// Extra time for submitting results after the grace period.
 constexpr seconds kReportGrace{5};
 
 /// How long a stopping node waits for its last heartbeat and results, and then for the registration
-/// that says that it leaves. With kReportGrace they stay below the 10 s that docs/node.md promises.
+/// that announces its departure. Together with kReportGrace, they stay below the documented 10 s.
 constexpr seconds kLastCallsGrace{1};
 constexpr seconds kLeavingGrace{3};
 
-/// One request for leases may be lost to a proxy or a takeover. So many in a row are a fault.
+/// Consecutive failed lease requests before the node's state shows the failure. A single one may be
+/// caused by a proxy or a failover.
 constexpr int kFailedPollsShown = 2;
 
-/// Below this, averaged over about half a minute, a machine is idle.
+/// The machine is idle while other processes' CPU usage, averaged over about 30 s, is below this.
 constexpr double kIdleCpuPercent = 25;
 constexpr double kIdleNewestWeight = 0.07;
 
-/// A registration that the coordinator refuses so will not succeed later.
+/// Returns true if retrying a registration that failed with this error cannot succeed.
 bool is_final(const Error& error) {
   return error.code == Code::unauthenticated || error.code == Code::forbidden ||
          error.code == Code::conflict || error.code == Code::invalid ||
          error.code == Code::malformed || error.code == Code::not_found;
 }
 
-/// Why the coordinator gives no work to a node with this status; empty if it does.
+/// Returns why the coordinator withholds work from a node with this status, or an empty string.
 std::string_view hindrance_of(std::string_view node_status) {
   if (node_status == "draining") return "an administrator has drained it";
   if (node_status == "safe_mode") return "the coordinator has put it in safe mode";
@@ -80,7 +81,7 @@ class Agent::Impl {
  private:
   enum class Stage : std::uint8_t { running, draining, stopped };
 
-  // The loops, one coroutine each, and what they are made of.
+  // The main loops, one coroutine each, followed by their helpers.
   void start(Async<void> loop);
   Async<void> poll();
   Async<void> keep_in_touch();
@@ -126,13 +127,13 @@ class Agent::Impl {
   std::atomic<int> loops_{0};
 
   Contact contact_;
-  Wakeup stop_wakeup_;     // stop() was called, or the node was refused
+  Wakeup stop_wakeup_;     // stop() was called, or the node was rejected
   Wakeup room_wakeup_;     // there may be room for leases
   Wakeup touch_wakeup_;    // a heartbeat is due now
-  Wakeup watch_wakeup_;    // the watch should look at its stage
-  Wakeup settled_wakeup_;  // something ended, for the drain
+  Wakeup watch_wakeup_;    // watch() should recheck stage_
+  Wakeup settled_wakeup_;  // something finished that drain() may be waiting for
 
-  mutable std::mutex mutex_;  // guards what follows
+  mutable std::mutex mutex_;  // guards the members below
   Breaker breaker_;
   Sample sample_;
   double others_cpu_percent_;
@@ -140,11 +141,11 @@ class Agent::Impl {
   std::optional<milliseconds> lease_time_;
   std::string node_id_;
   std::string paused_;
-  std::string_view hindrance_;  // on the coordinator's side
-  std::string poll_failure_;    // why requests for leases keep failing
+  std::string_view hindrance_;  // why the coordinator withholds work
+  std::string poll_failure_;    // why lease requests keep failing
   std::optional<Error> refused_;
 
-  Workers workers_;  // last: its threads use the rest
+  Workers workers_;  // declared last, because its threads use the other members
 };
 
 Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execute execute,
@@ -215,7 +216,7 @@ void Agent::Impl::start(Async<void> loop) {
 }
 
 void Agent::Impl::stop() {
-  // A registration that is under way would keep run() waiting for a frozen coordinator.
+  // Otherwise, a pending registration would keep run() waiting for a frozen coordinator.
   if (!stop_requested_.exchange(true) && !registered_) link_.give_up_after(kLeavingGrace);
   stop_wakeup_.notify();
   touch_wakeup_.notify();
@@ -245,7 +246,7 @@ Async<Result<>> Agent::Impl::register_node() {
   co_return Result<>();
 }
 
-/// Epochs from before are stale after a registration, so what is held is dropped first.
+/// Registering makes all earlier epochs stale, so the current leases are dropped first.
 Async<void> Agent::Impl::register_again() {
   spdlog::warn("the coordinator no longer knows this node; registering again");
   ledger_.cancel_all();
@@ -295,7 +296,7 @@ Async<void> Agent::Impl::poll() {
       co_await pause_for(executor_, head_start);
       wanted = std::max(wanted, admitted());
     }
-    // Without a wait it shows at once that a fault is over.
+    // After repeated failures, poll without waiting so that recovery is noticed immediately.
     const seconds poll_wait = failures < kFailedPollsShown ? options_.poll_wait : seconds(0);
     auto leases = co_await link_.lease(wanted, poll_wait);
     if (leases) {
@@ -319,7 +320,7 @@ void Agent::Impl::poll_failed(const Error& error, int in_a_row) {
     const std::scoped_lock lock(mutex_);
     poll_failure_ = reason_of(error);
   }
-  touch_wakeup_.notify();  // a heartbeat finds out whether the node is cut off
+  touch_wakeup_.notify();  // a heartbeat will show whether the coordinator is unreachable
 }
 
 void Agent::Impl::polls_recovered() {
@@ -334,8 +335,9 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
     if (lease.lasts.count() > 0) shortest = std::min(shortest.value_or(lease.lasts), lease.lasts);
     if (auto held = ledger_.accept(std::move(lease))) fetcher_.provide(held);
   }
-  if (is_paused()) ledger_.hand_back_not_begun();  // asked for before the pause
-  if (ledger_.has_finished()) reporter_.notify();  // what was handed back at once
+  if (is_paused()) ledger_.hand_back_not_begun();  // they were requested before the pause
+  if (ledger_.has_finished())
+    reporter_.notify();  // report leases that were handed back immediately
   if (!shortest) return;
   auto before = heartbeat_wait();
   {
@@ -356,7 +358,7 @@ void Agent::Impl::run_finished(Status status, bool first) {
   if (stage_ != Stage::running) settled_wakeup_.notify();
 }
 
-/// Content that cannot be had is an error of the node, be it only that its disk is full.
+/// Counts content that cannot be fetched as a node error, even if the cause is only a full disk.
 void Agent::Impl::given_up(std::size_t leases) {
   {
     std::scoped_lock lock(mutex_);
@@ -386,7 +388,7 @@ Async<void> Agent::Impl::keep_in_touch() {
     auto reply = co_await link_.heartbeat(beat);
     if (reply) {
       std::chrono::duration<double, std::milli> latency = Steady::now() - begin;
-      // The time that a failover took is no latency, and could put the node into safe mode.
+      // Don't count a failover as latency, which could put the node into safe mode.
       if (failovers == link_.failovers()) {
         std::scoped_lock lock(mutex_);
         latency_ms_ = latency_ms_ ? 0.7 * *latency_ms_ + 0.3 * latency.count() : latency.count();
@@ -432,7 +434,7 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
   hindrance_ = hindrance_of(reply.node_status);
 }
 
-/// A third of the time that leases last, so that two heartbeats may be lost.
+/// Returns at most a third of the lease duration, so that leases survive two lost heartbeats.
 milliseconds Agent::Impl::heartbeat_wait() const {
   std::scoped_lock lock(mutex_);
   auto wait = options_.heartbeat_interval;
@@ -440,7 +442,7 @@ milliseconds Agent::Impl::heartbeat_wait() const {
   return std::max(wait, kShortestHeartbeat);
 }
 
-// The machine and its owner's bounds
+// Monitoring the machine and its owner's limits
 
 Async<void> Agent::Impl::watch() {
   while (stage_ == Stage::running) {
@@ -454,7 +456,7 @@ Async<void> Agent::Impl::watch() {
 void Agent::Impl::look_at_machine() {
   Sample sample = machine_.sample(Steady::now());
   std::unique_lock lock(mutex_);
-  // The counters are too coarse for two looks in a row; what they told before is kept then.
+  // Samples taken in quick succession may see no counter change; keep the previous values then.
   if (!sample.cpu_percent) sample.cpu_percent = sample_.cpu_percent;
   if (!sample.power_watts) sample.power_watts = sample_.power_watts;
   double others = sample.others_cpu_percent.value_or(others_cpu_percent_);
@@ -486,7 +488,7 @@ void Agent::Impl::set_paused(std::string reason) {
   paused_ = std::move(reason);
   bool paused = !paused_.empty();
   lock.unlock();
-  touch_wakeup_.notify();  // so that the coordinator can tell those who wait
+  touch_wakeup_.notify();  // so that the coordinator can show the reason to waiting clients
   if (!paused) {
     room_wakeup_.notify();
     return;
@@ -495,7 +497,7 @@ void Agent::Impl::set_paused(std::string reason) {
   reporter_.notify();
 }
 
-// The end
+// Shutdown
 
 Async<void> Agent::Impl::drain() {
   stage_ = Stage::draining;
@@ -527,7 +529,7 @@ Async<void> Agent::Impl::drain() {
   const auto calls_until = Steady::now() + kLastCallsGrace;
   while (loops_ > 0 || reporter_.is_active() || fetcher_.active() > 0) {
     reporter_.stop();
-    link_.interrupt();  // again: a request may have begun just after the last time
+    link_.interrupt();  // again, because a request may have started since the last call
     link_.give_up_files();
     if (Steady::now() >= calls_until) link_.give_up_after(milliseconds(0));
     co_await settled_wakeup_.wait(milliseconds(100));
@@ -535,8 +537,8 @@ Async<void> Agent::Impl::drain() {
   co_await leave();
 }
 
-/// Tells the coordinator that the node is offline. As with every registration, what was granted
-/// while the last request for leases broke off is placed again at once, instead of at its deadline.
+/// Tells the coordinator that the node is going offline. As with any registration, leases granted
+/// during the interrupted last poll are reassigned immediately instead of at their deadline.
 Async<void> Agent::Impl::leave() {
   if (!registered_) co_return;
   Registration last = options_.registration;
@@ -544,7 +546,7 @@ Async<void> Agent::Impl::leave() {
   link_.give_up_after(kLeavingGrace);
   const auto told = co_await link_.register_node(last);
   if (told) co_return;
-  spdlog::info("the coordinator was not told that this node stops: {}", told.error().message);
+  spdlog::info("cannot notify the coordinator of the shutdown: {}", told.error().message);
 }
 
 std::string Agent::Impl::state() const {

@@ -8,10 +8,10 @@ namespace vcp::agent {
 
 namespace {
 
-/// How far below its bound the temperature must fall before work begins again.
+/// How far below the limit the temperature must fall before work resumes.
 constexpr double kHysteresisC = 5;
 
-/// How long too many errors keep the breaker open before the trial.
+/// How long the breaker stays open after too many errors before it allows a trial task.
 constexpr std::chrono::seconds kPause{30};
 
 }  // namespace
@@ -52,7 +52,7 @@ std::uint32_t Breaker::admits(std::uint32_t wanted, std::uint32_t unfinished, Ti
 std::string Breaker::reason(Time now) const {
   if (state_ == State::closed || on_trial(now)) return {};
   if (state_ == State::hot) {
-    return "too hot: " + too_hot_.sensor + " says " +
+    return "too hot: " + too_hot_.sensor + " reads " +
            std::to_string(std::lround(too_hot_.celsius)) + " °C";
   }
   return std::to_string(errors_in_a_row_) + " errors in a row";

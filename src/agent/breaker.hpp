@@ -10,16 +10,17 @@
 
 namespace vcp::agent {
 
-/// When the node's own breaker trips.
+/// The thresholds at which the node's circuit breaker trips.
 struct BreakerLimits {
   double max_temperature_c = 85;
   std::uint32_t max_consecutive_errors = 25;
 };
 
-/// A circuit breaker in front of the machine: opens above its temperature or after too many errors
-/// of the node in a row, and keeps new work away. Once it has cooled down, respectively after a
-/// pause, one trial task may run; its success closes the breaker. Errors of the tasks themselves
-/// (traps, exit codes) are no errors here. Times are of a clock that nobody sets.
+/// A circuit breaker that protects the machine. It opens, and blocks new work, when the temperature
+/// exceeds its limit or after too many consecutive node errors. Once the machine has cooled down,
+/// or after a pause following errors, it allows one trial task, and closes if that task succeeds.
+/// Failures of the task itself (traps, exit codes) do not count as errors. Times must come from a
+/// monotonic clock.
 class Breaker {
  public:
   explicit Breaker(BreakerLimits limits) : limits_(limits) {}
@@ -28,11 +29,11 @@ class Breaker {
   void succeeded();
   void failed(Time now);
 
-  /// How many more leases it lets through, with `unfinished` of them held already.
+  /// Returns how many of the `wanted` leases the node may request while it holds `unfinished` ones.
   [[nodiscard]] std::uint32_t admits(std::uint32_t wanted, std::uint32_t unfinished,
                                      Time now) const;
 
-  /// Why it lets nothing through; empty if it does, be it only a trial.
+  /// Returns why the breaker blocks all work, or an empty string if even a trial may run.
   [[nodiscard]] std::string reason(Time now) const;
 
  private:
@@ -44,7 +45,7 @@ class Breaker {
   State state_ = State::closed;
   std::uint32_t errors_in_a_row_ = 0;
   Time opened_at_;
-  Reading too_hot_;  ///< what opened it
+  Reading too_hot_;  ///< the reading that opened the breaker
 };
 
 }  // namespace vcp::agent

@@ -11,7 +11,7 @@ namespace vcp::agent {
 
 namespace {
 
-/// A reason may contain a number that changes with each attempt.
+/// Limits the warnings per outage, since a reason may contain a number that changes on every retry.
 constexpr std::size_t kMaxLoggedReasons = 16;
 
 /// systemd ignores a notification of more than 4096 bytes.

@@ -13,13 +13,13 @@
 
 namespace vcp::agent {
 
-/// Whether the coordinator does not know the node, or no longer does.
+/// Returns true if the error means that the coordinator does not know the node.
 [[nodiscard]] inline bool is_unknown_node(const Error& error) {
   return error.code == Code::unauthenticated || error.code == Code::not_found;
 }
 
-/// Whether the node is cut off from its coordinator, since when, and why. The log gets a line when
-/// that begins, one for each new reason, and one when it is over. Any thread.
+/// Tracks whether the node is cut off from its coordinator, since when, and why. Logs one line when
+/// an outage begins, one for each new reason, and one when it ends. Thread-safe.
 class Contact {
  public:
   /// The clock must outlive the object.
@@ -28,15 +28,15 @@ class Contact {
   void failed(std::string_view what, const Error& why);
   void made();
 
-  /// Returns "has been cut off since TIME: REASON", or nothing while the coordinator answers.
+  /// Returns "has been cut off since TIME: REASON", or nothing if the coordinator is reachable.
   [[nodiscard]] std::optional<std::string> outage() const;
 
  private:
   struct Outage {
     Time since = {};
     std::chrono::steady_clock::time_point steady_since = {};
-    std::string reason = {};            ///< the latest
-    std::set<std::string> logged = {};  ///< reasons
+    std::string reason = {};            ///< the most recent reason
+    std::set<std::string> logged = {};  ///< reasons that were already logged
   };
 
   const Clock& clock_;
@@ -44,7 +44,8 @@ class Contact {
   std::optional<Outage> outage_;
 };
 
-/// The error's message as one line of limited length. Parts of it come from the network.
+/// Returns the error's message as a single line of limited length, since parts of it come from the
+/// network.
 [[nodiscard]] std::string reason_of(const Error& error);
 
 }  // namespace vcp::agent

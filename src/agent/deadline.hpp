@@ -8,13 +8,13 @@
 
 namespace vcp::agent {
 
-/// The end of work that is made of several steps: asks all of them to stop once its time has come,
-/// or once `stop` does.
+/// A time limit for work that consists of several steps. Its token requests a stop when the time is
+/// up, or as soon as `stop` does.
 class Deadline {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// Throws std::system_error if there is no thread to keep the time.
+  /// Throws std::system_error if the timer thread cannot be started.
   Deadline(Clock::time_point end, const std::stop_token& stop);
   ~Deadline();
   Deadline(const Deadline&) = delete;
@@ -30,7 +30,7 @@ class Deadline {
   std::jthread timer_;
 };
 
-/// Sleeps until then, or until asked to stop.
+/// Sleeps until `end`, or until a stop is requested.
 void sleep_until(Deadline::Clock::time_point end, const std::stop_token& stop);
 
 }  // namespace vcp::agent

@@ -54,7 +54,7 @@ DiskCache::Incoming::Incoming(fs::path path, int file, std::uint64_t max_bytes)
 
 DiskCache::Incoming::~Incoming() {
   ::close(file_);
-  ::unlink(path_.c_str());  // gone already if it was admitted
+  ::unlink(path_.c_str());  // already renamed if it was admitted
 }
 
 Result<> DiskCache::Incoming::append(std::string_view bytes) {
@@ -134,7 +134,7 @@ std::shared_ptr<const CachedFile> DiskCache::find(const Digest& id) {
   if (!entry->mapped) {
     auto file = CachedFile::map(path_of(id));
     if (!file) {
-      forget(entry);  // it may be intact, so it stays until a download replaces it
+      forget(entry);  // the file may be intact, so leave it until a download replaces it
       return nullptr;
     }
     if (sha256((*file)->bytes()) != id) {

@@ -14,7 +14,7 @@
 
 namespace vcp::agent {
 
-/// A file of the cache, mapped. Stays readable when the cache has dropped it meanwhile.
+/// A memory-mapped cache file. It remains readable after the cache has evicted it.
 class CachedFile {
  public:
   [[nodiscard]] static Result<std::shared_ptr<const CachedFile>> map(
@@ -31,18 +31,19 @@ class CachedFile {
   std::string_view bytes_;
 };
 
-/// Content by its hash on disk, the least recently used of it dropped beyond a size. What a process
-/// finds there is hashed before it is trusted. Any thread.
+/// A content-addressed disk cache with a size limit and LRU eviction. Files left by an earlier
+/// process are verified against their hash before first use. Thread-safe.
 class DiskCache {
  public:
-  /// Takes over what is in `directory`, which is made if missing, and removes half-written files.
+  /// Opens the cache in `directory`, creating the directory if necessary. Keeps the existing
+  /// entries and removes partially written files.
   [[nodiscard]] static Result<std::unique_ptr<DiskCache>> open(std::filesystem::path directory,
                                                                std::uint64_t max_bytes);
 
-  /// The content, or null if it is not here.
+  /// Returns the content, or null if it is not cached.
   [[nodiscard]] std::shared_ptr<const CachedFile> find(const Digest& id);
 
-  /// A file on its way into the cache; removed again if it is never admitted.
+  /// A file that is being written to the cache. It is deleted unless it is passed to admit().
   class Incoming {
    public:
     Incoming(std::filesystem::path path, int file, std::uint64_t max_bytes);
@@ -50,7 +51,7 @@ class DiskCache {
     Incoming(const Incoming&) = delete;
     Incoming& operator=(const Incoming&) = delete;
 
-    /// `too_large` beyond what the whole cache may hold.
+    /// Appends to the file. Fails with `too_large` if the file exceeds the size of the whole cache.
     [[nodiscard]] Result<> append(std::string_view bytes);
 
    private:
@@ -64,14 +65,15 @@ class DiskCache {
 
   [[nodiscard]] Result<std::unique_ptr<Incoming>> begin(const Digest& id);
 
-  /// Makes room and keeps the file under `id`, if that is its hash; `corrupt` otherwise.
+  /// Stores the file under `id`, evicting entries if necessary. Fails with `corrupt` if `id` is not
+  /// the file's hash.
   [[nodiscard]] Result<> admit(const Digest& id, Incoming& incoming);
 
  private:
   struct Entry {
     Digest id;
     std::uint64_t size;
-    std::shared_ptr<const CachedFile> mapped;  ///< once it was checked
+    std::shared_ptr<const CachedFile> mapped;  ///< null until the hash has been verified
   };
   using Entries = std::list<Entry>;  // most recently used first
 
@@ -89,7 +91,7 @@ class DiskCache {
   std::uint64_t max_bytes_;
   std::mutex mutex_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t incoming_ = 0;  // names the half-written files
+  std::uint64_t incoming_ = 0;  // counter for the names of temporary files
   Entries entries_;
   std::unordered_map<Digest, Entries::iterator> index_;
 };

@@ -17,14 +17,14 @@ namespace {
 
 constexpr std::size_t kMaxDownloads = 4;
 
-/// Content that comes damaged is asked for so often, and what is out of reach for so long.
+/// The maximum attempts after corrupt downloads, and how long transient failures are retried.
 constexpr int kAttempts = 4;
 constexpr std::chrono::minutes kPatience{1};
 
-/// So many contents are known to be too large at a time.
+/// The maximum number of digests remembered as too large for this node.
 constexpr std::size_t kMaxTooLarge = 10'000;
 
-/// Smaller downloads say more of the latency than of the bandwidth.
+/// Smaller downloads are dominated by latency, so they are not used to estimate bandwidth.
 constexpr std::uint64_t kMeasuredBytes = 256 * 1024;
 
 }  // namespace
@@ -38,9 +38,9 @@ Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, Ledger& ledger
       random_(random),
       given_up_(std::move(given_up)) {}
 
-/// What the lease still lacks, if anything.
+/// Attaches cached content to the lease. Returns the first digest that is still missing, if any.
 std::optional<Digest> Fetcher::attach_what_is_here(Held& held) {
-  // This is called after each download, so it must not look at thousands of contents every time.
+  // This runs after every download, so it must not rescan thousands of digests each time.
   if (held.lacking.empty()) {
     held.lacking = held.lease.contents();
     std::ranges::reverse(held.lacking);
@@ -79,7 +79,7 @@ void Fetcher::provide(const HeldPtr& held) {
   });
 }
 
-/// Why the content need not be fetched: it did not fit when it was.
+/// Returns the error of an earlier download if the content was too large for the cache.
 std::optional<std::string> Fetcher::why_never(const Digest& content) const {
   std::scoped_lock lock(mutex_);
   const auto known = too_large_.find(content);
@@ -106,7 +106,7 @@ Async<void> Fetcher::work_off() {
 
 Async<Result<>> Fetcher::fetch(Digest content) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
-  // From the first failure on: a download may have run for longer when its coordinator fails.
+  // Set at the first failure, because a download may run for longer than the retry period.
   std::optional<std::chrono::steady_clock::time_point> until;
   for (int attempt = 1;; ++attempt) {
     auto result = co_await try_fetch(content);
@@ -155,7 +155,7 @@ void Fetcher::done(const Digest& content, const Result<>& result) {
   lock.unlock();
   if (!node) return;
   if (!result) spdlog::warn("{}", why);
-  // A disk too small for what a task needs is this node's affair, not the task's.
+  // Running out of disk space is this node's problem, so it must not count against the task.
   const bool no_room = !result && result.error().code == Code::no_space;
   for (const HeldPtr& held : node.mapped()) {
     if (result) {

@@ -17,24 +17,26 @@
 
 namespace vcp::agent {
 
-/// Brings leases what they refer to, then makes them ready: each content once, however many leases
-/// wait for it. Any thread.
+/// Downloads the content that leases refer to, and then marks them ready. Each piece of content is
+/// downloaded only once, however many leases need it. Thread-safe.
 class Fetcher {
  public:
-  /// `given_up` is called with how many leases a download left without their content, often none.
+  /// `on_done` is called after each download with the number of leases that failed because of it,
+  /// which is usually zero.
   Fetcher(Executor executor, Link& link, DiskCache& cache, Ledger& ledger, Random& random,
           std::function<void(std::size_t)> given_up);
 
-  /// Makes `held` ready, now or once its content is here, or gives it up.
+  /// Marks `held` ready as soon as its content is available, or ends it if the content cannot be
+  /// fetched.
   void provide(const HeldPtr& held);
 
-  /// Downloads under way.
+  /// Returns the number of downloads in progress.
   [[nodiscard]] std::size_t active() const;
 
-  /// Gives up what has not begun, and tries nothing again.
+  /// Drops all queued downloads and stops retrying.
   void stop();
 
-  /// The bandwidth of the last larger downloads.
+  /// Returns the bandwidth measured over recent large downloads.
   [[nodiscard]] std::optional<double> bandwidth_mbps() const;
 
  private:
@@ -57,7 +59,7 @@ class Fetcher {
   mutable std::mutex mutex_;
   std::deque<Digest> wanted_;
   std::unordered_map<Digest, std::vector<HeldPtr>> waiting_;
-  std::unordered_map<Digest, std::string> too_large_;  ///< for this node, and what it said of them
+  std::unordered_map<Digest, std::string> too_large_;  ///< oversized content, with its error
   std::size_t active_ = 0;
   bool stopped_ = false;
   std::optional<double> bandwidth_mbps_;

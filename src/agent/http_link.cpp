@@ -33,33 +33,33 @@ constexpr std::string_view kNdjson = "application/x-ndjson";
 constexpr std::string_view kBytes = "application/octet-stream";
 constexpr std::string_view kSafetensors = "application/vnd.safetensors";
 
-/// A heartbeat that takes longer is of no use: the next one is due.
+/// A heartbeat that takes longer than this is useless, because the next one is already due.
 constexpr std::chrono::seconds kHeartbeatTimeout{10};
 
-/// On top of the time that a request for leases may wait.
+/// Added to the wait time of a long poll to get its request timeout.
 constexpr std::chrono::seconds kPollMargin{15};
 
-/// The coordinator reads an update once more before it answers, and syncs files to its disk.
+/// Generous, because the coordinator rereads an update and syncs files to disk before it responds.
 constexpr std::chrono::minutes kUpdateTimeout{5};
 
 constexpr std::chrono::milliseconds kFirstUpdateWait{200};
 constexpr std::chrono::milliseconds kLongestUpdateWait{5'000};
 
-/// No longer, whatever a `Retry-After` says: some proxies say an hour for a restart of seconds.
+/// The cap on `Retry-After`. Some proxies ask for an hour when a restart takes only seconds.
 constexpr std::chrono::minutes kLongestAskedPause{1};
 
 constexpr std::uint64_t kMaxLeasesBytes = std::uint64_t{256} << 20;
 constexpr std::uint64_t kMaxContentBytes = std::uint64_t{16} << 30;
 
-/// The agent repeats every call that fails, so each may as well go on to the next coordinator.
+/// The agent retries every failed call anyway, so any call may fail over to the next coordinator.
 constexpr client::Retries kOneAttempt{.attempts = 1, .all_repeatable = true};
 
 std::chrono::milliseconds asked_pause_of(const client::Api& calls) {
   return std::min<std::chrono::milliseconds>(calls.asked_pause(), kLongestAskedPause);
 }
 
-/// What the coordinator answered, as `parse` has it. An answer that makes no sense is none: it is
-/// asked again.
+/// Parses the coordinator's response with `parse`. A response that cannot be parsed is reported as
+/// `unavailable`, so that the request is retried.
 template <class Parse>
 auto read(const Result<Response>& answer, Parse parse) -> decltype(parse(answer->body)) {
   if (!answer) return std::unexpected(answer.error());
@@ -88,8 +88,8 @@ class HttpLink::Impl {
         node_id_(std::move(node_id)),
         give_up_timer_(executor_) {}
 
-  /// Older coordinators refuse members that they do not know: `leaving` up to release 0.2.0, and
-  /// `features` in 0.1.0.
+  /// Older coordinators reject unknown members, so this retries without them: `leaving` is unknown
+  /// up to release 0.2.0, and `features` in 0.1.0.
   Async<Result<std::string>> register_node(const Registration& registration) {
     Registration sent = registration;
     while (true) {
@@ -126,8 +126,8 @@ class HttpLink::Impl {
     if (!answer && answer.error().code == Code::conflict) {
       identity_.forget_name();
       co_return fail(Code::conflict, "there is another node named " + node_id_ +
-                                         ": give this one a name of its own with --node-id, or, if "
-                                         "it takes the other's place, remove that one first");
+                                         ": choose a different name with --node-id, or remove the "
+                                         "other node first if this one replaces it");
     }
     if (!answer) co_return std::unexpected(std::move(answer.error()));
     if (answer->token.empty()) {
@@ -158,7 +158,7 @@ class HttpLink::Impl {
     co_return with_url(read(answer, wire::parse_leases));
   }
 
-  /// Coordinators up to release 0.2.0 refuse a result with `log_cut`, so it is sent again without.
+  /// Coordinators up to release 0.2.0 reject a result with `log_cut`, so it is resent without it.
   Async<Result<std::vector<Settlement>>> report(std::span<const Report> reports) {
     auto settlements = co_await post_reports(reports);
     if (!settlements) co_return settlements;
@@ -216,7 +216,7 @@ class HttpLink::Impl {
   }
 
   void give_up_after(std::chrono::milliseconds time) {
-    // Counted before posting, because the earlier limit's handler may be queued already.
+    // Increment before posting, because the previous deadline's handler may already be queued.
     const std::uint64_t generation = ++give_up_generation_;
     asio::post(executor_, [this, time, generation] {
       if (generation != give_up_generation_) return;
@@ -233,7 +233,7 @@ class HttpLink::Impl {
   using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                            asio::wait_traits<std::chrono::steady_clock>, Executor>;
 
-  /// Names the coordinator in an error that does not: its own refusals leave the URL out.
+  /// Adds the coordinator's URL to an error that lacks it, as the coordinator's own errors do.
   template <class T>
   [[nodiscard]] Result<T> with_url(Result<T> result) const {
     if (result) return result;
@@ -247,8 +247,8 @@ class HttpLink::Impl {
     return "/nodes/" + client::percent_encode(node_id_);
   }
 
-  /// The same update twice counts once, so it may be repeated. It has a client of its own, for
-  /// `stop` to break off this one alone.
+  /// Retrying is safe, because a duplicate update counts only once. Uses a separate HTTP client so
+  /// that `stop` cancels only this request.
   Async<Result<>> post_update(const TrainingOrder& round, std::string_view update,
                               const std::stop_token& stop) {
     const std::shared_ptr<Http> http = http_->sibling();
@@ -291,7 +291,7 @@ class HttpLink::Impl {
     co_return with_url(read(answer, wire::parse_registered));
   }
 
-  /// Goes by the name that the coordinator knows the token's owner by.
+  /// Adopts the name under which the coordinator knows this node's token.
   Result<std::string> settle(const wire::Registered& registered) {
     if (auto kept = identity_.keep_name(registered.node_id); !kept) {
       return std::unexpected(kept.error());
@@ -336,7 +336,7 @@ class HttpLink::Impl {
     co_return settlement_of(answer);
   }
 
-  /// The result and its files in one request.
+  /// Sends a result and its files in one request.
   Async<Result<std::vector<Settlement>>> report_files(const Report& report) {
     const std::string body = wire::result_body(node_id_, report) + '\n';
     Request request{.verb = Verb::post,
@@ -358,17 +358,17 @@ class HttpLink::Impl {
 
   asio::io_context& io_;
   Executor executor_;
-  bool plain_heartbeats_ = false;  ///< the coordinator is of release 0.1.0
+  bool plain_heartbeats_ = false;  ///< the coordinator runs release 0.1.0
   std::unique_ptr<Http> http_;
-  std::unique_ptr<Http> waiting_http_;  // what interrupt() breaks off
-  std::unique_ptr<Http> files_http_;    // and give_up_files()
+  std::unique_ptr<Http> waiting_http_;  // closed by interrupt()
+  std::unique_ptr<Http> files_http_;    // closed by cancel_file_uploads()
   Identity identity_;
   HttpLinkOptions options_;
   Random& random_;
   Api calls_;
   Api waiting_calls_;
   Api files_calls_;
-  std::string node_id_;  // empty until the coordinator has told it
+  std::string node_id_;  // may be empty until the coordinator has returned it
   Timer give_up_timer_;
   std::atomic<std::uint64_t> give_up_generation_ = 0;
 };

@@ -10,33 +10,36 @@
 
 namespace vcp::agent {
 
-/// What a node keeps of itself in its data directory, readable by nobody else:
+/// The files in which a node stores its identity. They are in its data directory, readable only by
+/// its user:
 ///
-/// - `node.id`: its name, which it keeps whatever becomes of the host's;
-/// - `node.token`: its own token, once it has one;
-/// - `registration.nonce`: from before its first registration until it has a token. The
-///   Idempotency-Key of that registration is made of it, so that a registration whose answer was
-///   lost, even in a crash, is answered once more instead of refused.
+/// - `node.id`: the node's name, which stays the same if the host is renamed;
+/// - `node.token`: the node's own token, once it has one;
+/// - `registration.nonce`: exists from just before the first registration until the node has a
+///   token. That registration's Idempotency-Key is derived from it, so if the response is lost,
+///   even in a crash, a retry gets the same response instead of a conflict.
 class Identity {
  public:
   [[nodiscard]] static Result<Identity> open(std::filesystem::path data_dir);
 
-  /// Empty if there is none yet.
+  /// Returns the node's token, or an empty string if it has none yet.
   [[nodiscard]] const std::string& token() const { return token_; }
 
-  /// The name of the node: as it was, else `given`, else `host`. Empty if only the coordinator
-  /// knows whose the token is; `invalid` if `given` is another than it has.
+  /// Returns the node's name: `given`, the stored name or `host`, in order of preference. Returns
+  /// an empty string if only the coordinator knows which node the token belongs to. Fails with
+  /// `invalid` if the node has a token and `given` differs from the stored name.
   [[nodiscard]] Result<std::string> name(const std::string& given, const std::string& host) const;
 
   [[nodiscard]] Result<> keep_name(const std::string& name);
 
-  /// The name is somebody else's.
+  /// Deletes the stored name, after it turned out to belong to another node.
   void forget_name();
 
-  /// Writes it durably, and forgets the nonce.
+  /// Writes the token durably and deletes the nonce.
   [[nodiscard]] Result<> keep_token(std::string token);
 
-  /// The same for the same body until a token is kept.
+  /// Returns the Idempotency-Key for a registration. The same body gets the same key until a token
+  /// is saved.
   [[nodiscard]] Result<std::string> registration_key(std::string_view body, Random& random);
 
  private:

@@ -10,31 +10,32 @@ namespace vcp::agent {
 
 namespace {
 
-/// The weight of the newest task in what a task takes of late.
+/// The weight of the latest task in the moving average of task durations.
 constexpr double kNewestWeight = 0.2;
 
-/// A task may run for an hour, a training for as long as its round.
+/// A task may run for up to an hour, and a training task for as long as the longest round.
 constexpr std::chrono::hours kLongestRun{1};
 constexpr std::chrono::hours kLongestTraining{30 * 24};
 
-/// What a run writes is kept beside the memory of its program: this part of what the owner gives,
-/// unless the lease counts it.
+/// Output is buffered outside the program's memory. It may use this fraction of the node's memory
+/// limit, or more if the lease reserves memory for it.
 constexpr std::uint64_t kOutputDivisor = 4;
 constexpr std::uint64_t kLeastOutputMb = 1;
 
-/// Of the logs in one request; in JSON a byte can take six.
+/// The limit on log bytes in one request. JSON escaping can turn one byte into six.
 constexpr std::size_t kMaxLogBytes = 128 << 10;
 
 bool has_begun(const Held& held) {
   return held.state == Held::State::running || held.state == Held::State::finished;
 }
 
-/// Whether its result is all but settled; one with files may take long to send.
+/// Returns true if the lease's result is in flight and about to be settled. Results with files are
+/// excluded, because they can take a long time to send.
 bool is_sent(const Held& held) {
   return held.state == Held::State::finished && !held.report && held.file_bytes == 0;
 }
 
-/// Whether the node is busy with it in a way that is not the task's time.
+/// Returns true if the node is doing work for the lease that does not count towards its time limit.
 bool is_preparing(const Held& held) {
   return held.file_bytes > 0 || !has_begun(held) ||
          (held.state == Held::State::running && held.prepares_since);
@@ -63,7 +64,7 @@ HeldPtr Ledger::accept(Lease lease) {
   held->lease = std::move(lease);
   held->since = Held::Clock::now();
   std::scoped_lock lock(mutex_);
-  if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // given twice
+  if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // duplicate lease
   ++not_begun_;
   if (std::optional<Refusal> refusal = refusal_of(held->lease)) {
     end(held, Status::handed_back, std::move(refusal->reason), refusal->unfit);
@@ -75,7 +76,7 @@ HeldPtr Ledger::accept(Lease lease) {
 
 std::optional<Ledger::Refusal> Ledger::refusal_of(const Lease& lease) const {
   if (closed_) return Refusal{"the node is shutting down"};
-  // Results that were sent take no slot: the coordinator may have given a lease for them already.
+  // Results in flight don't occupy a slot: the coordinator may already have reused it.
   if (held_.size() - sent_ > bounds_.slots) {
     return Refusal{"the node has no free slot"};
   }
@@ -139,7 +140,7 @@ HeldPtr Ledger::take() {
   enter(*held, Held::State::running);
   running_.push_back(held);
   running_memory_mb_ += held->lease.needed_mb();
-  if (can_start()) startable_.notify_one();  // a large task may have made room for several
+  if (can_start()) startable_.notify_one();  // a large task may have freed memory for several
   return held;
 }
 
@@ -155,7 +156,7 @@ bool Ledger::finish(const HeldPtr& held, Report report, Load::Seconds thread_tim
   std::erase(running_, held);
   running_memory_mb_ -= held->lease.needed_mb();
   if (can_start()) startable_.notify_one();
-  // What is done once for many tasks says nothing of how long the next will take.
+  // Preparation is done once for many tasks, so it does not predict how long the next one takes.
   thread_time = std::max(Load::Seconds(thread_time - held->prepared), Load::Seconds(0));
   double previous = per_task_.value_or(thread_time).count();
   per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
@@ -163,9 +164,9 @@ bool Ledger::finish(const HeldPtr& held, Report report, Load::Seconds thread_tim
   if (held->hand_back && report.status == Status::cancelled) {
     end(held, Status::handed_back, "the node is shutting down");
   } else if (held->output_cut && report.status == Status::output_too_large) {
-    // Memory may be had another time; room for files is what the owner gives.
+    // Memory may be available later, but the owner's limit on files makes the node unfit.
     const bool unfit = held->lease.limits.files_bytes.has_value();
-    end(held, Status::handed_back, "it writes more than this node has room for", unfit);
+    end(held, Status::handed_back, "it writes more output than this node has room for", unfit);
   } else {
     enter(*held, Held::State::finished);
     held->file_bytes = report.file_bytes.size;
@@ -240,7 +241,7 @@ void Ledger::cancel(Epoch epoch) {
   if (found == held_.end()) return;
   auto held = found->second;
   if (held->state == Held::State::finished) {
-    held->discarded = true;  // the answer to its result settles it
+    held->discarded = true;  // it is removed when the coordinator responds to its result
   } else {
     discard(held);
   }
@@ -267,7 +268,7 @@ void Ledger::discard(const HeldPtr& held) {
 
 void Ledger::drop_waiting(const HeldPtr& held) {
   std::erase(waiting_, held);
-  startable_.notify_one();  // what stood behind it may fit
+  startable_.notify_one();  // the next lease in the queue may fit
 }
 
 void Ledger::hand_back_not_begun() {
@@ -291,7 +292,7 @@ void Ledger::hand_back_ready_before(Held::Clock::time_point time) {
 void Ledger::hand_back(const std::vector<HeldPtr>& leases) {
   for (const HeldPtr& held : leases) {
     if (held->state == Held::State::waiting) drop_waiting(held);
-    end(held, Status::handed_back, "the node is not getting to it");
+    end(held, Status::handed_back, "the node cannot start it in time");
   }
 }
 

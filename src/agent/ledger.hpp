@@ -21,105 +21,105 @@
 
 namespace vcp::agent {
 
-/// A lease on its way through the node.
+/// A lease that the node holds, together with its content and its progress.
 struct Held {
   using Clock = std::chrono::steady_clock;
 
   enum class State : std::uint8_t { fetching, waiting, running, finished };
 
   Lease lease;
-  std::unordered_map<Digest, std::shared_ptr<const CachedFile>> files;  ///< what it refers to
-  std::vector<Digest> lacking;  ///< what is not in `files` yet, the next to fetch last
+  std::unordered_map<Digest, std::shared_ptr<const CachedFile>> files;  ///< the lease's content
+  std::vector<Digest> lacking;  ///< content not yet in `files`, fetched from back to front
   std::stop_source stop;
-  LiveLog log;  ///< so far
+  LiveLog log;  ///< standard error so far
 
-  // The ledger's.
+  // The members below are guarded by the LeaseTable's mutex.
   State state = State::fetching;
-  Clock::time_point since;      ///< when it came into this state
-  Clock::duration prepared{0};  ///< of a run: how long what it needs was being made ready
-  std::optional<Clock::time_point> prepares_since;  ///< it is being made ready now
-  bool hand_back = false;                           ///< asked to stop by this node
-  bool output_cut = false;                          ///< it may write less here than its task allows
-  std::uint64_t file_bytes = 0;                     ///< of its result, which takes a while to send
-  bool discarded = false;        ///< no longer this node's: its result is not worth a second try
-  std::optional<Report> report;  ///< once finished, until taken
+  Clock::time_point since;      ///< when the lease entered this state
+  Clock::duration prepared{0};  ///< time spent on preparation, such as compiling
+  std::optional<Clock::time_point> prepares_since;  ///< set during preparation
+  bool hand_back = false;                           ///< this node has stopped the run
+  bool output_cut = false;                          ///< the node lowered the output limit
+  std::uint64_t file_bytes = 0;                     ///< size of the result's files
+  bool discarded = false;                           ///< revoked, so its result is not resent
+  std::optional<Report> report;  ///< set when finished, until it is taken for sending
 };
 
 using HeldPtr = std::shared_ptr<Held>;
 
-/// What the node has on its hands: every lease from its coming until its result is settled. Takes
-/// what is ready in the order of its coming, as memory allows. Any thread.
+/// Tracks every lease from its arrival until its result is settled. Ready leases start in FIFO
+/// order, as memory allows. Thread-safe.
 class Ledger {
  public:
   struct Bounds {
     std::uint32_t slots = 1;
     std::uint32_t threads = 1;
-    std::uint64_t memory_mb = 0;            ///< of all tasks that run at once
-    std::uint64_t file_bytes = UINT64_MAX;  ///< of all tasks that run at once, and as many unsent
+    std::uint64_t memory_mb = 0;            ///< limit for all running tasks together
+    std::uint64_t file_bytes = UINT64_MAX;  ///< limit for running tasks, and for unsent results
   };
 
   explicit Ledger(Bounds bounds) : bounds_(bounds) {}
 
-  /// A new lease, whose content is still to be fetched. Handed back at once if it can never run
-  /// here, asks for more than a node gives, or the ledger is closed; null then. The coordinator's
-  /// numbers are not believed: what would take more than the owner gives is cut to that.
+  /// Adds a new lease whose content has yet to be fetched. Hands it back and returns null if it can
+  /// never run here, exceeds the node's limits, or the table is closed. The coordinator's limits
+  /// are not trusted: output limits are capped at what the owner allows.
   [[nodiscard]] HeldPtr accept(Lease lease);
 
-  /// Its content is here: it may run.
+  /// Marks a lease as ready to run, once its content is available.
   void ready(const HeldPtr& held);
 
-  /// Ends a lease that has not begun to run.
+  /// Ends a lease that has not started to run.
   void abandon(const HeldPtr& held, Status status, std::string detail);
 
   /// Hands back a lease that can never run here.
   void refuse(const HeldPtr& held, std::string detail);
 
-  /// The next lease to run, after a wait; null once shut down.
+  /// Blocks until a lease can run, and returns it. Returns null after shut_down().
   [[nodiscard]] HeldPtr take();
 
-  /// While a lease that was taken is prepared, its time does not run.
+  /// Marks the start or end of preparation, which does not count towards the lease's time limit.
   void set_preparing(Held& held, bool preparing);
 
-  /// A lease that was taken has run; `thread_time` is how long it kept its thread. Whether there
-  /// was no finished one before: only then need the reporter be woken.
+  /// Records the result of a lease from take(). `thread_time` is how long it occupied its thread.
+  /// Returns true if no other result was waiting; only then does the reporter need to be woken.
   bool finish(const HeldPtr& held, Report report, Load::Seconds thread_time);
 
-  /// Finished reports, of at most about `max_bytes` together but at least one if there is any.
+  /// Takes finished reports up to a total of about `max_bytes`, but at least one if any exist.
   [[nodiscard]] std::vector<Report> take_finished(std::size_t max_count, std::size_t max_bytes);
 
-  /// Results that were taken and could not be handed in: behind the others, since one may be what
-  /// keeps the rest. What was cancelled meanwhile is dropped.
+  /// Puts back results that could not be submitted. They go to the end of the queue, so that one
+  /// bad result cannot block the rest. Results whose lease has since been cancelled are dropped.
   void give_back(std::vector<Report> reports);
 
-  /// The coordinator has taken note of a result, or will never.
+  /// Removes a lease whose result the coordinator has accepted or permanently rejected.
   void settle(Epoch epoch);
 
-  /// No longer this node's.
+  /// Stops and discards a lease that the coordinator has revoked.
   void cancel(Epoch epoch);
   void cancel_all();
 
-  /// Hands back everything that has not begun to run.
+  /// Hands back all leases that have not started to run.
   void hand_back_not_begun();
 
-  /// Hands back what could have begun before then, had a thread been free.
+  /// Hands back leases that have been waiting for a thread since before `time`.
   void hand_back_ready_before(Held::Clock::time_point time);
 
-  /// Stops everything that runs, to be handed back.
+  /// Stops all running tasks, so that their leases are handed back.
   void hand_back_running();
 
-  /// Takes no more leases.
+  /// Stops accepting leases.
   void close();
 
-  /// Wakes all takers for good.
+  /// Makes all current and future calls to take() return null.
   void shut_down();
 
   [[nodiscard]] Load load() const;
   [[nodiscard]] std::vector<Renewal> renewals() const;
 
-  /// Whether a program runs that has written to standard error.
+  /// Returns true if a running program has written to standard error.
   [[nodiscard]] bool has_logs() const;
 
-  /// What the programs of these leases wrote next, as far as it fits into one request.
+  /// Returns the new log output of the followed leases, as much as fits into one request.
   [[nodiscard]] std::vector<LogPart> logs(std::span<const FollowedLog> followed) const;
 
   [[nodiscard]] std::size_t size() const;
@@ -128,7 +128,7 @@ class Ledger {
 
  private:
   void enter(Held& held, Held::State state);
-  /// Why a lease is handed back at once.
+  /// The reason why a lease is handed back on arrival.
   struct Refusal {
     std::string reason;
     bool unfit = false;  ///< this node can never run it
@@ -152,8 +152,8 @@ class Ledger {
   std::deque<HeldPtr> waiting_;
   std::deque<HeldPtr> finished_;
   std::vector<HeldPtr> running_;
-  std::size_t not_begun_ = 0;  // of `held_`
-  std::size_t sent_ = 0;       // likewise
+  std::size_t not_begun_ = 0;  // entries of `held_` that have not started
+  std::size_t sent_ = 0;       // entries of `held_` whose results are in flight
   std::uint64_t running_memory_mb_ = 0;
   std::uint64_t unsent_file_bytes_ = 0;
   std::optional<Load::Seconds> per_task_;

@@ -20,7 +20,7 @@ bool LiveLog::empty() const {
 
 std::string LiveLog::after(std::uint64_t from, std::size_t max) const {
   const std::scoped_lock lock(mutex_);
-  // Followers get only what the result's log is sure to begin with, wherever it will be cut.
+  // Followers get only the prefix that the result's log will keep, wherever it is truncated.
   const std::string_view start = utf8_prefix(text_, kKeptLogBytes / 2);
   if (from >= start.size()) return {};
   return std::string(without_partial_end(start.substr(from, max)));

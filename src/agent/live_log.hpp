@@ -9,15 +9,15 @@
 
 namespace vcp::agent {
 
-/// The start of what a running program writes to standard error. Thread-safe.
+/// The first bytes that a running program has written to standard error. Thread-safe.
 class LiveLog {
  public:
-  /// Returns whether this is the first part.
+  /// Appends `part`. Returns true if the log was empty before.
   bool append(std::string_view part);
 
   [[nodiscard]] bool empty() const;
 
-  /// What follows the first `from` bytes, at most `max` bytes, without half a character at the end.
+  /// Returns up to `max` bytes starting at offset `from`. Never ends in the middle of a character.
   [[nodiscard]] std::string after(std::uint64_t from, std::size_t max) const;
 
  private:

@@ -14,16 +14,16 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// Programs that end sooner are not worth a request: their log comes with their result.
+/// Programs that finish sooner than this are not worth a request: their result includes the log.
 constexpr milliseconds kWorthSharing{500};
 
-/// Between two looks at what programs have written.
+/// The interval between checks for new log output.
 constexpr milliseconds kPace{250};
 
-/// How long one request waits for somebody to follow.
+/// How long one request waits for a client to start following.
 constexpr seconds kSharingWait{30};
 
-/// While some programs are followed, others can begin to be, and these cease to be.
+/// How often the list of followed logs is refreshed while there is no new output.
 constexpr seconds kAskAgain{2};
 
 }  // namespace

@@ -11,18 +11,18 @@
 
 namespace vcp::agent {
 
-/// Sends what programs write to standard error while somebody follows them. As long as nobody does,
-/// that is a single waiting request, and only while a program runs that has written something.
+/// Streams the standard error of running programs while clients are following it. Without
+/// followers, this costs one long poll, and only while a running program has written something.
 class LogSharing {
  public:
-  /// The arguments must outlive it.
+  /// Arguments passed by reference must outlive this object.
   LogSharing(Executor executor, Link& link, const Ledger& ledger, Random& random)
       : executor_(executor), link_(link), ledger_(ledger), random_(random), begun_(executor) {}
 
-  /// Until `over`, which a `notify` must follow.
+  /// Runs until `over` returns true. The caller must call notify() once it does.
   [[nodiscard]] Async<void> run(std::function<bool()> over);
 
-  /// A program has begun to write. Thread-safe.
+  /// Signals that a program has started writing its log. Thread-safe.
   void notify() { begun_.notify(); }
 
  private:

@@ -7,34 +7,35 @@ namespace vcp::agent {
 
 namespace {
 
-/// A request for leases is on its way for one round trip, and what was asked for before must last
-/// for as long, with some to spare.
+/// The prefetch horizon in round trips. A lease request takes one round trip, and the leases
+/// already held must last that long, with some margin.
 constexpr double kRoundTrips = 3;
 constexpr Load::Seconds kShortestHorizon{0.1};
 constexpr Load::Seconds kLongestHorizon{1.0};
 
-/// Nothing is taken to be quicker than this: the queue has other costs.
+/// The lower bound on the estimated task duration, since queueing has its own overhead.
 constexpr Load::Seconds kQuickest{1e-5};
 
-/// The part of the look-ahead that must be missing before busy threads ask for more.
+/// While all threads are busy, this fraction of the prefetch target must be missing before more
+/// leases are requested.
 constexpr double kFairPart = 0.25;
 
-/// Tasks as short as this end by the dozen while a request is on its way, be it to the next room.
+/// Tasks this short finish by the dozen during one request, even on a local network.
 constexpr Load::Seconds kShortTask{2e-4};
 constexpr std::chrono::milliseconds kShortGathering{1};
 
-/// The part of the slots that is many.
+/// Results are sent without delay once they occupy this fraction of the slots.
 constexpr std::uint32_t kManyDivisor = 4;
 
-/// With fewer, a second request for results costs more than it gains.
+/// With fewer leases, a second concurrent request for results costs more than it saves.
 constexpr std::uint32_t kManyLeases = 64;
 
-/// The parts of a round trip that may pass before results set out on it: always, and if all that
-/// the node holds will have ended by then.
+/// Fractions of a round trip by which results may be delayed: normally, and if all of the node's
+/// leases will have finished by then.
 constexpr double kShortPause = 1.0 / 16;
 constexpr double kLongestPause = 1.0 / 4;
 
-/// How many tasks the threads will start within the horizon, by the pace they go at.
+/// Estimates how many tasks the threads will start within the horizon at their current rate.
 double starts_within_horizon(const Load& load) {
   if (!load.per_task) return 0;
   const auto horizon = std::clamp(kRoundTrips * load.round_trip, kShortestHorizon, kLongestHorizon);

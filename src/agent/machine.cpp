@@ -28,14 +28,14 @@ std::optional<std::uint64_t> parse_number(std::string_view text) {
   return value;
 }
 
-/// Of a file that the kernel makes up; empty if there is none.
+/// Returns the first line of a /proc or /sys file, or an empty string if it cannot be read.
 std::string line_of(const fs::path& path) { return first_line(path).value_or(""); }
 
 std::optional<std::uint64_t> read_number(const fs::path& path) {
   return parse_number(line_of(path));
 }
 
-/// "MemTotal:  123 kB" of /proc/meminfo, in KiB.
+/// Returns the value in KiB of a /proc/meminfo line such as "MemTotal:  123 kB".
 std::optional<std::uint64_t> meminfo(const fs::path& root, std::string_view name) {
   std::ifstream file(root / "proc/meminfo");
   for (std::string line; std::getline(file, line);) {
@@ -47,7 +47,7 @@ std::optional<std::uint64_t> meminfo(const fs::path& root, std::string_view name
   return std::nullopt;
 }
 
-/// The directories below `directory`, none if it is not there.
+/// Lists the entries of `directory`. Returns an empty list if it does not exist.
 std::vector<fs::path> entries(const fs::path& directory) {
   std::vector<fs::path> found;
   std::error_code ec;
@@ -55,7 +55,7 @@ std::vector<fs::path> entries(const fs::path& directory) {
   return found;
 }
 
-/// Processor time of this process and of its children that have ended, in clock ticks.
+/// Returns the CPU time of this process and its terminated children, in clock ticks.
 std::uint64_t own_ticks() {
   double seconds = 0;
   for (int who : {RUSAGE_SELF, RUSAGE_CHILDREN}) {
@@ -74,7 +74,7 @@ std::uint64_t Machine::memory_mb() const {
   std::uint64_t bytes = 0;
   if (const auto kib = meminfo(root_, "MemTotal")) {
     bytes = *kib * 1024;
-  } else if (struct sysinfo system{}; sysinfo(&system) == 0) {  // where /proc is hidden
+  } else if (struct sysinfo system{}; sysinfo(&system) == 0) {  // /proc is hidden
     bytes = std::uint64_t{system.totalram} * system.mem_unit;
   }
   return std::min(bytes, cgroup_.memory_limit().value_or(bytes)) >> 20;
@@ -85,7 +85,7 @@ bool Machine::on_mains() const {
   bool unplugged = false;
   bool supplied = false;
   for (const auto& supply : entries(root_ / "sys/class/power_supply")) {
-    if (line_of(supply / "scope") == "Device") continue;  // that of a mouse
+    if (line_of(supply / "scope") == "Device") continue;  // a peripheral, such as a mouse
     if (line_of(supply / "type") == "Battery") {
       if (read_number(supply / "present") == 0) continue;
       on_battery = true;
@@ -96,7 +96,7 @@ bool Machine::on_mains() const {
       unplugged = true;
     }
   }
-  // Some machines tell of their battery only, and not of what charges it.
+  // Some machines report only their battery, and not the charger.
   return !on_battery || (supplied && !unplugged);
 }
 
@@ -112,7 +112,7 @@ std::optional<Machine::CpuTimes> Machine::cpu_times() const {
   std::istringstream line(line_of(root_ / "proc/stat"));
   std::string name;
   line >> name;
-  // user nice system idle iowait irq softirq steal; what follows is counted in these already.
+  // user nice system idle iowait irq softirq steal. Later fields are already included in these.
   std::uint64_t ticks[8] = {};
   for (auto& value : ticks) line >> value;
   if (name != "cpu" || !line) return std::nullopt;
@@ -144,7 +144,7 @@ std::optional<double> Machine::memory_percent() const {
 std::optional<double> Machine::power_watts(std::chrono::steady_clock::time_point now) {
   std::optional<std::uint64_t> microjoules;
   for (const auto& zone : entries(root_ / "sys/class/powercap")) {
-    // The packages: "intel-rapl:0", not their parts "intel-rapl:0:1".
+    // Count whole packages ("intel-rapl:0"), not their subzones ("intel-rapl:0:1").
     std::string name = zone.filename();
     if (!name.starts_with("intel-rapl:") || std::ranges::count(name, ':') != 1) continue;
     if (auto value = read_number(zone / "energy_uj")) {
@@ -153,7 +153,7 @@ std::optional<double> Machine::power_watts(std::chrono::steady_clock::time_point
   }
   if (!microjoules) return std::nullopt;
   auto last = std::exchange(last_energy_, Energy{*microjoules, now});
-  // A counter that went back has started anew from 0.
+  // If the counter decreased, it has wrapped around.
   if (!last || *microjoules < last->microjoules || now <= last->at) return std::nullopt;
   std::chrono::duration<double> elapsed = now - last->at;
   return static_cast<double>(*microjoules - last->microjoules) / 1e6 / elapsed.count();

@@ -14,10 +14,10 @@ namespace {
 
 using Clock = Deadline::Clock;
 
-/// Open keys that are kept for the next proof, each with the roots of its domain.
+/// The number of proving keys kept open for reuse, each with its domain's roots of unity.
 constexpr std::size_t kOpenKeys = 2;
 
-/// How a lease ends whose proof came to nothing.
+/// Maps the error of a failed proof to the lease's status.
 Status status_of(const Error& error, const Job& job, const Deadline& deadline) {
   if (job.stop.stop_requested()) return Status::cancelled;
   switch (error.code) {
@@ -35,7 +35,7 @@ Status status_of(const Error& error, const Job& job, const Deadline& deadline) {
   }
 }
 
-/// The report of a run that came to nothing because of its proof.
+/// Turns `report` into the report of a run whose proof failed.
 Report failed(Report report, Status status, std::string detail) {
   report.status = status;
   report.detail = std::move(detail);
@@ -43,7 +43,7 @@ Report failed(Report report, Status status, std::string detail) {
   return report;
 }
 
-/// JSON of numbers and names only, on one line.
+/// Removes all whitespace from JSON whose strings contain only numbers and names.
 std::string on_one_line(std::string json) {
   std::erase_if(json, [](char c) { return c == ' ' || c == '\n'; });
   return json;
@@ -70,7 +70,7 @@ Execute Proofs::after(Execute run) {
 
 Report Proofs::prove(const Job& job, Report report) {
   const ProofOrder& order = *job.lease.proof;
-  job.on_preparing(true);  // compiling the generator and checking the key are not the task's time
+  job.on_preparing(true);  // compiling the generator and checking the key are not timed
   const auto generator = generators_.get(*order.witness_generator, job.witness_generator, job.stop);
   if (!generator) {
     const Status status = job.stop.stop_requested() ? Status::cancelled : Status::node_error;
@@ -81,7 +81,7 @@ Report Proofs::prove(const Job& job, Report report) {
   if (!key) {
     return failed(std::move(report), Status::node_error, "the proving key: " + key.error().message);
   }
-  // As the coordinator counts it; its word is not taken for it.
+  // Repeat the coordinator's memory estimate instead of trusting it.
   const std::uint64_t proving_bytes =
       job.proving_key.bytes.size() + (*key)->memory_bytes(1) + (*key)->witness_bytes();
   if (proving_bytes >> 20 >= job.lease.needed_mb()) {
@@ -135,7 +135,7 @@ Proofs::ProverPtr Proofs::open_prover(const Digest& id) {
 
 Result<Proofs::ProverPtr> Proofs::prover(const Digest& id, const SharedBytes& zkey) {
   if (auto open = open_prover(id)) return open;
-  const std::scoped_lock opening(opening_);  // takes all threads, and the next may want the same
+  const std::scoped_lock opening(opening_);  // opening uses all threads, so open one key at a time
   if (auto open = open_prover(id)) return open;
   auto opened =
       zk::Prover::open(zkey.bytes, zkey.owner, options_.checked_keys, options_.threads, random_);

@@ -9,8 +9,8 @@ namespace vcp::agent {
 /// Puts a program's log into its report, as the text that the coordinator will serve.
 void set_log(Report& report, KeptLog log);
 
-/// Returns the report for a coordinator of release 0.2.0 or earlier, which refuses `log_cut`. The
-/// cut becomes a line of the log, so that the end is kept and nobody reads across the gap.
+/// Converts the report for a coordinator of release 0.2.0 or earlier, which rejects `log_cut`. The
+/// cut is marked by a line in the log, so that the end is kept and readers can see the gap.
 [[nodiscard]] Report without_log_cut(Report report);
 
 }  // namespace vcp::agent

@@ -18,15 +18,15 @@ using client::Backoff;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// After a result with files could not be sent.
+/// The delay before retrying a result with files.
 constexpr seconds kFilesPause{2};
 
-/// The limits of one request.
+/// The maximum number and total size of the results in one request.
 constexpr std::size_t kMaxReports = 1024;
 constexpr std::size_t kMaxReportBytes = 4 << 20;
 
-/// Groups that may be on their way at once: the coordinator reads one while it writes the other to
-/// disk.
+/// The number of groups that may be in flight. With two, the coordinator can read one while it
+/// writes the other to disk.
 constexpr int kGroupsAtOnce = 2;
 
 }  // namespace
@@ -50,7 +50,7 @@ void Reporter::hurry() {
 
 void Reporter::stop() {
   stopped_ = true;
-  hurry();  // wakes one coroutine each time
+  hurry();  // each call wakes one coroutine
 }
 
 void Reporter::spawn(Async<void> work) {
@@ -65,7 +65,7 @@ void Reporter::spawn(Async<void> work) {
 Async<void> Reporter::send_groups() {
   Backoff backoff(random_, milliseconds(100), seconds(2));
   std::size_t max_reports = kMaxReports;
-  int failures = 0;  // in a row: the log has one line of them
+  int failures = 0;  // consecutive failures; only the first is logged as a warning
   while (true) {
     std::vector<Report> reports;
     if (const Load now = hooks_.load(); sending_groups_ == 0 || is_worth_second_request(now)) {
@@ -78,7 +78,7 @@ Async<void> Reporter::send_groups() {
       co_await finished_.wait(seconds(5));
       continue;
     }
-    hooks_.progressed();  // their threads are free
+    hooks_.progressed();  // the threads that ran these tasks are free
     ++sending_groups_;
     auto settlements = co_await link_.report(reports);
     --sending_groups_;
@@ -91,7 +91,7 @@ Async<void> Reporter::send_groups() {
       spdlog::log(failures++ == 0 ? spdlog::level::warn : spdlog::level::debug,
                   "{} results are waiting to be sent: {}", reports.size(),
                   settlements.error().message);
-      // Something in between may refuse one of them, such as the largest.
+      // Halve the group: a proxy may be rejecting one of the results, such as the largest.
       max_reports = std::max<std::size_t>(reports.size() / 2, 1);
     }
     if (reports.empty()) {
@@ -107,7 +107,7 @@ Async<void> Reporter::send_groups() {
   }
 }
 
-/// Files may take minutes to send: each result that has some goes by itself, beside the others.
+/// Files can take minutes to send, so each result with files gets a separate, concurrent request.
 void Reporter::send_files_apart(std::vector<Report>& reports) {
   std::vector<Report> others;
   for (Report& report : reports) {
@@ -124,7 +124,7 @@ void Reporter::send_files_apart(std::vector<Report>& reports) {
 }
 
 Async<void> Reporter::send_with_files(std::vector<Report> report) {
-  hooks_.progressed();  // its thread is free
+  hooks_.progressed();  // the thread that ran this task is free
   const auto settlement = co_await link_.report(report);
   if (settlement) {
     settle(report, *settlement);
@@ -142,7 +142,7 @@ Async<void> Reporter::send_with_files(std::vector<Report> report) {
   --sending_files_;
 }
 
-/// Leaves in `reports` what has to be sent again.
+/// Applies the settlements, and leaves in `reports` only the results that must be sent again.
 void Reporter::settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements) {
   std::vector<Report> again;
   for (std::size_t i = 0; i < reports.size(); ++i) {
@@ -162,7 +162,7 @@ void Reporter::settle(std::vector<Report>& reports, const std::vector<Settlement
   hooks_.progressed();
 }
 
-/// Longer each time, and as long as the coordinator asks for.
+/// Waits for the next backoff interval, or longer if the coordinator has asked for that.
 Async<void> Reporter::pause_after_failure(Backoff& backoff) {
   return pause_unless(executor_, std::max(backoff.next(), link_.asked_pause()),
                       [this, hurried = hurried_.load()] { return hurried_ != hurried; });

@@ -16,8 +16,8 @@
 
 namespace vcp::agent {
 
-/// Sends the ledger's finished results, in groups, until the coordinator has settled each. Any
-/// thread.
+/// Sends the lease table's finished results in groups, and retries until the coordinator has
+/// settled each one. Thread-safe.
 class Reporter {
  public:
   struct Hooks {
@@ -26,24 +26,24 @@ class Reporter {
     std::function<void()> forgotten;   ///< the coordinator no longer knows the node
   };
 
-  /// The references must outlive it.
+  /// Arguments passed by reference must outlive this object.
   Reporter(Executor executor, Link& link, Ledger& ledger, Random& random, Hooks hooks);
 
   void start();
 
-  /// The ledger has finished results.
+  /// Signals that the lease table has finished results.
   void notify() { finished_.notify(); }
 
-  /// Retries early whatever is waiting after a failure.
+  /// Cuts short any backoff, so that failed results are retried promptly.
   void hurry();
 
-  /// Stops retrying. Call it until `is_active` is false.
+  /// Stops retrying. Call it repeatedly until `is_active` returns false.
   void stop();
 
   [[nodiscard]] bool is_active() const { return coroutines_ > 0; }
   [[nodiscard]] bool is_sending_files() const { return sending_files_ > 0; }
 
-  /// How many results the coordinator has accepted.
+  /// Returns the number of results that the coordinator has accepted.
   [[nodiscard]] std::uint64_t accepted() const { return accepted_; }
 
  private:
@@ -62,10 +62,10 @@ class Reporter {
   Wakeup finished_;
 
   std::atomic<bool> stopped_{false};
-  std::atomic<unsigned> hurried_{0};  ///< calls of `hurry`
+  std::atomic<unsigned> hurried_{0};  ///< number of calls to retry_now()
   std::atomic<int> coroutines_{0};
   std::atomic<int> sending_groups_{0};
-  std::atomic<int> pausing_groups_{0};  ///< after a failure; the others wait with them
+  std::atomic<int> pausing_groups_{0};  ///< groups in backoff; no others are sent meanwhile
   std::atomic<int> sending_files_{0};
   std::atomic<std::uint64_t> accepted_{0};
 };

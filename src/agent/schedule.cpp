@@ -21,7 +21,7 @@ std::optional<int> two_digits(std::string_view text) {
   return (text[0] - '0') * 10 + (text[1] - '0');
 }
 
-/// "HH:MM", up to "24:00".
+/// Parses "HH:MM", up to "24:00".
 std::optional<std::chrono::minutes> parse_time_of_day(std::string_view text) {
   if (text.size() != 5 || text[2] != ':') return std::nullopt;
   auto hours = two_digits(text.substr(0, 2));
@@ -32,7 +32,7 @@ std::optional<std::chrono::minutes> parse_time_of_day(std::string_view text) {
   return time;
 }
 
-/// People also write "22:00 – 06:30", as text processors do.
+/// Normalizes ranges such as "22:00 – 06:30", with the spaces and en dash of a word processor.
 std::string plain_hours(std::string_view rule) {
   constexpr std::string_view kEnDash = "\u2013";
   std::string plain(rule);
@@ -68,7 +68,7 @@ Result<> Schedule::add(std::string_view rule) {
 }
 
 std::string Schedule::why_not(const Moment& moment) const {
-  if (idle_ && !moment.idle) return "somebody uses the machine";
+  if (idle_ && !moment.idle) return "the machine is in use";
   if (mains_ && !moment.on_mains) return "on battery";
   const std::chrono::minutes now = moment.time_of_day;
   const auto within = [now](const Hours& hours) {
@@ -91,7 +91,7 @@ std::string Schedule::why_not(const Moment& moment) const {
 std::chrono::minutes local_time_of_day(std::chrono::sys_seconds now) {
   std::time_t seconds = now.time_since_epoch().count();
   std::tm local{};
-  tzset();  // localtime_r need not notice that the machine's time zone is another one now
+  tzset();  // localtime_r is not required to notice that the time zone has changed
   localtime_r(&seconds, &local);
   return std::chrono::hours(local.tm_hour) + std::chrono::minutes(local.tm_min);
 }

@@ -15,14 +15,14 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Processors switch themselves off below this, so that a sensor that tells more is broken.
+/// Processors shut down below this temperature, so a sensor that reports more is broken.
 constexpr double kMaxPlausibleC = 120;
 
-/// Chips that watch over a board: what hangs on their inputs is the board's maker's to say.
+/// Motherboard monitoring chips. Only the board's manufacturer knows what their inputs measure.
 constexpr std::array<std::string_view, 9> kBoardChips{"nct",    "it8",     "w83",  "f71",   "sch5",
                                                       "sch311", "dme1737", "lm78", "vt1211"};
 
-/// Drivers of sensors within processors that do not have "cpu" in their names.
+/// Drivers for processor sensors whose names do not contain "cpu".
 constexpr std::array<std::string_view, 5> kProcessorChips{"coretemp", "k8temp", "k10temp",
                                                           "zenpower", "x86_pkg_temp"};
 

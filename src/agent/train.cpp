@@ -8,13 +8,13 @@ namespace vcp::agent {
 
 namespace {
 
-/// What an update that was not taken says of the run.
+/// Maps the error of a failed update to the run's status.
 Status status_of(const Error& error, const std::stop_token& stop) {
   if (stop.stop_requested()) return Status::cancelled;
   switch (error.code) {
     case Code::conflict:
     case Code::not_found:
-      return Status::handed_back;  // the round went on without it
+      return Status::handed_back;  // the round has finished without this update
     case Code::invalid:
     case Code::malformed:
     case Code::too_large:

@@ -29,7 +29,7 @@ Wakeup::Wakeup(Executor executor) : channel_(std::make_shared<Channel>(executor,
 void Wakeup::notify() { channel_->try_send(boost::system::error_code()); }
 
 Async<void> Wakeup::wait(std::chrono::milliseconds at_most) {
-  // The channel is kept by the timer's handler, which may run after this object is gone.
+  // The timer's handler keeps the channel alive, since it may run after this object is destroyed.
   auto channel = channel_;
   Timer timer(channel->get_executor(), at_most);
   timer.async_wait([channel](const boost::system::error_code& ec) {

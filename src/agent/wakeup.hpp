@@ -9,15 +9,15 @@
 
 namespace vcp::agent {
 
-/// Wakes one coroutine from any thread. A notice given while nobody waits is kept, and several are
-/// one; a wait may also end for no reason, so whoever waits looks again at what it waits for.
+/// Wakes one coroutine from any thread. A notification with no waiter is remembered, and several
+/// are coalesced into one. Spurious wakeups are possible, so callers must recheck their condition.
 class Wakeup {
  public:
   explicit Wakeup(Executor executor);
 
   void notify();
 
-  /// Until notified, or until the time is up. Of several waiters, the one that came first is woken.
+  /// Waits for a notification or the timeout. Multiple waiters are woken in FIFO order.
   [[nodiscard]] Async<void> wait(std::chrono::milliseconds at_most);
 
  private:
@@ -27,7 +27,7 @@ class Wakeup {
 
 [[nodiscard]] Async<void> pause_for(Executor executor, std::chrono::milliseconds time);
 
-/// Until the time is up, or at most a second after `over` has come to hold.
+/// Sleeps for `time`, but returns early if `over` returns true. `over` is polled once a second.
 [[nodiscard]] Async<void> pause_unless(Executor executor, std::chrono::milliseconds time,
                                        std::function<bool()> over);
 

@@ -70,7 +70,8 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
   return invocation;
 }
 
-/// The module from the cache, compiled if need be, which is not the task's time.
+/// Returns the module from the cache, compiling it if necessary. Compilation does not count towards
+/// the time limit.
 Result<std::shared_ptr<const wasm::CompiledModule>> ready_module(wasm::ModuleCache& modules,
                                                                  const Job& job) {
   if (auto module = modules.find(job.lease.module_id)) return module;
@@ -80,7 +81,8 @@ Result<std::shared_ptr<const wasm::CompiledModule>> ready_module(wasm::ModuleCac
   return module;
 }
 
-/// A module that is too much for this machine may run on another one.
+/// Reports a failed compilation. A module that is too large for this machine is handed back,
+/// because it may run on another one.
 Report not_compiled(const Job& job, Error error) {
   if (job.stop.stop_requested()) return {.status = Status::cancelled};
   const bool invalid = error.code == Code::invalid || error.code == Code::malformed;
@@ -92,7 +94,7 @@ Report not_compiled(const Job& job, Error error) {
           .detail = std::move(error.message)};
 }
 
-/// The bytes of all files, one after another.
+/// Returns a source for the concatenated bytes of all files.
 ByteSource bytes_of(std::shared_ptr<const wasm::OutputFiles> files) {
   std::vector<std::uint64_t> ends;
   std::uint64_t size = 0;
@@ -144,7 +146,7 @@ Result<std::vector<ListedFile>> hashed_files(const Report& report) {
   for (std::uint64_t offset = 0; !hasher.done();) {
     const auto count = report.file_bytes.read(offset, part);
     if (!count) return std::unexpected(count.error());
-    if (*count == 0) return fail(Code::internal, "a file that was written is too short");
+    if (*count == 0) return fail(Code::internal, "an output file is shorter than expected");
     hasher.update(std::string_view(part).substr(0, *count));
     offset += *count;
   }

@@ -19,10 +19,10 @@ namespace {
 
 using json::Value;
 
-/// Requests nest to 32; an answer holds parts of them a little deeper.
+/// Requests may nest 32 levels deep, and responses embed parts of them a few levels deeper.
 constexpr int kMaxDepth = 64;
 
-/// What a newer coordinator says beyond this is of no interest here.
+/// Parses a response. Unknown members, which a newer coordinator may send, are ignored.
 template <class Message>
 Result<Message> read(std::string_view body) {
   json::Document document;
@@ -58,7 +58,7 @@ Result<Settlement> parse_settlement(json::Document& document, std::string_view l
   auto outcome = document.parse(line, kMaxDepth);
   if (!outcome) return std::unexpected(std::move(outcome.error()));
   if (!outcome->find("index"))
-    return fail(Code::malformed, "the response does not say what became of a result");
+    return fail(Code::malformed, "the response lacks the outcome of a result");
   auto problem = outcome->find("problem");
   if (!problem || problem->is(json::Kind::null)) return Settlement::accepted;
   Code code = code_of_problem(*problem);

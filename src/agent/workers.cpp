@@ -12,7 +12,7 @@ namespace vcp::agent {
 
 namespace {
 
-/// The niceness of a thread that runs tasks: a third of the weight of a thread of niceness 0.
+/// The nice value of worker threads. It gives them a third of the weight of a normal thread.
 constexpr int kNiceness = 5;
 
 Job job_of(const Held& held) {
@@ -35,7 +35,7 @@ Job job_of(const Held& held) {
   return job;
 }
 
-/// What is thrown, such as for want of memory, is this node's error and must not end it.
+/// Runs the job, and turns exceptions such as std::bad_alloc into a `node_error`.
 Report attempt(const Execute& execute, const Job& job) {
   try {
     return execute(job);
@@ -45,7 +45,7 @@ Report attempt(const Execute& execute, const Job& job) {
   }
 }
 
-/// The log of a training could reveal the node's data, so nobody may follow it.
+/// Runs a lease. Training logs are not streamed, because they could reveal the node's data.
 Report run(const Execute& execute, const std::function<void()>& on_log, Ledger& ledger,
            Held& held) {
   Job job = job_of(held);

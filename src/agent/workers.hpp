@@ -11,25 +11,25 @@
 
 namespace vcp::agent {
 
-/// The threads that run tasks. They are nicer than the rest of the machine, and rest after each
-/// task for as long as keeps their average within what the owner gives.
+/// The threads that run tasks. They run at a lower priority, and sleep after each task for long
+/// enough to keep their average CPU usage within the owner's limit.
 class Workers {
  public:
   struct Options {
     std::uint32_t threads = 1;
-    double rest = 0;  ///< seconds of rest for each second of work
+    double rest = 0;  ///< seconds a thread sleeps per second of work
   };
 
-  /// Called by a worker after each run; `first` if nothing else was finished and unreported.
+  /// Called by a worker after each run. `first` is true if no other result is waiting to be sent.
   using OnFinished = std::function<void(Status status, bool first)>;
 
   /// Called by a worker when a program begins to write its log.
   using OnLog = std::function<void()>;
 
-  /// Starts them; they take from `ledger` until it is shut down.
+  /// Starts the threads. They run leases from `lease_table` until it is shut down.
   Workers(Options options, Ledger& ledger, Execute execute, OnFinished on_finished, OnLog on_log);
 
-  /// Waits for the threads: shut the ledger down before.
+  /// Joins the threads. The lease table must be shut down first.
   ~Workers() = default;
 
  private:

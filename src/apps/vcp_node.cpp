@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vcp-node: makes a machine a node of the mesh. Everything is put together here.
+// vcp-node turns a machine into a node of the mesh. This file wires its components together.
 #include <malloc.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -43,8 +43,9 @@ using vcp::Code;
 using vcp::fail;
 using vcp::Result;
 
-/// glibc would give the memory of each group of leases back to the system and fault it in again for
-/// the next. These are the bounds that it moves to by itself once large blocks have been freed.
+/// Stops glibc from returning the memory of each group of leases to the system, only to fault it in
+/// again for the next. These are the thresholds that glibc adopts anyway after freeing large
+/// blocks.
 void keep_freed_memory() {
   mallopt(M_MMAP_THRESHOLD, 32 << 20);
   mallopt(M_TRIM_THRESHOLD, 64 << 20);
@@ -55,8 +56,10 @@ void warn_of_missing_sensors(const node::Settings& settings) {
     return;
   std::string known;
   for (const auto& reading : vcp::agent::Sensors().read()) known += ' ' + reading.sensor + ';';
-  spdlog::warn("--sensor: there is none of these, so that no heat stops the node; there are:{}",
-               known.empty() ? " none" : known);
+  spdlog::warn(
+      "--sensor: none of these sensors exist, so the node will not pause when it overheats; "
+      "available sensors:{}",
+      known.empty() ? " none" : known);
 }
 
 Result<> enter_data_dir(const node::Settings& settings) {
@@ -138,7 +141,7 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
   Result<> served = node::serve(io, **agent, recorder);
   if (served && (*agent)->summary().running > 0) {
     recorder.close();
-    // A task that could not be interrupted, such as one being compiled, must not keep us.
+    // Don't wait for a task that could not be interrupted, such as one that is being compiled.
     std::quick_exit(0);
   }
   return served;
@@ -146,7 +149,7 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
 
 int report(const vcp::Error& error, int status) {
   vcp::systemd::print_error("vcp-node: " + vcp::wasm::with_limits_named(error.message));
-  if (error.fields.size() < 2) return status;  // the message has named the only one
+  if (error.fields.size() < 2) return status;  // the message already names the field
   for (const auto& [pointer, detail] : error.fields) {
     vcp::systemd::print_error("  " + pointer + ": " + detail);
   }
@@ -160,20 +163,20 @@ int main(int argc, char** argv) {
   spdlog::set_default_logger(spdlog::stderr_logger_mt("vcp-node"));
   spdlog::set_formatter(
       vcp::make_plain_formatter(std::make_unique<spdlog::pattern_formatter>("%+")));
-  CLI::App app{"Makes this machine a node: runs a coordinator's tasks in a sandbox."};
+  CLI::App app{"Makes this machine a node, which runs a coordinator's tasks in a sandbox."};
   node::Settings settings;
   node::declare(app, settings);
   bool as_json = false;
   CLI::App* const status = app.add_subcommand(
       "status", "show what this node has run, for whom, for how long, and what it cost");
-  status->fallthrough()->add_flag("--json", as_json, "print JSON");
+  status->fallthrough()->add_flag("--json", as_json, "print the status as JSON");
   auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (outcome == vcp::Outcome::exit) return 0;
   if (outcome && status->parsed()) {
     const auto printed = node::print_status(settings, as_json, std::cout);
     return printed ? 0 : report(printed.error(), 1);
   }
-  std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may end before this program does
+  std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
   std::signal(SIGHUP, SIG_IGN);   // until node::serve logs it
   vcp::agent::Machine machine(settings.sensors);
   auto options = outcome ? node::to_options(settings, machine)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// vcpd: the coordinator. Everything is put together here.
+// vcpd is the coordinator. This file wires its components together.
 #include <CLI/CLI.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <csignal>
@@ -56,7 +56,7 @@ Result<> change_log_keys(const daemon_::Settings& settings) {
   return vcp::finish_output(std::cout);
 }
 
-/// What this process was started with.
+/// The configuration that this process was started with.
 struct Configuration {
   const daemon_::Settings& settings;
   vcp::http::ServerOptions server;
@@ -66,8 +66,7 @@ struct Configuration {
   daemon_::Supervisor& supervisor;
 };
 
-/// Loads the mesh from the store and serves it. `lead` is null if no other coordinator has the
-/// store.
+/// Loads the mesh from the store and serves it. `lead` is null unless the store is shared.
 Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuard& guard,
                            vcp::store::Backend& store, const vcp::store::SharedStore* shared,
                            vcp::store::SharedStore::Lead* lead) {
@@ -83,7 +82,7 @@ Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuar
   const vcp::wasm::Compiler compiler(configuration.compiler_program,
                                      {.cpu = std::chrono::seconds(settings.max_compile_sec)});
 
-  // This comes before anything that could remove content or sign a checkpoint.
+  // This must happen before anything that could remove content or sign a checkpoint.
   auto keys = guard.claim(store, lead);
   if (!keys) return std::unexpected(keys.error());
 
@@ -180,7 +179,7 @@ Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuar
                           .lead = lead});
 }
 
-/// Stands by, leads, and stands by again, until told to stop.
+/// Alternates between standing by and leading until a stop is requested.
 Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
   const daemon_::Settings& settings = configuration.settings;
   auto store = guard.open_shared(settings.store, configuration.supervisor.stop_token());
@@ -191,7 +190,7 @@ Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
     if (!lead) return std::unexpected(lead.error());
     if (!*lead) return {};
     const auto ended = serve(configuration, guard, (*lead)->records(), store->get(), lead->get());
-    // If the database failed while the mesh was loaded, the next term tries again.
+    // If the database failed while the mesh was loading, the next term tries again.
     const bool deposed =
         ended ? *ended == daemon_::End::leads_no_more : (*lead)->records().outage().has_value();
     if (deposed) continue;
@@ -224,7 +223,8 @@ Result<> move(const daemon_::Settings& settings) {
   return vcp::finish_output(std::cout);
 }
 
-/// Reads the certificates once, so that a takeover does not find their files half renewed.
+/// Reads the certificates once at startup, so that a takeover cannot find their files in the middle
+/// of a renewal.
 Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOptions& witnesses) {
   if (server.tls) {
     auto certificate = vcp::http::Certificate::load(*server.tls);
@@ -267,7 +267,7 @@ int main(int argc, char** argv) {
     const auto printed = vcp::finish_output(std::cout);
     return printed ? 0 : report(printed.error(), 1);
   }
-  std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may end before this program does
+  std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
   daemon_::set_up_log(settings);
   const auto entered = vcp::ownership::enter_data_dir(
       settings.data_dir,

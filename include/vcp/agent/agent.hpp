@@ -20,32 +20,32 @@
 
 namespace vcp::agent {
 
-/// What a node offers, and how it stays in contact.
+/// The resources that a node offers, and the timing of its requests to the coordinator.
 struct AgentOptions {
   Registration registration = {};
-  std::uint64_t memory_mb = 1024;  ///< for all running tasks together
-  double rest = 0;                 ///< how long a thread rests for each second of work
+  std::uint64_t memory_mb = 1024;  ///< memory limit for all running tasks together
+  double rest = 0;                 ///< seconds a thread sleeps per second of work
   std::filesystem::path cache_directory = {};
-  std::uint64_t cache_bytes = std::uint64_t{1} << 30;  ///< for modules and inputs on disk
+  std::uint64_t cache_bytes = std::uint64_t{1} << 30;  ///< disk space for modules and inputs
   Schedule schedule = {};
   std::chrono::milliseconds heartbeat_interval{10'000};
-  std::chrono::seconds poll_wait{30};       ///< how long one request waits for work
-  std::chrono::milliseconds grace{20'000};  ///< for running tasks on shutdown
+  std::chrono::seconds poll_wait{30};       ///< how long one lease request waits for work
+  std::chrono::milliseconds grace{20'000};  ///< time for running tasks to finish on shutdown
 };
 
 /// A node's current state.
 struct AgentSummary {
   bool registered = false;
-  std::string node_id = {};  ///< after registration
-  std::string paused = {};   ///< why the node itself wants no work; empty if it does
-  std::string state = {};    ///< one line that continues "The node ...", such as "takes work"
+  std::string node_id = {};  ///< empty until the node has registered
+  std::string paused = {};   ///< why the node has paused itself; empty if it has not
+  std::string state = {};    ///< a phrase that completes "The node ...", such as "takes work"
   std::size_t running = 0;
   std::size_t held = 0;
   std::uint64_t reported = 0;  ///< results accepted since the start
 };
 
 /// A node: registers, sends heartbeats, leases and runs tasks, and reports the results,
-/// within its owner's limits. Works with any Link. The io_context may have several threads.
+/// within its owner's limits. Works with any Link. Several threads may run the io_context.
 class Agent {
  public:
   /// Opens the caches. Arguments passed by reference must outlive the agent.
@@ -54,17 +54,18 @@ class Agent {
                                                              Execute execute, Machine& machine,
                                                              const Clock& clock, Random& random);
 
-  /// Waits for running tasks: see `summary().running`.
+  /// Blocks until the running tasks have ended; see `summary().running`.
   ~Agent();
 
-  /// Works until stop(). Then lets tasks finish within the grace period, hands back the rest,
-  /// and returns. Fails if the coordinator refuses the node for good. Call it only once.
+  /// Runs the node until stop() is called. Then lets tasks finish within the grace period, hands
+  /// back the rest, and returns. Fails if the coordinator permanently rejects the node. Call it
+  /// only once.
   [[nodiscard]] Async<Result<>> run();
 
-  /// Ends run(). Thread-safe; can be called repeatedly.
+  /// Makes run() shut down and return. Thread-safe; can be called repeatedly.
   void stop();
 
-  /// Thread-safe.
+  /// Returns the current state. Thread-safe.
   [[nodiscard]] AgentSummary summary() const;
 
  private:

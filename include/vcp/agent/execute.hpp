@@ -13,35 +13,36 @@
 
 namespace vcp::agent {
 
-/// Bytes that stay in place as long as their owner exists.
+/// A view of bytes that remains valid as long as `owner` is alive.
 struct SharedBytes {
   std::string_view bytes = {};
   std::shared_ptr<const void> owner = {};
 };
 
-/// A task to run. Everything in it is valid until the run has returned.
+/// A task to run. All references and views in it remain valid until the run returns.
 struct Job {
   const Lease& lease;
   std::string_view module;  ///< the binary whose SHA-256 is lease.module_id
   std::string_view input;
   std::string_view witness_generator = {};  ///< named by lease.proof
   SharedBytes proving_key = {};
-  std::span<const wasm::Directory> directories = {};  ///< that the module can read
+  std::span<const wasm::Directory> directories = {};  ///< directories the module may read
   std::vector<wasm::InputFile> files = {};            ///< see files_of
-  std::stop_token stop;  ///< when requested, the run must end soon, as `cancelled`
+  std::stop_token stop;  ///< a stop request must end the run promptly, as `cancelled`
   /// Called when the node starts and finishes preparing the task, for example
   /// by compiling its module. This time does not count towards the time limit.
   std::function<void(bool preparing)> on_preparing = [](bool) {};
-  /// Called with the start of standard error, as the program writes it. May be empty.
+  /// Called with the first bytes of standard error as the program writes them. May be null.
   std::function<void(std::string_view)> on_log = {};
 };
 
-/// A lease's files, taken from these contents. A content that is too short truncates them.
+/// Returns the lease's input files as views into `contents`. Files that extend past the end of
+/// their content are truncated.
 [[nodiscard]] std::vector<wasm::InputFile> files_of(const Lease& lease,
                                                     std::span<const std::string_view> contents);
 
 /// Runs a task within its limits and reports how it ended. The agent fills in task_id,
-/// epoch and rank. Called from several threads at once. Exceptions become a `node_error`.
+/// epoch and rank. Called concurrently from several threads. Exceptions become a `node_error`.
 using Execute = std::function<Report(const Job&)>;
 
 }  // namespace vcp::agent

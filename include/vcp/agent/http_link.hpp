@@ -16,28 +16,27 @@
 namespace vcp::agent {
 
 struct HttpLinkOptions {
-  std::vector<client::Url> coordinators = {};  ///< one, or several that share the mesh
-  std::string ca_file = {};                    ///< PEM; empty: the system's authorities
-  std::string node_id = {};                    ///< as its owner gave it; may be empty
-  std::string host_name = {};                  ///< its name if it has no other
-  std::string join_token = {};  ///< for the first registration; may be empty afterwards
-  std::filesystem::path data_dir =
-      {};  ///< where the node's own token is kept, readable by nobody else
+  std::vector<client::Url> coordinators = {};  ///< the coordinators of one mesh; at least one
+  std::string ca_file = {};                    ///< PEM file; if empty, the system's CAs are used
+  std::string node_id = {};                    ///< the name that the owner chose; may be empty
+  std::string host_name = {};                  ///< the node's name if no other is set
+  std::string join_token = {};                 ///< needed only for the first registration
+  std::filesystem::path data_dir = {};  ///< holds the node's token, readable only by its user
 };
 
-/// The link over the REST API. One thread, but for send_update() and what Link allows on any
-/// thread.
+/// A Link that uses the REST API. Must be used from a single thread, except for send_update() and
+/// the methods that Link marks as thread-safe.
 class HttpLink final : public Link {
  public:
-  /// `random` must outlive it. Errors as client::Http::open, and `io` if a kept token is there but
-  /// cannot be read.
+  /// Creates a link. `random` must outlive it. Fails like client::Http::open, or with `io` if a
+  /// stored token exists but cannot be read.
   [[nodiscard]] static Result<std::unique_ptr<HttpLink>> open(asio::io_context& io,
                                                               HttpLinkOptions options,
                                                               Random& random);
   ~HttpLink() override;
 
-  /// With the node's own token if there is one, else with the join token; the token that comes
-  /// back is on disk before this returns. The name in `registration` does not matter.
+  /// Registers with the node's own token if it has one, and otherwise with the join token. A newly
+  /// issued token is on disk before this returns. The name in `registration` is ignored.
   Async<Result<std::string>> register_node(const Registration& registration) override;
   Async<Result<HeartbeatReply>> heartbeat(const Heartbeat& beat) override;
   Async<Result<std::vector<Lease>>> lease(std::uint32_t max, std::chrono::seconds wait) override;
@@ -51,9 +50,9 @@ class HttpLink final : public Link {
   void give_up_after(std::chrono::milliseconds time) override;
   [[nodiscard]] std::uint64_t failovers() const override;
 
-  /// Sends the update of a training to its round, again after failures that pass, until it is taken
-  /// or refused, or until `stop`; interrupt() does not end it. Blocks: from any thread but the
-  /// io_context's.
+  /// Sends a training update to its round. Retries after transient failures until the update is
+  /// accepted or rejected, or `stop` is requested; interrupt() does not cancel it. Blocks, so it
+  /// must not be called on the io_context's thread.
   [[nodiscard]] Result<> send_update(const TrainingOrder& round, std::string_view update,
                                      const std::stop_token& stop);
 

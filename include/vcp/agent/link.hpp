@@ -15,62 +15,62 @@
 
 namespace vcp::agent {
 
-/// Takes the next part of a download; an error ends it.
+/// Receives the next chunk of a download. Returning an error aborts the download.
 using ByteSink = std::function<Result<>(std::string_view)>;
 
-/// A node's way to its coordinator: over HTTP (HttpLink), or inside vcpd.
+/// A node's connection to its coordinator: over HTTP (HttpLink), or in-process inside vcpd.
 ///
-/// Nothing here is retried; the agent does that. Errors it tells apart: `unauthenticated` and
-/// `not_found` from heartbeat(), lease() and report() mean that the coordinator does not know the
-/// node (any more), and the agent registers again; everything else is tried again later. Several
-/// calls may be under way at once, though only one of each kind but download() and report() of a
-/// result with files.
+/// A link does not retry; the agent does. `unauthenticated` or `not_found` from heartbeat(),
+/// lease() or report() means that the coordinator does not know the node, so the agent registers
+/// again. All other errors are retried later. Calls to different methods may overlap. Only
+/// download() and report() may also overlap with themselves.
 class Link {
  public:
   virtual ~Link() = default;
 
-  /// Makes the node known, and returns its name. What it held before is placed again, and old
-  /// epochs are stale. With `leaving`, the node is offline afterwards.
+  /// Registers the node and returns its name. Any leases that it held before are reassigned, and
+  /// their epochs become stale. If `leaving` is set, the node is marked offline.
   [[nodiscard]] virtual Async<Result<std::string>> register_node(
       const Registration& registration) = 0;
 
   [[nodiscard]] virtual Async<Result<HeartbeatReply>> heartbeat(const Heartbeat& beat) = 0;
 
-  /// At most `max` leases; waits up to `wait` for the first.
+  /// Requests up to `max` leases, and waits up to `wait` for the first one.
   [[nodiscard]] virtual Async<Result<std::vector<Lease>>> lease(std::uint32_t max,
                                                                 std::chrono::seconds wait) = 0;
 
-  /// Hands in results; as many settlements, in the same order. One that has files goes by itself.
+  /// Submits results and returns one settlement for each, in the same order. A result with files
+  /// must be sent on its own.
   [[nodiscard]] virtual Async<Result<std::vector<Settlement>>> report(
       std::span<const Report> reports) = 0;
 
-  /// Sends parts of logs, and returns the node's leases whose logs somebody follows. If there are
-  /// none, waits up to `wait` for the first.
+  /// Sends log chunks, and returns the node's leases whose logs a client is following. If there are
+  /// none, waits up to `wait` for the first one.
   [[nodiscard]] virtual Async<Result<std::vector<FollowedLog>>> share_logs(
       std::vector<LogPart> parts, std::chrono::seconds wait) = 0;
 
-  /// Gives content that a lease refers to to `sink`, part by part. It is not checked against `id`
-  /// here.
+  /// Streams content that a lease refers to into `sink`. The caller must verify that it hashes to
+  /// `id`.
   [[nodiscard]] virtual Async<Result<>> download(const Digest& id, const ByteSink& sink) = 0;
 
-  /// How long the coordinator asks to be left alone, after it could not serve one of these calls. A
-  /// wish, and for whoever tries again: heartbeats keep leases alive and go on.
+  /// Returns the retry delay that the coordinator requested when it last could not serve a call.
+  /// The delay is advisory: heartbeats may ignore it, because they keep leases alive.
   [[nodiscard]] virtual std::chrono::milliseconds asked_pause() const {
     return std::chrono::milliseconds::zero();
   }
 
-  /// The agent stops: lease(), share_logs() and download() calls that are under way return soon,
-  /// with nothing or an error. Called several times then, and never before. Any thread.
+  /// Makes pending lease(), share_logs() and download() calls return promptly, with an empty result
+  /// or an error. Called only during shutdown, possibly several times. Thread-safe.
   virtual void interrupt() = 0;
 
-  /// Results with files that are still being sent return soon, with an error. Any thread.
+  /// Makes pending reports with files fail promptly. Thread-safe.
   virtual void give_up_files() {}
 
-  /// The agent stops: registrations, heartbeats and reports that are under way after `time` return
-  /// with an error. Replaces an earlier such limit. Any thread.
+  /// Sets a shutdown deadline: registrations, heartbeats and reports that are still pending after
+  /// `time` fail. Replaces any earlier deadline. Thread-safe.
   virtual void give_up_after(std::chrono::milliseconds /*time*/) {}
 
-  /// How often the link has turned to another coordinator.
+  /// Returns how many times the link has switched to another coordinator.
   [[nodiscard]] virtual std::uint64_t failovers() const { return 0; }
 };
 

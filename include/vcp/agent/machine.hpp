@@ -12,35 +12,36 @@
 
 namespace vcp::agent {
 
-/// Measurements since the previous sample. Values that cannot be read are missing.
+/// Measurements since the previous sample. Values that cannot be read are left empty.
 struct Sample {
-  std::optional<double> cpu_percent = {};  ///< of all cores, by all processes
-  std::optional<double> others_cpu_percent =
-      {};  ///< the same without this process and its children
+  std::optional<double> cpu_percent = {};  ///< usage of all cores by all processes
+  /// CPU usage excluding this process and its children.
+  std::optional<double> others_cpu_percent = {};
   std::optional<double> memory_percent = {};
   std::optional<Reading> hottest = {};     ///< the hottest temperature sensor
-  std::optional<double> power_watts = {};  ///< of the processors
+  std::optional<double> power_watts = {};  ///< power drawn by the processors
 };
 
 /// The machine as reported by Linux in /proc and /sys, within the
 /// limits of its cgroup (version 1 or 2), if any. Not thread-safe.
 class Machine {
  public:
-  /// `sensors` are the temperature sensors that count; by
-  /// default, all. `root` is prepended to every path, for tests.
+  /// `sensors` names the temperature sensors to read; if it is empty, all are read. `root` is
+  /// prepended to every path, for tests.
   explicit Machine(std::vector<std::string> sensors = {}, const std::filesystem::path& root = "/")
       : root_(root), cgroup_(root), sensors_(root, std::move(sensors)) {}
 
-  /// How many cores this process can use: its affinity, limited by the cgroup quota, rounded up.
+  /// Returns the number of cores that this process can use: its CPU affinity, capped by the cgroup
+  /// quota (rounded up).
   [[nodiscard]] std::uint32_t cores() const { return usable_processors(cgroup_); }
 
-  /// How much memory this process can use, in MiB.
+  /// Returns the amount of memory that this process can use, in MiB.
   [[nodiscard]] std::uint64_t memory_mb() const;
 
-  /// Whether the machine is on mains power. True if it has no battery.
+  /// Returns true if the machine is on mains power or has no battery.
   [[nodiscard]] bool on_mains() const;
 
-  /// Measures what happened since the last call. The first call returns less.
+  /// Measures usage since the last call. The first call cannot report CPU usage or power.
   [[nodiscard]] Sample sample(std::chrono::steady_clock::time_point now);
 
  private:

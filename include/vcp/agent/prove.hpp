@@ -23,19 +23,21 @@ namespace vcp::agent {
 class Proofs {
  public:
   struct Options {
-    /// For compiled generators. If another cache uses the same directory, its size applies to both.
+    /// The cache for compiled witness generators. If another cache uses the same directory, the
+    /// size limit applies to both together.
     wasm::CacheOptions compiled = {};
     std::filesystem::path checked_keys = {};  ///< records which keys passed the checks
-    unsigned threads = 1;  ///< the node's; a proof uses those that no other proof needs
+    unsigned threads = 1;  ///< the node's thread count, divided among concurrent proofs
   };
 
-  /// Arguments passed by reference must outlive it. Fails like wasm::ModuleCache::open.
+  /// Creates an instance. Arguments passed by reference must outlive it. Fails like
+  /// wasm::ModuleCache::open.
   [[nodiscard]] static Result<std::unique_ptr<Proofs>> open(wasm::Engine& engine,
                                                             wasm::Compiler compiler,
                                                             Options options, Random& random);
 
-  /// Returns a function that calls `run`, and then proves the result if the lease requires
-  /// it. A zk_proof task is only the proof. The result must not outlive this object.
+  /// Returns a function that calls `run` and then proves the result if the lease requires it. A
+  /// zk_proof task skips `run`. The returned function must not outlive this object.
   [[nodiscard]] Execute after(Execute run);
 
  private:
@@ -53,7 +55,7 @@ class Proofs {
   Random& random_;
   std::atomic<unsigned> running_{0};
 
-  std::mutex opening_;  // taken before mutex_
+  std::mutex opening_;  // acquired before mutex_
   std::mutex mutex_;
   std::list<ProverPtr> provers_;  // most recently used first
 };

@@ -10,22 +10,22 @@
 
 namespace vcp::agent {
 
-/// The conditions at a point in time.
+/// The machine's conditions at a point in time, against which a Schedule is evaluated.
 struct Moment {
   std::chrono::minutes time_of_day{0};  ///< local time since midnight
   bool idle = false;                    ///< no other program needs the machine
   bool on_mains = false;
 };
 
-/// When the machine may work: "idle", "mains", or hours such as "22:00-06:30" in local
-/// time, with the end excluded. Ranges can cross midnight. With several ranges, any of
-/// them is enough; "idle" and "mains" apply in addition. Without rules, always.
+/// The rules for when the machine may run tasks: "idle", "mains", or a range of local time such as
+/// "22:00-06:30" (end excluded). Ranges can cross midnight. Only one of several ranges has to
+/// match; "idle" and "mains" apply in addition. An empty schedule always allows work.
 class Schedule {
  public:
-  /// Fails with `invalid` for anything else.
+  /// Adds a rule. Fails with `invalid` if it cannot be parsed.
   [[nodiscard]] Result<> add(std::string_view rule);
 
-  /// Why the machine may not work now, such as "on battery"; empty if it may.
+  /// Returns why the machine may not run tasks now, such as "on battery", or an empty string.
   [[nodiscard]] std::string why_not(const Moment& moment) const;
 
  private:
@@ -39,7 +39,7 @@ class Schedule {
   std::vector<Hours> hours_;
 };
 
-/// The time of day in the machine's current time zone.
+/// Returns the time of day in the machine's current time zone.
 [[nodiscard]] std::chrono::minutes local_time_of_day(std::chrono::sys_seconds now);
 
 }  // namespace vcp::agent

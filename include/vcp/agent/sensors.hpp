@@ -14,18 +14,17 @@ struct Reading {
   std::string sensor = {};
 };
 
-/// The machine's temperature sensors, from /sys. Leaves out those that
-/// report a fault or an impossible temperature. If the processor has its
-/// own sensor, also leaves out the mainboard's monitoring chip: many of
-/// its inputs are not connected, but report a temperature anyway.
+/// The machine's temperature sensors, read from /sys. Sensors that report a fault or an implausible
+/// temperature are skipped. If the processor has its own sensor, the motherboard's monitoring chip
+/// is skipped too: many of its inputs are unconnected but still report a temperature.
 class Sensors {
  public:
-  /// `chosen` are the only sensors to read, by the name of their chip or their
-  /// own; by default, all. `root` is prepended to every path, for tests.
+  /// `chosen` lists the sensors to read, by chip name or sensor name; if it is empty, all are read.
+  /// `root` is prepended to every path, for tests.
   explicit Sensors(std::filesystem::path root = "/", std::vector<std::string> chosen = {})
       : root_(std::move(root)), chosen_(std::move(chosen)) {}
 
-  /// The current values of the sensors that count.
+  /// Returns the current readings of the selected sensors.
   [[nodiscard]] std::vector<Reading> read() const;
 
   [[nodiscard]] std::optional<Reading> hottest() const;

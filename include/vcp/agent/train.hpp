@@ -19,11 +19,13 @@ struct TrainingData {
   std::vector<std::string> owners = {};  ///< owners whose modules may read it
 };
 
-/// Sends an update to its round. Blocks until it is accepted or refused, or until `stop`.
+/// Sends an update to its round. Blocks until the update is accepted or rejected, or `stop` is
+/// requested.
 using SendUpdate = std::function<Result<>(const TrainingOrder& round, std::string_view update,
                                           const std::stop_token& stop)>;
 
-/// Adds trainings to `run`, with the node's data. Their output goes only to their round.
+/// Wraps `run` so that training tasks can read the node's data. Their output is sent only to their
+/// round, and is left out of the report.
 [[nodiscard]] Execute with_training(Execute run, TrainingData data, SendUpdate send);
 
 }  // namespace vcp::agent

@@ -15,20 +15,21 @@
 
 namespace vcp::agent {
 
-/// All the randomness that a program gets: equal for every node that runs the same rank of a task.
-/// It is the SHA-256 of "<source>/<rank>", where the source is the task's seed in decimal digits,
-/// or its id if it has none.
+/// Returns the seed for all of a program's randomness, which is the same on every node that runs
+/// the same rank of a task. It is the SHA-256 of "<source>/<rank>", where the source is the task's
+/// seed in decimal, or the task's id if it has no seed.
 [[nodiscard]] std::array<std::uint8_t, 32> program_seed(std::string_view source,
                                                         std::uint32_t rank = 0);
 
-/// Runs tasks in the sandbox. The engine and the cache must outlive what is returned. `storage` is
-/// a directory with room for the files that programs write; they are gone with the report.
+/// Returns a function that runs tasks in the sandbox. The engine and the cache must outlive it.
+/// `storage` is a directory for the files that programs write; they are deleted when the report is
+/// destroyed.
 ///
-/// A program of a gang also finds VCP_RANK and VCP_SIZE in its environment.
+/// Programs in a gang also get VCP_RANK and VCP_SIZE in their environment.
 [[nodiscard]] Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
                                    std::filesystem::path storage);
 
-/// The files of such a report with their hashes. Errors are those of the disk.
+/// Lists the files of a report from wasm_execute(), with their hashes. Fails on read errors.
 [[nodiscard]] Result<std::vector<ListedFile>> hashed_files(const Report& report);
 
 }  // namespace vcp::agent

@@ -67,7 +67,7 @@ std::shared_ptr<CosignedCheckpoints::Entry> CosignedCheckpoints::make_entry(
                                        .cosigned = checkpoint});
 }
 
-/// Anybody may send the log's checkpoints to a witness, so it can be past one that it never got.
+/// Anyone may send this log's checkpoints to a witness, so the witness may already be past `entry`.
 bool CosignedCheckpoints::can_add(std::size_t witness, const Entry& entry) const {
   return entry.lines[witness].empty() && old_size(witness) <= entry.size();
 }

@@ -14,10 +14,11 @@ namespace vcp::daemon {
 /// Decides which checkpoint each witness is sent, and keeps the cosignatures. Not thread-safe.
 ///
 /// A client needs k cosignatures on the same checkpoint, and a witness cannot go back to an
-/// older one. If each witness were always sent the newest, two slow ones might never meet. So
-/// one checkpoint is the anchor, which every witness is sent before any later one. Once all
-/// responding witnesses have cosigned it, the newest checkpoint becomes the anchor. Meanwhile
-/// the fast witnesses go on with newer ones, so a slow witness does not hold them up.
+/// older one. If each witness were always sent the newest, two slow witnesses might never cosign
+/// the same one. So one checkpoint is the anchor, which every witness is sent before any later one.
+/// Once all responding witnesses have cosigned it, the newest checkpoint becomes the anchor.
+/// Meanwhile, fast witnesses continue with newer checkpoints, so a slow witness does not hold them
+/// up.
 class CosignedCheckpoints {
  public:
   using Checkpoint = api::Witnessing::Checkpoint;
@@ -25,7 +26,7 @@ class CosignedCheckpoints {
   /// A checkpoint and the cosignatures that it has so far.
   struct Entry {
     const Checkpoint plain;
-    std::vector<std::string> lines;  ///< by witness; empty if that witness has not cosigned
+    std::vector<std::string> lines;  ///< one per witness; empty until it has cosigned
     Checkpoint cosigned;             ///< `plain` with the lines appended
 
     [[nodiscard]] std::uint64_t size() const { return plain->tree.size(); }
@@ -39,7 +40,7 @@ class CosignedCheckpoints {
   void offer(const Checkpoint& checkpoint);
 
   /// Returns the checkpoint to send to a witness, or null if there is none.
-  /// With `again`, this may be the newest one although the witness has cosigned it.
+  /// If `again` is true, this may be the newest one even if the witness has already cosigned it.
   [[nodiscard]] std::shared_ptr<Entry> next(std::size_t witness, bool again) const;
 
   /// Returns the size of the last tree that the witness is known to have cosigned.
@@ -72,7 +73,7 @@ class CosignedCheckpoints {
   std::shared_ptr<Entry> anchor_;
   std::shared_ptr<Entry> agreed_;  ///< the last completed anchor, or the first checkpoint
 
-  /// The entries that have more cosignatures than any later one, so at most one per witness.
+  /// The entries with more cosignatures than any later entry; at most one per witness.
   std::vector<std::shared_ptr<Entry>> kept_;
 };
 

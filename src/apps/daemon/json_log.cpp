@@ -12,7 +12,7 @@
 namespace vcp::daemon {
 namespace {
 
-// What the code logs as name=value; anything else that looks like it may be a client's text.
+// The names that vcpd itself logs as name=value. Other such words may come from a client's text.
 constexpr std::array<std::string_view, 9> kMembers{
     "method", "path", "status", "ms", "peer", "token_id", "request_id", "traceparent", "commit"};
 

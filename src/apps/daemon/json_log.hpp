@@ -7,8 +7,8 @@
 
 namespace vcp::daemon {
 
-/// One JSON object a line: `time`, `level` and `message`; words of the form name=value in the
-/// message stand as members too.
+/// Returns a formatter that writes one JSON object per line, with `time`, `level` and `message`.
+/// Known name=value pairs in the message are added as members too.
 [[nodiscard]] std::unique_ptr<spdlog::formatter> make_json_formatter();
 
 }  // namespace vcp::daemon

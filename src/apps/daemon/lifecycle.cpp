@@ -25,13 +25,13 @@ using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
 
 constexpr std::chrono::milliseconds kBetweenLooksAtLead{50};
 
-/// After losing the lead, drain quickly so that clients retry at the new leader.
+/// After losing leadership, drain quickly so that clients retry at the new leader.
 constexpr std::chrono::milliseconds kDrainWithoutLead{500};
 
-/// A shared store cuts its waits short when the server stops, so its last commits fit into this.
+/// Enough for the last commits, because a shared store shortens its waits when the server stops.
 constexpr std::chrono::seconds kSharedStopTimeoutAfterDrain{10};
 
-/// The local node's grace period and last reports, and closing the store, fit into this.
+/// Enough for the local node's grace period and final reports, and for closing the store.
 constexpr std::chrono::seconds kStopTimeoutAfterDrain{35};
 
 void rethrow(const std::exception_ptr& thrown) {
@@ -136,19 +136,19 @@ void Lifecycle::start(const Serving& serving) {
   std::cout << "listening on " << serving.server.url() << std::endl;
 }
 
-/// Commits fail once the lead is lost, which ends the waits here. If a store hangs after SIGTERM
-/// instead, the supervisor ends the process.
+/// Commits fail once leadership is lost, which ends the waits here. If the store hangs after
+/// SIGTERM instead, the supervisor ends the process.
 Async<Result<End>> Lifecycle::drain(const Serving& serving) {
   draining_ = true;
   if (supervisor_.is_stopping()) {
     spdlog::info("stopping: no new requests");
   } else {
-    supervisor_.report_busy("this coordinator has lost the lead, and steps down");
+    supervisor_.report_busy("this coordinator has lost the lead and is stepping down");
   }
   if (serving.local_agent) serving.local_agent->stop();
   coordinator_.close();
   const bool is_deposed = serving.lead != nullptr && !serving.lead->holds();
-  // Without the lead, its last reports take seconds to fail. /healthz must answer meanwhile.
+  // Without leadership, the node's last reports take seconds to fail. Keep /healthz up meanwhile.
   if (is_deposed) co_await local_agent_ended_.wait();
   const auto timeout = is_deposed ? kDrainWithoutLead : serving.drain_timeout;
   co_await serving.server.drain(timeout);
@@ -156,9 +156,9 @@ Async<Result<End>> Lifecycle::drain(const Serving& serving) {
   const Result<> durable = co_await coordinator_.durable_now();
   if (!supervisor_.is_stopping()) co_return End::leads_no_more;
   spdlog::info("stopped");
-  // A shared store has logged its outage, and the next leader goes on from what was acknowledged.
+  // A shared store has already logged any outage, and the next leader has all acknowledged commits.
   if (serving.lead) co_return End::told_to_stop;
-  // What failed earlier was taken back, so that all of the rest may well be durable.
+  // Failed commits are rolled back, so `durable` alone would not show an earlier failure.
   if (const auto failure = coordinator_.failure()) co_return std::unexpected(*failure);
   if (!durable) co_return std::unexpected(durable.error());
   co_return End::told_to_stop;
@@ -171,7 +171,7 @@ Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
     const auto token =
         coordinator_.views().tokens.authenticate(sha256(*kept), coordinator_.clock().now());
     if (token && http::parse_role(token->role) == http::Role::admin) co_return Result<>{};
-    spdlog::warn("{} does not hold an administrator's token: a new one is made", file.string());
+    spdlog::warn("{} does not hold an administrator's token; creating a new one", file.string());
   }
   const auto secret = co_await api::make_admin_token(coordinator_);
   if (!secret) co_return std::unexpected(secret.error());

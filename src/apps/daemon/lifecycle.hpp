@@ -20,31 +20,31 @@
 
 namespace vcp::daemon {
 
-/// The longest time that a stopping leader gives the tasks of its local node. No other coordinator
-/// can serve meanwhile.
+/// The grace period that a stopping leader gives its local node's tasks. It is short, because no
+/// other coordinator can serve meanwhile.
 inline constexpr std::chrono::milliseconds kLeaderGrace{7'000};
 
-/// Returns how long after SIGTERM the process ends at the latest.
+/// Returns the maximum time between SIGTERM and the end of the process.
 [[nodiscard]] std::chrono::milliseconds stop_timeout(bool is_shared,
                                                      std::chrono::milliseconds drain_timeout);
 
-/// Creates the directory for this user alone, or finds that it can be written.
+/// Creates the directory, accessible only to this user. If it exists, checks that it is writable.
 [[nodiscard]] Result<> make_data_dir(const std::filesystem::path& directory);
 
-/// Whoever comes without a token is an administrator.
+/// Wraps `authenticate` so that requests without a token are treated as an administrator's.
 [[nodiscard]] http::Authenticator trusting(http::Authenticator authenticate);
 
 struct Serving {
   http::Server& server;
-  agent::Agent* local_agent;  ///< null if there is none
+  agent::Agent* local_agent;  ///< null if there is no local node
   const Witnesses& witnesses;
   std::filesystem::path admin_token_file;
   std::uint32_t io_threads;
   std::chrono::milliseconds drain_timeout;
-  const store::SharedStore::Lead* lead = nullptr;  ///< null if there is no other coordinator
+  const store::SharedStore::Lead* lead = nullptr;  ///< null unless the store is shared
 };
 
-/// Why serving came to its end.
+/// The reason why the coordinator stopped serving.
 enum class End : std::uint8_t { told_to_stop, leads_no_more };
 
 /// Runs a coordinator that has loaded its mesh, from the first request to the end of the drain.
@@ -53,8 +53,8 @@ class Lifecycle {
   Lifecycle(asio::io_context& io, coordinator::Coordinator& coordinator, Supervisor& supervisor)
       : io_(io), coordinator_(coordinator), supervisor_(supervisor) {}
 
-  /// Serves until SIGTERM or SIGINT, or until this coordinator leads no more; then drains. Runs the
-  /// io_context.
+  /// Runs the io_context and serves until SIGTERM or SIGINT arrives or this coordinator loses
+  /// leadership. Then drains.
   [[nodiscard]] Result<End> serve(const Serving& serving);
 
   [[nodiscard]] bool draining() const { return draining_; }

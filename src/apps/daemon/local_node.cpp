@@ -22,7 +22,7 @@ agent::Settlement to_settlement(const Result<TaskPtr>& settled) {
   return settled ? agent::Settlement::accepted : protocol::settlement_of(settled.error().code);
 }
 
-/// The files of a report, read on the pool.
+/// Reads the files of a report on the thread pool.
 class FilesOfReport final : public coordinator::Incoming {
  public:
   FilesOfReport(Coordinator& coordinator, const ByteSource& files)
@@ -61,7 +61,7 @@ Async<Result<std::string>> LocalLink::register_node(const agent::Registration& r
       registered = writer.core.set_offline(writer.now, (*registered)->id());
     }
     if (!registered) return std::unexpected(registered.error());
-    // Nothing but this process speaks for this node.
+    // Only this process may act as this node, so revoke any token that was issued for its name.
     const auto token = writer.views.tokens.find_for_node((*registered)->id());
     if (token) writer.erase_token(token->id);
     return true;
@@ -199,7 +199,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
   std::uint64_t memory_mb = options.memory_mb;
   if (const std::uint64_t all = node->machine_.memory_mb(); memory_mb > all) {
     memory_mb = all / 2;
-    spdlog::warn("local_memory_mb is {}, and there are {} MB here: its tasks get {}",
+    spdlog::warn("local_memory_mb is {}, but this machine has only {} MB; local tasks get {} MB",
                  options.memory_mb, all, memory_mb);
   }
   memory_mb = wasm::memory_for_tasks_mb(memory_mb, std::min(options.slots, cores));

@@ -21,7 +21,7 @@
 
 namespace vcp::daemon {
 
-/// A node's way to a coordinator in the same process.
+/// A Link to a coordinator in the same process.
 class LocalLink final : public agent::Link {
  public:
   LocalLink(coordinator::Coordinator& coordinator, NodeId node)
@@ -49,19 +49,19 @@ struct LocalNodeOptions {
   std::uint32_t slots = 0;
   std::uint64_t memory_mb = 0;
   std::uint64_t disk_mb = 0;
-  std::uint64_t module_bytes = 0;  ///< of one module, at most
+  std::uint64_t module_bytes = 0;  ///< maximum size of a module
   std::filesystem::path data_dir;
-  std::optional<std::chrono::milliseconds> grace = {};  ///< in place of the agent's default
+  std::optional<std::chrono::milliseconds> grace = {};  ///< overrides the agent's default
 };
 
-/// Tests the sandbox at start-up, before a standby could be elected. Fails if it does not work and
-/// `local_slots` asks for a local node. A coordinator that only coordinates logs an error instead,
-/// because it can still serve the modules that it has.
+/// Tests the sandbox at startup, before a standby can be elected. Fails if the sandbox does not
+/// work and `local_slots` asks for a local node. Without a local node it only logs an error,
+/// because the coordinator can still serve its existing modules.
 [[nodiscard]] Result<> check_sandbox(const wasm::CompilerProgram& program,
                                      std::uint32_t local_slots);
 
-/// The node that vcpd itself is, named "local": the same agent as in vcp-node, through the same
-/// leases.
+/// The node that runs inside vcpd, named "local". It uses the same agent and the same leases as
+/// vcp-node.
 class LocalNode {
  public:
   static constexpr std::string_view kId = "local";

@@ -23,14 +23,14 @@ namespace {
 namespace fs = std::filesystem;
 using store::SharedStore;
 
-/// A move reads the database into a copy of its own, because `replica/` may be in use, or hold
+/// A move reads the database into a separate replica, because `replica/` may be in use or may hold
 /// commits that the database has lost.
 constexpr std::string_view kMoveReplica = "replica.move";
 
-/// The database, once no coordinator leads, and a copy of its records that is as the database says.
+/// The shared database, with leadership held and an up-to-date replica of its records.
 struct Opened {
   std::unique_ptr<SharedStore> shared;
-  std::unique_ptr<SharedStore::Lead> lead;  // goes first
+  std::unique_ptr<SharedStore::Lead> lead;  // must be destroyed first
 };
 
 Result<Opened> open_database(const fs::path& data_dir, const std::string& database,
@@ -44,13 +44,13 @@ Result<Opened> open_database(const fs::path& data_dir, const std::string& databa
                                    .check_note = [](std::string_view) { return Result<>(); }},
                                   random);
   if (!shared) return std::unexpected(shared.error());
-  spdlog::info("waiting until no coordinator leads: stop all of them if this goes on");
+  spdlog::info("waiting until no coordinator is leading; if this takes long, stop all of them");
   auto lead = (*shared)->stand_by("nowhere: the mesh is being moved", {});
   if (!lead) return std::unexpected(lead.error());
   return Opened{.shared = std::move(*shared), .lead = std::move(*lead)};
 }
 
-/// The contents that the records refer to.
+/// Returns the digests of all content that the records refer to.
 Result<std::vector<Digest>> contents_of(const store::Backend& records) {
   std::vector<Digest> all;
   const Result<> listed = records.scan(store::Table::content, "", "", store::Order::ascending,
@@ -65,10 +65,10 @@ Result<std::vector<Digest>> contents_of(const store::Backend& records) {
   return all;
 }
 
-/// A move loses nothing more by going on without content that is already lost.
+/// Logs and skips content that is already missing. Moving without it loses nothing more.
 bool skip_if_lost(const Digest& digest, const Error& error) {
   if (error.code != Code::not_found) return false;
-  spdlog::error("content {} is missing, and so is not moved. Uploading it again repairs that",
+  spdlog::error("content {} is missing and cannot be moved. Upload it again to repair this",
                 digest.to_string());
   return true;
 }
@@ -86,7 +86,7 @@ Result<> send_contents(const store::Backend& records, const store::ContentStore&
   return {};
 }
 
-/// The digest of the copy, if it is that of the original.
+/// Returns the digest of the copy. Fails if it differs from the original's.
 Result<Digest> compare(const store::Backend& original, const store::Backend& copy) {
   const Result<Digest> wanted = store::digest_of(original);
   const Result<Digest> found = store::digest_of(copy);
@@ -102,7 +102,8 @@ std::unexpected<Error> database_is_taken() {
   return fail(Code::conflict, "there is a mesh in the database already");
 }
 
-/// A replica of an earlier database is of no use for this one, but may hold commits that were lost.
+/// Sets aside the replica of an earlier database. It is useless for the new one, but may hold
+/// commits that were lost.
 Result<> retire_replica(const DataDirectory& directory) {
   std::error_code ignored;
   if (!fs::exists(directory.replica() / "records", ignored)) return {};
@@ -115,7 +116,7 @@ Result<> set_place(DataDirectory& directory, Place place) {
   return directory.set_label({.mesh = directory.mesh(), .place = place});
 }
 
-/// Copies a mesh that has been claimed.
+/// Copies a mesh into the database. MeshGuard::claim must have been called for it.
 Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
                        const SharedNote& note, const std::string& database) {
   SystemRandom random;
@@ -132,7 +133,7 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
     if (done) done = send_contents(original, *files, to->lead->contents());
     if (done) done = store::copy_records(original, to->lead->records());
     if (done) done = to->lead->set_note(to_text(note));
-    // The directory lets go before the database takes over, so that only one of them can go on.
+    // Release the mesh before the database takes over, so that only one copy is ever usable.
     if (done) done = retire_replica(directory);
     if (done) done = set_place(directory, Place::database);
     if (done) done = to->lead->set_whole(true);
@@ -166,14 +167,14 @@ Result<Digest> digest_of_store(const fs::path& path) {
   return records ? store::digest_of(**records) : std::unexpected(records.error());
 }
 
-/// The last step of a move, which a second run repeats if the first was interrupted before it.
+/// Performs the last step of a move. A second run does this if the first was interrupted.
 Result<Digest> rename_if(Result<Digest> copied, const fs::path& from, const fs::path& to) {
   const Result<> renamed = copied ? rename_durably(from, to) : Result<>();
   if (!renamed) return std::unexpected(renamed.error());
   return copied;
 }
 
-/// Makes room for a new `store/`. The one from before the move into the database is kept.
+/// Makes room for a new `store/`, but keeps the one from before the move into the database.
 Result<> retire_store(const DataDirectory& directory) {
   std::error_code ignored;
   if (!fs::exists(directory.store(), ignored)) return {};
@@ -188,7 +189,7 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   SystemRandom random;
   const fs::path& data_dir = directory.path;
   const fs::path unfinished = directory.new_store();
-  // The label must not vouch for the copy of an earlier run while that is made again.
+  // The label must not mark an earlier run's copy as complete while it is being rewritten.
   Result<> removed = directory.is_moving_out() ? set_place(directory, Place::database) : Result<>();
   if (removed) removed = remove_path(unfinished);
   if (!removed) {
@@ -218,7 +219,7 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
     return copy ? compare(original, **copy) : std::unexpected(copy.error());
   }();
   if (!same) return same;
-  // The database is closed before the new store appears: there must never be two meshes that go on.
+  // Disable the database before the new store appears, so that only one copy is ever usable.
   Result<> done = retire_store(directory);
   if (done) done = set_place(directory, Place::directory);
   if (done) done = from->lead->set_whole(false);

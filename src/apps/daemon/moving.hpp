@@ -9,10 +9,10 @@
 
 namespace vcp::daemon {
 
-/// Copies the mesh in the data directory into an empty database, for `store = "postgresql://…"`, or
-/// the mesh in the database into a data directory that has none. Whatever was copied is read again
-/// and compared, by the digest of all records, which is returned; after that the original can no
-/// longer be started by mistake. No coordinator may run meanwhile.
+/// move_in() copies the mesh from the data directory into an empty PostgreSQL database. move_out()
+/// copies it from the database into a data directory that has no mesh. Both read the copy back,
+/// compare it with the original, and return the digest of all records. Afterwards, the original can
+/// no longer be started by mistake. No coordinator may run during the move.
 [[nodiscard]] Result<Digest> move_in(MeshGuard& guard, const std::string& database);
 [[nodiscard]] Result<Digest> move_out(MeshGuard& guard, const std::string& database);
 

@@ -32,7 +32,8 @@ Result<VerifierKeys> keys_in_use(const std::string& database) {
   return parse_shared_note(summary->note).keys;
 }
 
-/// Returns the keys once they are of another log than `old_keys`, or none when told to stop.
+/// Waits until the database has the keys of a different log than `old_keys`, and returns them.
+/// Returns an empty list if a stop is requested.
 VerifierKeys wait_for_new_log(const std::string& database, const VerifierKeys& old_keys,
                               const std::stop_token& stop) {
   std::mutex mutex;
@@ -47,7 +48,7 @@ VerifierKeys wait_for_new_log(const std::string& database, const VerifierKeys& o
   return {};
 }
 
-/// Whichever coordinator leads next ends the log, be it this command or another.
+/// Requests a new log. The next leader begins it, whether that is this command or a coordinator.
 Result<VerifierKeys> begin_in_database(MeshGuard& guard, const std::string& database) {
   const Result<VerifierKeys> old_keys = keys_in_use(database);
   if (!old_keys) return old_keys;
@@ -59,7 +60,7 @@ Result<VerifierKeys> begin_in_database(MeshGuard& guard, const std::string& data
       return std::unexpected(asked.error());
     }
   }
-  spdlog::info("waiting until a coordinator leads and begins the new log");
+  spdlog::info("waiting for the next leader to begin the new log");
   std::stop_source is_done;
   VerifierKeys of_other_leader;
   std::jthread watcher([&](const std::stop_token& stop) {

@@ -8,14 +8,15 @@
 #include "vcp/base/result.hpp"
 #include "vcp/log/note.hpp"
 
-/// The commands that change what signs the log of receipts. Both return the new verifier keys.
+/// The commands that change the signing keys of the log of receipts. Both return the new verifier
+/// keys.
 namespace vcp::daemon {
 
-/// Adds a key to `log.key`. A server that is running signs with it from its next start.
+/// Adds a key to `log.key`. A running server starts signing with it after its next restart.
 [[nodiscard]] Result<std::vector<log::VerifierKey>> add_log_key(const MeshGuard::Options& options);
 
 /// Ends the log and begins its successor. `database` is empty for a local store. No coordinator may
-/// run in the data directory meanwhile; one that leads elsewhere is made to stand down.
+/// run in the data directory meanwhile; a leader that runs elsewhere is forced to step down.
 [[nodiscard]] Result<std::vector<log::VerifierKey>> begin_new_log(MeshGuard::Options options,
                                                                   const std::string& database);
 

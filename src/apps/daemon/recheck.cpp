@@ -13,10 +13,11 @@ namespace {
 
 constexpr std::uint64_t kCompiledBytes = std::uint64_t{512} << 20;
 
-/// A proof gets no more memory here than a program can ask for.
+/// The memory limit for a proof, which equals the most that a program can request.
 constexpr std::uint64_t kMaxProofMb = 4'096;
 
-/// Why a run that did not end by itself gave no result. `too_large` if it never will.
+/// Returns the error code for a run without a deterministic outcome. `too_large` means that
+/// retrying cannot help.
 Code code_of(const agent::Report& ran) {
   if (ran.unfit) return Code::too_large;
   return ran.status == agent::Status::timeout ? Code::timed_out : Code::unavailable;
@@ -87,11 +88,12 @@ Result<agent::Report> Recheck::execute(const mesh::Task& task, std::uint32_t ran
   const auto& demand = spec.verification.proof;
   if (!demand) return execute_(job);
   if (!demand->files || demand->files->memory_mb > kMaxProofMb) {
-    // A failure of the program can still be confirmed, but not one of the prover.
+    // A program failure can still be confirmed here, but a prover failure cannot.
     agent::Report ran = has_module ? execute_(job) : agent::Report{.status = agent::Status::ok};
     if (ran.status != agent::Status::ok) return ran;
-    return fail(Code::too_large, demand->files ? "the proof needs more than 4 GiB of memory"
-                                               : "the circuit has no files to make a proof with");
+    return fail(Code::too_large, demand->files
+                                     ? "the proof needs more than 4 GiB of memory"
+                                     : "the circuit has no proving key or witness generator");
   }
   const auto generator = files_.read(demand->files->witness_generator);
   if (!generator) return std::unexpected(generator.error());
@@ -121,7 +123,7 @@ Result<mesh::Report> Recheck::run(const mesh::Task& task, std::uint32_t rank,
   report.result.output.size = ran.output.size();
   report.result.exit_code = ran.exit_code;
   report.result.gas_used = ran.gas_used;
-  // This includes compiling, which a node that causes the run makes the coordinator spend too.
+  // Include compile time: a node that causes a rerun makes the coordinator spend that too.
   const auto took = std::chrono::steady_clock::now() - start;
   report.result.execution_time_ms =
       static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());

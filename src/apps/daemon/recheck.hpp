@@ -17,12 +17,12 @@
 
 namespace vcp::daemon {
 
-/// Runs tasks again in this process, exactly as a node would: for a recheck, as a referee, or to
-/// see whether a proof really cannot be made. Any thread.
+/// Reruns tasks in this process exactly as a node would: to recheck a result, to act as a referee,
+/// or to confirm that a proof cannot be created. Thread-safe.
 class Recheck {
  public:
-  /// `directory` holds its compiled modules, each of at most `module_bytes`; `files` must outlive
-  /// it.
+  /// Creates an instance that caches compiled modules in `directory`. `module_bytes` limits the
+  /// size of a module. `files` must outlive the result.
   [[nodiscard]] static Result<std::unique_ptr<Recheck>> create(
       wasm::Compiler compiler, const std::filesystem::path& directory, std::uint64_t module_bytes,
       const store::ContentStore& files);

@@ -29,7 +29,7 @@ bool is_loopback(const std::string& host) {
   return no_address ? host == "localhost" : address.is_loopback();
 }
 
-/// HOST:PORT, the host in brackets if it is an IPv6 address.
+/// Parses HOST:PORT. An IPv6 address must be in brackets.
 Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& listen) {
   const auto refused = fail(Code::invalid, "'" + listen + "' is not HOST:PORT");
   const std::size_t colon = listen.rfind(':');
@@ -43,7 +43,7 @@ Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& li
   return std::pair(std::move(host), port);
 }
 
-/// As browsers write an Origin: no path, no capitals.
+/// Returns true if `text` is an origin as browsers send it: lower case, and without a path.
 bool is_origin(std::string_view text) {
   const std::size_t slashes = text.find("://");
   if (slashes == std::string_view::npos) return false;
@@ -56,7 +56,7 @@ bool is_origin(std::string_view text) {
 
 std::uint64_t quota(std::uint64_t most) { return most == 0 ? UINT64_MAX : most; }
 
-/// In bytes, as far as these can be counted.
+/// Converts MiB to bytes, saturating on overflow.
 std::uint64_t megabytes(std::uint64_t count) {
   return count > UINT64_MAX >> 20 ? UINT64_MAX : count << 20;
 }
@@ -98,8 +98,9 @@ Result<> set_policy(std::string_view part, mesh::OwnerPolicy& policy) {
   return {};
 }
 
-/// Reads `NAME:weight=W,max_pending=N,…`, each part optional. In the environment commas also stand
-/// between owners, so an owner goes on until the next name, wherever the text was cut.
+/// Parses `NAME:weight=W,max_pending=N,…`, where each part is optional. In environment variables,
+/// commas also separate owners, so an owner's settings continue until the next name, regardless of
+/// how the text was split.
 Result<> add_owners(const std::vector<std::string>& texts, mesh::Settings& settings) {
   mesh::OwnerPolicy* owner = nullptr;
   for (const std::string& text : texts) {
@@ -126,53 +127,59 @@ Result<> add_owners(const std::vector<std::string>& texts, mesh::Settings& setti
 
 void declare(CLI::App& app, Settings& s) {
   app.set_version_flag("--version", "vcpd " + std::string(kVersion));
-  app.add_option("--config", s.config, "TOML file with these settings");
-  app.add_flag("--check-config", s.check_config, "check the settings and exit");
+  app.add_option("--config", s.config,
+                 "TOML file to read settings from; flags and environment variables override it");
+  app.add_flag("--check-config", s.check_config, "validate the settings and exit");
   const auto option = [&app](const char* name, auto& field, const char* help) {
     return app.add_option(name, field, help)->capture_default_str();
   };
 
-  option("--data-dir", s.data_dir, "directory for all data");
+  option("--data-dir", s.data_dir, "directory in which the coordinator keeps its data and keys");
   app.add_flag("--accept-data-loss", s.accept_data_loss,
-               "open a damaged store without its damaged parts; the log says what was lost");
+               "open a damaged store and discard the damaged parts; the log reports what was lost");
 
   option("--store", s.store,
-         "rocksdb, in the data directory, or postgresql://…, a database that several coordinators "
-         "can share")
+         "where to store records: rocksdb (in the data directory), or the URL of a database that "
+         "several coordinators can share (postgresql://…)")
       ->check([](const std::string& store) {
         const bool known = store == "rocksdb" || store.starts_with("postgresql://") ||
                            store.starts_with("postgres://");
         return known ? std::string() : "'" + store + "' is neither rocksdb nor postgresql://…";
       });
   app.add_flag("--move-in", s.move_in,
-               "copy the mesh from the data directory into the database, and exit");
+               "move the mesh from the data directory into the PostgreSQL database, then exit");
   app.add_flag("--move-out", s.move_out,
-               "copy the mesh from the database into the data directory, and exit");
+               "move the mesh from the PostgreSQL database into the data directory, then exit");
   option("--url", s.url,
-         "URL at which others reach this coordinator; by default, where it listens");
+         "URL that standbys report for this coordinator while it is the leader (default: the "
+         "listen address)");
 
-  option("--listen", s.listen, "HOST:PORT; port 0 means any free port")
+  option("--listen", s.listen, "address to listen on, as HOST:PORT; port 0 picks a free port")
       ->check([](const std::string& listen) {
         const auto address = parse_listen(listen);
         return address ? std::string() : address.error().message;
       });
-  option("--tls-certificate", s.tls_certificate, "PEM file with the certificate chain");
-  option("--tls-key", s.tls_key, "PEM file with the certificate's key");
+  option("--tls-certificate", s.tls_certificate,
+         "PEM file with the TLS certificate chain; reloaded on SIGHUP");
+  option("--tls-key", s.tls_key, "PEM file with the TLS private key; reloaded on SIGHUP");
   app.add_flag("--behind-proxy", s.behind_proxy,
-               "a proxy in front handles TLS: allow unencrypted connections on any address");
-  app.add_flag("--insecure-no-auth", s.insecure_no_auth,
-               "treat requests without a token as an administrator's; loopback only");
-  option("--max-connections", s.max_connections, "most connections at a time")
+               "allow unencrypted connections on any address, because a reverse proxy handles TLS");
+  app.add_flag(
+      "--insecure-no-auth", s.insecure_no_auth,
+      "give requests without a token administrator rights; allowed only on a loopback address");
+  option("--max-connections", s.max_connections, "maximum number of open connections")
       ->check(CLI::Range(1, 1'000'000));
-  option("--header-timeout-ms", s.header_timeout_ms, "time to receive a request's header")
+  option("--header-timeout-ms", s.header_timeout_ms, "time limit for receiving a request's headers")
       ->check(CLI::Range(100, 600'000));
   option("--idle-timeout-ms", s.idle_timeout_ms, "time after which an idle connection is closed")
       ->check(CLI::Range(100, 3'600'000));
   option("--drain-timeout-ms", s.drain_timeout_ms,
-         "time for running requests to finish on shutdown")
+         "time allowed for in-flight requests to finish on shutdown")
       ->check(CLI::Range(0, 600'000));
-  option("--rate-per-token", s.rate_per_token, "requests per second; 0: no limit");
-  option("--rate-per-address", s.rate_per_address, "requests per second; 0: no limit");
+  option("--rate-per-token", s.rate_per_token,
+         "maximum requests per second for each token; 0 means no limit");
+  option("--rate-per-address", s.rate_per_address,
+         "maximum requests per second from each IP address except loopback; 0 means no limit");
 
   option("--cors-origins", s.cors_origins,
          "origins whose web pages may call the API, such as https://mesh.example.org")
@@ -180,106 +187,133 @@ void declare(CLI::App& app, Settings& s) {
         return is_origin(origin) ? std::string() : "'" + origin + "' is not SCHEME://HOST[:PORT]";
       });
 
-  option("--io-threads", s.io_threads, "threads for connections; 0: one per core, at most 8")
+  option("--io-threads", s.io_threads,
+         "number of threads that handle connections; 0 means one per core, up to 8")
       ->check(CLI::Range(0, 64));
-  option("--pool-threads", s.pool_threads, "threads for computations; 0: one per core, at least 2")
+  option("--pool-threads", s.pool_threads,
+         "number of threads for CPU-heavy work; 0 means one per core, but at least 2")
       ->check(CLI::Range(0, 1'024));
-  option("--pool-queue", s.pool_queue, "most computations that may wait for a thread")
+  option("--pool-queue", s.pool_queue,
+         "maximum number of jobs waiting for a pool thread; further requests get 503")
       ->check(CLI::Range(1, 1'000'000));
 
-  option("--max-body-mb", s.max_body_mb, "largest JSON body")->check(CLI::Range(1, 1'024));
-  option("--max-module-mb", s.max_module_mb, "largest module")->check(CLI::Range(1, 1'024));
+  option("--max-body-mb", s.max_body_mb, "maximum size of a JSON request body")
+      ->check(CLI::Range(1, 1'024));
+  option("--max-module-mb", s.max_module_mb, "maximum size of a WebAssembly module")
+      ->check(CLI::Range(1, 1'024));
   option("--max-compile-sec", s.max_compile_sec,
-         "processor time for compiling one module; 0: depends on its size and the machine's speed")
+         "CPU time limit for compiling one module; 0 derives it from the module's size and the "
+         "machine's speed")
       ->check(CLI::Range(0, 86'400));
-  option("--max-batch-mb", s.max_batch_mb, "largest batch")->check(CLI::Range(1, 1'000'000));
-  option("--max-blob-mb", s.max_blob_mb, "largest blob")->check(CLI::Range(1, 1'000'000));
-  option("--max-fl-model-mb", s.max_fl_model_mb, "largest federated learning model")
+  option("--max-batch-mb", s.max_batch_mb, "maximum size of a batch request")
       ->check(CLI::Range(1, 1'000'000));
-  option("--max-proving-key-mb", s.max_proving_key_mb, "largest proving key (.zkey)")
+  option("--max-blob-mb", s.max_blob_mb, "maximum size of a blob")->check(CLI::Range(1, 1'000'000));
+  option("--max-fl-model-mb", s.max_fl_model_mb, "maximum size of a federated learning model")
+      ->check(CLI::Range(1, 1'000'000));
+  option("--max-proving-key-mb", s.max_proving_key_mb, "maximum size of a proving key (.zkey)")
       ->check(CLI::Range(1, 1'000'000));
   option("--disk-reserve-mb", s.disk_reserve_mb,
-         "disk space reserved for results and for freeing space; at most a twentieth of the disk");
-  option("--fl-keep-models", s.fl_keep_models, "how many of a job's newest models to keep")
+         "free disk space reserved for results and deletions; capped at 5% of the disk");
+  option("--fl-keep-models", s.fl_keep_models,
+         "number of recent models to keep for each federated learning job")
       ->check(CLI::Range(1, 100'000));
   option("--fl-keep-model-mb", s.fl_keep_model_mb,
-         "how much space a job's models may take; the newest is always kept")
+         "maximum total size of the models kept for each federated learning job; the newest is "
+         "always kept")
       ->check(CLI::Range(1, 100'000'000));
 
-  option("--lease-ttl-ms", s.lease_ttl_ms, "how long a lease lasts unless it is renewed")
+  option("--lease-ttl-ms", s.lease_ttl_ms,
+         "time after which a lease expires unless a heartbeat renews it")
       ->check(CLI::Range(1'000, 3'600'000));
   option("--heartbeat-interval-ms", s.heartbeat_interval_ms,
-         "a node that is silent for three of these intervals is offline")
+         "expected time between heartbeats; a node is marked offline after three intervals without "
+         "one")
       ->check(CLI::Range(100, 3'600'000));
-  option("--strategy", s.strategy, "how to choose nodes for tasks that do not say")
+  option("--strategy", s.strategy, "placement strategy for tasks that do not specify one")
       ->check(
           CLI::IsMember({"weighted", "round_robin", "least_loaded", "latency_aware", "spread"}));
-  option("--keep-ended-in-memory", s.keep_ended_in_memory, "how many ended tasks to keep in memory")
+  option("--keep-ended-in-memory", s.keep_ended_in_memory,
+         "number of ended tasks to keep in memory; older ones are read from the store")
       ->check(CLI::Range(0, 10'000'000));
   option("--retain-ended-days", s.retain_ended_days,
-         "delete tasks this long after they ended; 0: never")
+         "delete tasks this many days after they end; 0 means no age limit")
       ->check(CLI::Range(0, 36'500));
   option("--retain-ended-tasks", s.retain_ended_tasks,
-         "delete the oldest ended tasks beyond this number; 0: no limit");
+         "maximum number of ended tasks to keep, deleting the oldest first; 0 means no limit");
   option("--retain-nodes-days", s.retain_nodes_days,
-         "remove nodes that have been silent this long; 0: never")
+         "remove nodes that have sent no heartbeat for this many days; 0 keeps them forever")
       ->check(CLI::Range(0, 36'500));
   option("--retain-blobs-days", s.retain_blobs_days,
-         "delete blobs that no task has this long after their last upload or use; 0: never")
+         "delete blobs that no task refers to this many days after their last upload or use; 0 "
+         "keeps them forever")
       ->check(CLI::Range(0, 36'500));
-  option("--retain-events", s.retain_events, "how many events to keep for clients that reconnect")
+  option("--retain-events", s.retain_events,
+         "number of recent events to keep for clients that reconnect")
       ->check(CLI::Range(1, 10'000'000));
 
-  option("--gang-patience-ms", s.gang_patience_ms,
-         "reserve nodes for a gang that has waited this long")
+  option(
+      "--gang-patience-ms", s.gang_patience_ms,
+      "time that a gang (a task that needs several nodes) waits before nodes are reserved for it")
       ->check(CLI::Range(0, 3'600'000));
-  option("--owner-weight", s.owner_weight, "an owner's share of the nodes, relative to others")
+  option("--owner-weight", s.owner_weight,
+         "default weight of an owner; owners share the nodes in proportion to their weights")
       ->check(CLI::Range(0.001, 1'000'000.0));
-  option("--max-pending-per-owner", s.max_pending_per_owner, "pending tasks; 0: no limit");
-  option("--max-running-per-owner", s.max_running_per_owner, "running tasks; 0: no limit");
+  option("--max-pending-per-owner", s.max_pending_per_owner,
+         "maximum number of pending tasks per owner; 0 means no limit");
+  option("--max-running-per-owner", s.max_running_per_owner,
+         "maximum number of running tasks per owner; 0 means no limit");
   option("--max-stored-mb-per-owner", s.max_stored_mb_per_owner,
-         "uploads, models, and inputs and outputs of tasks; 0: no limit");
+         "maximum storage per owner for uploads, models, and task inputs and outputs; 0 means no "
+         "limit");
   option("--max-objects-per-owner", s.max_objects_per_owner,
-         "modules, blobs, circuits, sets and fl_client tokens; 0: no limit");
-  option("--max-fl-jobs-per-owner", s.max_fl_jobs_per_owner, "0: no limit");
+         "maximum combined number of modules, blobs, circuits, sets and fl_client tokens per "
+         "owner; 0 means no limit");
+  option("--max-fl-jobs-per-owner", s.max_fl_jobs_per_owner,
+         "maximum number of federated learning jobs per owner; 0 means no limit");
   option("--owners", s.owners,
-         "settings for single owners, as NAME:weight=W,max_pending=N; also max_running, "
-         "max_stored_mb, max_objects and max_fl_jobs");
+         "overrides for individual owners, each as NAME:weight=W,max_pending=N; also accepts "
+         "max_running, max_stored_mb, max_objects and max_fl_jobs");
 
-  option("--log-name", s.log_name, "name for a new transparency log; by default, a random one")
+  option("--log-name", s.log_name,
+         "name to give the transparency log when it is created (default: a random name)")
       ->check([](const std::string& name) {
         return name.empty() || log::is_key_name(name) ? std::string()
                                                       : name + " is not a valid name";
       });
-  app.add_flag("--new-log-key", s.new_log_key,
-               "add a key that signs the log from the next start, and exit");
   app.add_flag(
-      "--new-log", s.new_log,
-      "end the log and begin one with a new name and key, as after lost commits, and exit");
+      "--new-log-key", s.new_log_key,
+      "add a signing key for the transparency log, then exit; the key is used from the next start");
+  app.add_flag("--new-log", s.new_log,
+               "end the transparency log and begin one with a new name and key, for example after "
+               "lost commits, then exit");
   option("--checkpoint-interval-ms", s.checkpoint_interval_ms,
-         "time between checkpoints of the log while tasks complete")
+         "time between checkpoints of the transparency log while tasks are completing")
       ->check(CLI::Range(1, 1'000));
   option("--witnesses", s.witnesses,
          "witnesses that cosign the log's checkpoints, each as 'URL KEY'");
   option("--witness-interval-ms", s.witness_interval_ms,
-         "time between checkpoints that are sent to witnesses")
+         "time between sending checkpoints to witnesses")
       ->check(CLI::Range(10, 60'000));
-  option("--witness-timeout-ms", s.witness_timeout_ms, "time for a witness to respond")
+  option("--witness-timeout-ms", s.witness_timeout_ms, "time limit for a request to a witness")
       ->check(CLI::Range(100, 600'000));
   option("--ca-file", s.ca_file,
-         "PEM file of additional authorities to trust when connecting to witnesses");
+         "PEM file with additional certificate authorities to trust when connecting to witnesses");
   option("--allow-withdrawn-receipts", s.allow_withdrawn_receipts,
          "withdrawn zkVM releases whose receipts are still accepted, such as 'risc0 2.0'");
 
-  option("--local-slots", s.local_slots, "tasks that vcpd may hold to run itself; 0: none")
+  option("--local-slots", s.local_slots,
+         "maximum number of leases held by the local node, which runs tasks inside vcpd; 0 "
+         "disables it")
       ->check(CLI::Range(0, 4'096));
-  option("--local-memory-mb", s.local_memory_mb, "memory for those tasks together")
+  option("--local-memory-mb", s.local_memory_mb,
+         "total memory for the tasks running on the local node")
       ->check(CLI::Range(64, 10'000'000));
-  option("--local-disk-mb", s.local_disk_mb, "disk space for their caches")
+  option("--local-disk-mb", s.local_disk_mb, "disk space for the local node's caches")
       ->check(CLI::Range(16, 100'000'000));
 
-  option("--log-format", s.log_format, "text or json")->check(CLI::IsMember({"text", "json"}));
-  option("--log-level", s.log_level, "debug, info, warn or error")
+  option("--log-format", s.log_format, "format of log messages: text or json")
+      ->check(CLI::IsMember({"text", "json"}));
+  option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
 }
 

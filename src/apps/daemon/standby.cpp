@@ -85,10 +85,10 @@ Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(store::SharedStore& s
   std::cout << "listening on " << listens << std::endl;
   io.run();
   election.join();
-  if (supervisor.is_stopping()) return nullptr;  // This gives up a lead that was just won.
+  if (supervisor.is_stopping()) return nullptr;  // This releases leadership if it was just won.
   if (lead && *lead) {
     spdlog::info("this coordinator leads");
-    supervisor.report_busy("this coordinator leads, and loads the mesh");
+    supervisor.report_busy("this coordinator leads and is loading the mesh");
   }
   return lead;
 }

@@ -12,15 +12,15 @@
 
 namespace vcp::daemon {
 
-/// Stands by until this coordinator leads; null if told to stop before. Meanwhile it answers
-/// /healthz, /readyz and /metrics, and tells whoever asks for more where the leader is. `url` is
-/// where others find this coordinator; if empty, where it listens. `options` get the port that was
-/// taken, so that it stays the same.
+/// Waits until this coordinator becomes the leader. Returns null if a stop is requested first.
+/// Meanwhile, serves /healthz and /metrics, and responds to all other requests with the leader's
+/// URL. `url` is this coordinator's public URL; if it is empty, the listen address is used. The
+/// port that was bound is written to `options`, so that it stays the same after the election.
 [[nodiscard]] Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(
     store::SharedStore& store, http::ServerOptions& options, std::string url,
     Supervisor& supervisor);
 
-/// For /metrics, of those who stand by and of the leader.
+/// Returns the leadership metrics, which both leaders and standbys serve on /metrics.
 [[nodiscard]] std::string lead_metrics(bool leads, std::uint64_t position);
 
 }  // namespace vcp::daemon

@@ -23,7 +23,7 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::chrono::microseconds kStatusInterval = std::chrono::seconds(5);
 
-/// Loading a mesh may take as long as the unit's TimeoutStartSec allows at the start.
+/// The watchdog timeout while a mesh is loading. It matches the unit's TimeoutStartSec.
 constexpr std::chrono::microseconds kBusyWatchdog = std::chrono::minutes(15);
 
 sigset_t block_signals(std::initializer_list<int> numbers) {
@@ -130,16 +130,17 @@ void Supervisor::reload() {
       std::chrono::floor<std::chrono::microseconds>(SteadyClock::now().time_since_epoch());
   if (was_ready_) systemd::notify("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(now.count()));
   if (!certificate_) {
-    spdlog::info("SIGHUP: there is no certificate to read again");
+    spdlog::info("SIGHUP: there is no certificate to reload");
   } else if (const Result<> reloaded = certificate_->reload(); !reloaded) {
-    spdlog::error("the old certificate stays: {}", reloaded.error().message);
+    spdlog::error("keeping the old certificate: {}", reloaded.error().message);
   } else {
-    spdlog::info("the certificate was read again");
+    spdlog::info("the certificate was reloaded");
   }
   if (was_ready_) systemd::notify("READY=1");
 }
 
-/// Only a signal leads here: systemd takes STOPPING=1 as final, and kills a process that goes on.
+/// Must be called only for a signal: systemd treats STOPPING=1 as final, and kills a process that
+/// keeps running.
 void Supervisor::begin_stop() {
   const std::scoped_lock lock(mutex_);
   systemd::notify("STOPPING=1\n" + status_assignment("stopping"));

@@ -15,29 +15,30 @@
 
 namespace vcp::daemon {
 
-/// Handles signals and reports to systemd for the whole life of the process, while event loops come
-/// and go with the lead. Thread-safe.
+/// Handles signals and reports to systemd for the whole life of the process, which outlasts the
+/// event loops that are replaced when leadership changes. Thread-safe.
 ///
-/// SIGHUP reloads the certificate. SIGTERM and SIGINT request a stop, and end the process with
-/// status 0 if it has not ended by itself in time, or at once if it was never ready. That is as
-/// safe as a crash: everything that was acknowledged is durable.
+/// SIGHUP reloads the certificate. SIGTERM and SIGINT request a stop. They end the process with
+/// status 0 if it does not exit in time, or immediately if it was never ready. That is as safe as a
+/// crash: everything that was acknowledged is durable.
 class Supervisor {
  public:
-  /// Keeps SIGHUP pending until there is a Supervisor. Call it first thing in main().
+  /// Keeps SIGHUP pending until a Supervisor exists. Call it at the start of main().
   static void hold_sighup();
 
-  /// Blocks the signals in this thread and in those that it starts later, so no other thread may
-  /// exist yet. `certificate` is null without TLS.
+  /// Blocks the signals in the calling thread and in all threads that it starts later, so no other
+  /// thread may exist yet. `certificate` is null without TLS.
   Supervisor(std::shared_ptr<http::Certificate> certificate,
              std::chrono::milliseconds stop_timeout);
 
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
   [[nodiscard]] bool is_stopping() const { return stop_.stop_requested(); }
 
-  /// Reports that the process answers requests, as a leader or as a standby.
+  /// Reports that the process is serving requests, as a leader or as a standby.
   void report_ready(std::string_view status);
 
-  /// Reports work without an event loop, and extends the watchdog until the next report_ready().
+  /// Reports that the process is busy outside an event loop, and extends the watchdog timeout until
+  /// the next report_ready().
   void report_busy(std::string_view status);
 
   /// Feeds the watchdog and updates the status, for as long as the calling event loop runs.
@@ -51,7 +52,7 @@ class Supervisor {
 
   const std::shared_ptr<http::Certificate> certificate_;
   const std::chrono::milliseconds stop_timeout_;
-  const std::chrono::microseconds watchdog_;  ///< zero if there is none
+  const std::chrono::microseconds watchdog_;  ///< zero if the watchdog is disabled
   std::stop_source stop_;
 
   std::mutex mutex_;  ///< guards the flags, and keeps the reports in order

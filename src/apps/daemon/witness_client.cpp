@@ -35,7 +35,7 @@ std::optional<std::uint64_t> parse_witness_size(std::string_view body) {
   return size;
 }
 
-/// Explains a response that has neither a cosignature nor another size to try.
+/// Returns the error for a response that has neither a cosignature nor a new size to retry with.
 std::unexpected<Error> witness_refusal(const WitnessClient::Request& request,
                                        const client::Response& response) {
   // 422 means that the proof does not lead from the witness's root to ours. For equal
@@ -107,8 +107,8 @@ Result<WitnessClient::Answer> WitnessClient::add_checkpoint(const Request& reque
 }
 
 Result<client::Response> WitnessClient::post(std::string_view body, const std::stop_token& stop) {
-  // The key lets the HTTP client send the request again if the witness has closed an idle
-  // connection. That is safe: a witness that got both answers the second one with its size.
+  // The key lets the HTTP client resend the request if the witness has closed an idle connection.
+  // That is safe: a witness that receives both responds to the second with its size.
   const std::string idempotency_key = to_hex(sha256(body).view());
   const client::Request request{.verb = client::Verb::post,
                                 .target = std::string(kAddCheckpoint),
@@ -124,7 +124,7 @@ Result<client::Response> WitnessClient::post(std::string_view body, const std::s
                    if (thrown) std::rethrow_exception(thrown);
                    response = std::move(received);
                  });
-  // The request's own timeout starts again with every byte, so it would not end a trickle.
+  // The request's own timeout restarts with every byte, so it would not stop a trickling response.
   const auto deadline = std::chrono::steady_clock::now() + timeout_;
   bool is_late = false;
   while (!response) {

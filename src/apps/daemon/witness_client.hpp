@@ -17,7 +17,7 @@
 
 namespace vcp::daemon {
 
-/// A witness as the operator lists it.
+/// A witness as configured by the operator.
 struct WitnessAddress {
   client::Url url;  ///< the prefix of /add-checkpoint
   log::WitnessKey key;
@@ -26,23 +26,23 @@ struct WitnessAddress {
   [[nodiscard]] static Result<WitnessAddress> parse(std::string_view text);
 };
 
-/// A blocking client for one witness, as in C2SP tlog-witness. Not thread-safe.
+/// A blocking client for one witness, following C2SP tlog-witness. Not thread-safe.
 class WitnessClient {
  public:
   struct Request {
-    std::uint64_t old_size = 0;  ///< of the last tree that the witness is thought to have cosigned
+    std::uint64_t old_size = 0;  ///< size of the last tree the witness is thought to have cosigned
     std::uint64_t size = 0;
-    log::Proof proof;  ///< of consistency between the two
+    log::Proof proof;  ///< consistency proof from `old_size` to `size`
     std::string_view checkpoint;
   };
 
-  /// Either a cosignature, or the size to try again with.
+  /// Either a cosignature, or the size to retry with.
   struct Answer {
     std::string cosignature = {};  ///< a verified signature line
     std::optional<std::uint64_t> old_size = {};
   };
 
-  /// Does not connect yet. `timeout` limits each request as a whole.
+  /// Creates a client without connecting. `timeout` limits each request as a whole.
   [[nodiscard]] static Result<std::unique_ptr<WitnessClient>> open(
       const WitnessAddress& address, const std::string& ca_file, std::chrono::milliseconds timeout);
 

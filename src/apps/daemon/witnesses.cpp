@@ -18,7 +18,7 @@ constexpr int kLongestBackoffIntervals = 10;
 /// and shows whether a witness has gone down or has been shown another tree meanwhile.
 constexpr int kRefreshIntervals = 60;
 
-/// A witness that corrects its size more often than this in a row counts as failing.
+/// A witness that corrects its size more than this many times in a row counts as failing.
 constexpr unsigned kMaxWitnessConflicts = 3;
 
 Result<log::Proof> consistency_proof(const coordinator::ReceiptLog& receipts,
@@ -111,8 +111,8 @@ void Witnesses::run(std::size_t index, const std::stop_token& stop) {
   }
 }
 
-/// Returns null once a stop is requested. All idle threads
-/// wake at the same time, and so get the same checkpoint.
+/// Waits for the next checkpoint to send. Returns null once a stop is requested. All idle threads
+/// wake at the same time, so they get the same checkpoint.
 std::shared_ptr<Witnesses::Entry> Witnesses::wait_for_checkpoint(std::size_t index,
                                                                  const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
@@ -144,10 +144,10 @@ Result<WitnessClient::Answer> Witnesses::send(std::size_t index, const Entry& en
                                                   stop);
 }
 
-// --- These three run with the mutex held.
+// --- The following three functions require the mutex to be held.
 
 Result<> Witnesses::record_old_size(std::size_t index, std::uint64_t size) {
-  // Not the size that was sent: somebody else may have passed on a newer checkpoint of this log.
+  // Use the published size, not the one sent: a third party may have sent a newer checkpoint.
   const std::uint64_t published = log_.published()->tree.size();
   if (size > published) {
     return fail(Code::conflict, "it has cosigned a larger tree, of " + std::to_string(size) +
@@ -155,14 +155,14 @@ Result<> Witnesses::record_old_size(std::size_t index, std::uint64_t size) {
   }
   checkpoints_.set_old_size(index, size);
   if (++witnesses_[index].conflicts <= kMaxWitnessConflicts) return {};
-  return fail(Code::unavailable, "it reports another tree size after every request");
+  return fail(Code::unavailable, "it reports a different tree size after every request");
 }
 
 void Witnesses::record_cosignature(std::size_t index, const std::shared_ptr<Entry>& entry,
                                    std::string line) {
   Witness& witness = witnesses_[index];
   checkpoints_.add(index, entry, std::move(line));
-  if (!witness.status.up) spdlog::info("witness {} cosigns the log", witness.status.name);
+  if (!witness.status.up) spdlog::info("witness {} is cosigning the log", witness.status.name);
   witness.status.up = true;
   witness.status.cosigned_leaves = entry->size();
   witness.failure.reset();
@@ -176,7 +176,7 @@ void Witnesses::record_failure(std::size_t index, const Error& error) {
   witness.status.up = false;
   if (std::exchange(witness.failure, error.code) == error.code) return;
   if (error.code != Code::conflict) {
-    spdlog::warn("witness {} does not cosign the log: {}", witness.status.name, error.message);
+    spdlog::warn("witness {} is not cosigning the log: {}", witness.status.name, error.message);
     return;
   }
   witness.status.alarm = true;

@@ -21,14 +21,14 @@
 
 namespace vcp::daemon {
 
-/// Notes may have 100 signatures, and the log's own keys need some of them.
+/// A signed note may have at most 100 signatures, and the log's own keys need some of them.
 inline constexpr std::size_t kMaxWitnesses = 32;
 
 struct WitnessOptions {
   std::vector<WitnessAddress> addresses;
   std::string ca_file;
-  std::chrono::milliseconds interval;                        ///< between checkpoints that are sent
-  std::chrono::milliseconds timeout;                         ///< of one request
+  std::chrono::milliseconds interval;                        ///< time between checkpoints
+  std::chrono::milliseconds timeout;                         ///< time limit for one request
   std::vector<std::shared_ptr<WitnessClient>> clients = {};  ///< one for each address
 };
 
@@ -38,22 +38,22 @@ struct WitnessOptions {
 
 /// Sends the log's checkpoints to its witnesses and keeps their cosignatures, in memory only:
 /// after a restart, the witnesses cosign the first checkpoint, which covers every receipt.
-/// Each witness has a thread, so it can delay neither the server nor another witness. Thread-safe.
+/// Each witness has its own thread, so it cannot delay the server or other witnesses. Thread-safe.
 class Witnesses {
  public:
-  /// Starts sending with `options.clients`. `log` must outlive the result. `leads` tells whether no
-  /// other coordinator can have continued the log; if one can, a larger tree is no reason for an
-  /// alarm.
+  /// Starts sending with `options.clients`. `log` must outlive the result. `leads` returns true
+  /// while no other coordinator can have continued the log. If it returns false, a witness with a
+  /// larger tree does not raise an alarm.
   [[nodiscard]] static Result<std::unique_ptr<Witnesses>> start(const WitnessOptions& options,
                                                                 const coordinator::ReceiptLog& log,
                                                                 std::function<bool()> leads);
 
-  /// Breaks off running requests.
+  /// Cancels requests in progress.
   ~Witnesses();
 
   [[nodiscard]] std::vector<api::WitnessStatus> status() const;
 
-  /// Returns the functions for the API, which are valid as long as this object.
+  /// Returns the callbacks for the API. They must not outlive this object.
   [[nodiscard]] api::Witnessing services() const;
 
  private:
@@ -63,9 +63,9 @@ class Witnesses {
   struct Witness {
     std::shared_ptr<WitnessClient> client;  ///< used only by the witness's thread
     api::WitnessStatus status;
-    std::optional<Code> failure = {};  ///< of the last request; a change is logged
+    std::optional<Code> failure = {};  ///< error of the last request; changes are logged
     Clock::time_point refresh_at = {};
-    unsigned conflicts = 0;  ///< responses with another size since the last cosignature
+    unsigned conflicts = 0;  ///< size corrections since the last cosignature
   };
 
   Witnesses(const WitnessOptions& options, const coordinator::ReceiptLog& log,

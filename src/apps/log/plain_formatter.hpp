@@ -7,8 +7,9 @@
 
 namespace vcp {
 
-/// Wraps `formatter` for a log on standard error. Each message becomes one line, whatever names and
-/// texts of users are in it (see plain_text), and has its priority if it goes to the journal.
+/// Wraps `formatter` for logging to standard error. Each message becomes a single line, even if it
+/// contains user-supplied text (see plain_text), and is prefixed with its priority if it goes to
+/// the journal.
 [[nodiscard]] std::unique_ptr<spdlog::formatter> make_plain_formatter(
     std::unique_ptr<spdlog::formatter> formatter);
 

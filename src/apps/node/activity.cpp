@@ -117,7 +117,7 @@ Result<Activity> Activity::parse(std::string_view json) {
   const auto owners = object->find("owners");
   const auto running = object->find("running");
   const auto latest = object->find("latest");
-  if (!owners || !running || !latest) return fail(Code::malformed, "is no record of a node's work");
+  if (!owners || !running || !latest) return fail(Code::malformed, "not a node activity record");
   Activity activity{.node_id = text(*object, "node_id"),
                     .coordinator = text(*object, "coordinator"),
                     .state = text(*object, "state"),

@@ -14,48 +14,48 @@
 
 namespace vcp::node {
 
-/// What runs have taken of the machine.
+/// The resources used by one or more runs.
 struct Cost {
   std::uint64_t tasks = 0;
-  std::chrono::milliseconds time{0};  ///< on one thread
+  std::chrono::milliseconds time{0};  ///< total execution time, summed over all runs
   std::uint64_t gas = 0;
-  Time last = {};  ///< when the last of them ended
+  Time last = {};  ///< when the last run ended
 
   void add(const Cost& other);
 };
 
-/// A task that runs or ran here.
+/// A task that is running or has run on this node.
 struct Run {
   std::string task_id;
   std::string owner;
   std::string module_id;
   Time began = {};
-  std::string status = {};  ///< how it ended; empty while it runs
+  std::string status = {};  ///< the outcome; empty while the task is running
   Cost cost = {};
 };
 
-/// What a node has done for whom, as its owner may see it. A JSON file in the data directory keeps
-/// it, so that it can be read while the node runs and after.
+/// A record of the work that a node has done and for whom, for the node's owner to inspect. It is
+/// stored as JSON in the data directory, so that it can be read whether or not the node is running.
 struct Activity {
   std::string node_id = {};
   std::string coordinator = {};
-  std::string state = {};    ///< "takes work", or why it does not
-  std::string failure = {};  ///< when and why it stopped by itself; empty if it did not
-  Time since = {};           ///< what is counted began then
+  std::string state = {};    ///< "takes work", or the reason why it does not
+  std::string failure = {};  ///< when and why the node failed; empty if it has not
+  Time since = {};           ///< when counting started
   std::map<std::string, Cost, std::less<>> owners = {};
-  std::map<std::uint64_t, Run> running = {};  ///< by the order of their beginning
-  std::deque<Run> latest = {};                ///< that ended, the newest first
+  std::map<std::uint64_t, Run> running = {};  ///< in start order
+  std::deque<Run> latest = {};                ///< finished runs, newest first
 
   static constexpr std::size_t kMaxLatest = 100;
   static constexpr std::size_t kMaxOwners = 1'000;
 
-  /// Enters a run that ended. The owners and runs that are kept have bounds: whoever was served
-  /// longest ago makes room, and counts under the name "(others)".
+  /// Records a finished run. The numbers of owners and runs are bounded: the least recently served
+  /// owner is merged into the entry "(others)", and the oldest run is dropped.
   void add(Run run);
 
   [[nodiscard]] std::string to_json() const;
 
-  /// Reads that; `malformed` if it is something else.
+  /// Parses the output of to_json(). Fails with `malformed` for anything else.
   [[nodiscard]] static Result<Activity> parse(std::string_view json);
 };
 

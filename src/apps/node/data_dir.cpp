@@ -21,10 +21,11 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// In a directory that was taken for want of a node id: which machine did. Homes may be shared.
+/// Records which machine uses a directory that was chosen without a node id, since home directories
+/// may be shared between machines.
 constexpr const char* kMachineFile = "machine";
 
-/// What the file says; the id itself is nobody's business.
+/// Returns the contents of that file. The machine id is confidential, so only its hash is stored.
 std::string mark_of(const std::string& machine_id) {
   return sha256("vcp-node " + machine_id).hex();
 }
@@ -36,10 +37,11 @@ Result<fs::path> usual_parent() {
   const char* home = std::getenv("HOME");
   if (state != nullptr && *state == '/') return fs::path(state) / "vcp-node";
   if (home != nullptr && *home == '/') return fs::path(home) / ".local/state/vcp-node";
-  return fail(Code::invalid, "--data-dir: is required where there is no HOME");
+  return fail(Code::invalid, "--data-dir: required when HOME is not set");
 }
 
-/// Where the machine's own node may be: where it was before, else below the host's name.
+/// Returns the candidate directories for this machine's node: first the ones that it used before,
+/// then the one named after the host.
 std::vector<fs::path> own_dirs(const fs::path& parent, const std::string& host,
                                const std::string& machine) {
   std::vector<fs::path> found;
@@ -88,7 +90,7 @@ Result<> take_data_dir(const fs::path& directory) {
   }
   if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
     close(lock);
-    return fail(Code::conflict, directory.string() + ": another vcp-node works with it");
+    return fail(Code::conflict, directory.string() + ": another vcp-node is using it");
   }
   return {};
 }

@@ -9,30 +9,30 @@
 
 namespace vcp::node {
 
-/// Whether it may stand in a node's id and in the name of its training data.
+/// Returns true if `c` is allowed in node ids and in the names of training data.
 [[nodiscard]] bool is_id_character(char c);
 
-/// The host's name, with what a node id may not have replaced.
+/// Returns the host name, replacing any characters that are not allowed in a node id.
 [[nodiscard]] std::string default_node_id();
 
-/// Where a user's own node keeps its token and caches: below its id, or, if that is empty, where
-/// this machine's node was before, whatever the host was called then.
+/// Returns the per-user directory for a node's token and caches. It is named after `node_id`. If
+/// `node_id` is empty, it is the one that this machine used before, even under another host name.
 [[nodiscard]] Result<std::filesystem::path> default_data_dir(const std::string& node_id);
 
-/// Makes the directory, and takes it for this process for as long as that lives; `conflict` if
-/// another one has it.
+/// Creates the directory and locks it until this process exits. Fails with `conflict` if another
+/// process holds the lock.
 [[nodiscard]] Result<> take_data_dir(const std::filesystem::path& directory);
 
-/// Whether a process has taken it.
+/// Returns true if a process has locked the directory.
 [[nodiscard]] bool is_taken(const std::filesystem::path& directory);
 
-/// Takes the directory in `parent` of the node of this machine, which `machine_id` names. Where
-/// that is empty, as in containers, whichever such directory is free may be its own.
+/// Locks the directory in `parent` that belongs to the machine with this `machine_id`. If the id is
+/// empty, as in containers, any unlocked directory of a machine without an id may be used.
 [[nodiscard]] Result<std::filesystem::path> take_own_dir(const std::filesystem::path& parent,
                                                          const std::string& host,
                                                          const std::string& machine_id);
 
-/// Takes the directory that a node with these settings has; each may be empty.
+/// Locks and returns the data directory for these settings, either of which may be empty.
 [[nodiscard]] Result<std::filesystem::path> take_dir_of(const std::string& data_dir,
                                                         const std::string& node_id);
 

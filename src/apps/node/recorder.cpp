@@ -15,10 +15,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// How old what `vcp-node status` shows may be.
+/// The maximum age of the data that `vcp-node status` shows.
 constexpr auto kSaveInterval = 2s;
 
-/// Of the runs of a minute so many have a line of their own in the log.
+/// The maximum number of runs per minute that are logged individually.
 constexpr std::size_t kLinesAMinute = 20;
 
 std::string describe(const Cost& cost) {
@@ -32,7 +32,7 @@ Activity read_record(const std::filesystem::path& file) {
   const std::string json{std::istreambuf_iterator<char>(stream), {}};
   auto activity = Activity::parse(json);
   if (activity) return std::move(*activity);
-  spdlog::warn("{}: the record of earlier tasks cannot be read and begins anew: {}", file.string(),
+  spdlog::warn("{}: cannot read the record of earlier tasks; starting a new one: {}", file.string(),
                activity.error().message);
   return {};
 }
@@ -63,7 +63,7 @@ void Recorder::close() {
 agent::Execute Recorder::recording(agent::Execute run) {
   return [this, run = std::move(run)](const agent::Job& job) {
     const std::uint64_t number = begin(job.lease);
-    agent::Report report;  // what stands in it is how a run ends that throws
+    agent::Report report;  // if the run throws, this default (a node error) is recorded
     try {
       report = run(job);
     } catch (...) {
@@ -128,7 +128,7 @@ void Recorder::log(const Run& run) {
                describe(run.cost));
 }
 
-/// What had no line of its own in the minute that has passed: a line for all of it.
+/// Logs one summary line for the past minute's runs that were not logged individually.
 void Recorder::log_rest() {
   const std::lock_guard lock(mutex_);
   lines_ = 0;

@@ -14,27 +14,27 @@
 
 namespace vcp::node {
 
-/// Keeps the record of what this node runs, for `vcp-node status` and in the log. Any thread.
+/// Records the tasks that this node runs, for `vcp-node status` and in the log. Thread-safe.
 class Recorder {
  public:
   static constexpr std::string_view kFile = "activity.json";
 
-  /// Goes on with the record in the data directory, if there is one. The clock must outlive it.
+  /// Continues the record in the data directory, if there is one. `clock` must outlive this object.
   Recorder(const std::filesystem::path& data_dir, std::string coordinator, const Clock& clock);
 
   ~Recorder() { close(); }
 
-  /// Writes the record for the last time. What still runs is no longer told of.
+  /// Writes the record for the last time. Tasks that finish later are not saved.
   void close();
 
-  /// `run`, each call of which is recorded. The recorder must outlive it.
+  /// Wraps `run` so that each call is recorded. The recorder must outlive the returned function.
   [[nodiscard]] agent::Execute recording(agent::Execute run);
 
-  /// Whether the node takes work, in words.
+  /// Sets the text that says whether the node is accepting work.
   void set_state(std::string state);
   void set_node_id(const std::string& node_id);
 
-  /// Notes the error that ends the node, and returns it with the time, as one line.
+  /// Records the error that stopped the node, and returns it with a timestamp as a single line.
   std::string set_failure(const Error& error);
 
  private:
@@ -48,16 +48,16 @@ class Recorder {
   const std::filesystem::path file_;
   const Clock& clock_;
 
-  std::mutex mutex_;  // guards what follows
+  std::mutex mutex_;  // guards the members below
   std::condition_variable_any wake_;
   Activity activity_;
   std::uint64_t next_run_ = 0;
   bool changed_ = true;
-  bool state_changed_ = false;  ///< which is saved at once
-  std::size_t lines_ = 0;       ///< in this minute
-  Cost rest_;                   ///< of the runs that had no line in it
+  bool state_changed_ = false;  ///< state changes are saved immediately
+  std::size_t lines_ = 0;       ///< runs logged individually in this minute
+  Cost rest_;                   ///< total cost of this minute's other runs
 
-  std::jthread writer_;  // last: it uses the rest
+  std::jthread writer_;  // declared last, because it uses the other members
 };
 
 }  // namespace vcp::node

@@ -16,8 +16,8 @@ namespace vcp::node {
 
 namespace {
 
-/// Tells the recorder how the node stands; and systemd, together with the fact that the event loop
-/// turns, for its watchdog.
+/// Periodically reports the node's state to the recorder and to systemd. This also feeds systemd's
+/// watchdog, which shows that the event loop is running.
 Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
   using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                            asio::wait_traits<std::chrono::steady_clock>, Executor>;
@@ -33,8 +33,8 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
     const agent::AgentSummary summary = agent.summary();
     recorder.set_state(summary.state);
     if (summary.registered) recorder.set_node_id(summary.node_id);
-    // A coordinator that refuses the node at once is an error of the start. One that cannot be
-    // reached is none: nobody, least of all a machine that boots, waits for it.
+    // Startup fails if the coordinator rejects the node immediately, but not if it is unreachable:
+    // a booting machine must not have to wait for it.
     if (!ready && (summary.registered || std::chrono::steady_clock::now() - started >= interval)) {
       systemd::notify("READY=1");
       ready = true;
@@ -49,7 +49,7 @@ Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
   }
 }
 
-/// SIGHUP comes from a closed terminal or from a habit of reloading; neither should end a node.
+/// Logs and ignores SIGHUP. Neither a closed terminal nor an attempted reload should stop a node.
 Async<void> log_hangups() {
   auto executor = co_await asio::this_coro::executor;
   asio::basic_signal_set<Executor> hangups(executor, SIGHUP);
@@ -67,7 +67,7 @@ Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder) {
     if (ec) return;
     spdlog::info("stopping");
     systemd::notify("STOPPING=1");
-    signals.clear();  // the next one ends the program at once
+    signals.clear();  // a second signal ends the program immediately
     agent.stop();
   });
   const auto rethrow = [](const std::exception_ptr& thrown) {

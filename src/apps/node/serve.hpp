@@ -10,8 +10,8 @@
 
 namespace vcp::node {
 
-/// Runs the agent until a signal ends it. How it stands is told to the recorder, and to systemd
-/// where that has started this program.
+/// Runs the agent until a signal stops it. Reports its state to the recorder, and to systemd if the
+/// program runs as a service.
 [[nodiscard]] Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder);
 
 }  // namespace vcp::node

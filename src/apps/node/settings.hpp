@@ -17,7 +17,7 @@ class App;
 
 namespace vcp::node {
 
-/// The settings of vcp-node; deploy/vcp-node.toml says what each does.
+/// The settings of vcp-node. The help texts in declare() describe each one.
 struct Settings {
   std::string config;
   std::string coordinator;
@@ -25,25 +25,25 @@ struct Settings {
   std::string node_id;
   std::string region = "default";
   std::string node_type = "compute";
-  std::uint32_t slots = 0;    // 0: 1024
-  std::uint32_t threads = 0;  // 0: as many as there are cores, at most the slots
+  std::uint32_t slots = 0;    // 0 means 1024
+  std::uint32_t threads = 0;  // 0 means one per core, up to `slots`
   std::vector<std::string> labels;
   bool gpu = false;
   std::string data_dir;
   std::string ca_file;
   double bandwidth_mbps = 100;
-  std::uint64_t memory_mb = 0;  // 0: half of what there is
+  std::uint64_t memory_mb = 0;  // 0 means half of the machine's memory
   double cpu_percent = 100;
   std::uint64_t disk_mb = 4096;
   std::uint64_t max_module_mb = 1024;
-  std::uint32_t max_compile_sec = 0;  ///< 0: by the module's size and the machine's speed
+  std::uint32_t max_compile_sec = 0;  ///< 0 derives it from module size and machine speed
   std::vector<std::string> only_when;
   std::vector<std::string> fl_data;
-  std::vector<std::string> fl_owners;  // none: default
+  std::vector<std::string> fl_owners;  // empty means the owner named "default"
   std::uint32_t heartbeat_sec = 10;
   std::uint32_t grace_sec = 20;
   std::optional<double> max_temperature_c;
-  std::vector<std::string> sensors;  // none: all
+  std::vector<std::string> sensors;  // empty means all sensors
   std::optional<double> max_latency_ms;
   std::optional<std::uint32_t> max_consecutive_errors;
   std::string log_level = "info";
@@ -52,11 +52,11 @@ struct Settings {
 /// Declares every setting as an option of the program.
 void declare(CLI::App& app, Settings& settings);
 
-/// What the settings mean on this machine.
+/// Converts the settings to agent options, filling in the defaults for this machine.
 [[nodiscard]] Result<agent::AgentOptions> to_options(const Settings& settings,
                                                      const agent::Machine& machine);
 
-/// What modules of federated learning may read here.
+/// Returns the directories that federated learning modules may read, and the permitted owners.
 [[nodiscard]] Result<agent::TrainingData> training_data(const Settings& settings);
 
 }  // namespace vcp::node

@@ -28,13 +28,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Where the service of the package keeps its data.
+/// The data directory of the packaged systemd service.
 constexpr std::string_view kServiceDataDir = "/var/lib/vcp-node";
 
 constexpr std::size_t kLatestShown = 10;
 
-/// Where the record may be: where the settings say, or else where a node of this user or the
-/// service has its data.
+/// Returns the directories to search for the record: the configured one, or else this user's
+/// default directory and the service's.
 Result<std::vector<fs::path>> candidates(const Settings& settings) {
   if (!settings.data_dir.empty()) return std::vector<fs::path>{settings.data_dir};
   std::vector<fs::path> found;
@@ -62,14 +62,15 @@ Result<fs::path> find_record(const Settings& settings) {
     if (fs::exists(directory / Recorder::kFile, error)) return directory;
     if (error == std::errc::permission_denied) {
       return fail(Code::forbidden,
-                  directory.string() + " belongs to another user: ask as that user, or with sudo");
+                  directory.string() +
+                      " belongs to another user: run the command as that user, or with sudo");
     }
   }
   if (settings.data_dir.empty() && settings.node_id.empty()) {
     if (auto only = only_record_in(directories->front().parent_path())) return std::move(*only);
   }
-  return fail(Code::not_found, "no node has kept a record in " + directories->front().string() +
-                                   "; --node-id, --data-dir or --config says where else to look");
+  return fail(Code::not_found, "no node data in " + directories->front().string() +
+                                   "; use --node-id, --data-dir or --config to look elsewhere");
 }
 
 std::string describe(std::chrono::milliseconds time) {
@@ -130,7 +131,7 @@ Result<> print_status(const Settings& settings, bool as_json, std::ostream& out)
   const std::string json{std::istreambuf_iterator<char>(stream), {}};
   auto activity = Activity::parse(json);
   if (!activity) return fail(Code::corrupt, file.string() + ": " + activity.error().message);
-  if (!is_taken(*directory)) {  // it may have been killed
+  if (!is_taken(*directory)) {  // the node may have been killed
     activity->state = "has stopped";
     activity->running.clear();
   }
@@ -144,7 +145,7 @@ Result<> print_status(const Settings& settings, bool as_json, std::ostream& out)
     out << "It has run nothing yet.\n";
     return {};
   }
-  out << "\nSince " << to_rfc3339(activity->since) << " it worked for:\n\n"
+  out << "\nSince " << to_rfc3339(activity->since) << " it has run tasks for:\n\n"
       << owners_table(*activity, now) << "\nThe latest tasks:\n\n"
       << runs_table(*activity, now);
   return {};

@@ -8,8 +8,8 @@
 
 namespace vcp::node {
 
-/// `vcp-node status`: what the node with these settings has run, for whom, for how long, and what
-/// it cost, whether it runs now or not.
+/// Implements `vcp-node status`: prints what the node with these settings has run, for whom, for
+/// how long, and at what cost. Works whether or not the node is running.
 [[nodiscard]] Result<> print_status(const Settings& settings, bool as_json, std::ostream& out);
 
 }  // namespace vcp::node

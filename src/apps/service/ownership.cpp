@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Root takes on the owner's file system ids (setfsuid) instead of becoming the owner. A dynamic
-// user cannot enter /var/lib/private or read root's keys, and has no name that a database could
-// authenticate while its service is stopped. Files have the right owner from their creation, so a
-// command that is killed leaves nothing to repair.
+// Root adopts the owner's file system ids (setfsuid) instead of becoming the owner. A dynamic user
+// cannot enter /var/lib/private or read root's keys, and while its service is stopped it has no
+// name that a database could authenticate. Files are created with the right owner, so a command
+// that is killed leaves nothing to repair.
 #include "ownership.hpp"
 
 #include <dirent.h>
@@ -39,20 +39,20 @@ namespace fs = std::filesystem;
 using Status = struct stat;
 using Names = std::initializer_list<std::string_view>;
 
-/// Far deeper than anything that the programs create.
+/// The recursion limit, which is far deeper than any directory that the programs create.
 constexpr int kMaxDepth = 16;
 constexpr int kMaxWarnings = 5;
 constexpr int kMaxLinks = 40;
 
-// --- Directories. They are walked by descriptor, because the owner may be unable to follow the
-// path that leads to them, and is able to replace any name in them with a link.
+// --- Directories. They are walked by descriptor, because the owner may lack access to the path
+// that leads to them, and can replace any entry in them with a link.
 
 struct CloseDirectory {
   void operator()(DIR* directory) const { ::closedir(directory); }
 };
 using Directory = std::unique_ptr<DIR, CloseDirectory>;
 
-/// Returns null and sets errno if that fails.
+/// Opens a directory. On failure, returns null and sets errno.
 Directory open_directory(int parent, const char* name, int flags = 0) {
   const int descriptor = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags);
   if (descriptor < 0) return nullptr;
@@ -61,7 +61,7 @@ Directory open_directory(int parent, const char* name, int flags = 0) {
   return directory;
 }
 
-/// Leaves out lost+found, which is root's wherever the directory is a mount point.
+/// Lists a directory, except for lost+found, which belongs to root if it is a mount point.
 std::vector<std::string> names_in(DIR* directory) {
   std::vector<std::string> names;
   ::rewinddir(directory);
@@ -72,15 +72,15 @@ std::vector<std::string> names_in(DIR* directory) {
   return names;
 }
 
-/// Returns nothing and sets errno if that fails.
+/// Calls fstatat(2). On failure, returns nothing and sets errno.
 std::optional<Status> status_of(int parent, const char* name, int flags = 0) {
   Status status{};
   if (::fstatat(parent, name, &status, flags) != 0) return std::nullopt;
   return status;
 }
 
-/// Containers are given single files in this way. Before Linux 5.8, only a file from another file
-/// system is recognised.
+/// Returns true if the file is a mount point, which is how containers are given single files.
+/// Before Linux 5.8, this detects only files mounted from another file system.
 bool is_mount_point(int parent, const char* name) {
   struct statx status{};
   if (::statx(parent, name, AT_SYMLINK_NOFOLLOW, 0, &status) == 0 &&
@@ -92,7 +92,7 @@ bool is_mount_point(int parent, const char* name) {
   return own && above && own->st_dev != above->st_dev;
 }
 
-/// Whether root has made every link on the way to `path`. `links` counts them.
+/// Returns true if every symbolic link in `path` is owned by root. `links` counts the links.
 bool has_only_links_of_root(int parent, const fs::path& path, int& links) {
   fs::path way;
   for (const fs::path& name : path) {
@@ -108,7 +108,7 @@ bool has_only_links_of_root(int parent, const fs::path& path, int& links) {
   return true;
 }
 
-/// Whether root has put a file from elsewhere at this name, by a mount or by a link of its own.
+/// Returns true if root has put an external file at this name, by a mount or a symbolic link.
 bool is_provided_by_root(int parent, const char* name) {
   const std::optional<Status> target = status_of(parent, name);
   const std::optional<Status> own = status_of(parent, name, AT_SYMLINK_NOFOLLOW);
@@ -141,8 +141,8 @@ std::string shell_word(const fs::path& path) {
   return word + "'";
 }
 
-/// The command that gives everything in `tree` to `user`. It copies the directory's owner if it
-/// can, because a service may see other user ids than the administrator's shell does.
+/// Returns the command that makes `user` the owner of everything in `tree`. It uses --reference if
+/// possible, because a service may see different user ids than the administrator's shell.
 std::string chown_command(const fs::path& tree, const Status& status, uid_t user) {
   const std::string word = shell_word(fs::absolute(tree) / "");
   if (status.st_uid == user) return fmt::format("sudo chown -R --reference={0} {0}", word);
@@ -163,10 +163,10 @@ std::unexpected<Error> refuse_directory(const fs::path& directory, int error) {
   return fail(Code::io, message);
 }
 
-// --- Checking what the user can do
+// --- Access checks
 
 /// Checks that `user`, whose file system ids this process has, can use a data directory. Links are
-/// followed, so root also learns of one that leads to a file that only root can read.
+/// followed, so a link to a file that only root can read is reported too.
 class AccessCheck {
  public:
   /// The entries in `exempt` are not checked.
@@ -194,7 +194,7 @@ class AccessCheck {
     int parent;
     std::string name;
     fs::path path;
-    std::string_view repair;  ///< the command that gives it to the user
+    std::string_view repair;  ///< the command that makes the user its owner
 
     [[nodiscard]] bool is_link() const {
       const std::optional<Status> own = status_of(parent, name.c_str(), AT_SYMLINK_NOFOLLOW);
@@ -209,7 +209,7 @@ class AccessCheck {
     if (error == ENOENT && !entry.is_link()) return {};  // a running service has removed it
     if (error != 0 || !status) return fail(Code::io, describe(entry, status, error));
     if (S_ISDIR(status->st_mode)) return check_below(entry, *status, depth + 1);
-    // Most of these files are only read, but the store's lock is not.
+    // Only warn: most of these files are only read, although the store's lock file is written.
     if (depth > 0 && status->st_uid != user_ && ::faccessat(entry.parent, name, W_OK, 0) != 0) {
       warn(entry, *status, errno);
     }
@@ -221,7 +221,7 @@ class AccessCheck {
     const Directory directory = open_directory(entry.parent, entry.name.c_str());
     if (!directory && errno == ENOENT) return {};
     if (!directory) return fail(Code::io, cannot_use(entry.path, errno));
-    // chown follows no links, so a directory that is linked in needs a command of its own.
+    // chown does not follow links, so a linked directory needs a separate command.
     const std::string repair = entry.is_link() && status.st_uid == user_
                                    ? chown_command(entry.path, status, user_)
                                    : std::string(entry.repair);
@@ -235,8 +235,8 @@ class AccessCheck {
     return {};
   }
 
-  /// An operator's own file must not stop the service, but libpq skips a password file that it
-  /// cannot read without saying so.
+  /// Only warns, because an operator's own file must not stop the service. The warning matters
+  /// because libpq silently skips a password file that it cannot read.
   void warn_if_unreadable(const Entry& entry) {
     const std::optional<Status> status = status_of(entry.parent, entry.name.c_str());
     if (!status || !S_ISREG(status->st_mode)) return;
@@ -288,8 +288,8 @@ class AccessCheck {
 
 // --- Acting as the owner
 
-/// Gives a file or directory of root's to the owner. A file with several hard links, or a mounted
-/// one, is also somewhere else, so it is left alone.
+/// Transfers a root-owned file or directory to the owner. A file that is mounted or has several
+/// hard links also exists elsewhere, so it is left alone.
 bool give_to(const Status& owner, int parent, const char* name) {
   const int descriptor = ::openat(parent, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
   if (descriptor < 0) return false;
@@ -304,8 +304,8 @@ bool give_to(const Status& owner, int parent, const char* name) {
   return given;
 }
 
-/// Gives root's files at and below `names` to the owner, following no links, and returns their
-/// number. AccessCheck reports those for which this fails.
+/// Transfers the root-owned files at and below `names` to the owner, without following links, and
+/// returns how many were changed. AccessCheck reports any files for which this fails.
 std::size_t give_all_to(const Status& owner, DIR* directory, const std::vector<std::string>& names,
                         int depth) {
   const int parent = ::dirfd(directory);
@@ -322,8 +322,8 @@ std::size_t give_all_to(const Status& owner, DIR* directory, const std::vector<s
   return given;
 }
 
-/// Sets the file system ids, or changes nothing and returns false. With any user but root, the
-/// kernel suspends root's privileges over files.
+/// Sets the file system ids. On failure, changes nothing and returns false. For any user other than
+/// root, the kernel suspends root's file privileges.
 bool set_file_system_ids(uid_t user, gid_t group) {
   ::setfsuid(user);
   if (static_cast<uid_t>(::setfsuid(user)) != user) return false;  // it returns the previous id
@@ -339,8 +339,8 @@ void join_groups_of(const Status& owner) {
   if (result != 0) spdlog::debug("root's supplementary groups are kept");
 }
 
-/// Takes back the privilege to read every file. Containers usually lack that one, and have the
-/// privilege to read and write every file in its place.
+/// Regains the capability to read any file. Containers usually lack that capability, so this falls
+/// back to the one for reading and writing any file.
 Result<> regain_reading() {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
   std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
@@ -365,8 +365,8 @@ Result<> refuse_data_of_others(DIR* directory, const fs::path& path, Names neede
   return {};
 }
 
-/// Lists the names that are the program's, with those that it uses while it creates them. The
-/// directory may have been named by mistake, so nothing else in it may change.
+/// Lists the entries that belong to the program, including the temporary names used to create them.
+/// The wrong directory may have been given, so nothing else in it may be changed.
 std::vector<std::string> own_names(Names needed, Names occasional) {
   std::vector<std::string> names(occasional.begin(), occasional.end());
   for (const std::string_view name : needed) {

@@ -19,10 +19,11 @@ namespace {
 /// The journal splits a line after 48 KiB, and reads a priority at the start of the rest.
 constexpr std::size_t kMaxJournalLineBytes = 48'000;
 
-/// The journal ends a line at either of these.
+/// The journal ends a line at either of these characters.
 constexpr std::string_view kLineEnds{"\n\0", 2};
 
-/// Child processes inherit the variable also when their standard error is redirected.
+/// Also compares the file, because child processes inherit JOURNAL_STREAM even if their standard
+/// error is redirected.
 bool stderr_is_journal() {
   const char* const stream = std::getenv("JOURNAL_STREAM");
   struct stat file = {};

@@ -9,7 +9,7 @@
 /// Reports to systemd and its journal.
 namespace vcp::systemd {
 
-/// Sends assignments such as "READY=1", one per line, as sd_notify(3) describes them. Does nothing
+/// Sends assignments such as "READY=1", one per line, as described in sd_notify(3). Does nothing
 /// outside a unit, or in a build without libsystemd.
 void notify(const std::string& state);
 
@@ -19,11 +19,11 @@ void notify(const std::string& state);
 /// The priorities of syslog(3).
 enum class Priority : std::uint8_t { critical = 2, error = 3, warning = 4, info = 6, debug = 7 };
 
-/// Returns `text` as it is to be written to standard error. If that is the journal, every line gets
-/// the priority as a prefix such as "<4>", so nothing in the text can pass for a priority.
+/// Formats `text` for standard error. If standard error is the journal, every line is prefixed with
+/// the priority, such as "<4>", so that nothing in the text can be mistaken for a priority.
 [[nodiscard]] std::string with_priority(Priority priority, std::string_view text);
 
-/// Writes the message with which a program ends to standard error, and a line break after it.
+/// Writes a program's final error message to standard error, followed by a newline.
 void print_error(std::string_view message);
 
 }  // namespace vcp::systemd

@@ -28,7 +28,7 @@ Result<Label> read_label(const fs::path& directory) {
                   ". If the parts of this directory belong together, remove the file");
 }
 
-/// Labels a part of the data directory, unless `current` says that it has the label already.
+/// Labels a part of the data directory, unless `current` shows that it already has this label.
 Result<> label_part(const fs::path& directory, const MeshId& mesh, MeshId& current) {
   if (current == mesh) return {};
   Result<> done = make_directory(directory);
@@ -37,7 +37,7 @@ Result<> label_part(const fs::path& directory, const MeshId& mesh, MeshId& curre
   return done;
 }
 
-/// Appends in place, so that the file keeps its owner and mode, and may be a mount point.
+/// Appends in place, which preserves the file's owner and mode, and works if it is a mount point.
 Result<> append_line(const fs::path& path, const std::string& line) {
   const auto text = read_short_file(path);
   if (!text) return std::unexpected(text.error());
@@ -73,7 +73,7 @@ Result<DataDirectory> DataDirectory::read(const fs::path& path) {
   found.content_mesh = of_content->mesh;
   if (const Result<> read = found.read_keys(); !read) return std::unexpected(read.error());
 
-  // Reading the labels has shown that these directories can be searched.
+  // Errors can be ignored: reading the labels has shown that these directories are accessible.
   std::error_code ignored;
   found.has_store = fs::exists(found.store() / "rocksdb", ignored);
   found.has_moved_store = fs::exists(found.store() / "rocksdb.moved", ignored);
@@ -103,7 +103,7 @@ bool DataDirectory::is_moving_out() const {
 }
 
 bool DataDirectory::belongs_to_a_mesh() const {
-  // With a label that names no mesh yet, the replica is that of a first start that was interrupted.
+  // If the label has no mesh id yet, the replica is left over from an interrupted first start.
   return !mesh().empty() || has_content || has_progress || has_moved_store ||
          (has_replica && !label.place);
 }
@@ -120,9 +120,9 @@ Result<> DataDirectory::label_all(const MeshId& id, Place place) {
   if (done && place == Place::directory) done = label_part(store(), id, store_mesh);
   if (done) done = label_part(content(), id, content_mesh);
   if (!done || key_file.keys.empty() || key_file.mesh == id) return done;
-  // The keys may be a read-only secret, or a link to one. They work without the comment.
+  // The key file may be a read-only secret, or a link to one. The comment is optional.
   if (const Result<> added = append_line(keys(), key_file_comment(id)); !added) {
-    spdlog::info("the key file does not name its mesh: {}", added.error().message);
+    spdlog::info("cannot add the mesh id to the key file: {}", added.error().message);
   }
   key_file.mesh = id;
   return {};

@@ -11,13 +11,13 @@
 
 namespace vcp::daemon {
 
-/// The parts of a mesh that a data directory holds, and the mesh that each of them names.
+/// The parts of a mesh that a data directory holds, and the mesh id that each is labelled with.
 struct DataDirectory {
   std::filesystem::path path;
   Label label = {};
   MeshId store_mesh = {};
   MeshId content_mesh = {};
-  KeyFile key_file = {};  ///< without keys if there is no such file
+  KeyFile key_file = {};  ///< has no keys if the file does not exist
   bool has_store = false;
   bool has_moved_store = false;       ///< the original that --move-in leaves behind
   bool has_unfinished_store = false;  ///< the copy that --move-out is making
@@ -25,7 +25,7 @@ struct DataDirectory {
   bool has_content = false;  ///< true as soon as a coordinator has served from this directory
   bool has_progress = false;
 
-  /// Changes nothing. A directory that does not exist has no parts.
+  /// Inspects the directory without changing it. A directory that does not exist has no parts.
   [[nodiscard]] static Result<DataDirectory> read(const std::filesystem::path& path);
 
   [[nodiscard]] std::filesystem::path store() const { return path / "store"; }
@@ -35,31 +35,33 @@ struct DataDirectory {
   [[nodiscard]] std::filesystem::path keys() const { return path / "log.key"; }
   [[nodiscard]] std::filesystem::path progress() const { return path / "checkpoint"; }
 
-  /// The mesh that the directory, its content or its keys name.
+  /// Returns the mesh id from the label of the directory, its content or its keys.
   [[nodiscard]] const MeshId& mesh() const;
 
-  /// Whether the records are in a database. For release 0.2.0, the files that are here show it.
+  /// Returns true if the records are in a database. For directories from release 0.2.0, this is
+  /// inferred from the files that exist.
   [[nodiscard]] bool uses_database() const;
 
-  /// Whether --move-in has handed the mesh to the database, but not yet retired the store.
+  /// Returns true if --move-in has handed the mesh to the database, but not yet retired the store.
   [[nodiscard]] bool is_moving_in() const;
 
-  /// Whether --move-out has made its copy, but not yet put that in place.
+  /// Returns true if --move-out has made its copy, but not yet moved it into place.
   [[nodiscard]] bool is_moving_out() const;
 
-  /// Whether anything here shows that a mesh exists, which must not be begun a second time.
+  /// Returns true if anything here shows that a mesh exists, so that a new one must not be created.
   [[nodiscard]] bool belongs_to_a_mesh() const;
 
   /// Writes the directory's own label, if it has changed.
   [[nodiscard]] Result<> set_label(const Label& next);
 
-  /// Makes every part name the mesh.
+  /// Labels every part with the mesh id.
   [[nodiscard]] Result<> label_all(const MeshId& id, Place place);
 
-  /// Reads the key file again, which the operator may have replaced.
+  /// Rereads the key file, which the operator may have replaced.
   [[nodiscard]] Result<> read_keys();
 
-  /// Adds a key with the name of the others. The first gets `name`, or a random one if it is empty.
+  /// Adds a key with the same name as the existing keys. The first key is named `name`, or gets a
+  /// random name if `name` is empty.
   [[nodiscard]] Result<> add_key(const std::string& name, Random& random);
 };
 

@@ -19,7 +19,7 @@ constexpr std::string_view kInDirectory = "records in this directory";
 constexpr std::string_view kInDatabase = "records in a database";
 constexpr std::size_t kMeshIdDigits = 32;
 
-/// Returns the lines that are not empty, without the blanks that an editor may leave at their ends.
+/// Returns the non-empty lines, without any trailing whitespace that an editor may have left.
 std::vector<std::string_view> filled_lines(std::string_view text) {
   std::vector<std::string_view> lines;
   while (!text.empty()) {
@@ -80,7 +80,7 @@ Result<Label> parse_label(std::string_view text) {
     } else if (line == kInDirectory || line == kInDatabase) {
       label.place = line == kInDatabase ? Place::database : Place::directory;
     } else {
-      return fail(Code::malformed, "it does not name a mesh");
+      return fail(Code::malformed, "it is not a valid mesh label");
     }
   }
   return label;
@@ -91,7 +91,7 @@ Result<KeyFile> parse_key_file(std::string_view text) {
   for (const std::string_view line : filled_lines(text)) {
     if (auto mesh = mesh_after(kMeshComment, line)) {
       if (!file.mesh.empty() && file.mesh != *mesh) {
-        return fail(Code::malformed, "it has keys of two meshes");
+        return fail(Code::malformed, "it contains keys of two meshes");
       }
       file.mesh = std::move(*mesh);
     }
@@ -99,11 +99,11 @@ Result<KeyFile> parse_key_file(std::string_view text) {
     auto key = log::SignerKey::parse(line);
     if (!key) return std::unexpected(std::move(key.error()));
     if (!file.keys.empty() && key->verifier().name != file.keys.front().verifier().name) {
-      return fail(Code::malformed, "all keys of a log must have one name");
+      return fail(Code::malformed, "all keys of a log must have the same name");
     }
     file.keys.push_back(std::move(*key));
   }
-  if (file.keys.empty()) return fail(Code::malformed, "there is no key in it");
+  if (file.keys.empty()) return fail(Code::malformed, "it contains no key");
   return file;
 }
 

@@ -12,19 +12,19 @@
 #include "vcp/log/checkpoint.hpp"
 #include "vcp/log/note.hpp"
 
-/// The short texts in which the parts of a mesh say which mesh they belong to, and how far it has
-/// come. docs/storage.md describes them. The parsers fail with `malformed`.
+/// The small text formats that record which mesh each part belongs to, and how far that mesh has
+/// progressed. The manual's storage page describes them. The parsers fail with `malformed`.
 namespace vcp::daemon {
 
-/// 32 hexadecimal digits. It is empty where the mesh is not known, as in release 0.2.0.
+/// A mesh's id: 32 hexadecimal digits, or empty if it is unknown, as in data from release 0.2.0.
 using MeshId = std::string;
 
 [[nodiscard]] MeshId mesh_id_from(const Digest& digest);
 
-/// Where the records of a mesh are.
+/// The location of a mesh's records.
 enum class Place : std::uint8_t { directory, database };
 
-/// The file `mesh` of the data directory, of `store/` and of `content/`.
+/// The contents of the file `mesh` in the data directory, in `store/` and in `content/`.
 struct Label {
   MeshId mesh = {};
   std::optional<Place> place = {};  ///< only in the data directory's own label
@@ -35,7 +35,7 @@ struct Label {
 [[nodiscard]] std::string to_text(const Label& label);
 [[nodiscard]] Result<Label> parse_label(std::string_view text);
 
-/// The file `log.key`. All keys have the same name.
+/// The contents of the file `log.key`. All keys have the same name.
 struct KeyFile {
   std::vector<log::SignerKey> keys;
   MeshId mesh;  ///< set once the keys have been used
@@ -43,14 +43,14 @@ struct KeyFile {
 
 [[nodiscard]] Result<KeyFile> parse_key_file(std::string_view text);
 
-/// The comment line by which a key file names its mesh.
+/// Returns the comment line that records the mesh id in a key file.
 [[nodiscard]] std::string key_file_comment(const MeshId& mesh);
 
 /// The note that the leader leaves in the database for the other coordinators.
 struct SharedNote {
-  std::vector<log::VerifierKey> keys = {};  ///< those that sign the log
+  std::vector<log::VerifierKey> keys = {};  ///< the keys that sign the log
   MeshId mesh = {};
-  std::uint64_t commit = 0;                   ///< the last one when the note was written
+  std::uint64_t commit = 0;                   ///< the latest commit when the note was written
   std::vector<std::string> logs_to_end = {};  ///< names of logs that must not be continued
 
   friend bool operator==(const SharedNote&, const SharedNote&) = default;
@@ -58,17 +58,17 @@ struct SharedNote {
 
 [[nodiscard]] std::string to_text(const SharedNote& note);
 
-/// Ignores lines that it does not know, which a later version may add.
+/// Parses a note. Unknown lines, which a later version may add, are ignored.
 [[nodiscard]] SharedNote parse_shared_note(std::string_view text);
 
-/// The keys as verifiers know them, one per line.
+/// Returns the verifier keys as text, one per line.
 [[nodiscard]] std::string verifier_lines(const std::vector<log::VerifierKey>& keys);
 
-/// The file `checkpoint`: the newest state of the mesh that a coordinator has seen.
+/// The contents of the file `checkpoint`: the newest mesh state that a coordinator has seen.
 struct Progress {
   log::Checkpoint checkpoint;
   std::uint64_t commit = 0;
-  std::vector<std::string> earlier_logs = {};  ///< the names of those that are known to have ended
+  std::vector<std::string> earlier_logs = {};  ///< names of logs known to have ended
 
   friend bool operator==(const Progress&, const Progress&) = default;
 };

@@ -9,18 +9,18 @@
 #include "vcp/base/random.hpp"
 #include "vcp/log/note.hpp"
 
-/// Which keys sign which log. The keys in `log.key` sign the log of their own name. When that log
-/// ends because commits were lost, the keys of its successors are derived from them, so that every
-/// coordinator has the new keys although no secret passes through the database.
+/// Maps logs to their signing keys. The keys in `log.key` sign the log with the same name. When
+/// that log ends because commits were lost, its successors' keys are derived from them, so that
+/// every coordinator has the new keys without any secret passing through the database.
 namespace vcp::daemon {
 
-/// A name that no other log has, for a mesh whose operator has chosen none.
+/// Returns a unique log name, for a mesh whose operator has not chosen one.
 [[nodiscard]] std::string random_log_name(Random& random);
 
-/// A name that no other log has, for the successor of this one.
+/// Returns a unique name for the successor of the log `log_name`.
 [[nodiscard]] std::string next_log_name(std::string_view log_name, Random& random);
 
-/// The name that the keys of this log have in `log.key`.
+/// Returns the name under which this log's keys appear in `log.key`.
 [[nodiscard]] std::string_view key_name_of(std::string_view log_name);
 
 /// Returns the keys that sign this log, or none if the file is for another log.
@@ -29,7 +29,7 @@ namespace vcp::daemon {
 
 [[nodiscard]] std::vector<log::VerifierKey> verifiers_of(const std::vector<log::SignerKey>& keys);
 
-/// Returns those of `wanted` whose secret key the file does not give.
+/// Returns the keys in `wanted` whose secret key is neither in the file nor derivable from it.
 [[nodiscard]] std::vector<log::VerifierKey> missing_keys(
     const std::vector<log::VerifierKey>& wanted, const KeyFile& file);
 

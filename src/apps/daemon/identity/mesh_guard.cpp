@@ -18,13 +18,14 @@
 namespace vcp::daemon {
 namespace {
 
-/// A running coordinator waits for the operator to put things right, instead of exiting.
+/// Turns a failed check into `unavailable`, so that a running coordinator waits for the operator to
+/// fix the problem instead of exiting.
 Result<> wait_if_failed(const Result<>& checked) {
   if (checked) return {};
   return fail(Code::unavailable, checked.error().message);
 }
 
-/// Ends the log with a last checkpoint, as a backup does.
+/// Ends the log with a final checkpoint, as a backup does.
 Result<> end_log(store::Batch& batch, const store::Backend& records, const StoredMesh& stored,
                  const std::vector<log::SignerKey>& keys, const Loss& loss) {
   // After a fork, only the empty tree is consistent with every earlier checkpoint.
@@ -76,7 +77,7 @@ Result<std::unique_ptr<store::Backend>> MeshGuard::open_local() {
   }
   auto records =
       store::open_rocksdb(directory_.store(), {.accept_data_loss = options_.accept_data_loss});
-  // Until the store was locked, another process may have been advancing the file.
+  // Reload the file: another process may have updated it until the store was locked.
   Result<> fits = records ? progress_.load() : Result<>();
   if (records && fits) fits = check_old_replica(**records);
   if (!fits) return std::unexpected(fits.error());
@@ -107,7 +108,7 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
   note_ = parse_shared_note(summary->note);
   Result<> fits = check_database(directory_, note_, summary->is_empty);
   if (fits) fits = check_note_keys();
-  // Later starts then know a new replica from one that release 0.2.0 has filled.
+  // The label lets later starts distinguish a new replica from one written by release 0.2.0.
   if (fits && !directory_.belongs_to_a_mesh()) {
     fits = directory_.set_label({.place = Place::database});
   }
@@ -126,14 +127,14 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
       random_, stop);
   if (!shared) return shared;
   shared_ = shared->get();
-  // Release 0.2.0 kept no checkpoint, but its replica shows how far the log had come.
+  // Release 0.2.0 kept no checkpoint file, but its replica shows how far the log had grown.
   if (!progress_.seen() && shared_->position() > 0) {
     if (const auto seen = progress_of(shared_->copy())) progress_.try_to_remember(*seen);
   }
   return shared;
 }
 
-/// Returns nothing if the replica cannot be read, or is of another mesh.
+/// Returns the replica's state, or nothing if it cannot be read or belongs to another mesh.
 std::optional<Progress> MeshGuard::progress_of(const store::Backend& replica) const {
   const Result<StoredMesh> stored = StoredMesh::read(replica);
   const std::vector<log::SignerKey>& keys = directory_.key_file.keys;
@@ -156,12 +157,12 @@ Result<> MeshGuard::check_note_keys() const {
 
 // --- Standing by
 
-/// The key file is read each time, so that a standby has a new key as soon as it is copied.
+/// Rereads the key file each time, so that a standby picks up a new key as soon as it is copied.
 Result<> MeshGuard::read_note(std::string_view text) {
   const MeshId labelled = directory_.key_file.mesh;
   if (Result<> read = directory_.read_keys(); !read) return read;
   if (directory_.key_file.mesh.empty() && labelled == directory_.label.mesh) {
-    directory_.key_file.mesh = labelled;  // Labelling a read-only file is not tried again.
+    directory_.key_file.mesh = labelled;  // Don't retry labelling a read-only file.
   }
   note_ = parse_shared_note(text);
   Result<> fits = check_parts(directory_);
@@ -202,9 +203,9 @@ Result<> MeshGuard::ask_to_end(const std::string& log_name) {
   return asked;
 }
 
-/// Reading the database anew can take long, and a coordinator that has seen less may lead
-/// meanwhile. So the end of the log is asked for at once, unless the mesh was only moved to another
-/// database.
+/// Rereading the database can take a long time, during which a coordinator that has seen fewer
+/// commits may become leader. So this requests the end of the log immediately, unless the mesh was
+/// only moved to another database.
 Result<std::filesystem::path> MeshGuard::set_replica_aside() {
   const std::optional<Progress>& seen = progress_.seen();
   if (seen && !note_.keys.empty() && note_.keys.front().name == seen->checkpoint.origin &&
@@ -226,7 +227,8 @@ Result<std::filesystem::path> MeshGuard::set_replica_aside() {
   return place;
 }
 
-/// Remembers the newest state, or has the leader end the log if that state contradicts the last.
+/// Records the newest state, or asks the leader to end the log if that state contradicts the
+/// previous one.
 Result<> MeshGuard::follow() {
   const store::SharedStore& shared = *shared_;
   if (note_.keys.empty() || followed_ == shared.position()) return {};
@@ -300,7 +302,7 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
   return keys;
 }
 
-/// Returns the name of the records' log. If that has not begun, its first key is made here.
+/// Returns the name of the records' log. If the log does not exist yet, creates its first key.
 Result<std::string> MeshGuard::name_log(const StoredMesh& stored) {
   if (!stored.log_name.empty()) return stored.log_name;
   if (directory_.key_file.keys.empty()) {
@@ -318,7 +320,7 @@ Result<std::string> MeshGuard::name_log(const StoredMesh& stored) {
 
 std::optional<Loss> MeshGuard::other_reason_to_end(const StoredMesh& stored,
                                                    const std::string& log_name) const {
-  // In a database that has keys, the command leaves its request in the note.
+  // If the database already has keys, --new-log leaves its request in the note.
   const bool is_requested =
       std::ranges::find(note_.logs_to_end, log_name) != note_.logs_to_end.end();
   if (options_.is_new_log_wanted && (is_requested || note_.keys.empty())) {
@@ -335,9 +337,9 @@ std::optional<Loss> MeshGuard::other_reason_to_end(const StoredMesh& stored,
   return std::nullopt;
 }
 
-// --- Both
+// --- Shared by leaders and standbys
 
-/// Compares the records with what was seen, and keeps the content if they have less than that.
+/// Compares the records with the last state seen, and sets the content aside if they are behind.
 Result<std::optional<Loss>> MeshGuard::compare(const store::Backend& records,
                                                const StoredMesh& stored,
                                                const std::string& log_name) {
@@ -363,7 +365,7 @@ Result<> MeshGuard::check_content(const store::Backend& records, Place place) {
   if (!match) return std::unexpected(match.error());
   if (place == Place::directory && match->has_references && !match->has_common) {
     const std::unexpected<Error> wrong = wrong_content(directory_);
-    // Release 0.2.0 could delete all content and go on, and such a mesh must still open.
+    // Release 0.2.0 could delete all content and keep running, and such a mesh must still open.
     const bool is_known_loss = !match->has_files && directory_.label.mesh.empty();
     if (!is_known_loss && !options_.accept_data_loss) return wrong;
     spdlog::error("{} has none of the modules and files that the store refers to",
@@ -375,7 +377,7 @@ Result<> MeshGuard::check_content(const store::Backend& records, Place place) {
   return {};
 }
 
-/// Keeps the content in a new directory, and returns that.
+/// Preserves the content in a new directory, and returns its path.
 Result<std::filesystem::path> MeshGuard::set_aside() {
   Result<std::filesystem::path> target = make_set_aside(directory_);
   if (!target) return target;

@@ -21,13 +21,13 @@
 
 namespace vcp::daemon {
 
-/// Opens the store of a data directory only if the two belong to the same mesh, and keeps the log
-/// of receipts from being continued after the store has lost commits. One thread at a time.
+/// Opens the store of a data directory only if the two belong to the same mesh, and prevents the
+/// log of receipts from being continued after the store has lost commits. Not thread-safe.
 class MeshGuard {
  public:
   struct Options {
     std::filesystem::path data_dir;
-    std::string log_name = {};  ///< for the first key
+    std::string log_name = {};  ///< name for the first key
     bool accept_data_loss = false;
     bool is_new_log_wanted = false;  ///< see begin_new_log
   };
@@ -35,11 +35,11 @@ class MeshGuard {
   /// Reads the data directory, and fails if its parts belong to different meshes.
   [[nodiscard]] static Result<std::unique_ptr<MeshGuard>> create(Options options);
 
-  /// Opens the store in the data directory, or creates the first one.
+  /// Opens the store in the data directory, creating it on the first start.
   [[nodiscard]] Result<std::unique_ptr<store::Backend>> open_local();
 
-  /// Opens the database. While this coordinator stands by, the guard checks all that it reads. The
-  /// guard must outlive the result.
+  /// Opens the database. While this coordinator is a standby, the guard checks everything that it
+  /// reads. The guard must outlive the result.
   [[nodiscard]] Result<std::unique_ptr<store::SharedStore>> open_shared(
       const std::string& url, const std::stop_token& stop = {});
 
@@ -51,7 +51,7 @@ class MeshGuard {
 
   [[nodiscard]] DataDirectory& directory() { return directory_; }
 
-  /// The note that was last read from the database, or that `claim` has made.
+  /// Returns the note that was last read from the database or created by `claim`.
   [[nodiscard]] const SharedNote& note() const { return note_; }
 
   [[nodiscard]] ProgressFile& progress() { return progress_; }
@@ -83,10 +83,10 @@ class MeshGuard {
   SystemRandom random_;
   store::SharedStore* shared_ = nullptr;
   SharedNote note_;
-  std::vector<std::string> key_warnings_;  ///< logged, and still true
+  std::vector<std::string> key_warnings_;  ///< logged warnings that still apply
   std::optional<std::uint64_t> followed_;  ///< the position at which the copy was last checked
-  std::string reported_log_;               ///< whose loss this standby has reported
-  bool is_set_aside_ = false;              ///< the content, since the records last agreed
+  std::string reported_log_;               ///< the log whose loss was last reported
+  bool is_set_aside_ = false;              ///< content was set aside since the records last matched
 };
 
 }  // namespace vcp::daemon

@@ -26,7 +26,7 @@ bool differ(const MeshId& first, const MeshId& second) {
   return !first.empty() && !second.empty() && first != second;
 }
 
-/// A command for the operator. The database's URL is left out, because it may hold a password.
+/// Formats a command for the operator. The database URL is omitted, since it may hold a password.
 std::string command_for(const DataDirectory& directory, std::string_view options) {
   return fmt::format("`vcpd --data-dir {} {}`", directory.path.string(), options);
 }
@@ -47,29 +47,26 @@ std::unexpected<Error> store_is_local(const DataDirectory& directory, const Shar
   if (is_empty) {
     return mismatch(
         "{} holds a mesh, and the database that `store` names is empty. To move the mesh there, "
-        "run "
-        "{}. To leave it where it is, remove the setting `store`",
+        "run {}. To leave it where it is, remove the setting `store`",
         path, command_for(directory, "--store URL --move-in"));
   }
   if (!note.mesh.empty() && note.mesh == directory.store_mesh) {
     return mismatch(
-        "both {} and the database hold the mesh {}, and only one of them may go on. If it is the "
-        "directory, drop the database and remove the setting `store`. If it is the database, {}",
+        "both {} and the database hold the mesh {}, and only one of them may be used. To keep the "
+        "directory, drop the database and remove the setting `store`. To keep the database, {}",
         path, note.mesh, kHowToJoin);
   }
   return mismatch(
       "{} holds a mesh of its own, and the database that `store` names holds another. To serve "
-      "this "
-      "directory's mesh, remove the setting `store`, or name an empty database and run {}. To join "
-      "the database's mesh, {}",
+      "this directory's mesh, remove the setting `store`, or name an empty database and run {}. To "
+      "join the database's mesh, {}",
       path, command_for(directory, "--store URL --move-in"), kHowToJoin);
 }
 
 std::unexpected<Error> other_mesh(const DataDirectory& directory, const MeshId& mesh) {
   return mismatch(
       "{} belongs to the mesh {}, but the store holds the mesh {}. Check the settings `data_dir` "
-      "and "
-      "`store`. To join the store's mesh, {}",
+      "and `store`. To join the store's mesh, {}",
       directory.path.string(), directory.mesh(), mesh, kHowToJoin);
 }
 
@@ -78,7 +75,7 @@ std::unexpected<Error> unfinished_move_out(const DataDirectory& directory) {
                   command_for(directory, "--store URL --move-out"));
 }
 
-/// The records of releases up to 0.2.0 name no mesh, so only their logs show where they belong.
+/// Records from releases up to 0.2.0 have no mesh id, so only their logs show where they belong.
 bool has_only_other_logs(const StoredMesh& stored, const Progress& seen) {
   const auto is_related = [&seen](const std::string& name) {
     return key_name_of(name) == key_name_of(seen.checkpoint.origin);
@@ -95,8 +92,8 @@ Result<> check_restored_keys(const DataDirectory& directory, const StoredMesh& s
   const std::string& name = file.keys.front().verifier().name;
   if (file.mesh.empty() && !stored.has_ended(name)) return {};
   return mismatch(
-      "the log of receipts {} has ended, as this store was restored from a backup: the next one "
-      "needs keys of another name. Move {} away, and a new key is made",
+      "the log of receipts {} has ended, because this store was restored from a backup: the next "
+      "log needs keys with a different name. Move {} away to have a new key generated",
       name, directory.keys().string());
 }
 
@@ -143,8 +140,7 @@ Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss
   if (directory.uses_database()) {
     return mismatch(
         "the mesh of {} is in a database, but the setting `store` does not name one. Set `store` "
-        "to "
-        "its URL. To take the mesh out of the database, run {}",
+        "to its URL. To take the mesh out of the database, run {}",
         path, command_for(directory, "--store URL --move-out"));
   }
   if (directory.has_store) {
@@ -159,14 +155,13 @@ Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss
   if (!directory.label.place && !directory.has_content && !directory.has_progress) {
     return mismatch(
         "{} has the keys of the mesh {}, whose records are not here. To join that mesh, set "
-        "`store` "
-        "to the URL of its database. To begin a new mesh, remove the file",
+        "`store` to the URL of its database. To begin a new mesh, remove the file",
         directory.keys().string(), directory.mesh());
   }
   if (accept_data_loss) return {};
   return mismatch(
       "{} is missing, although there was a store. Put it back, or restore a backup into a new "
-      "directory. To go on without any records, start once with --accept-data-loss",
+      "directory. To continue without any records, start once with --accept-data-loss",
       (directory.store() / "rocksdb").string());
 }
 
@@ -233,17 +228,15 @@ std::unexpected<Error> no_whole_mesh(const DataDirectory& directory) {
 std::unexpected<Error> stale_store(const DataDirectory& directory) {
   return mismatch(
       "{} is older than the copy of a database in {}, so the mesh is probably in that database. "
-      "Set "
-      "`store` to its URL; --move-out can then take the mesh out of it. If the store is the right "
-      "one after all, move the copy away",
+      "Set `store` to its URL; --move-out can then take the mesh out of it. If the store is the "
+      "right one after all, move the copy away",
       directory.store().string(), directory.replica().string());
 }
 
 std::unexpected<Error> wrong_content(const DataDirectory& directory) {
   return mismatch(
       "{} has none of the modules and files that the store refers to. Put this mesh's content "
-      "back, "
-      "or mount it. To go on without it, start once with --accept-data-loss",
+      "back, or mount it. To continue without it, start once with --accept-data-loss",
       directory.content().string());
 }
 

@@ -12,13 +12,13 @@
 /// with `conflict` and a message that names the likely remedy. None of them touches the disk.
 namespace vcp::daemon {
 
-/// Checks that the directory, its content and its keys do not name different meshes.
+/// Checks that the directory, its content and its keys are not labelled with different meshes.
 [[nodiscard]] Result<> check_parts(const DataDirectory& directory);
 
-/// Checks the directory before its own store is opened, or created.
+/// Checks the directory before its local store is opened or created.
 [[nodiscard]] Result<> check_local_store(const DataDirectory& directory, bool accept_data_loss);
 
-/// Checks the directory against a database before that is opened.
+/// Checks the directory against a database before the database is opened.
 [[nodiscard]] Result<> check_database(const DataDirectory& directory, const SharedNote& note,
                                       bool is_empty);
 
@@ -29,13 +29,13 @@ namespace vcp::daemon {
 [[nodiscard]] Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
                                      const std::optional<Progress>& seen);
 
-/// The error for a database that a mesh has left, or has not arrived in completely.
+/// Returns the error for a database whose mesh was moved out, or only partly moved in.
 [[nodiscard]] std::unexpected<Error> no_whole_mesh(const DataDirectory& directory);
 
-/// The error for a store that lacks what the replica beside it has.
+/// Returns the error for a local store that is behind the replica in the same directory.
 [[nodiscard]] std::unexpected<Error> stale_store(const DataDirectory& directory);
 
-/// The error for a content directory that has nothing of what the records refer to.
+/// Returns the error for a content directory with none of the files that the records refer to.
 [[nodiscard]] std::unexpected<Error> wrong_content(const DataDirectory& directory);
 
 }  // namespace vcp::daemon

@@ -15,7 +15,7 @@
 namespace vcp::daemon {
 namespace {
 
-/// Commits without receipts are remembered this often. Losing them cannot fork the log.
+/// How often commits without receipts are recorded. Losing them cannot fork the log.
 constexpr std::chrono::seconds kCommitInterval{1};
 
 /// A disk writes one sector completely or not at all.
@@ -77,7 +77,8 @@ std::jthread ProgressFile::publish(coordinator::ReceiptLog& receipts,
   });
 }
 
-/// Overwriting takes one sync instead of two, and works on a full disk.
+/// Overwrites the file in place if possible, which needs one sync instead of two and works on a
+/// full disk.
 Result<> ProgressFile::write(const std::string& text) const {
   const std::size_t head = std::min(text.size(), kSectorBytes);
   Result<File> file = File::open(path_, O_RDWR);

@@ -16,8 +16,8 @@
 
 namespace vcp::daemon {
 
-/// Keeps the newest state of the mesh that this coordinator has seen on its own disk, so that it
-/// notices a store that has gone back in time. One thread at a time, except for `offer`.
+/// Stores on the local disk the newest mesh state that this coordinator has seen, so that it can
+/// detect a store that has been rolled back. Only `offer` is thread-safe.
 class ProgressFile {
  public:
   using Checkpoint = std::shared_ptr<const coordinator::ReceiptLog::Published>;
@@ -28,17 +28,17 @@ class ProgressFile {
 
   [[nodiscard]] const std::optional<Progress>& seen() const { return seen_; }
 
-  /// Returns once the state is on disk.
+  /// Records the state, and returns once it is on disk.
   [[nodiscard]] Result<> remember(const Progress& progress);
 
   /// Like `remember`, but only logs a failure, so that a failing disk does not stop the receipts.
   void try_to_remember(const Progress& progress);
 
-  /// Hands over a checkpoint whose receipts are durable. Does not block. Any thread.
+  /// Queues a checkpoint whose receipts are durable. Does not block. Thread-safe.
   void offer(Checkpoint checkpoint);
 
-  /// Starts the thread that remembers each offered checkpoint and then publishes it. Both arguments
-  /// must outlive the thread, and a state of their log must have been remembered before.
+  /// Starts the thread that records each offered checkpoint and then publishes it. Both arguments
+  /// must outlive the thread, and `remember` must already have been called for their log.
   [[nodiscard]] std::jthread publish(coordinator::ReceiptLog& receipts,
                                      const store::Backend& records);
 
@@ -48,7 +48,7 @@ class ProgressFile {
 
   const std::filesystem::path path_;
   std::optional<Progress> seen_;
-  bool is_written_ = true;  ///< whether the file has `seen_`
+  bool is_written_ = true;  ///< whether the file contains `seen_`
   bool has_logged_failure_ = false;
 
   std::mutex mutex_;

@@ -25,7 +25,7 @@ Result<> link_file(const std::filesystem::path& from, const std::filesystem::pat
   return {};
 }
 
-/// Hard links cannot leave a mounted file system, and there may be no room for copies.
+/// Returns false if a hard link would cross a mount point. There may be no room for copies instead.
 bool can_link(const std::filesystem::path& file, const std::filesystem::path& directory) {
   const std::filesystem::path probe = directory / "probe";
   std::error_code error;
@@ -39,7 +39,7 @@ bool can_link(const std::filesystem::path& file, const std::filesystem::path& di
 
 Result<std::filesystem::path> make_set_aside(const DataDirectory& directory) {
   std::string name = to_rfc3339(SystemClock().now());
-  std::erase(name, ':');  // tar and scp take what stands before a colon for a host.
+  std::erase(name, ':');  // tar and scp treat the text before a colon as a host name.
   std::filesystem::path target = directory.path / kSetAside / name;
   if (const Result<> made = make_directory(target); !made) return std::unexpected(made.error());
   return target;

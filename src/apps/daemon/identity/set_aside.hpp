@@ -7,25 +7,25 @@
 #include "vcp/base/result.hpp"
 #include "vcp/store/backend.hpp"
 
-/// A coordinator removes the content that its records do not refer to. If the records are not those
-/// that the content was stored for, it first keeps the content in a directory below `set-aside/`.
+/// A coordinator removes content that its records do not refer to. If the content was stored for
+/// different records, the coordinator first preserves it in a directory under `set-aside/`.
 namespace vcp::daemon {
 
-/// Creates a new directory below `set-aside/`, named after the time.
+/// Creates a new directory under `set-aside/`, named after the current time.
 [[nodiscard]] Result<std::filesystem::path> make_set_aside(const DataDirectory& directory);
 
-/// Puts hard links to all content into `target`, so that it takes no space of its own yet.
+/// Creates hard links to all content in `target`, which initially take no extra space.
 [[nodiscard]] Result<> set_content_aside(const DataDirectory& directory,
                                          const std::filesystem::path& target);
 
-/// Returns where the replica's records can be moved: into `target`, or a place of the same name on
-/// the replica's own file system.
+/// Returns the path to which the replica's records can be moved: inside `target`, or a directory
+/// with a matching name on the replica's own file system.
 [[nodiscard]] std::filesystem::path place_for_replica(const DataDirectory& directory,
                                                       const std::filesystem::path& target);
 
 struct ContentMatch {
-  bool has_files = false;       ///< in the content directory
-  bool has_references = false;  ///< in the records
+  bool has_files = false;       ///< the content directory contains files
+  bool has_references = false;  ///< the records refer to content
   bool has_common = false;      ///< the records refer to at least one of the files
 };
 

@@ -16,7 +16,7 @@
 
 namespace vcp::daemon {
 
-/// The identity and the history of a mesh, as its records have them.
+/// The identity and history of a mesh, as read from its records.
 struct StoredMesh {
   MeshId mesh;
   std::string log_name;  ///< empty in a backup, and in release 0.2.0 before the first receipt
@@ -24,33 +24,33 @@ struct StoredMesh {
   log::Tree tree;
   std::uint64_t commit = 0;
 
-  /// Nothing may be committed during the call.
+  /// Reads them from `records`. Nothing may be committed during the call.
   [[nodiscard]] static Result<StoredMesh> read(const store::Backend& records);
 
   static void put_mesh(store::Batch& batch, const MeshId& mesh);
 
   [[nodiscard]] bool has_ended(std::string_view name) const;
 
-  /// Returns what to remember of these records, whose log has this name, in place of `before`.
+  /// Returns the state to record for these records, replacing `before`. `name` is their log's name.
   [[nodiscard]] Progress progress(const std::string& name,
                                   const std::optional<Progress>& before) const;
 };
 
-/// Returns an id for records that have none. It follows from their first receipt if there is one,
-/// so that every copy of a mesh from before the upgrade gets the same.
+/// Returns an id for records that have none. It is derived from their first receipt, if there is
+/// one, so that every copy of a mesh from before the upgrade gets the same id.
 [[nodiscard]] Result<MeshId> make_mesh_id(const store::Backend& records, const StoredMesh& stored,
                                           Random& random);
 
-/// The part of a coordinator's memory that the records no longer agree with.
+/// A discrepancy between the records and the state that a coordinator saw earlier.
 struct Loss {
   std::string description;
 
-  /// The records have other receipts at the same places, not only fewer of them.
+  /// True if the records have different receipts at the same positions, not just fewer receipts.
   bool is_fork = false;
 };
 
-/// Compares the records, whose log is `log_name`, with the newest state that was seen of them.
-/// Returns nothing if they continue that state, or if they have begun another log since.
+/// Compares the records, whose log is `log_name`, with the newest state that this coordinator has
+/// seen. Returns nothing if they continue that state, or if they have since begun a new log.
 [[nodiscard]] Result<std::optional<Loss>> find_loss(const store::Backend& records,
                                                     const StoredMesh& stored,
                                                     const std::string& log_name,
