@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The page for browsers travels in the program.
+# Embed the web page in the executable.
 file(GLOB web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
      "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
 add_custom_command(
@@ -8,7 +8,8 @@ add_custom_command(
           "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
   DEPENDS ${web_files} "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
   VERBATIM)
-# A library of its own: a target with a generated source is compiled only after all that it links.
+# A separate library, because a target with a generated source is not compiled until everything
+# that it links has been built.
 add_library(vcp_web_files STATIC "${CMAKE_CURRENT_BINARY_DIR}/web_files.cpp")
 target_include_directories(vcp_web_files PRIVATE .)
 

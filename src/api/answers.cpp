@@ -52,7 +52,7 @@ std::optional<std::string> visible_owner(const http::Principal& principal) {
   return principal.owner;
 }
 
-// --- Tokens that may be gone by now
+// --- Tokens
 
 std::optional<TokenId> token_of(const http::Principal& who) { return who.token_id; }
 
@@ -175,7 +175,7 @@ Result<Page> page_of(const Query& query) {
   if (const auto text = query.find(kCursorName)) {
     page.cursor = from_hex(*text);
     if (!page.cursor || page.cursor->empty()) {
-      return fail_field("?cursor", "is not a cursor from a list");
+      return fail_field("?cursor", "is not a valid cursor");
     }
   }
   return page;
@@ -190,7 +190,7 @@ Response list_response(const Request& request, std::string items,
   Response response = json_response(std::move(body));
   if (cursor) {
     std::string link = "<" + std::string(request.path) + "?";
-    // The other parameters as they were sent.
+    // Copy the other parameters exactly as they were sent.
     std::string_view rest = request.query;
     while (!rest.empty()) {
       const std::string_view param = rest.substr(0, rest.find('&'));

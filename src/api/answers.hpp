@@ -16,33 +16,34 @@
 
 namespace vcp::api {
 
-/// A JSON answer.
+/// Returns a response with a JSON body.
 [[nodiscard]] http::Response json_response(std::string body, unsigned status = 200);
 
-/// 204.
+/// Returns a 204 response.
 [[nodiscard]] http::Response no_content();
 
-/// The answer to a creation, with Location if it made something under `location_prefix`.
+/// Returns the response to a creation request. Unless `location_prefix` is empty, it has a Location
+/// header made of that prefix and the id of the new resource.
 [[nodiscard]] http::Response created_response(coordinator::Created created,
                                               std::string_view location_prefix);
 
-/// What an owner may not see is not there.
+/// Returns the error for a missing resource. Also used for resources that the caller may not see.
 [[nodiscard]] std::unexpected<Error> not_found(std::string_view what);
 
-/// Whether someone with this role and owner sees what belongs to `owner`.
+/// Returns whether `principal` may see the resources of `owner`.
 [[nodiscard]] bool sees(const http::Principal& principal, std::string_view owner);
 
-/// The owner to filter by: none for an administrator, who sees all.
+/// Returns the owner to filter lists by, or nothing for an administrator, who sees all owners.
 [[nodiscard]] std::optional<std::string> visible_owner(const http::Principal& principal);
 
-/// The token that a request came with; none where the server asks for none.
+/// Returns the id of the request's token, or nothing if the server does not require one.
 [[nodiscard]] std::optional<TokenId> token_of(const http::Principal& who);
 
-/// `unauthenticated` if the token that a request came with was revoked or has expired since. To be
-/// asked again by all that goes on for long, whenever it gives or takes something.
+/// Fails with `unauthenticated` if the request's token has expired or been revoked. Long-running
+/// handlers must call this again whenever they send or receive data.
 [[nodiscard]] Result<> still_serves(State& api, const http::Principal& who);
 
-/// The command, unless the token does not serve any more when its turn comes.
+/// Wraps `command` so that it fails if the token is no longer valid by the time it runs.
 template <class T>
 [[nodiscard]] coordinator::Coordinator::Command<T> while_serving(
     const http::Principal& who, coordinator::Coordinator::Command<T> command) {
@@ -56,51 +57,51 @@ template <class T>
   };
 }
 
-/// The Idempotency-Key of the request, if it has one; `invalid` if it is ill-formed. `body` is the
-/// digest of what stands for the body. `subject` is the client or node that the request speaks for,
-/// where its token does not say.
+/// Returns the request's Idempotency-Key, if any. Fails with `invalid` if it is malformed. `body`
+/// is a digest that identifies the request body. `subject` is the client or node that the request
+/// acts for, in case its token does not name one.
 [[nodiscard]] Result<std::optional<coordinator::Once>> once_of(const http::Request& request,
                                                                const Digest& body,
                                                                std::string_view subject = {});
 [[nodiscard]] Result<std::optional<coordinator::Once>> once_of(const http::Request& request);
 
-/// The query of a request, by name.
+/// The parsed query parameters of a request.
 class Query {
  public:
   [[nodiscard]] static Result<Query> parse(const http::Request& request,
                                            std::initializer_list<std::string_view> known,
                                            std::string_view repeatable = {});
 
-  /// For a route that had no parameters in an earlier release, and so ignored them all: a query
-  /// that does not mention `name` counts as empty.
+  /// Parses the query if it mentions `name`, and otherwise treats it as empty. This keeps a route
+  /// compatible with earlier releases, in which it ignored all parameters.
   [[nodiscard]] static Result<Query> parse_if_named(const http::Request& request,
                                                     std::string_view name);
 
   [[nodiscard]] std::optional<std::string_view> find(std::string_view name) const;
 
-  /// All values of a repeatable parameter.
+  /// Returns all values of a repeatable parameter.
   [[nodiscard]] std::vector<std::string_view> all(std::string_view name) const;
 
-  /// `true` or `false`; false if it is not given.
+  /// Parses a parameter that is `true` or `false`. Returns false if it is absent.
   [[nodiscard]] Result<bool> flag(std::string_view name) const;
 
-  /// An integer in a range; `otherwise` if it is not there.
+  /// Parses an integer from `least` to `greatest`. Returns `fallback` if the parameter is absent.
   [[nodiscard]] Result<std::uint64_t> integer(std::string_view name, std::uint64_t least,
                                               std::uint64_t greatest,
                                               std::uint64_t otherwise) const;
 
-  /// `?wait=SECONDS`, decimals allowed, at most `most`.
+  /// Parses `?wait=SECONDS`, which may have decimals and must not exceed `most`.
   [[nodiscard]] Result<Duration> wait(Duration most) const;
 
   [[nodiscard]] Result<std::optional<Time>> time(std::string_view name) const;
 
-  /// One of a set of names.
+  /// Parses a parameter with `read`, which returns nothing for an unknown value.
   template <class Read>
   auto choice(std::string_view name, Read read) const -> Result<decltype(read(""))> {
     const auto text = find(name);
     if (!text) return decltype(read(""))();
     auto chosen = read(*text);
-    if (!chosen) return fail_field("?" + std::string(name), "there is no such value");
+    if (!chosen) return fail_field("?" + std::string(name), "is not a valid value");
     return chosen;
   }
 
@@ -111,18 +112,18 @@ class Query {
 inline constexpr std::string_view kLimitName = "limit";
 inline constexpr std::string_view kCursorName = "cursor";
 
-/// A page of a list ends once it has so many bytes, whatever its limit is.
+/// A page of a list ends once it reaches this size, even if it has fewer items than its limit.
 inline constexpr std::size_t kPageBytes = 4 << 20;
 
-/// Which page of a list is asked for.
+/// The requested page of a list.
 struct Page {
-  std::size_t limit = 0;                   ///< so many items at most
-  std::optional<std::string> cursor = {};  ///< what `list_response` said of the page before
+  std::size_t limit = 0;                   ///< the maximum number of items
+  std::optional<std::string> cursor = {};  ///< the `next` value of the previous page
 };
 [[nodiscard]] Result<Page> page_of(const Query& query);
 
-/// A list's answer: items, next_cursor, and the Link header if there is more. `next` is made
-/// opaque; `page_of` gives it back.
+/// Returns one page of a list: `items`, `next_cursor`, and a Link header if more pages follow.
+/// `next` is encoded as an opaque cursor, which `page_of` decodes.
 [[nodiscard]] http::Response list_response(const http::Request& request, std::string items,
                                            const std::optional<std::string>& next);
 

@@ -14,7 +14,7 @@ using http::Exchange;
 
 namespace {
 
-/// A client that takes longer for one part, about a megabyte, keeps others from making a backup.
+/// The time a client may take to read one part, about 1 MB. Slow clients block other backups.
 constexpr std::chrono::minutes kMostForPart{1};
 
 Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
@@ -44,15 +44,15 @@ Async<void> get_backup(State& api, Exchange& exchange) {
   }
   const auto backup = co_await api.services.backups.make();
   if (!backup) {
-    spdlog::warn("no backup was made: {}", backup.error().message);
+    spdlog::warn("cannot make a backup: {}", backup.error().message);
     Error error = backup.error();
     co_await send_problem(exchange, std::move(error));
     co_return;
   }
   Result<> sent = co_await exchange.start(std::move(head), std::nullopt);
   if (sent) sent = co_await send_parts(api, exchange, **backup);
-  // A client notices that the seal is missing.
-  if (!sent) spdlog::warn("a backup was broken off: {}", sent.error().message);
+  // The client detects an incomplete backup by its missing checksum file.
+  if (!sent) spdlog::warn("a backup was aborted: {}", sent.error().message);
   if (sent) log_change(exchange.request(), "a backup was sent");
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The two routes that take newline-delimited JSON.
+// The two routes that accept newline-delimited JSON.
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -41,7 +41,7 @@ void append_problem(std::string& out, std::uint64_t index, const Error& error) {
 
 // --- Submissions
 
-/// Lets groups through in the order of their lines, however long each takes to be prepared.
+/// Lets groups through in line order, however long each one takes to prepare.
 class Order {
  public:
   /// Completes once every line before `first` has passed.
@@ -56,7 +56,7 @@ class Order {
     co_await turn->wait();
   }
 
-  /// Every line before `next` has passed. More than once does no harm.
+  /// Marks every line before `next` as passed. Idempotent.
   void pass(std::uint64_t next) {
     const std::lock_guard lock(mutex_);
     next_ = std::max(next_, next);
@@ -72,7 +72,7 @@ class Order {
   std::map<std::uint64_t, std::shared_ptr<Signal>> waiting_;
 };
 
-/// Lets the next group through in any case, be it that this one throws.
+/// A scope guard that lets the next group through even if this one throws.
 struct PassOnExit {
   Order& order;
   std::uint64_t next;
@@ -83,7 +83,7 @@ struct PassOnExit {
 struct BatchContext {
   State& api;
   http::Principal who;
-  std::optional<Once> once;  ///< each line's key is this one with its index
+  std::optional<Once> once;  ///< each line's key is this key plus the line's index
   Order order = {};
 };
 
@@ -102,8 +102,8 @@ std::optional<Once> once_for_line(const BatchContext& context, const LineGroup::
   return once;
 }
 
-/// What was wrong with a line is told by its command: a repetition gets the first answer whatever
-/// has become of the rest.
+/// Returns the command for one line. Preparation errors are reported from inside the command, so
+/// that a repeated request still gets the stored response.
 Coordinator::Creation creation_of(const http::Principal& who, Result<Prepared>& prepared,
                                   std::optional<Once> once) {
   Coordinator::Command<Coordinator::Render> command =
@@ -117,7 +117,7 @@ Coordinator::Creation creation_of(const http::Principal& who, Result<Prepared>& 
   return {.token = token_of(who), .once = std::move(once), .command = std::move(command)};
 }
 
-/// As its first command runs, the writer has the group, and the next one may come.
+/// Makes the group's first command let the next group through, since by then this one is queued.
 void pass_on_first(Coordinator::Creation& first, Order& order, std::uint64_t next) {
   first.command = [command = std::move(first.command), &order,
                    next](Coordinator::Writer& writer) mutable {
@@ -126,10 +126,10 @@ void pass_on_first(Coordinator::Creation& first, Order& order, std::uint64_t nex
   };
 }
 
-/// The submissions of a group, prepared as far as that needs no waiting.
+/// The submissions of a group, prepared as far as possible without waiting.
 struct ReadGroup {
   std::vector<Result<Prepared>> prepared;                      ///< one for each line
-  std::vector<std::pair<std::size_t, Submission>> unprepared;  ///< with their places among those
+  std::vector<std::pair<std::size_t, Submission>> unprepared;  ///< with their indexes in `prepared`
 };
 
 ReadGroup read_group(BatchContext& context, const LineGroup& group) {
@@ -153,8 +153,8 @@ ReadGroup read_group(BatchContext& context, const LineGroup& group) {
   return read;
 }
 
-/// Reading is half of the work, and needs no order. An idle thread of the pool does it, so that a
-/// batch uses several cores and yet never waits behind a compilation.
+/// Parses a group on an idle pool thread, or inline if there is none. Parsing is half of the work
+/// and needs no ordering, so a batch uses several cores but never waits behind a compilation.
 Async<ReadGroup> read_on_any_thread(BatchContext& context, const LineGroup& group) {
   constexpr std::size_t kLinesWorthAThread = 32;
   coordinator::Pool& pool = context.api.coordinator().pools().quick;

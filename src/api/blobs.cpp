@@ -20,7 +20,7 @@ namespace {
 
 std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }
 
-/// A blob in a list. Unlike the blob itself, this changes with its use.
+/// A blob as shown in a list. Unlike the blob itself, this changes as the blob is used.
 struct ListedBlob {
   Blob blob;
   coordinator::Holding holding;
@@ -35,11 +35,13 @@ void describe(Visitor& visit, const ListedBlob& r) {
   visit(r.holding.used_at, {.name = "used_at", .help = "When it was last uploaded or used."});
   visit(coordinator::is_in_use(r.holding),
         {.name = "in_use",
-         .help = "Whether a task, ended or not, or anything else of the owner has this content. "
-                 "If so, deleting the blob frees no space yet."});
-  visit(coordinator::is_orphaned(r.holding),
-        {.name = "orphaned",
-         .help = "Whether tasks used it after its last upload, and all of them are deleted."});
+         .help = "Whether any of the owner's tasks, ended or not, or other resources refer to this "
+                 "content. If so, deleting the blob does not free any space yet."});
+  visit(
+      coordinator::is_orphaned(r.holding),
+      {.name = "orphaned",
+       .help =
+           "Whether tasks have used it since its last upload, and all of them have been deleted."});
 }
 
 struct Readable {
@@ -48,7 +50,8 @@ struct Readable {
   std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
-/// The blob named in the path, if the caller may see it, or what a lease that the node holds needs.
+/// Finds the blob named in the path, if the caller may see it. A node may instead read any content
+/// that one of its leases needs.
 Async<Result<Readable>> find_readable_blob(State& api, const http::Request& request) {
   if (request.principal.role != Role::node) {
     const auto blob = find_in_path(api.views().blobs, request, "blob");
@@ -104,7 +107,8 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
 
 using BlobPtr = coordinator::Catalog<Blob>::Ptr;
 
-/// The blob in the path. An administrator gets no other owner's instead.
+/// Finds `owner`'s blob named in the path. Never falls back to another owner's, even for an
+/// administrator.
 Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::string_view owner) {
   const auto digest = Digest::parse(request.param("id"));
   if (!digest || !sees(request.principal, owner)) return not_found("blob");
@@ -113,7 +117,7 @@ Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::stri
   return blob;
 }
 
-/// The caller's own blob, which then counts as just uploaded.
+/// Finds the caller's own blob and marks it as just uploaded.
 Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) {
   if (request.principal.role == Role::reader) {
     co_return fail(Code::forbidden, "a reader cannot renew a blob");

@@ -9,7 +9,7 @@ Result<std::optional<std::pair<std::string, Digest>>> place_of(
   const std::string& place = *cursor;
   Digest digest;
   if (place.size() < digest.bytes.size()) {
-    return fail_field("?cursor", "is not a cursor from a list");
+    return fail_field("?cursor", "is not a valid cursor");
   }
   const std::size_t owner_size = place.size() - digest.bytes.size();
   std::copy(place.begin() + static_cast<std::ptrdiff_t>(owner_size), place.end(),

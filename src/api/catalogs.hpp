@@ -12,10 +12,10 @@
 #include "handlers.hpp"
 #include "vcp/coordinator/catalog.hpp"
 
-/// What the routes of everything that is named by its digest and owned have in common.
+/// Code shared by the routes of catalogs, whose entries have an owner and are identified by digest.
 namespace vcp::api {
 
-/// The entry of that digest which the caller may see; null if there is none.
+/// Returns the entry with this digest, or null if there is none that the caller may see.
 template <class T>
 [[nodiscard]] coordinator::Catalog<T>::Ptr find_visible(const coordinator::Catalog<T>& catalog,
                                                         const http::Principal& who,
@@ -25,8 +25,8 @@ template <class T>
   return entry;
 }
 
-/// The entry whose digest, or name, stands in the path, if the caller may see it; `what` is what it
-/// is called.
+/// Returns the entry whose digest or name is in the request path, if the caller may see it. `what`
+/// names the kind of entry in the error message.
 template <class T>
 [[nodiscard]] Result<typename coordinator::Catalog<T>::Ptr> find_in_path(
     const coordinator::Catalog<T>& catalog, const http::Request& request, std::string_view what) {
@@ -40,7 +40,8 @@ template <class T>
   return entry;
 }
 
-/// A kept answer ends when the owner removes what it made from the catalog.
+/// Returns a check that invalidates a stored response once `owner` has deleted the catalog entry
+/// that the request created.
 template <class T>
 [[nodiscard]] coordinator::Coordinator::Stands while_kept(
     coordinator::Catalog<T> coordinator::Views::* catalog, std::string owner) {
@@ -51,11 +52,11 @@ template <class T>
   };
 }
 
-/// The owner and digest after which a page begins: what the cursor of the page before says.
+/// Decodes a cursor into the owner and digest of the last entry on the previous page.
 [[nodiscard]] Result<std::optional<std::pair<std::string, Digest>>> place_of(
     const std::optional<std::string>& cursor);
 
-/// A page of the entries that the caller may see, each as `render` has it.
+/// Returns a page of the entries that the caller may see, each rendered by `render`.
 template <class T>
 [[nodiscard]] Async<Handled> list_catalog(State& api, const http::Request& request,
                                           const coordinator::Catalog<T>& catalog,

@@ -7,8 +7,8 @@
 
 namespace vcp::api {
 
-/// Logs what a request has changed, such as "node garage was removed", and who sent it. No free
-/// text belongs in there: it could pass for what is said of the sender.
+/// Logs a change made by a request, such as "node garage was removed", and who sent it. `what` must
+/// not contain free text from the client, which could imitate the fields that identify the sender.
 void log_change(const http::Request& request, std::string_view what);
 
 }  // namespace vcp::api

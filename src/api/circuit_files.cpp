@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What nodes prove with under a circuit: the proving key of snarkjs, the witness generator of
-// circom.
+// The files that nodes need to prove a circuit: the snarkjs proving key and the circom witness
+// generator.
 #include "answers.hpp"
 #include "catalogs.hpp"
 #include "circuits.hpp"
@@ -21,8 +21,8 @@ namespace {
 
 using CircuitPtr = coordinator::Catalog<Circuit>::Ptr;
 
-/// One of the two files. `check` runs on the slow pool and notes in the circuit what it has found
-/// out.
+/// Describes one of the two files. `check` runs on the slow pool and records its findings in the
+/// circuit.
 struct FileKind {
   std::string_view name;
   std::string_view media_type;
@@ -39,9 +39,9 @@ Result<zk::Prover> open_prover(State& api, const Digest& proving_key) {
                           1, coordinator.random());
 }
 
-/// Refuses a witness generator that was compiled from another version of the circuit than the key
-/// was made for, as far as the sizes of their witnesses tell. The key is right, or it would not
-/// have the circuit's verification key.
+/// Rejects a witness generator whose witness size does not match the proving key, which means that
+/// it was compiled from a different version of the circuit. The proving key is known to be right,
+/// because it contains the circuit's verification key.
 Result<> check_fit(const std::string& witness_generator, const zk::Prover& prover) {
   const auto values = circom::witness_values(witness_generator);
   if (!values || *values == prover.witness_values()) return {};
@@ -61,7 +61,7 @@ Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) 
   const auto prover = open_prover(api, content);
   if (!prover) return std::unexpected(prover.error());
   if (!known->has(prover->verifying_key())) {
-    return fail(Code::invalid, "its verification key is not this circuit's");
+    return fail(Code::invalid, "the proving key's verification key is not this circuit's");
   }
   const std::uint64_t bytes =
       circuit.proving_key->size + prover->memory_bytes(1) + prover->witness_bytes();
@@ -75,9 +75,9 @@ Result<> check_witness_generator(State& api, const Digest& content, Circuit& cir
   if (circuit.function && circuit.function->witness_generator != content) {
     return fail(
         Code::invalid,
-        "it is not the witness generator that the circuit's manifest was made with. If that "
-        "manifest was registered by mistake, replace both: vcp circuits add --replace, or "
-        "this request with ?replace=true and then the right manifest");
+        "this is not the witness generator that the circuit's manifest was made with. If that "
+        "manifest was registered by mistake, replace both: run vcp circuits add --replace, or "
+        "repeat this request with ?replace=true and then upload the right manifest");
   }
   const auto binary = api.coordinator().contents().files().read(content);
   if (!binary) return std::unexpected(binary.error());
@@ -99,7 +99,8 @@ constexpr FileKind kWitnessGenerator{.name = "witness generator",
                                      .file = &Circuit::witness_generator,
                                      .check = check_witness_generator};
 
-/// Gives the circuit the file, unless tasks prove with another one. Whether it is new to it.
+/// Attaches the file to the circuit, unless unfinished tasks need the current one. Returns whether
+/// the circuit changed.
 Result<bool> record(Coordinator::Writer& writer, const Circuit& checked, const FileKind& kind) {
   const auto known = writer.views.circuits.find(checked.owner, checked.digest);
   if (!known) return not_found("circuit");
@@ -117,7 +118,7 @@ Result<bool> record(Coordinator::Writer& writer, const Circuit& checked, const F
   return true;
 }
 
-/// Reads `?replace=`. Other parameters alone are ignored, as they always were.
+/// Parses `?replace=`. A query without it is ignored, for backward compatibility.
 Result<bool> replaces_manifest(const http::Request& request, const FileKind& kind) {
   if (kind.file != &Circuit::witness_generator || !request.query.contains("replace")) return false;
   const auto query = Query::parse(request, {"replace"});
@@ -142,8 +143,8 @@ Async<Result<http::Response>> take(State& api, Exchange& exchange, const FileKin
   if (!received) co_return std::unexpected(received.error());
 
   Circuit circuit = **found;
-  // A manifest and its generator name each other, so one has to be replaced first. Only the check
-  // ignores the manifest: the stored one stays until the next is uploaded.
+  // A manifest and its generator refer to each other, so one of them must be replaced first. Only
+  // the check ignores the manifest: the stored one remains until a new one is uploaded.
   if (*replaces) circuit.function.reset();
   circuit.*kind.file = {.digest = received->pin.digest(), .size = received->size};
   std::move_only_function<Result<bool>()> check = [&]() -> Result<bool> {
@@ -171,7 +172,7 @@ Async<void> put_file(State& api, Exchange& exchange, const FileKind& kind) {
   static_cast<void>(sent);
 }
 
-/// The circuit, for who may see it; for a node, while it holds a lease that needs the file.
+/// Finds the circuit if the caller may see it. A node must hold a lease that needs the file.
 Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request,
                                         const FileKind& kind) {
   if (request.principal.role != Role::node) {

@@ -19,7 +19,7 @@ using coordinator::StoredFile;
 
 namespace {
 
-/// A circuit as answers have it.
+/// A circuit as it appears in responses.
 struct CircuitAnswer {
   const Circuit& circuit;
 };
@@ -32,19 +32,20 @@ void describe(Visitor& visit, const CircuitAnswer& r) {
   std::string function;
   json::Writer writer(function);
   if (r.circuit.function) write_function(writer, *r.circuit.function);
-  visit(function, {.name = "function",
-                   .help = "The WebAssembly function that the owner says it was made of.",
-                   .text = Text::json,
-                   .empty = Empty::null});
+  visit(function,
+        {.name = "function",
+         .help = "The WebAssembly function that the owner says the circuit was compiled from.",
+         .text = Text::json,
+         .empty = Empty::null});
 }
 
-/// A circuit whose canonical bytes are on disk, and which is not yet recorded.
+/// A circuit that has been written to disk in canonical form, but not yet recorded.
 struct StoredCircuit {
   Circuit record;
   Contents::Pin pin;
 };
 
-/// Reads, checks and stores what was sent. For the pool.
+/// Parses, validates and stores the circuit in the request body. Runs on a thread pool.
 Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
   json::Document document;
   const auto body = document.parse(request.body);
@@ -88,7 +89,7 @@ Async<Handled> post_circuit(State& api, http::Request& request) {
   Result<StoredCircuit>* const taken = &stored;
   Coordinator::Command<Coordinator::Render> record =
       [taken](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    // Only here, so that a repetition gets the first answer whatever has become of the rest.
+    // Report the error only now, so that a repeated request still gets the stored response.
     if (!*taken) return std::unexpected(taken->error());
     Circuit& circuit = (*taken)->record;
     const auto known = writer.views.circuits.find(circuit.owner, circuit.digest);

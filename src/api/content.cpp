@@ -17,14 +17,15 @@ namespace {
 
 constexpr std::size_t kPart = 256 * 1024;
 
-/// Content up to this is read and checked as a whole before any of it is sent.
+/// Content up to this size is read and verified in full before any of it is sent.
 constexpr std::uint64_t kCheckedBytes = 4 << 20;
 
 std::unexpected<Error> damaged(const Digest& digest) {
   return fail(Code::corrupt, "the content " + digest.to_string() + " is damaged on disk");
 }
 
-/// The bytes if they are few, and checked; else only that the file is long enough for them.
+/// Reads and verifies small content. For large content, only checks that the file is long enough,
+/// and returns an empty string.
 Result<std::string> open_content(const store::ContentStore& files, const StoredBytes& wanted) {
   if (wanted.size <= kCheckedBytes) {
     auto bytes = files.read(wanted.content, wanted.offset, wanted.size);
@@ -37,17 +38,18 @@ Result<std::string> open_content(const store::ContentStore& files, const StoredB
   return std::string();
 }
 
-/// Like `unreadable`, but content that nothing refers to any more was deleted during the request.
+/// Converts a read error as `unreadable` does, except that missing content without any references
+/// is reported as deleted: that happened during the request.
 Error deleted_or_unreadable(State& api, const Digest& content, Error error) {
   if (error.code == Code::not_found) {
     const auto references = api.views().store.get(store::Table::content, content.view());
     if (references && !*references)
-      return fail(Code::not_found, "it has just been deleted").error();
+      return fail(Code::not_found, "the content has just been deleted").error();
   }
   return unreadable(std::move(error));
 }
 
-/// The head of a whole answer.
+/// Returns the status and headers of a response that carries the full content.
 Response whole_head(const ContentHead& content, const Digest& digest) {
   Response head{
       .status = 200, .content_type = content.media_type, .body = {}, .headers = content.headers};
@@ -56,7 +58,7 @@ Response whole_head(const ContentHead& content, const Digest& digest) {
   return head;
 }
 
-/// Whether a Range counts: it is GET's alone, and with an If-Range it is of that very content.
+/// Returns whether to honour the Range header: only for GET, and only if any If-Range matches.
 bool wants_range(const http::Request& request, const Response& head) {
   if (request.method != http::Method::get || !request.has_header("Range")) return false;
   if (!request.has_header("If-Range")) return true;
@@ -66,8 +68,8 @@ bool wants_range(const http::Request& request, const Response& head) {
   });
 }
 
-/// Makes the head of a whole answer that of the range asked for, and says which that is; an error
-/// if there is no such range.
+/// Returns the byte range to send, and turns `head` into a 206 if the request asks for a range.
+/// Fails if that range is not satisfiable.
 Result<http::ByteRange> choose_range(const http::Request& request, std::uint64_t size,
                                      Response& head) {
   if (!wants_range(request, head)) return http::ByteRange{.offset = 0, .length = size};
@@ -85,7 +87,7 @@ Result<http::ByteRange> choose_range(const http::Request& request, std::uint64_t
 Async<void> refuse_range(Exchange& exchange, std::uint64_t size) {
   Response response = http::range_not_satisfiable(size);
   const Result<> sent = co_await exchange.respond(std::move(response));
-  static_cast<void>(sent);  // the client is gone, or it has its answer
+  static_cast<void>(sent);  // a failure only means that the client has disconnected
 }
 
 }  // namespace
@@ -143,20 +145,20 @@ Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, Con
   Sha256 sent_so_far;
   const Result<> started = co_await exchange.start(std::move(head), left);
   if (!started) co_return;
-  // What is cut off has fewer bytes than its head said, which the client notices.
+  // If we stop early, the client notices that the body is shorter than its Content-Length.
   while (left > 0 && still_serves(api, exchange.request().principal)) {
     std::move_only_function<Result<std::string>()> read = [&api, digest, offset, left] {
       const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
       return api.coordinator().contents().files().read(digest, offset, length);
     };
     const auto part = co_await pool.run(std::move(read));
-    // The length is promised: that something is missing the client notices.
+    // The header has been sent, so an error can only be signalled by truncating the body.
     if (!part || part->empty()) co_return;
     offset += part->size();
     left -= part->size();
     if (whole) sent_so_far.update(*part);
     if (whole && left == 0 && sent_so_far.finish() != hash) {
-      spdlog::error("{}: its last part is not sent", damaged(digest).error().message);
+      spdlog::error("{}: withholding its last part", damaged(digest).error().message);
       co_return;
     }
     const Result<> written = co_await exchange.write(*part);
@@ -184,7 +186,8 @@ Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, Con
 Result<> may_take(State& api, const std::string& owner, std::string_view bytes) {
   if (const Result<> room = api.coordinator().has_room(bytes.size()); !room) return room;
   const Result<> may = api.views().may_store(owner, bytes.size());
-  if (may || bytes.empty()) return may;  // Only then is it worth hashing them.
+  // Stored content does not count twice, but hashing is only worthwhile if the size check failed.
+  if (may || bytes.empty()) return may;
   return api.views().may_store(owner, coordinator::StoredFile{sha256(bytes), bytes.size()});
 }
 
@@ -201,10 +204,10 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
     if (!part) co_return std::unexpected(part.error());
     const Result<> serves = still_serves(api, exchange.request().principal);
     if (!serves) co_return std::unexpected(serves.error());
-    // To look at a part and to write it is memory traffic: not worth a trip to the pool.
+    // Checking and writing a part only touch memory, so they are not worth a trip to the pool.
     if (const Result<> fine = check(*part); !fine) co_return std::unexpected(fine.error());
     if (part->empty()) break;
-    // What was written is gone from the disk already.
+    // Earlier parts have already been deducted from the free space.
     const Result<> room = api.coordinator().has_room(part->size());
     if (!room) co_return std::unexpected(room.error());
     const Result<> may = api.views().may_receive(owner, writer->size() + part->size());

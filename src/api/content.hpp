@@ -9,64 +9,66 @@
 
 namespace vcp::api {
 
-/// The header that says since when something is as it is, for what never changes.
+/// Returns the Last-Modified header for an immutable resource created at `time`.
 [[nodiscard]] std::pair<std::string, std::string> last_modified(Time time);
 
-/// What an answer with content says of it.
+/// The media type and extra headers of a response that carries content.
 struct ContentHead {
-  std::string_view media_type;  ///< of static storage
+  std::string_view media_type;  ///< must have static storage duration
   std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
-/// What is recorded and cannot be read is damage: the log tells of it, and the answer what to do.
+/// Logs a failure to read recorded content. Missing or damaged content becomes `corrupt`, with
+/// advice on how to repair it; other errors are returned unchanged.
 [[nodiscard]] Error unreadable(Error error);
 
-/// A file of the content store, or a part of one.
+/// A file in the content store, or a range of such a file.
 struct StoredBytes {
   Digest content;
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
-  Digest sha256;  ///< of these bytes
+  Digest sha256;  ///< the hash of the range
 };
 
-/// Sends bytes of the content store, or the range of them that the request asks for. What is
-/// damaged is not sent whole: 500, or, if it is large, an answer that breaks off.
+/// Sends bytes from the content store, or the range of them that the request asks for. Damaged
+/// content is never sent in full: the client gets 500 or, for large content, a truncated response.
 [[nodiscard]] Async<void> send_content(State& api, http::Exchange& exchange, StoredBytes bytes,
                                        ContentHead head);
 
-/// Sends a whole file in this way.
+/// Sends a whole file from the content store, as above.
 [[nodiscard]] Async<void> send_content(State& api, http::Exchange& exchange, Digest digest,
                                        std::uint64_t size, ContentHead head);
 
-/// Sends bytes with this digest in the same way.
+/// Sends bytes from memory, with the same handling of ranges and conditions. `digest` is their
+/// hash.
 [[nodiscard]] Async<void> send_bytes(http::Exchange& exchange, std::string bytes, Digest digest,
                                      ContentHead head);
 
-/// Content that came with a request and is on disk.
+/// A request body that has been written to the content store.
 struct ReceivedContent {
   coordinator::Contents::Pin pin;
   std::uint64_t size;
 };
 
-/// Looks at each part of a body before it is written, and at an empty one once all of it has come;
-/// an error ends the transfer, and nothing of it stays.
+/// A callback that checks each part of a body before it is written. It is called with an empty part
+/// at the end. An error aborts the upload and discards what was written.
 using CheckPart = std::function<Result<>(std::string_view)>;
 
-/// Writes the body to disk as it comes, as far as there is room and that owner may have it.
+/// Streams the request body to disk. Fails if the disk is full or `owner` exceeds its quota.
 [[nodiscard]] Async<Result<ReceivedContent>> receive_content(State& api, http::Exchange& exchange,
                                                              std::string owner, CheckPart check);
 
-/// Whether there is room on the disk for these bytes, and the owner may have them.
+/// Checks that `bytes` fit on the disk and within the quota of `owner`.
 [[nodiscard]] Result<> may_take(State& api, const std::string& owner, std::string_view bytes);
 
-/// Sends a problem.
+/// Sends `error` as a problem response.
 [[nodiscard]] Async<void> send_problem(http::Exchange& exchange, Error error);
 
-/// Whether a lease that the node holds refers to the content; `unavailable` if that cannot be asked
-/// now.
+/// Returns whether `node` holds a lease that refers to the content. Fails with `unavailable` if the
+/// coordinator cannot be queried right now.
 [[nodiscard]] Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest);
 
-/// All of a payload, read from the disk if it is there.
+/// Returns all bytes of a payload, reading them from the content store if necessary.
 [[nodiscard]] Async<Result<std::string>> read_payload(State& api, const mesh::Payload& payload);
 
 }  // namespace vcp::api

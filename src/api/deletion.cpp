@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The routes with which owners free space. A request is answered when all of its steps are durable.
+// The routes that let owners free space. Each responds once all of its steps are durable.
 #include "vcp/coordinator/deletion.hpp"
 
 #include <algorithm>
@@ -39,9 +39,10 @@ template <class Visitor>
 void describe(Visitor& visit, const TasksOutcome& r) {
   visit(r.ended.deleted, {.name = "deleted"});
   visit(r.unfinished, {.name = "unfinished", .help = "Kept because they have not ended."});
-  visit(r.ended.in_sets, {.name = "in_sets", .help = "Kept because they go only with their sets."});
+  visit(r.ended.in_sets,
+        {.name = "in_sets", .help = "Kept because they can only be deleted with their sets."});
   visit(r.ended.needed,
-        {.name = "needed", .help = "Kept because unfinished tasks wait for their files."});
+        {.name = "needed", .help = "Kept because unfinished tasks are waiting for their files."});
 }
 
 struct SetsOutcome {
@@ -55,8 +56,8 @@ void describe(Visitor& visit, const SetsOutcome& r) {
   visit(r.deleted, {.name = "deleted"});
   visit(r.unfinished, {.name = "unfinished", .help = "Kept because they have not ended."});
   visit(r.needed, {.name = "needed",
-                   .help = "Kept because unfinished tasks wait for their files, or because another "
-                           "request is changing them."});
+                   .help = "Kept because unfinished tasks are waiting for their files, or because "
+                           "another request is changing them."});
 }
 
 struct BlobsOutcome {
@@ -72,7 +73,7 @@ void describe(Visitor& visit, const BlobsOutcome& r) {
 
 // --- Requests
 
-/// Refuses filters in the body, since ignoring them would delete more than was meant.
+/// Parses the query. Rejects filters in the body, since ignoring them would delete too much.
 Result<Query> deletion_query(const http::Request& request,
                              std::initializer_list<std::string_view> known,
                              std::string_view repeatable = {}) {
@@ -82,7 +83,8 @@ Result<Query> deletion_query(const http::Request& request,
   return Query::parse(request, known, repeatable);
 }
 
-/// Administrators see all owners, but delete many things only of an owner that they name.
+/// Returns the owner that a bulk deletion applies to. Administrators see all owners, but must name
+/// another owner explicitly to delete its resources in bulk.
 Result<std::string> owner_to_free(const http::Principal& who, const Query& query) {
   const std::string_view owner = query.find("owner").value_or(who.owner);
   if (owner.empty()) return fail_field("?owner", "must not be empty");
@@ -92,12 +94,12 @@ Result<std::string> owner_to_free(const http::Principal& who, const Query& query
   return std::string(owner);
 }
 
-/// What a request to delete many tasks or sets applies to, apart from their own filters.
+/// The criteria that bulk deletions of tasks and of sets have in common.
 struct DeletionScope {
   std::string owner;
   std::optional<Time> ended_before;
 
-  /// Whether it includes work that ended at that time, or has not ended.
+  /// Returns whether a task or set passes the `ended_before` filter, if there is one.
   [[nodiscard]] bool admits(bool has_ended, Time updated_at) const {
     return !ended_before || (has_ended && updated_at < *ended_before);
   }
@@ -156,7 +158,7 @@ Async<Result<>> run_steps(State& api, const http::Principal& who,
 
 Async<Result<DeletedTasks>> delete_in_one_turn(State& api, const http::Principal& who,
                                                std::vector<EndedTask> tasks) {
-  // The writer looks for their index entries in the store, so those must be there.
+  // The command looks up the tasks' index entries in the store, so those must be written first.
   const Result<> durable = co_await api.coordinator().durable_now();
   if (!durable) co_return std::unexpected(durable.error());
   Coordinator::Command<DeletedTasks> command = [tasks =
@@ -167,14 +169,14 @@ Async<Result<DeletedTasks>> delete_in_one_turn(State& api, const http::Principal
   co_return co_await api.coordinator().apply(std::move(command));
 }
 
-/// The next tasks that one turn can delete.
+/// The next batch of tasks, small enough to delete in one commit cycle.
 struct DeletionBatch {
   std::vector<EndedTask> tasks;
   std::uint64_t unfinished = 0;
   std::optional<TaskId> next;  ///< continue before this task
 };
 
-/// Blocks on the disk.
+/// Finds the next batch of tasks to delete. Blocks on disk I/O.
 Result<DeletionBatch> find_batch(const coordinator::TaskStore& tasks,
                                  const coordinator::TaskFilter& filter, const DeletionScope& scope,
                                  const std::optional<TaskId>& before) {
@@ -227,7 +229,7 @@ Async<Result<>> delete_whole_set(State& api, const http::Principal& who, mesh::S
   co_return co_await run_steps(api, who, std::move(deletion));
 }
 
-/// Deletes the set if that is possible, and counts it in the outcome.
+/// Deletes the set if possible, and updates the counts in `outcome`.
 Async<Result<>> try_to_delete(State& api, const http::Principal& who, mesh::SetPtr set,
                               SetsOutcome& outcome) {
   if (!set->has_ended()) {

@@ -28,7 +28,7 @@ Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request)
   std::uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
   if (text.empty() || error != std::errc{} || end != text.data() + text.size()) {
-    return fail_field(std::string(kHeader), "is not the id of an event");
+    return fail_field(std::string(kHeader), "is not a valid event id");
   }
   return id;
 }
@@ -36,7 +36,7 @@ Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request)
 Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<Wake> wake) {
   http::Response head{.status = 200, .content_type = "text/event-stream", .body = {}};
   head.headers.emplace_back("Cache-Control", "no-store");
-  head.headers.emplace_back("X-Accel-Buffering", "no");  // a proxy must pass each event on
+  head.headers.emplace_back("X-Accel-Buffering", "no");  // tell proxies not to buffer events
   const Result<> started = co_await exchange.start(std::move(head), std::nullopt);
   if (!started) co_return false;
   const Executor executor = co_await asio::this_coro::executor;

@@ -17,25 +17,26 @@
 /// Server-sent events, in the format of the HTML standard, section 9.2.
 namespace vcp::api {
 
-inline constexpr std::chrono::seconds kKeepAlive{15};  ///< after so much silence
+inline constexpr std::chrono::seconds kKeepAlive{15};  ///< idle time before a keep-alive is sent
 
-/// The `Last-Event-ID` that a client goes on from; `invalid` if it is no number.
+/// Returns the `Last-Event-ID` that a client resumes from. Fails with `invalid` if it is not a
+/// number.
 [[nodiscard]] Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request);
 
-/// What wakes a stream: something to send, the time, its end.
+/// The signal that wakes a stream when there is data to send, a timer fires or it must close.
 struct Wake {
   Signal signal;
   std::atomic<bool> closing = false;
 };
 
-/// Sends the head of a stream; false if nobody is there to take it. From then on `wake` tells when
-/// the stream has to end.
+/// Sends the response header of a stream. Returns false if the client has disconnected. Afterwards,
+/// `wake` is signalled when the stream must close.
 [[nodiscard]] Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<Wake> wake);
 
-/// `name` and `data` of an event, the latter on one line as JSON is here.
+/// Appends an event to `out`. `data` must be a single line, as all our JSON is.
 void append_block(std::string& out, std::string_view name, std::string_view data);
 
-/// The last event of a stream that the server ends, and why it does.
+/// Returns the final event that tells a client why the server is closing its stream.
 [[nodiscard]] std::string dropped_event(std::string_view reason);
 
 }  // namespace vcp::api

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What happens in the mesh, as it happens.
+// The live stream of task, node and round events.
 #include <memory>
 
 #include "answers.hpp"
@@ -17,10 +17,10 @@ using http::Request;
 
 namespace {
 
-constexpr std::size_t kMaxWritten = 500;       ///< events in one write
-constexpr std::uint64_t kMostBehind = 10'000;  ///< events that a reader may fall behind
+constexpr std::size_t kMaxWritten = 500;       ///< maximum events per write
+constexpr std::uint64_t kMostBehind = 10'000;  ///< maximum events that a client may lag behind
 
-// --- What is asked for
+// --- Parsing the request
 
 struct Asked {
   EventFilter filter;
@@ -72,7 +72,7 @@ Result<Asked> parse(const Request& request, const EventLog& log) {
   return asked;
 }
 
-// --- What is sent
+// --- Rendering events
 
 std::string_view write_members(json::Writer& writer, const Event::OfTask& task) {
   writer.member("task_id", task.task.to_string())
@@ -109,7 +109,7 @@ void append_gap(std::string& out, std::uint64_t after, std::uint64_t first) {
       .begin_object()
       .member("after", after)
       .member("next", first)
-      .member("detail", "what happened between is not kept any more")
+      .member("detail", "the events in between are no longer stored")
       .end_object();
   append_block(out, "gap", data);
 }
@@ -140,7 +140,7 @@ class EventStream {
   }
 
  private:
-  /// Tells of a gap, if there is one before the first event.
+  /// Sends a `gap` event if the first events that the client asked for are no longer stored.
   Async<bool> begin() {
     const EventLog::Page page = log_.read(position_, filter_, 0);
     if (page.first == position_ + 1) co_return true;
@@ -150,7 +150,7 @@ class EventStream {
     co_return co_await send(text);
   }
 
-  /// Sends what there is, or waits for more. False if the stream has come to its end.
+  /// Sends the available events, or waits for more. Returns false once the stream has ended.
   Async<bool> step() {
     if (const auto reason = reason_to_drop()) co_return co_await drop(*reason);
     const EventLog::Page page = log_.read(position_, filter_, kMaxWritten);
@@ -179,14 +179,14 @@ class EventStream {
     }
     std::shared_ptr<Signal> signal(wake_, &wake_->signal);
     co_await wait_until(std::move(signal), due);
-    most_behind_ = log_.newest() - position_ + kMostBehind;  // what came at once is nobody's delay
+    most_behind_ = log_.newest() - position_ + kMostBehind;  // a burst is not the client's fault
     co_return true;
   }
 
   Async<bool> send(const std::string& text) {
     const Result<> sent = co_await exchange_.write(text);
     last_sent_ = std::chrono::steady_clock::now();
-    // Not closing: the client is there, but took nothing for as long as a connection may idle.
+    // If the connection is not closing, the client read nothing for the whole idle timeout.
     if (!sent && !wake_->closing) subscription_.count_dropped();
     co_return sent.has_value();
   }
@@ -201,7 +201,7 @@ class EventStream {
     return std::nullopt;
   }
 
-  /// Ends the stream with the reason, if the client takes it still.
+  /// Ends the stream, telling the client why if it is still reading.
   Async<bool> drop(std::string_view reason) {
     subscription_.count_dropped();
     const std::string text = dropped_event(reason);
@@ -214,9 +214,9 @@ class EventStream {
   const EventLog& log_;
   Exchange& exchange_;
   const EventFilter filter_;
-  std::uint64_t position_;     ///< everything up to here was sent, or is not for this client
-  std::uint64_t told_;         ///< the last id that the client has
-  std::uint64_t most_behind_;  ///< falls while the client catches up
+  std::uint64_t position_;     ///< every event up to this id has been sent or filtered out
+  std::uint64_t told_;         ///< the last id sent to the client
+  std::uint64_t most_behind_;  ///< the allowed lag; shrinks as the client catches up
   std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
   EventLog::Subscription subscription_;
   std::chrono::steady_clock::time_point last_sent_ = std::chrono::steady_clock::now();

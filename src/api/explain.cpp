@@ -19,8 +19,8 @@ using mesh::Task;
 namespace {
 
 struct Suitable {
-  std::uint64_t nodes = 0;      ///< could run it
-  std::uint64_t with_room = 0;  ///< could take it now
+  std::uint64_t nodes = 0;      ///< nodes that could run the task
+  std::uint64_t with_room = 0;  ///< nodes that could start it now
 };
 
 bool refuses(const Node& node, const Task& task) {
@@ -38,7 +38,7 @@ Suitable suitable(const std::vector<NodePtr>& nodes, const Task& task) {
   return counted;
 }
 
-/// A constraint by itself, and how many nodes it removes.
+/// A constraint and the number of nodes that it rules out on its own.
 struct Removal {
   std::string_view constraint = {};
   std::uint64_t nodes = 0;
@@ -112,7 +112,8 @@ void describe(Visitor& visit, const ExplanationAnswer& r) {
                          .empty = Empty::left_out});
   visit(is_reserving ? &standing.nodes_reserved : nullptr,
         {.name = "nodes_reserved",
-         .help = "While nodes are kept free for a task that needs several: how many are by now.",
+         .help = "While nodes are being reserved for a task that needs several: how many are "
+                 "reserved so far.",
          .empty = Empty::left_out});
   visit(preparing, {.name = "preparing",
                     .help = "Nodes that have the task but are still downloading or compiling. Its "

@@ -17,10 +17,10 @@ using mesh::WaitReason;
 
 namespace {
 
-/// Of more nodes the rest is only counted.
+/// The number of items that a list names; the rest are only counted.
 constexpr std::size_t kNamed = 3;
 
-/// "a, b and 3 more".
+/// Formats a list such as "a, b, c and 3 more".
 std::string list(const std::vector<std::string>& items) {
   std::string text;
   for (std::size_t i = 0; i < std::min(items.size(), kNamed); ++i) {
@@ -30,7 +30,7 @@ std::string list(const std::vector<std::string>& items) {
   return text;
 }
 
-/// A number as it was sent: 0.5, not 0.500000.
+/// Formats a number without trailing zeros: 0.5, not 0.500000.
 std::string number(const std::optional<double>& value) { return fmt::format("{}", *value); }
 
 std::string labels(const mesh::Constraints& wanted) {
@@ -41,7 +41,7 @@ std::string labels(const mesh::Constraints& wanted) {
   return (texts.size() == 1 ? "the label " : "the labels ") + list(texts);
 }
 
-/// What a node is that does not meet a constraint.
+/// Returns a phrase that describes a node which fails the constraint.
 std::string failing(std::string_view constraint, const mesh::Constraints& wanted) {
   if (constraint == "regions") return "outside of " + list(wanted.regions);
   if (constraint == "node_type") return "not of type " + std::string(to_string(*wanted.node_type));
@@ -60,10 +60,10 @@ std::string failing(std::string_view constraint, const mesh::Constraints& wanted
     return "below " + number(wanted.min_memory_gb) + " GB of memory";
   }
   if (constraint == "features") return "too old for tasks with " + list(wanted.features);
-  return "against " + std::string(constraint);
+  return "ruled out by " + std::string(constraint);
 }
 
-/// What keeps nodes from running a task at all.
+/// Explains why too few nodes are able to run the task.
 std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
   if (nodes.empty()) return "no node has joined yet";
   std::vector<std::string> reasons;
@@ -80,7 +80,7 @@ std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) 
   }
   count(mesh::takes_work, "offline, draining or in safe mode");
   count([&](const Node& node) { return has_memory(node, spec); },
-        "below the " + std::to_string(spec.memory_mb()) + " MiB of memory that it takes");
+        "below the " + std::to_string(spec.memory_mb()) + " MiB of memory that it needs");
   const std::uint32_t needed = spec.requirements.min_nodes;
   const std::string found =
       needed > 1 ? "fewer than " + std::to_string(needed) + " nodes" : "no node";
@@ -104,7 +104,7 @@ std::string running(const Task& task, const mesh::Standing& standing) {
   for (const mesh::Lease& lease : task.leases) {
     (prepares(standing, lease) ? preparing : running).push_back(lease.node.value);
   }
-  std::string runs = "it runs on " + list(running);
+  std::string runs = "it is running on " + list(running);
   if (preparing.empty()) return runs;
   const std::string waits = list(preparing) + (preparing.size() == 1 ? " is" : " are") +
                             " still downloading and compiling what it needs";
@@ -139,7 +139,8 @@ std::string reason(const Task& task, const mesh::Standing& standing,
     case WaitReason::quota:
       return "its owner is already running as many tasks as allowed";
     case WaitReason::reservation:
-      return "nodes are kept free until there are enough for a task that needs several at once";
+      return "nodes are being kept free until there are enough for a task that needs several at "
+             "once";
     case WaitReason::other_tasks:
       return "it is waiting for " + predecessors(standing) + ", which must end first";
     case WaitReason::turn:
@@ -170,7 +171,7 @@ std::string explain(const Task& task, const mesh::Standing& standing,
   std::string text = reason(task, standing, nodes);
   if (task.failures.empty() || is_final(task.status)) return text;
   const mesh::Attempt& last = task.failures.back();
-  text += "; the last attempt ended on " + last.node.value + " by " +
+  text += "; the last attempt ended on " + last.node.value + " with " +
           std::string(to_string(last.outcome));
   return last.detail.empty() ? text : text + ": " + last.detail;
 }

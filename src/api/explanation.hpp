@@ -8,17 +8,17 @@
 
 namespace vcp::api {
 
-/// Why a task is not further, as a sentence for whoever waits for it.
+/// Returns a sentence that tells the user what the task is waiting for.
 [[nodiscard]] std::string explain(const mesh::Task& task, const mesh::Standing& standing,
                                   const std::vector<mesh::NodePtr>& nodes);
 
-/// Whether the node that holds the lease still fetches or compiles what the task needs.
+/// Returns whether the lease's node is still downloading or compiling what the task needs.
 [[nodiscard]] bool prepares(const mesh::Standing& standing, const mesh::Lease& lease);
 
-/// Whether the node could run the task, now or later.
+/// Returns whether the node could run the task, now or later.
 [[nodiscard]] bool suits(const mesh::Node& node, const mesh::TaskSpec& spec);
 
-/// Why a node that suits the task does not take it now; empty if it could.
+/// Returns why a suitable node cannot start the task now, or an empty string if it can.
 [[nodiscard]] std::string hindrance(const mesh::Node& node, const mesh::TaskSpec& spec);
 
 }  // namespace vcp::api

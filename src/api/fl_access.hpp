@@ -7,10 +7,11 @@
 
 namespace vcp::api {
 
-/// The job named in the path, if the caller may see it: its owner's, or the one of an `fl_client`.
+/// Returns the job named in the path, if the caller may see it. An `fl_client` sees only the job of
+/// its token, and a node only the jobs that it trains for.
 [[nodiscard]] Result<coordinator::FlJobView> find_fl_job(State& api, const http::Request& request);
 
-/// The number of a round in the path: `not_found` if it is none.
+/// Parses the round number in the path. Fails with `not_found` if it is not a positive integer.
 [[nodiscard]] Result<std::uint64_t> fl_round_of(const http::Request& request);
 
 }  // namespace vcp::api

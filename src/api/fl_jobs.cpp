@@ -33,7 +33,7 @@ std::optional<FlState> parse_state(std::string_view name) {
 
 using Change = Result<FlJobView> (FlJobs::*)(FlJobs::Writer&, const FlJobId&);
 
-/// A command on the job in the path that leaves it there.
+/// Applies `change` to the job named in the path and responds with the updated job.
 Async<Handled> change_job(State& api, Request& request, Change change) {
   const auto job = find_fl_job(api, request);
   if (!job) co_return std::unexpected(job.error());
@@ -46,7 +46,7 @@ Async<Handled> change_job(State& api, Request& request, Change change) {
   co_return json_response(render_fl_job(*changed));
 }
 
-/// Whether the job has asked the node to train, and what came of it still counts.
+/// Returns whether the node holds a lease on, or has finished, one of the job's current trainings.
 bool takes_part(State& api, const coordinator::FlJob& job, std::string_view node) {
   const auto is_node = [node](const NodeId& id) { return id.value == node; };
   return std::ranges::any_of(job.trainings, [&](const TaskId& id) {
@@ -64,7 +64,7 @@ bool may_see(State& api, const http::Principal& who, const coordinator::FlJob& j
   return sees(who, job.owner) && (who.role != Role::fl_client || who.job == job.id.to_string());
 }
 
-/// Whether nodes can train with the module that the job names.
+/// Checks that nodes can train with the job's module, if it names one.
 Async<Result<>> check_trainer(State& api, const std::string& owner, const FlTerms& terms) {
   if (!terms.trainer) co_return Result<>();
   if (!api.views().modules.find(owner, terms.trainer->module)) {
@@ -76,7 +76,8 @@ Async<Result<>> check_trainer(State& api, const std::string& owner, const FlTerm
   co_return fail_field("/client/module_id", "must be a wasi-command, because it reads files");
 }
 
-/// The round, if it was closed; `open` if it is that one still. What the view knows is on disk.
+/// Returns `open` if round `number` is still open, and otherwise reads the closed round from the
+/// store. `view` must already be durable.
 Result<FlRound> find_round(State& api, const FlJobView& view, std::optional<FlRound> open,
                            std::uint64_t number) {
   const coordinator::FlJob& job = *view.job;
@@ -123,7 +124,7 @@ Async<Handled> post_fl_job(State& api, Request& request) {
   Coordinator::Command<Coordinator::Render> command =
       [&jobs = api.services.fl_jobs, parsed, &owner = request.principal.owner](
           Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    // Only here, so that a repetition gets the first answer whatever has changed meanwhile.
+    // Report the error only now, so that a repeated request still gets the stored response.
     if (!*parsed) return std::unexpected(parsed->error());
     FlRequest& fresh = **parsed;
     const auto job = jobs.create(writer, owner, std::move(fresh.terms), std::move(fresh.plan));
@@ -155,7 +156,7 @@ Async<Handled> list_fl_jobs(State& api, Request& request) {
   std::optional<FlJobId> before;
   if (asked->cursor) {
     before = FlJobId::parse(*asked->cursor);
-    if (!before) co_return fail_field("?cursor", "is not a cursor from a list");
+    if (!before) co_return fail_field("?cursor", "is not a valid cursor");
   }
   auto jobs =
       api.services.fl_jobs.list(visible_owner(request.principal), *state, before, asked->limit + 1);
@@ -219,7 +220,7 @@ Async<Handled> get_fl_round(State& api, Request& request) {
   const auto job = find_fl_job(api, request);
   if (!job) co_return std::unexpected(job.error());
   auto open = api.services.fl_jobs.open_round(job->job->id);
-  // Not older than what was open, so that its commit covers that.
+  // Fetch the job again after the open round, so that its commit covers that round too.
   const auto view = api.services.fl_jobs.find(job->job->id);
   if (!view) co_return not_found("FL job");
   const Result<> durable = co_await api.coordinator().durable(view->commit);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Models on their way out, first models and updates on their way in.
+// Uploads of initial models and updates, and downloads of global models.
 #include <charconv>
 #include <cmath>
 
@@ -37,7 +37,7 @@ constexpr std::array<std::string_view, 2> kMetricNames{"loss", "accuracy"};
 
 // --- Receiving
 
-/// A model or an update that was checked and is on disk.
+/// A model or update that has been validated and written to disk.
 struct Received {
   Contents::Pin pin;
   std::uint64_t size;
@@ -48,10 +48,10 @@ struct Received {
 
 Error too_large(std::uint64_t max_bytes) {
   return {.code = Code::too_large,
-          .message = "the file may have " + std::to_string(max_bytes) + " bytes"};
+          .message = "the file must not exceed " + std::to_string(max_bytes) + " bytes"};
 }
 
-/// Refuses what says that it is too long before any of it is read.
+/// Rejects a body whose Content-Length is too large before any of it is read.
 Result<> check_length(const Request& request, std::uint64_t max_bytes) {
   const std::string_view text = request.header("Content-Length");
   std::uint64_t length = 0;
@@ -60,7 +60,7 @@ Result<> check_length(const Request& request, std::uint64_t max_bytes) {
   return {};
 }
 
-/// Checks the body and writes it to disk as it comes.
+/// Validates the body while streaming it to disk.
 Async<Result<Received>> receive(State& api, Exchange& exchange, const std::string& owner,
                                 fl::IncomingModel incoming, std::uint64_t max_bytes) {
   if (const Result<> fits = check_length(exchange.request(), max_bytes); !fits) {
@@ -121,7 +121,7 @@ Result<Query> parse_query(const Request& request) {
   return Query::parse(request, {"client_id", "num_samples", "kind"});
 }
 
-/// The client that sends, as it is recorded.
+/// Returns the id under which the sender of an update is recorded.
 Result<std::string> sender_of(const Request& request, const Query& query) {
   const http::Principal& who = request.principal;
   const bool bound = who.role == Role::fl_client || who.role == Role::node;
@@ -137,8 +137,8 @@ Result<std::string> sender_of(const Request& request, const Query& query) {
   return std::string(client);
 }
 
-/// What is said of an update in the query, or else in the metadata of its file: that may still be
-/// to come, and `num_samples` stays 0 until it is told.
+/// Reads `num_samples` and `kind` from the query, falling back to the file's metadata. `metadata`
+/// is empty until the file has arrived. `num_samples` stays 0 if neither has it.
 Result<> read_terms(const Query& query, const std::map<std::string, std::string>& metadata,
                     const FlJob& job, FlUpdate& update) {
   const auto find = [&](const std::string& name) -> std::optional<std::string_view> {
@@ -164,7 +164,7 @@ Result<> read_terms(const Query& query, const std::map<std::string, std::string>
   return {};
 }
 
-/// What can be known of an update before its file is there.
+/// Parses the properties of an update that are known before its file arrives.
 Result<FlUpdate> parse_update(const Request& request, const FlJob& job, std::uint64_t round) {
   const auto query = parse_query(request);
   if (!query) return std::unexpected(query.error());
@@ -176,7 +176,7 @@ Result<FlUpdate> parse_update(const Request& request, const FlJob& job, std::uin
   return update;
 }
 
-/// What the client says that it measured, in the metadata of its file.
+/// Reads the metrics that the client reports in its file's metadata.
 Result<FlMetrics> read_metrics(const fl::Layout& layout) {
   FlMetrics metrics;
   for (const std::string_view name : kMetricNames) {
@@ -193,7 +193,8 @@ Result<FlMetrics> read_metrics(const fl::Layout& layout) {
   return metrics;
 }
 
-/// The difference from the model, L2. A private job takes none that is not finite.
+/// Returns the L2 norm of the update's difference from the model. Private jobs set
+/// `must_be_finite`.
 Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile& model,
                             bool must_be_finite) {
   const ContentStore& files = api.coordinator().contents().files();
@@ -209,11 +210,11 @@ Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile
   return norms->l2;
 }
 
-/// Fills in what the bytes of an update say, and what they come to.
+/// Receives the update's file, and completes `update` with its metadata and norm.
 Async<Result<Contents::Pin>> take_update(State& api, Exchange& exchange, const FlJob& job,
                                          FlUpdate& update) {
   const FlModel* const model = job.model(update.round);
-  if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not kept");
+  if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not stored");
   coordinator::Pool& pool = api.coordinator().pools().quick;
   std::move_only_function<Result<fl::Layout>()> read = [&api, &file = model->file] {
     return read_layout(api.coordinator().contents().files(), file);
@@ -246,7 +247,7 @@ Async<Result<Contents::Pin>> take_update(State& api, Exchange& exchange, const F
   co_return std::move(received->pin);
 }
 
-/// What stands for the body where a request is recognized: the bytes, and what is said of them.
+/// Returns the digest that identifies an update for idempotency. It covers the file and the query.
 Digest fingerprint(const Request& request, const Digest& content) {
   Sha256 hash;
   hash.update(content.view());
@@ -260,7 +261,7 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const FlJob
   auto update = parse_update(request, *view.job, round);
   if (!update) co_return std::unexpected(update.error());
   if (!request.has_header("Idempotency-Key")) {
-    // Then it may be a repetition, which is told once all of it is here.
+    // Fail early. A request with a key may be a repeat, which is only known once the body is read.
     const Result<> may = api.services.fl_jobs.may_send(view.job->id, round, update->client);
     if (!may) co_return std::unexpected(may.error());
   }
@@ -290,7 +291,7 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const FlJob
   co_return co_await api.coordinator().create(std::move(creation));
 }
 
-/// The problem of an update; where it comes at the wrong time, with the round that is open.
+/// Returns the problem response for an update. A conflict also reports which round is open.
 http::Response refuse_update(const Error& error, const std::optional<FlJobView>& view) {
   http::Response response = http::problem(error);
   if (error.code != Code::conflict || !view) return response;
@@ -301,7 +302,7 @@ http::Response refuse_update(const Error& error, const std::optional<FlJobView>&
   return response;
 }
 
-// --- Models on their way out
+// --- Downloads
 
 struct KeptModel {
   FlModel model;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What answers say of federated learning, and the schemas of all that is said about it.
+// The responses and schemas of federated learning.
 #include "fl_render.hpp"
 
 #include <array>
@@ -21,7 +21,7 @@ using coordinator::FlUpdate;
 
 namespace {
 
-/// Updates of the open round.
+/// The update counts of the open round.
 struct Cohort {
   std::uint64_t accepted = 0;
   std::uint64_t least = 0;
@@ -65,16 +65,15 @@ void describe(Visitor& visit, const FlJobAnswer& r) {
   visit(terms.max_samples, {.name = "max_samples_per_client"});
   visit(terms.max_update_bytes, {.name = "max_update_bytes"});
   visit(terms.trainer, {.name = "client", .schema = "FlTrainer"});
-  visit(
-      Cohort{.accepted = r.view.accepted, .least = terms.least(), .target = terms.target()},
-      {.name = "cohort",
-       .help =
-           "How many updates the open round has, needs at its timeout, and closes with at once."});
+  visit(Cohort{.accepted = r.view.accepted, .least = terms.least(), .target = terms.target()},
+        {.name = "cohort",
+         .help = "How many updates the open round has, how many it needs by its timeout, and how "
+                 "many close it immediately."});
   visit(r.privacy,
         {.name = "privacy",
          .help = "As submitted, with the `noise_multiplier` in use and this round's `clip`."});
   visit(r.view.epsilon_after(job.rounds_done()),
-        {.name = "epsilon_spent", .help = "In all closed rounds."});
+        {.name = "epsilon_spent", .help = "The total over all closed rounds."});
   visit(plan ? plan->budget() : std::nullopt, {.name = "epsilon_budget"});
   visit(plan ? std::optional(plan->affordable_rounds()) : std::nullopt,
         {.name = "affordable_rounds",
@@ -92,7 +91,7 @@ void describe(Visitor& visit, const FlJobAnswer& r) {
   visit(job.updated_at, {.name = "updated_at"});
 }
 
-/// Whose update it is: a client of the job, or a node of the mesh.
+/// The sender of an update: either a client of the job or a node of the mesh.
 struct Sender {
   std::string_view name;
 };
@@ -177,7 +176,7 @@ void describe(Visitor& visit, const FlUpdateAnswer& r) {
 constexpr std::string_view kTrainer =
     "Lets nodes of the mesh take part. In each round, as many of them as are still needed run this "
     "module, a `wasi-command`. It reads the global model from standard input and the node's data "
-    "below /data. Its output is the update, with `num_samples` in the metadata.";
+    "from /data. Its output is the update, with `num_samples` in the metadata.";
 
 constexpr std::string_view kPrivacy =
     "Central differential privacy for clients. With `noise_multiplier` alone there is no budget. "

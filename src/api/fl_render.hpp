@@ -9,7 +9,7 @@ namespace vcp::api {
 
 [[nodiscard]] std::string render_fl_job(const coordinator::FlJobView& view);
 
-/// With clients and metrics, unless the job is private.
+/// Renders a round, including its clients and metrics unless the job is private.
 [[nodiscard]] std::string render_fl_round(const coordinator::FlJobView& view,
                                           const coordinator::FlRound& round);
 

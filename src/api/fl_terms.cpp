@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// From the JSON of a job to what it asks for. The descriptions say what each member may be; here is
-// what depends on several.
+// Parses the request for a job. The record descriptions validate individual members; this file
+// checks the rules that involve several.
 #include "fl_terms.hpp"
 
 #include <cmath>
@@ -14,7 +14,7 @@ using protocol::Fields;
 
 namespace {
 
-/// Notes the wrong fields of a part of the body.
+/// Adds the field errors of `error`, whose pointers are relative to the member `part`.
 void add(Fields& fields, std::string_view part, const Error& error) {
   for (const FieldError& field : error.fields) {
     fields.errors().add(fields.pointer(part) + field.pointer, field.detail);
@@ -22,7 +22,7 @@ void add(Fields& fields, std::string_view part, const Error& error) {
 }
 
 void check_strategy(Fields& fields, FlTerms& terms) {
-  if (terms.strategy.name.empty()) return;  // noted already
+  if (terms.strategy.name.empty()) return;  // already reported
   auto validated = fl::validate_strategy(terms.strategy, terms.min_clients);
   if (!validated) return add(fields, "strategy", validated.error());
   terms.strategy = std::move(*validated);

@@ -10,11 +10,11 @@
 
 namespace vcp::api {
 
-/// A federated learning job as it is asked for.
+/// A request to create a federated learning job.
 struct FlRequest {
   coordinator::FlTerms terms{.target_clients = 0};
   double round_timeout_sec = 0;
-  std::optional<fl::PrivacyPlan> plan = {};  ///< of a private one
+  std::optional<fl::PrivacyPlan> plan = {};  ///< set only for a private job
 };
 
 template <class Visitor>
@@ -24,10 +24,10 @@ void describe(Visitor& visit, Is<FlRequest> auto& r) {
         {.name = "round_timeout_sec", .least = 1, .greatest = 30 * 24 * 60 * 60, .required = true});
 }
 
-/// Reads the body of POST /fl/jobs; `invalid` with all bad fields.
+/// Parses the body of POST /fl/jobs. Fails with `invalid`, listing every bad field.
 [[nodiscard]] Result<FlRequest> parse_fl_job(json::Value body, const Limits& limits);
 
-/// Whether a text may be a client's id: 1 to 64 of letters, digits, `_`, `-` and `.`.
+/// Returns whether `text` is a valid client id: 1 to 64 letters, digits, `_`, `-` or `.`.
 [[nodiscard]] bool is_client_id(std::string_view text);
 
 }  // namespace vcp::api

@@ -17,7 +17,8 @@ using mesh::TaskFile;
 
 namespace {
 
-/// Files with their contents: the first has what came with the submission, the others are blobs.
+/// A builder for a task's input files. The first payload holds all inline files; the rest are
+/// blobs.
 class GivenFiles {
  public:
   explicit GivenFiles(const coordinator::Catalog<coordinator::Blob>& blobs) : blobs_(blobs) {}
@@ -61,17 +62,18 @@ class GivenFiles {
   }
 
   const coordinator::Catalog<coordinator::Blob>& blobs_;
-  std::unordered_map<Digest, std::uint32_t> known_;  // blobs, by their positions
+  std::unordered_map<Digest, std::uint32_t> known_;  // each blob's index in `files_.contents`
   mesh::TaskFiles files_{.list = {}, .contents = std::vector<mesh::Payload>(1)};
 };
 
-/// Checks that a task, or a set if `task` is null, can leave the file. `path` is empty for all
-/// files.
+/// Checks that `task`, or a set if `task` is null, can provide the file. An empty `path` means all
+/// of its files.
 Result<> check_lender(const mesh::TaskPtr& task, const std::string& path,
                       const std::string& pointer) {
   if (!task) {
     if (path.empty()) return {};
-    return fail_field(pointer + "/from_path", "is for files of a task, not of a set");
+    return fail_field(pointer + "/from_path",
+                      "is only allowed for files from a task, not from a set");
   }
   if (!task->spec->keeps_files()) {
     return fail_field(pointer + "/from", "keeps no files: it was submitted without files_bytes");
@@ -80,7 +82,7 @@ Result<> check_lender(const mesh::TaskPtr& task, const std::string& path,
   return fail_field(pointer + "/from_path", "the task left no such file");
 }
 
-/// Finds the task that files come from. It is null for a set.
+/// Finds the task that files come from. Returns null if `id` names a set.
 Result<mesh::TaskPtr> find_lender(State& api, const std::string& owner, const mesh::WorkId& id,
                                   const std::string& pointer) {
   const auto set = api.views().sets.find({id.bytes});
@@ -96,8 +98,8 @@ mesh::WorkId lender_id(const GivenFile& file) {
   return mesh::WorkId::parse(*file.from).value_or(mesh::WorkId());
 }
 
-/// Checks the files that come from other tasks. Each of those is read once, because its record can
-/// list thousands of files.
+/// Checks the files that come from other tasks. Each of those tasks is read only once, because its
+/// record can list thousands of files.
 Result<> check_borrowed(State& api, const std::string& owner, const std::vector<GivenFile>& files) {
   std::map<mesh::WorkId, std::vector<std::size_t>> by_lender;
   for (std::size_t i = 0; i < files.size(); ++i) {
@@ -114,7 +116,7 @@ Result<> check_borrowed(State& api, const std::string& owner, const std::vector<
   return {};
 }
 
-/// Has the task wait for those whose files it reads.
+/// Makes the task wait for the tasks and sets whose files it reads.
 void borrow(std::vector<BorrowedFiles> files, mesh::TaskSpec& spec) {
   if (files.empty()) return;
   mesh::After after = *spec.after;

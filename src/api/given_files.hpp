@@ -11,19 +11,20 @@
 #include "vcp/mesh/task_spec.hpp"
 #include "vcp/wasm/module_info.hpp"
 
-/// The files of a submission on their way into its task.
+/// Turns the files of a submission into the input files of its task.
 namespace vcp::api {
 
-/// Finds blobs and the tasks that files come from, which are then waited for. What came with the
-/// submission becomes one content, still in memory.
+/// Looks up the blobs and tasks that the files come from, and makes the new task wait for those
+/// tasks. Inline files are concatenated into one payload, which is still in memory.
 [[nodiscard]] Result<> take_files(State& api, const http::Principal& who, Submission& submission);
 
-/// Makes a content of what is too large for the task's record, and keeps the others while the task
-/// is on its way. Blocks on the disk.
+/// Moves payloads that are too large for the task's record to the content store. Returns pins that
+/// protect all of the task's stored files until it is recorded. Blocks on disk I/O.
 [[nodiscard]] Result<std::vector<coordinator::Contents::Pin>> keep_files(
     coordinator::Contents& contents, mesh::TaskFiles& files);
 
-/// Whether the program can have the files that the task gives it, and write those that it keeps.
+/// Checks that the module can read and write files if the task needs it to, and that `files_bytes`
+/// is within the server's limit.
 [[nodiscard]] Result<> check_files(const State& api, const wasm::ModuleInfo& info,
                                    const mesh::TaskSpec& spec);
 

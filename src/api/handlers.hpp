@@ -6,8 +6,8 @@
 #include "vcp/base/json.hpp"
 #include "vcp/http/route.hpp"
 
-/// Every handler: it parses a request, calls the coordinator, and renders. routes.cpp says which
-/// route each serves.
+/// The handlers of all routes. Each parses a request, calls the coordinator and renders a response.
+/// The route table says which route each one serves.
 namespace vcp::api {
 
 class Query;
@@ -28,7 +28,7 @@ Async<void> get_events(State& api, http::Exchange& exchange);
 Async<void> get_backup(State& api, http::Exchange& exchange);
 Async<Handled> list_usage(State& api, http::Request& request);
 
-/// Adds what the owners that the caller sees have stored.
+/// Appends to `text` the storage metrics of each owner that the caller may see.
 void append_usage_metrics(State& api, const http::Principal& who, std::string& text);
 
 // Nodes
@@ -90,7 +90,7 @@ Async<Handled> cancel_task(State& api, http::Request& request);
 Async<Handled> cancel_tasks(State& api, http::Request& request);
 Async<Handled> retry_task(State& api, http::Request& request);
 
-/// The task with all that belongs to it, its output read from the disk if need be.
+/// Renders a task in full, reading its output from disk if necessary.
 [[nodiscard]] Async<Result<std::string>> render_whole(State& api, mesh::TaskPtr task);
 
 // Sets
@@ -108,16 +108,17 @@ Async<Handled> delete_set(State& api, http::Request& request);
 Async<Handled> delete_sets(State& api, http::Request& request);
 Async<Handled> delete_blobs(State& api, http::Request& request);
 
-/// Reads the filters of a list of tasks. The owner is left open.
+/// Parses the filters of a task list. Leaves the owner unset.
 [[nodiscard]] Result<coordinator::TaskFilter> task_filter_of(const Query& query);
 
-/// The set that the path names, if the caller may see it.
+/// Returns the set named in the path, if the caller may see it.
 [[nodiscard]] Result<mesh::SetPtr> find_set(State& api, const http::Request& request);
 
-/// Keeps other requests from retrying or deleting the set. Fails with `conflict` if one does.
+/// Prevents other requests from retrying or deleting the set. Fails with `conflict` if another
+/// request is already doing so.
 [[nodiscard]] Result<KeysUnderWay::Hold> hold_set(State& api, const mesh::SetId& id);
 
-/// The task that the path names, if the caller may see it.
+/// Returns the task named in the path, if the caller may see it.
 [[nodiscard]] Result<mesh::TaskPtr> find_task(State& api, const http::Request& request);
 
 // Receipts and the transparency log
@@ -145,7 +146,7 @@ Async<Handled> post_token(State& api, http::Request& request);
 Async<Handled> list_tokens(State& api, http::Request& request);
 Async<Handled> delete_token(State& api, http::Request& request);
 
-/// Refuses a node's token on another node's behalf.
+/// Fails with `forbidden` if the caller is a node other than `node`.
 [[nodiscard]] Result<> acts_for(const http::Principal& who, std::string_view node);
 
 }  // namespace vcp::api

@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t kMaxLeases = 4'096;
 constexpr Duration kMaxWait{60'000};
 
-/// Takes leases back that nobody will hear of, so that others get the tasks at once.
+/// Revokes leases that will never be delivered, so that other nodes get the tasks immediately.
 Async<void> take_back(State& api, const std::vector<mesh::Offer>& offers) {
   coordinator::Coordinator::Command<bool> command =
       [&offers](coordinator::Coordinator::Writer& writer) {
@@ -19,7 +19,7 @@ Async<void> take_back(State& api, const std::vector<mesh::Offer>& offers) {
         return Result<bool>(true);
       };
   const auto taken = co_await api.coordinator().apply(std::move(command));
-  static_cast<void>(taken);  // without the writer they run out
+  static_cast<void>(taken);  // if the command fails, the leases simply expire
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kReferences = "#/components/schemas/";
 
-/// What a text may contain, as a regular expression; empty: anything.
+/// Returns the regular expression that a string must match, or an empty string if there is none.
 std::string_view pattern_of(Text text) {
   if (text == Text::no_nul) return R"(^[^\u0000]*$)";
   return text == Text::one_line ? R"(^[^\u0000-\u001f\u007f]*$)" : "";
@@ -40,7 +40,7 @@ void MemberSchemas::write_object_to(json::Writer& writer, bool or_null) const {
   if (numbers_) {
     writer.key("additionalProperties").raw(R"({"type":"number"})");
   } else if (of_ == Of::request) {
-    writer.member("additionalProperties", false);  // answers may gain members
+    writer.member("additionalProperties", false);  // responses stay open for new members
   }
   writer.key("properties").raw("{" + properties_ + "}");
 }
@@ -70,12 +70,14 @@ void MemberSchemas::write_format(std::string_view format, const About& about) {
   write_help(about);
 }
 
-/// Requests may have a time in any of its forms.
+/// Writes the schema of a time. Requests may use any RFC 3339 form; responses always use the same
+/// one.
 void MemberSchemas::write_time(const About& about) {
   of_ == Of::request ? write_format("date-time", about) : write_named("Time", about);
 }
 
-/// Generators of clients do not all understand a reference with other words beside it.
+/// Writes a reference. If it needs sibling keywords it is wrapped, because some client generators
+/// do not support those next to `$ref`.
 void MemberSchemas::write_named(std::string_view schema, const About& about) {
   const bool or_null = std::exchange(null_, false);
   if (about.help.empty() && !or_null) return write_reference(writer_, schema);
@@ -107,7 +109,7 @@ void MemberSchemas::write_number(std::string_view type, double usual, bool may_b
     write_bound(writer_, about.above ? "exclusiveMinimum" : "minimum", about.least);
   }
   write_bound(writer_, about.below ? "exclusiveMaximum" : "maximum", about.greatest);
-  // What no request may have stands for a default that depends on something else.
+  // A default below the minimum is a placeholder for one that depends on other members.
   write_help(about, usual >= about.least ? fmt::format("{}", usual) : "");
 }
 
@@ -130,7 +132,7 @@ void MemberSchemas::write_text(const About& about) {
   write_help(about);
 }
 
-/// An object whose names are free.
+/// Writes the schema of an object with arbitrary keys.
 void MemberSchemas::write_map(const About& about) {
   write_type("object");
   if (about.count != About::kAnyCount) writer_.member("maxProperties", about.count);
@@ -142,7 +144,8 @@ void MemberSchemas::write_map(const About& about) {
   writer_.end_object();
 }
 
-/// Defaults are said in words: some generators take a member that has one for required.
+/// Writes the description, which also states the default: some generators treat a member with
+/// `default` as required.
 void MemberSchemas::write_help(const About& about, std::string_view usual) {
   std::string help(about.help);
   if (!usual.empty() && of_ == Of::request && !about.required && !optional_) {

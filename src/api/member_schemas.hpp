@@ -18,17 +18,19 @@
 
 namespace vcp::api {
 
-/// Writes the JSON Schema of each member that a description has, by its name. What it visits are
-/// defaults: members that do not apply to them are never required.
+/// A visitor that writes the JSON Schema of each named member in a record's description. The
+/// visited record supplies the defaults. Members that do not apply to it are never marked as
+/// required.
 class MemberSchemas {
  public:
   enum class Of : std::uint8_t {
     request,
     answer,
-    shown,  ///< what protocol::ShownMembers writes
+    shown,  ///< the members that protocol::ShownMembers writes
   };
 
-  /// `usually` is what the protocol::MemberWriter of an answer is told.
+  /// `default_empty` must match the argument of the protocol::MemberWriter that renders the
+  /// response.
   explicit MemberSchemas(Of of, Empty usually = Empty::left_out) : of_(of), usually_(usually) {}
 
   template <class... Members>
@@ -56,7 +58,7 @@ class MemberSchemas {
       const std::remove_cvref_t<decltype(*part)> usual{};
       const std::size_t required = required_.size();
       describe(*this, usual);
-      required_.resize(required);  // what the part requires depends on whether it applies
+      required_.resize(required);  // an optional part may be absent, so nothing in it is required
     }
   }
 
@@ -67,7 +69,7 @@ class MemberSchemas {
     of_ = of;
   }
 
-  /// The members of an object schema: its type, what it requires, and its properties.
+  /// Writes the `type`, `required` and `properties` of an object schema.
   void write_object_to(json::Writer& writer, bool or_null = false) const;
 
  private:
@@ -140,7 +142,7 @@ class MemberSchemas {
     }
   }
 
-  /// What is said of each in a list.
+  /// Returns the field specification for the elements of a list or map.
   [[nodiscard]] static About element(const About& about);
 
   void write_type(std::string_view type);
@@ -158,15 +160,15 @@ class MemberSchemas {
   std::string properties_;
   json::Writer writer_{properties_};
   std::vector<std::string_view> required_;
-  bool numbers_ = false;   // may have any others
-  bool optional_ = false;  // what is being written has no default
-  bool null_ = false;      // it may be null
+  bool numbers_ = false;   // the object may have additional numeric members
+  bool optional_ = false;  // the current member has no default
+  bool null_ = false;      // the current member may be null
 };
 
-/// The schema of an object with these members.
+/// Returns the schema of an object with these members.
 [[nodiscard]] std::string object_schema(std::string_view description, const MemberSchemas& members);
 
-/// Of a request with the members of these records.
+/// Returns the schema of a request that combines the members of these records.
 template <class... Records>
 [[nodiscard]] std::string request_schema(std::string_view description, const Records&... usual) {
   MemberSchemas members(MemberSchemas::Of::request);
@@ -174,7 +176,7 @@ template <class... Records>
   return object_schema(description, members);
 }
 
-/// Of what protocol::to_json makes of the record.
+/// Returns the schema of the JSON that protocol::to_json produces for the record.
 template <class Record>
 [[nodiscard]] std::string answer_schema(std::string_view description, const Record& usual,
                                         Empty usually = Empty::written) {
@@ -183,10 +185,10 @@ template <class Record>
   return object_schema(description, members);
 }
 
-/// Of a page of a list, whose items have this schema.
+/// Returns the schema of one page of a list. `items` names the schema of its items.
 [[nodiscard]] std::string list_schema(std::string_view items, std::string_view description = "");
 
-/// Of one of these texts.
+/// Returns the schema of a string that must be one of `names`.
 [[nodiscard]] std::string names_schema(std::span<const std::string_view> names);
 
 }  // namespace vcp::api

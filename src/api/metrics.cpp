@@ -116,7 +116,7 @@ struct Metrics::State {
 
   Family<Counter>& trust = BuildCounter()
                                .Name("vcp_answers_judged_total")
-                               .Help("Verification of results since the start, by event")
+                               .Help("Verification of results since startup, by event")
                                .Register(registry);
   Gauge& log_leaves = BuildGauge()
                           .Name("vcp_log_leaves")
@@ -131,7 +131,7 @@ struct Metrics::State {
   Family<Gauge>& witness_alarm =
       BuildGauge()
           .Name("vcp_witness_alarm")
-          .Help("Whether the witness has reported a larger or different tree since the start")
+          .Help("Whether the witness has reported a larger or different tree since startup")
           .Register(registry);
   Family<Gauge>& witness_leaves =
       BuildGauge()
@@ -158,14 +158,14 @@ struct Metrics::State {
   Counter& invalid_proofs = proofs.Add({{"outcome", "invalid"}});
   Histogram& proof_seconds = BuildHistogram()
                                  .Name("vcp_proof_verification_seconds")
-                                 .Help("Time to verify a proof, or up to a thousand of a batch")
+                                 .Help("Time to verify one proof, or one chunk of a batch")
                                  .Register(registry)
                                  .Add({}, kSeconds);
 
-  // For counts that are kept elsewhere and are carried over here; one at a time.
+  // Serializes the updates of counters that mirror totals kept elsewhere.
   std::mutex carrying;
 
-  // One entry a route and status, found without building label maps for each request.
+  // The metrics for one route and status, cached to avoid building label maps for each request.
   struct Series {
     Counter* count;
     Histogram* seconds;

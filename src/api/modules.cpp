@@ -19,7 +19,7 @@ namespace {
 
 using ModulePtr = coordinator::Catalog<Module>::Ptr;
 
-/// With the description, which the module of a catalog may lack.
+/// Renders a module. `description` is passed separately because catalog entries may lack it.
 std::string render(const Module& module, std::string_view description) {
   std::string body;
   json::Writer writer(body);
@@ -39,14 +39,14 @@ Result<std::string> show(State& api, const Module& module) {
   return render(module, *description);
 }
 
-/// Whether a Content-Type says that the module is text; the route takes no third type.
+/// Returns whether the Content-Type denotes WebAssembly text. All other accepted types are binary.
 bool is_text(std::string_view content_type) {
   constexpr std::string_view kText = "text/wat";
   const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
   return std::ranges::equal(content_type.substr(0, kText.size()), kText, {}, lower);
 }
 
-/// The module's binary out of what was sent.
+/// Returns the module in the request body as a binary, translating it from text if necessary.
 Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
   if (!is_text(request.header("Content-Type"))) co_return std::string(request.body);
   std::move_only_function<Result<std::string>()> translate = [&api, &request] {
@@ -55,7 +55,7 @@ Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
   co_return co_await api.coordinator().pools().quick.run(std::move(translate));
 }
 
-/// Stores the module that was sent.
+/// Validates and stores the module in the request body.
 Async<Result<StoredModule>> take_module(State& api, const http::Request& request) {
   auto binary = co_await binary_of(api, request);
   if (!binary) co_return std::unexpected(binary.error());
@@ -64,13 +64,14 @@ Async<Result<StoredModule>> take_module(State& api, const http::Request& request
   co_return stored;
 }
 
-/// The name that a module is to have.
+/// The name requested for a module.
 struct Naming {
-  std::string name = {};  ///< empty: it keeps what it has
-  bool replaces = false;  ///< also if it has another name, or another module has this one
+  std::string name = {};  ///< empty keeps the current name
+  bool replaces = false;  ///< allow renaming the module, or taking the name from another one
 };
 
-/// Such a name is never an id, and stands in a path as it is.
+/// Returns whether `text` is a valid module name. Names never look like ids and need no URL
+/// escaping.
 bool is_name(std::string_view text) {
   const auto is_alphanumeric = [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
@@ -90,22 +91,23 @@ Result<Naming> naming_of(const http::Request& request) {
   const auto name = query->find("name");
   if (name && !is_name(*name)) {
     return fail_field("?name",
-                      "must have up to 64 letters, digits, '.', '_' and '-', and begin "
-                      "with a letter or digit");
+                      "must consist of up to 64 letters, digits, '.', '_' and '-', and begin with "
+                      "a letter or digit");
   }
   return Naming{.name = std::string(name.value_or("")), .replaces = replaces->value_or(false)};
 }
 
-/// Gives the name to `module`, which is whole, and takes it from the one that had it.
+/// Assigns the name to `module` and removes it from its previous holder. `module` must include its
+/// description.
 Result<> name_module(Coordinator::Writer& writer, Module& module, const Naming& naming) {
   if (naming.name.empty() || naming.name == module.name) return {};
   if (!module.name.empty() && !naming.replaces) {
-    return fail(Code::conflict,
-                "the module has the name " + module.name + "; to change it, add replace=true");
+    return fail(Code::conflict, "the module already has the name " + module.name +
+                                    "; to change it, add replace=true");
   }
   if (const auto holder = writer.views.modules.find_named(module.owner, naming.name)) {
     if (!naming.replaces) {
-      return fail(Code::conflict, "the name " + naming.name + " is that of " +
+      return fail(Code::conflict, "the name " + naming.name + " already belongs to " +
                                       holder->digest.to_string() +
                                       "; to give it to this module, add replace=true");
     }
@@ -120,7 +122,8 @@ Result<> name_module(Coordinator::Writer& writer, Module& module, const Naming& 
   return {};
 }
 
-/// The module named in the path, if the caller may see it or, a node, holds a lease that needs it.
+/// Finds the module named in the path, if the caller may see it. A node must hold a lease that
+/// needs the module.
 Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& request) {
   if (request.principal.role != Role::node) {
     co_return find_in_path(api.views().modules, request, "module");
@@ -205,7 +208,7 @@ Async<Handled> post_module(State& api, http::Request& request) {
   Result<StoredModule>* const taken = &stored;
   Coordinator::Command<Coordinator::Render> record =
       [taken, &naming](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    // Only here, so that a repetition gets the first answer whatever has become of the rest.
+    // Report the error only now, so that a repeated request still gets the stored response.
     if (!*taken) return std::unexpected(taken->error());
     Module& module = (*taken)->record;
     const auto known = writer.views.modules.find(module.owner, module.digest);

@@ -10,21 +10,21 @@ namespace vcp::api {
 
 inline constexpr std::size_t kMaxModuleName = 64;
 
-/// A module whose bytes are on disk, checked, and not yet recorded.
+/// A module that has been validated and written to disk, but not yet recorded.
 struct StoredModule {
   coordinator::Module record;
   coordinator::Contents::Pin pin;
   ModuleInfos::Ptr info;
 };
 
-/// Checks a binary and stores its bytes; `invalid` if it cannot run here, with why.
+/// Validates a module and stores it. Fails with `invalid` and the reason if it cannot run here.
 [[nodiscard]] Async<Result<StoredModule>> store_module(State& api, std::string owner,
                                                        std::string binary);
 
-/// What a module that is on disk exports and imports.
+/// Returns the exports and imports of a stored module.
 [[nodiscard]] Async<Result<ModuleInfos::Ptr>> module_info(State& api, Digest module);
 
-/// The members `abi`, `exports` and `imports` of a module, as JSON without the braces.
+/// Renders `abi`, `exports`, `functions` and `imports` as JSON members, without enclosing braces.
 [[nodiscard]] std::string describe(const wasm::ModuleInfo& info);
 
 }  // namespace vcp::api

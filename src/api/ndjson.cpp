@@ -23,12 +23,13 @@ constexpr std::size_t kMaxGroupBytes = std::size_t{1} << 20;
 constexpr std::size_t kMaxGroupsUnderWay = 16;
 constexpr std::size_t kMaxBytesUnderWay = std::size_t{64} << 20;
 
-/// Cuts a body into groups of lines.
+/// Splits a request body into groups of lines.
 class LineCutter {
  public:
   explicit LineCutter(std::size_t max_line_bytes) : max_line_bytes_(max_line_bytes) {}
 
-  /// Takes whole lines off the front of `bytes` until the group is full or no whole line is left.
+  /// Moves complete lines from `bytes` to `group` until it is full. Buffers a trailing partial
+  /// line.
   void cut(std::string_view& bytes, LineGroup& group) {
     while (!bytes.empty() && group.size() < kMaxLinesPerGroup) {
       const std::size_t end = bytes.find('\n');
@@ -49,7 +50,7 @@ class LineCutter {
     }
   }
 
-  /// What stands after the last newline is a line too.
+  /// Adds the buffered line to `group`. The last line of a body needs no newline.
   void finish(LineGroup& group) {
     if (too_long_) {
       group.add_too_long();
@@ -64,7 +65,7 @@ class LineCutter {
 
  private:
   void keep(std::string_view bytes) {
-    const std::size_t most = max_line_bytes_ + 1;  // the line's end may be CR LF
+    const std::size_t most = max_line_bytes_ + 1;  // allow for the CR of a CRLF
     too_long_ = too_long_ || partial_.size() + bytes.size() > most;
     if (too_long_) {
       partial_.clear();
@@ -87,12 +88,12 @@ class LineCutter {
   bool too_long_ = false;
 };
 
-/// The answers of groups, put back in order. Any thread.
+/// A queue that puts the responses of groups back in order. Thread-safe.
 class Answers {
  public:
   explicit Answers(std::filesystem::path spool_directory) : spool_(std::move(spool_directory)) {}
 
-  /// The answer to the `number`th group.
+  /// Adds the response for group `number`.
   void put(std::uint64_t number, std::string text) {
     {
       const std::lock_guard lock(mutex_);
@@ -105,7 +106,7 @@ class Answers {
     news_.set();
   }
 
-  /// There is a group that will have no answer.
+  /// Records that a group failed to produce a response.
   void fail(Error error) {
     {
       const std::lock_guard lock(mutex_);
@@ -114,7 +115,7 @@ class Answers {
     news_.set();
   }
 
-  /// Nobody takes answers any more: they are dropped from now on.
+  /// Discards all further responses, because they can no longer be sent.
   void drop() {
     const std::lock_guard lock(mutex_);
     unwanted_ = true;
@@ -125,7 +126,7 @@ class Answers {
     return failure_.has_value();
   }
 
-  /// After the last group.
+  /// Marks the end of the responses. Call it after the last group has finished.
   void close() {
     {
       const std::lock_guard lock(mutex_);
@@ -134,8 +135,8 @@ class Answers {
     news_.set();
   }
 
-  /// The next part of what is to be sent; empty at the end, an error if there is no end. One
-  /// caller.
+  /// Returns the next bytes to send, or an empty string at the end. Fails if a response was lost.
+  /// Supports only one consumer.
   Async<Result<std::string>> next() {
     while (true) {
       {
@@ -156,7 +157,7 @@ class Answers {
 
   std::mutex mutex_;
   Spool spool_;
-  std::map<std::uint64_t, std::string> early_;  // answered before an earlier one was
+  std::map<std::uint64_t, std::string> early_;  // responses that wait for an earlier group
   std::uint64_t next_ = 0;
   bool closed_ = false;
   bool unwanted_ = false;
@@ -164,7 +165,7 @@ class Answers {
   Signal news_;
 };
 
-/// Groups that are being processed. The reader waits when there is too much of them.
+/// Counts the groups being processed, so that the reader can pause when there are too many.
 class UnderWay {
  public:
   void begin(std::size_t bytes) {
@@ -174,14 +175,14 @@ class UnderWay {
   }
 
   void end(std::size_t bytes) {
-    // Under the lock: once the last one has ended, the waiter may destroy this.
+    // Signal under the lock: once the last group has ended, the waiter may destroy this object.
     const std::lock_guard lock(mutex_);
     --count_;
     bytes_ -= bytes;
     fewer_.set();
   }
 
-  /// Completes once fewer groups than `groups` of fewer bytes than `bytes` are under way.
+  /// Completes once fewer than `groups` groups, totalling less than `bytes`, are in flight.
   Async<void> below(std::size_t groups, std::size_t bytes) {
     while (true) {
       {
@@ -200,13 +201,14 @@ class UnderWay {
   Signal fewer_;
 };
 
-/// What the reader, the writer and the groups of one body share. The reader outlives the others.
+/// State shared by the reader, the writer and the groups of one request. The reader outlives the
+/// others.
 struct Pipeline {
   Exchange& exchange;
   ProcessGroup process;
   Answers answers;
   UnderWay under_way;
-  Result<> outcome;  ///< an error if answers are missing
+  Result<> outcome;  ///< an error if responses were lost
   Signal written;
 };
 
@@ -215,7 +217,7 @@ Async<void> run_group(Pipeline& pipeline, LineGroup group, std::uint64_t number)
   pipeline.answers.put(number, std::move(text));
 }
 
-/// An error if answers are missing; a client that is gone misses none.
+/// Sends the responses to the client. Fails if one was lost, but not if the client disconnects.
 Async<Result<>> write_answers(Pipeline& pipeline) {
   http::Response head{.status = 200, .content_type = "application/x-ndjson", .body = {}};
   Result<> sent = co_await pipeline.exchange.start(std::move(head), std::nullopt);
@@ -236,7 +238,7 @@ Error error_of(const std::exception_ptr& escaped) {
   }
 }
 
-/// Reads to the end of the body, or until an answer is lost, and begins the groups.
+/// Reads the body and starts a coroutine for each group. Stops early if a response was lost.
 Async<Result<>> read_lines(Pipeline& pipeline, std::size_t max_line_bytes) {
   const Executor executor = co_await asio::this_coro::executor;
   LineCutter cutter(max_line_bytes);
@@ -288,18 +290,18 @@ Async<void> serve_lines(Exchange& exchange, ProcessGroup process, std::size_t ma
                    pipeline.answers.drop();
                    pipeline.written.set();
                  });
-  // A body that breaks off ends the connection; what was read of it counts.
+  // A truncated body closes the connection, but the lines already read still take effect.
   try {
     const Result<> read = co_await read_lines(pipeline, max_line_bytes);
-    if (!read) spdlog::info("a batch broke off: {}", read.error().message);
+    if (!read) spdlog::info("a batch was interrupted: {}", read.error().message);
   } catch (const std::exception&) {
-    // The groups under way refer to the pipeline, so it must outlive them even without memory.
+    // Running groups refer to the pipeline, so we must wait for them even when out of memory.
     pipeline.answers.fail(error_of(std::current_exception()));
   }
   co_await pipeline.under_way.below(1, 1);
   pipeline.answers.close();
   co_await pipeline.written.wait();
-  // Answers without their end must not look whole: this cuts the connection.
+  // An incomplete response must not look complete. Throwing aborts the connection.
   if (!pipeline.outcome) throw std::runtime_error(pipeline.outcome.error().message);
 }
 

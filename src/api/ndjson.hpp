@@ -13,13 +13,13 @@
 
 namespace vcp::api {
 
-/// Lines of a body that were read together.
+/// Consecutive lines of a request body that are processed together.
 class LineGroup {
  public:
   struct Line {
-    std::uint64_t index;    ///< in the whole body
-    std::string_view text;  ///< without its end
-    bool too_long;          ///< its text was dropped
+    std::uint64_t index;    ///< counted from the start of the body
+    std::string_view text;  ///< without the line terminator
+    bool too_long;          ///< if true, the text was discarded
   };
 
   explicit LineGroup(std::uint64_t first) : next_index_(first) {}
@@ -54,14 +54,15 @@ class LineGroup {
   std::vector<Span> spans_;
 };
 
-/// What to do with a group: gives its answer, a line for each of its lines.
+/// A callback that processes a group and returns one response line for each of its lines.
 using ProcessGroup = std::function<Async<std::string>(const LineGroup&)>;
 
-/// Serves a body of newline-delimited JSON: groups are processed side by side, begun in order, and
-/// answered in order. Reading never waits for the client to take answers: those queue in memory,
-/// then in a file in `spool_directory`. Throws if a group has no answer, because `process` threw,
-/// the disk is full or the client leaves too many: the answers before it have been sent then, and
-/// no more will be.
+/// Serves a request whose body is newline-delimited JSON. Groups of lines are processed
+/// concurrently, but are started and answered in order. Reading never waits for the client to
+/// consume responses: they are buffered in memory, then in a file in `spool_directory`.
+///
+/// Throws if a group's response is lost because `process` threw, the disk is full or the client
+/// left too much unread. All earlier responses have been sent by then, and no later ones will be.
 [[nodiscard]] Async<void> serve_lines(http::Exchange& exchange, ProcessGroup process,
                                       std::size_t max_line_bytes,
                                       std::filesystem::path spool_directory);

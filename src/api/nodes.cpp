@@ -27,7 +27,7 @@ using protocol::Fields;
 
 namespace {
 
-/// Nodes of a join token that was made without `max_nodes`.
+/// The node limit of a join token that was created without `max_nodes`.
 constexpr std::uint32_t kMaxJoined = 100'000;
 
 struct RegistrationRequest {
@@ -35,7 +35,7 @@ struct RegistrationRequest {
   bool leaving = false;
 };
 
-/// A node that comes with its own token need not name itself.
+/// Parses a registration. A node that authenticates with its own token may omit `node_id`.
 RegistrationRequest read_registration(Fields& fields, const Principal& who) {
   protocol::Registration given{.slots = 0, .threads = 0};
   protocol::read_members(fields, given);
@@ -56,7 +56,7 @@ RegistrationRequest read_registration(Fields& fields, const Principal& who) {
   return {.node = coordinator::to_registration(std::move(given), who.owner), .leaving = leaving};
 }
 
-/// Refuses one more node to a join token that has as many as it may.
+/// Fails with `forbidden` if the caller's join token has reached its node limit.
 Result<> check_limit(Coordinator::Writer& writer, const Principal& who) {
   const auto id = token_of(who);
   const auto token = id ? writer.views.tokens.find(*id) : nullptr;
@@ -68,7 +68,7 @@ Result<> check_limit(Coordinator::Writer& writer, const Principal& who) {
                                    " nodes; its limit is " + std::to_string(most));
 }
 
-/// A fresh token for a node, in place of the one it had.
+/// Replaces the node's token with a new one and returns its secret.
 std::string renew_token(Coordinator::Writer& writer, const NodeId& node, const std::string& owner) {
   if (const auto old = writer.views.tokens.find_for_node(node)) {
     writer.erase_token(old->id);
@@ -85,7 +85,7 @@ std::string renew_token(Coordinator::Writer& writer, const NodeId& node, const s
   return secret;
 }
 
-/// Puts a node's token into the answer that has the node.
+/// Adds `node_token` to a response that contains a rendered node.
 void add_token(Answer& answer, const std::string& secret) {
   answer.body.pop_back();
   answer.body += ",\"node_token\":" + json::quote(secret) + "}";
@@ -102,7 +102,7 @@ Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   };
   const auto node = co_await api.coordinator().apply(std::move(command));
   if (!node) co_return std::unexpected(node.error());
-  log_change(request, "node " + id.value + (draining ? " is to drain" : " may take work again"));
+  log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
   co_return json_response(render_node(**node));
 }
 
@@ -150,8 +150,8 @@ Async<Handled> post_node(State& api, Request& request) {
                     .subject = node->id().value};
     };
   };
-  // A repeated registration gets a token that serves, or its node, having missed the first answer,
-  // would be locked out. But the node of that name may be another one by now.
+  // A repeated registration gets a new token; otherwise a node that missed the first response would
+  // be locked out. First check that the id has not been taken over by a different node since.
   Coordinator::Stands stands = [again, &id, &secret](Coordinator::Writer& writer,
                                                      const coordinator::KeptAnswer& kept) {
     const NodePtr node = writer.core.find_node(id);
@@ -165,7 +165,7 @@ Async<Handled> post_node(State& api, Request& request) {
                                  .stands = std::move(stands)};
   auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
-  // With its own token a node registers at each start and each stop: that is no news.
+  // A node re-registers with its own token at every start and stop, which is not worth logging.
   if (!secret.empty()) log_change(request, "node " + created->answer.subject + " was registered");
   if (!secret.empty()) add_token(created->answer, secret);
   http::Response response = created_response(*created, "/api/v1/nodes/");
@@ -175,7 +175,7 @@ Async<Handled> post_node(State& api, Request& request) {
 
 namespace {
 
-/// What comes first in a list of nodes, beside the ids.
+/// The sort order of a node list.
 enum class NodeOrder : std::uint8_t { id, least_healthy, busiest };
 
 std::optional<NodeOrder> parse_node_order(std::string_view name) {
@@ -185,7 +185,7 @@ std::optional<NodeOrder> parse_node_order(std::string_view name) {
   return std::nullopt;
 }
 
-/// Where a node stands in a list, which its id decides between equals.
+/// A node's sort key. The id breaks ties.
 using Position = std::pair<double, std::string_view>;
 
 Position position_of(const mesh::Node& node, NodeOrder order) {
@@ -200,7 +200,7 @@ Position position_of(const mesh::Node& node, NodeOrder order) {
   return {0, node.id().value};
 }
 
-/// The position that a cursor stands for: a number before the id, unless ids alone decide.
+/// Decodes a cursor, which is "NUMBER ID", or just the id if the list is sorted by id.
 std::optional<Position> read_position(std::string_view cursor, NodeOrder order) {
   if (order == NodeOrder::id) return Position{0, cursor};
   Position position;
@@ -231,7 +231,7 @@ Async<Handled> list_nodes(State& api, Request& request) {
   std::optional<Position> after;
   if (asked->cursor) {
     after = read_position(*asked->cursor, order);
-    if (!after) co_return fail_field("?cursor", "is a cursor from a list in another order");
+    if (!after) co_return fail_field("?cursor", "is from a list with a different sort order");
   }
 
   std::vector<NodePtr> nodes = api.views().nodes.all();

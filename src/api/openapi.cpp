@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The route table as an OpenAPI 3.1 document: what a route takes and answers follows from its own
-// properties, so that the document cannot say what the server does not do.
+// Renders the route table as an OpenAPI 3.1 document. Each operation is derived from the properties
+// of its route, so that the document cannot disagree with the server.
 #include "openapi.hpp"
 
 #include <fmt/format.h>
@@ -43,7 +43,7 @@ struct Tag {
 
 constexpr std::array kTags{
     Tag{"Tasks", "Submit programs with their input, wait for them, and read their results."},
-    Tag{"Sets", "Groups of tasks to follow, cancel and repeat together."},
+    Tag{"Sets", "Groups of tasks to follow, cancel and retry together."},
     Tag{"Modules",
         "WebAssembly modules, identified by their SHA-256. Another owner sees a module only after "
         "uploading the same bytes."},
@@ -52,7 +52,7 @@ constexpr std::array kTags{
         "Zero-knowledge proofs, and the circuits they are verified against: Groth16 keys over "
         "BN254, and programs for a zkVM."},
     Tag{"Federated learning",
-        "Models that many clients train together, each on data that stays with it."},
+        "Models that many clients train together, each on its own local data."},
     Tag{"Nodes",
         "The machines that run tasks, and the routes they call: heartbeats, leases, results."},
     Tag{"Log", "The public transparency log of receipts, in the layout of C2SP tlog-tiles."},
@@ -60,7 +60,7 @@ constexpr std::array kTags{
     Tag{"System", "Health, statistics, events and this reference."},
 };
 
-/// A parameter that routes name; `tag` is empty if it means the same everywhere.
+/// The documentation of a parameter. `tag` is empty if it applies to the routes of every tag.
 struct Parameter {
   std::string_view name;
   std::string_view tag;
@@ -70,8 +70,8 @@ struct Parameter {
 
 constexpr std::array kQueryParameters{
     Parameter{"limit", "",
-              "The most items a page may have. It also ends at 4 MiB, so it can have fewer, or "
-              "none, and still be followed by another.",
+              "The maximum number of items per page. A page also ends at 4 MiB, so it can have "
+              "fewer items, or none, and still be followed by another.",
               R"({"type":"integer","minimum":1,"maximum":1000,"default":100})"},
     Parameter{"cursor", "", "The `next_cursor` of the previous page.", R"({"type":"string"})"},
     Parameter{"wait", "Nodes", "How many seconds to wait if there is nothing yet.",
@@ -80,11 +80,11 @@ constexpr std::array kQueryParameters{
               R"({"type":"number","minimum":0,"maximum":3600,"default":0})"},
     Parameter{"wait", "Sets", "How many seconds to wait for the set to end.",
               R"({"type":"number","minimum":0,"maximum":3600,"default":0})"},
-    Parameter{"from", "", "The byte of the log to start at.",
+    Parameter{"from", "", "The byte offset in the log to start from.",
               R"({"type":"integer","minimum":0,"maximum":65536,"default":0})"},
     Parameter{"for", "", "Seconds after which the stream ends even if the task has not.",
               R"({"type":"integer","minimum":0,"maximum":2592000,"default":2592000})"},
-    Parameter{"max", "", "The most leases to return.",
+    Parameter{"max", "", "The maximum number of leases to return.",
               R"({"type":"integer","minimum":1,"maximum":4096,"default":1})"},
     Parameter{"status", "Nodes", "Only nodes in this state.",
               R"({"$ref":"#/components/schemas/NodeStatus"})"},
@@ -104,8 +104,8 @@ constexpr std::array kQueryParameters{
     Parameter{"name", "Modules", "A name to submit tasks with, in place of the id.",
               R"({"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"})"},
     Parameter{"replace", "Proofs",
-              "Whether to accept the file although the circuit's manifest names another one. "
-              "Upload its own manifest next.",
+              "Whether to accept the file even though the circuit's manifest names a different "
+              "one. Upload the matching manifest next.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"replace", "", "Whether the module gets the name even if another one has it.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
@@ -118,8 +118,8 @@ constexpr std::array kQueryParameters{
         "Whether to return the latest checkpoint that all responding witnesses have cosigned.",
         R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"given", "",
-              "Whether to use the files that the task was given, instead of those that it left. "
-              "Those of a segment include the state that it started from; 409 if that is gone.",
+              "Whether to use the task's input files instead of its output files. A segment's "
+              "input files include the state that it started from; 409 if that has been deleted.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"name", "Sets", "Only sets with this name.", R"({"type":"string","minLength":1})"},
     Parameter{"name", "", "Only tasks with this name.", R"({"type":"string","minLength":1})"},
@@ -148,8 +148,10 @@ constexpr std::array kQueryParameters{
               R"({"type":"string"})"},
     Parameter{"all", "", "Must be true to delete without a filter.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
-    Parameter{"owner", "", "For administrators: whose to delete. By default, the caller's own.",
-              R"({"$ref":"#/components/schemas/Owner"})"},
+    Parameter{
+        "owner", "",
+        "For administrators: the owner whose resources to delete. By default, the caller's owner.",
+        R"({"$ref":"#/components/schemas/Owner"})"},
     Parameter{"ended_before", "", "Only those that ended before this time.",
               R"({"type":"string","format":"date-time"})"},
     Parameter{"which", "",
@@ -159,11 +161,11 @@ constexpr std::array kQueryParameters{
               R"({"type":"string","enum":["orphaned","unused"]})"},
     Parameter{"used_before", "", "Only blobs that were last uploaded or used before this time.",
               R"({"type":"string","format":"date-time"})"},
-    Parameter{"own", "", "For administrators: whether to find only their own owner's module.",
+    Parameter{"own", "", "For administrators: whether to ignore the modules of other owners.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"renew", "",
-              "Whether to find only the caller's own blob, and count it as just uploaded, so that "
-              "it stays for a submission. Not for readers.",
+              "Whether to find only the caller's own blob and mark it as just uploaded, so that it "
+              "is kept for an upcoming submission. Not allowed for readers.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
     Parameter{"dry_run", "", "Whether to count the blobs without deleting them.",
               R"({"type":"string","enum":["true","false"],"default":"false"})"},
@@ -173,10 +175,10 @@ constexpr std::array kQueryParameters{
               R"({"type":"string","format":"date-time"})"},
 };
 
-/// What `{id}` is, by the segment before it.
+/// Path parameters, keyed by the path segment that precedes them.
 constexpr std::array kPathParameters{
     Parameter{"tasks", "", "The task's id.", R"({"$ref":"#/components/schemas/TaskId"})"},
-    Parameter{"files", "", "The file's path below `/out`.", R"({"type":"string"})"},
+    Parameter{"files", "", "The file's path, relative to `/out`.", R"({"type":"string"})"},
     Parameter{"sets", "", "The set's id.", R"({"type":"string","format":"uuid"})"},
     Parameter{"nodes", "", "The node's id.", R"({"$ref":"#/components/schemas/NodeId"})"},
     Parameter{"modules", "", "The module's id or name.", R"({"type":"string"})"},
@@ -218,12 +220,12 @@ struct Status {
   std::string_view header = {};
 };
 
-/// Every problem that a route may answer with, as the components name it.
+/// The problem responses that routes may return, with their names in `components`.
 constexpr std::array kProblems{
     Status{400, "Malformed", "Invalid JSON or UTF-8, or a duplicate member."},
     Status{401, "Unauthenticated", "The token is missing, invalid or expired.", "WWW-Authenticate"},
     Status{403, "Forbidden", "The token's role does not allow this."},
-    Status{404, "NotFound", "It does not exist, or belongs to another owner."},
+    Status{404, "NotFound", "The resource does not exist, or belongs to another owner."},
     Status{408, "TimedOut", "The request arrived too slowly."},
     Status{409, "Conflict", "The current state does not allow this. `detail` says why."},
     Status{412, "PreconditionFailed",
@@ -241,7 +243,7 @@ constexpr std::array kProblems{
            "The disk is full, or this owner has reached its storage limit. Nothing was stored."},
 };
 
-/// What may befall any request: a header that is too long, say, or a fault of the server's.
+/// The response for problems that any request can have, such as a long header or an internal error.
 constexpr Status kAnyProblem{0, "Problem", "Any other problem."};
 
 constexpr std::string_view kSecuritySchemes = R"({
@@ -258,10 +260,10 @@ constexpr std::string_view kHeaders = R"({
   "ETag": {"description": "Changes whenever the content does.", "schema": {"type": "string"}},
   "Retry-After": {"description": "How many seconds to wait before trying again.", "schema": {"type": "integer", "minimum": 0}},
   "WWW-Authenticate": {"description": "The authentication scheme: Bearer.", "schema": {"type": "string"}},
-  "Content-Range": {"description": "The returned range, and the size of the whole.", "schema": {"type": "string"}}
+  "Content-Range": {"description": "The returned range and the total size.", "schema": {"type": "string"}}
 })";
 
-// --- What follows from a route's properties
+// --- Facts derived from a route
 
 bool contains(const auto& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
@@ -273,19 +275,20 @@ bool is_stream(const Route& route) { return std::holds_alternative<http::Stream>
 
 bool takes_lines(const Route& route) { return contains(route.media_types, kJsonLines); }
 
-/// Some routes allow a body only so that clients may send an empty one.
+/// Returns whether the route expects a body. Some allow one only so that clients can send it empty.
 bool takes_body(const Route& route) {
   return route.body_limit > 0 && (!route.media_types.empty() || is_stream(route));
 }
 
-/// A batch makes tasks too, though its own status is 200.
+/// Returns whether the route creates resources. A batch does, even though its status is 200.
 bool creates(const Route& route) {
   return route.method == Method::post &&
          (route.success_status == 201 || route.success_status == 202 ||
           route.request_schema == "TaskSubmission");
 }
 
-/// What is named by its content or by its owner may be there already: then the status is 200.
+/// Returns whether the route responds with 200 if its resource already exists. This applies to
+/// resources that are identified by their content or by an id that the client chooses.
 bool may_exist_already(const Route& route) {
   constexpr std::array<std::string_view, 5> kNamed{"Node", "Module", "Blob", "Circuit", "FlUpdate"};
   const bool made = route.success_status == 201 || route.success_status == 202;
@@ -300,7 +303,7 @@ bool serves_archive(const Route& route) {
   return serves_backup(route) || route.pattern.ends_with(".tar");
 }
 
-/// Content of some size, sent from where it lies.
+/// Returns whether the route streams stored content, which supports ranges and ETags.
 bool serves_content(const Route& route) {
   return route.method == Method::get && is_stream(route) && !serves_events(route) &&
          !serves_archive(route);
@@ -308,7 +311,8 @@ bool serves_content(const Route& route) {
 
 bool is_list(const Route& route) { return contains(route.query, "cursor"); }
 
-/// The words of a route promise the statuses that its properties do not show.
+/// Returns whether the route's text mentions `status`. This is how a route declares a status that
+/// cannot be derived from its properties.
 bool mentions(const Route& route, unsigned status) {
   const std::string text = std::to_string(status);
   return route.summary.contains(text) || route.detail.contains(text);
@@ -356,14 +360,14 @@ std::string_view operation_name(Method method) {
   }
 }
 
-/// A pattern as OpenAPI has it, which knows no parameter over several segments.
+/// Converts a route pattern to an OpenAPI path, in which a parameter cannot span several segments.
 std::string openapi_path(std::string_view pattern) {
   std::string path(pattern);
   if (const std::size_t rest = path.find("...}"); rest != path.npos) path.erase(rest, 3);
   return path;
 }
 
-/// "post" and "/api/v1/nodes/{id}/drain" are "post_nodes_id_drain".
+/// Returns the operation id, such as "post_nodes_id_drain" for POST /api/v1/nodes/{id}/drain.
 std::string operation_id(const Route& route) {
   constexpr std::string_view kBase = "/api/v1";
   std::string_view path = route.pattern;
@@ -376,7 +380,7 @@ std::string operation_id(const Route& route) {
   return id;
 }
 
-/// What a route answers with that has no schema.
+/// Returns the media type of the route's successful response.
 std::string_view content_type(const Route& route) {
   if (takes_lines(route)) return kJsonLines;
   if (serves_events(route)) return kEvents;
@@ -396,7 +400,7 @@ std::string_view content_type(const Route& route) {
   return kBytes;
 }
 
-/// "16 MiB", or bytes if it is no whole number of those.
+/// Formats a size such as "16 MiB", or in bytes if it is not a whole number of MiB.
 std::string size_text(std::uint64_t bytes) {
   constexpr std::uint64_t kMebibyte = 1 << 20;
   if (bytes % kMebibyte != 0) return fmt::format("{} bytes", bytes);
@@ -438,7 +442,7 @@ void write_parameter(Writer& writer, std::string_view in, std::string_view name,
   writer.end_object();
 }
 
-/// The row for a name under a tag; a plain text if there is none.
+/// Returns the row for a parameter name and tag, or a generic string parameter if there is none.
 const Parameter& find_parameter(std::span<const Parameter> rows, std::string_view name,
                                 std::string_view tag) {
   static constexpr Parameter kOther{"", "", "", R"({"type":"string"})"};
@@ -479,8 +483,8 @@ void write_parameters(Writer& writer, const Route& route) {
   writer.end_array();
 }
 
-/// One entry of a `content` object. Lines are described by the schema of one of them, other bytes
-/// by none.
+/// Writes one entry of a `content` object. For newline-delimited JSON, the schema describes one
+/// line. Types other than JSON are described as plain strings.
 void write_media_type(Writer& writer, std::string_view type, std::string_view schema) {
   writer.key(type).begin_object().key("schema").begin_object();
   if (type == kJsonLines || type.ends_with("json")) {
@@ -552,7 +556,7 @@ void write_responses(Writer& writer, const Route& route) {
   writer.end_object();
 }
 
-/// Each role that may call the route is an alternative of its own.
+/// Writes one alternative security requirement for each role that may call the route.
 void write_security(Writer& writer, const Route& route) {
   writer.key("security").begin_array();
   for (const Role role : kRoles) {
@@ -577,7 +581,7 @@ void write_operation(Writer& writer, const Route& route) {
 
 // --- The parts of the document
 
-/// In the order of the table, the operations of one path together.
+/// Writes the paths in the order of the route table, grouping the operations of each path.
 void write_paths(Writer& writer, std::span<const Route> routes) {
   writer.key("paths").begin_object();
   for (const Route& first : routes) {

@@ -8,7 +8,7 @@
 
 namespace vcp::api {
 
-/// The OpenAPI 3.1 document of the routes, as JSON.
+/// Renders the OpenAPI 3.1 document for the routes as JSON.
 [[nodiscard]] std::string render_openapi(std::span<const http::Route> routes);
 
 }  // namespace vcp::api

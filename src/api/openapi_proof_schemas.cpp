@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What zk reads of circuits and proofs by itself, as that depends on their formats.
+// Schemas of circuits and proofs. They have no record descriptions, because zk parses each format
+// itself.
 #include "openapi_schemas.hpp"
 
 namespace vcp::api {
 namespace {
 
 constexpr const char* kCircuitRegistration = R"({
-  "description": "For snarkjs, verification_key.json as it is, or as `key`. For gnark and arkworks, the key as the tool serializes it, compressed or not. For RISC Zero and SP1, the program's id.",
+  "description": "For snarkjs, verification_key.json, either directly or as `key`. For gnark and arkworks, the key as the tool serializes it, compressed or not. For RISC Zero and SP1, the program's id.",
   "anyOf": [
     {"$ref": "#/components/schemas/SnarkjsKey"},
     {
@@ -72,7 +73,7 @@ constexpr const char* kSnarkjsKey = R"({
 
 constexpr const char* kCircuitManifest = R"({
   "type": "object",
-  "description": "The .json that `vcp circuits compile` writes, as it is.",
+  "description": "The .json file that `vcp circuits compile` writes, unchanged.",
   "required": ["module", "function", "options", "r1cs", "witness_generator", "public_signals"],
   "additionalProperties": true,
   "properties": {
@@ -91,7 +92,7 @@ constexpr const char* kOpening = R"({
   "properties": {
     "commitment": {"type": "string", "pattern": "^(0|[1-9][0-9]*)$"},
     "salt": {"type": "string", "pattern": "^(0|[1-9][0-9]*)$"},
-    "args": {"type": "array", "description": "All arguments; empty if the input is what is private.", "items": {}}
+    "args": {"type": "array", "description": "All arguments; empty if the private value is the input.", "items": {}}
   }
 })";
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// All schemas, and those that are of no one subsystem. Lengths count characters here and bytes in
-// the parsers; for ASCII that is the same.
+// Collects all schemas and defines the shared ones. Lengths count characters in schemas but bytes
+// in the parsers, which is the same for ASCII.
 #include "openapi_schemas.hpp"
 
 #include <vector>
@@ -33,7 +33,7 @@ constexpr const char* kProblem = R"({
         }
       }
     },
-    "error": {"type": "string", "description": "A code for programs.", "examples": ["invalid"]},
+    "error": {"type": "string", "description": "A machine-readable code.", "examples": ["invalid"]},
     "message": {"type": "string", "description": "The same as `detail`, for older clients."},
     "open_round": {
       "type": ["integer", "null"],
@@ -54,7 +54,7 @@ constexpr const char* kEpoch = R"({
   "type": "integer",
   "minimum": 0,
   "maximum": 4611686018427387904,
-  "description": "The fencing number of a lease. No two leases have the same."
+  "description": "The fencing token of a lease. No two leases have the same epoch."
 })";
 
 constexpr const char* kDigest = R"({

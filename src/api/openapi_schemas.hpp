@@ -8,21 +8,21 @@
 
 namespace vcp::api {
 
-/// A JSON Schema (draft 2020-12) under the name that routes refer to it by.
+/// A JSON Schema (draft 2020-12) and the name by which routes refer to it.
 struct Schema {
   std::string_view name;
   std::string json;
 };
 
-/// Every schema of the API. What a request may hold is what the parsers accept; answers may gain
-/// members, so theirs stay open.
+/// Returns every schema of the API. Request schemas allow only the members that the parsers accept.
+/// Response schemas are open, because responses may gain members.
 ///
-/// Shapes are kept to what generators of clients understand: what depends on other members is said
-/// in words, and so are defaults, as some take a member that has one for required and others send
-/// it.
+/// The schemas use only constructs that client generators understand. Dependencies between members
+/// are stated in the descriptions. So are defaults, because some generators treat a member with
+/// `default` as required, and others always send it.
 [[nodiscard]] std::span<const Schema> schemas();
 
-// Its parts, each from the file that reads or writes what it describes, as far as there is one.
+// The parts of `schemas()`. Where possible, each is defined next to the code that it describes.
 [[nodiscard]] std::vector<Schema> task_schemas();
 [[nodiscard]] std::vector<Schema> task_answer_schemas();
 [[nodiscard]] Schema explanation_schema();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Schemas of what tasks are made of. Those by hand are of answers that are put together from texts,
-// or have one of several forms.
+// Schemas of tasks and their inputs. The literal ones describe responses that are assembled from
+// strings or have several forms.
 #include "member_schemas.hpp"
 #include "openapi_schemas.hpp"
 #include "submission.hpp"
@@ -9,14 +9,15 @@ namespace vcp::api {
 namespace {
 
 constexpr std::string_view kTaskSubmission =
-    "Has one of `module_id`, `wasm_module` and `circuit_id`, and at most one of `inputs`, `input` "
+    "Has one of `module_id`, `module`, `wasm_module` and `circuit_id`, and at most one of "
+    "`inputs`, `input` "
     "and `input_blob`. `args`, `argv` and `env` may have 1024 entries and 64 KiB together.";
 
 constexpr std::string_view kVerification =
-    "How the result is verified. `none`: accept the answer of any node. `quorum`: accept what "
-    "several nodes agree on. `recheck`: the coordinator runs the task again. `auto`: the cheapest "
-    "of these with at most `max_wrong` as the probability of a wrong answer. `proof`: require a "
-    "zero-knowledge proof.";
+    "How the result is verified. `none`: accept the result of any node. `quorum`: accept the "
+    "result that several nodes agree on. `recheck`: the coordinator runs the task again. `auto`: "
+    "the cheapest of these for which the probability of a wrong result is at most `max_wrong`. "
+    "`proof`: require a zero-knowledge proof.";
 
 constexpr const char* kSubmissionOutcome = R"({
   "description": "The outcome of one line.",
@@ -107,7 +108,7 @@ std::vector<Schema> task_schemas() {
       {"TaskLimits", request_schema("", mesh::Limits{})},
       {"Verification", request_schema(kVerification, mesh::Verification{})},
       {"TaskList", list_schema("TaskInfo", "Newest first.")},
-      {"TaskFileList", list_schema("TaskFile", "In the order of their paths.")},
+      {"TaskFileList", list_schema("TaskFile", "Sorted by path.")},
       {"SubmissionOutcome", kSubmissionOutcome},
       {"CancelledTasks", kCancelledTasks},
       {"Receipt", kReceipt},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What browsers get: the page at /, the reference at /docs, and the files that both are made of.
+// Routes for browsers: the web page at /, the API reference at /docs, and their static files.
 #include "page.hpp"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kHtml = "text/html; charset=utf-8";
 
-/// Nothing but our own files, and text never becomes markup.
+/// The Content-Security-Policy: load only our own files, and never interpret strings as markup.
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "

@@ -8,7 +8,8 @@
 
 namespace vcp::api {
 
-/// The page at /docs, which shows /openapi.json; where scripts do not run it lists the routes.
+/// Renders the page at /docs, which displays /openapi.json. Without JavaScript, it lists the
+/// routes.
 [[nodiscard]] std::string render_docs(std::span<const http::Route> routes);
 
 }  // namespace vcp::api

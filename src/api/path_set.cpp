@@ -12,7 +12,7 @@
 namespace vcp::api {
 namespace {
 
-/// Equal for paths that some file system takes for one.
+/// Returns a key that is equal for paths which some file system treats as the same.
 std::string folded(std::string_view path) {
   utf8proc_uint8_t* mapped = nullptr;
   const auto options =
@@ -25,7 +25,7 @@ std::string folded(std::string_view path) {
   return {reinterpret_cast<const char*>(mapped), static_cast<std::size_t>(length)};
 }
 
-/// A path as it was given, and its key in the set. Both have the same number of names.
+/// A path in its original spelling and its key in the set. Both have the same number of components.
 struct SpelledPath {
   std::string_view key;
   std::string_view path;
@@ -56,7 +56,7 @@ std::string_view find_clash(SpelledPath added, SpelledPath known) {
 std::string PathSet::add(std::string_view path) {
   std::string key = folded(path);
   std::ranges::replace(key, '/', '\0');
-  // No path shares more folders with the new one than one of its two neighbours does.
+  // Checking the two neighbours is enough: no other path shares more folders with the new one.
   const auto next = paths_.lower_bound(key);
   const auto first = next == paths_.begin() ? next : std::prev(next);
   const auto last = next == paths_.end() ? next : std::next(next);

@@ -7,8 +7,8 @@
 
 namespace vcp::api {
 
-/// Notices paths that cannot stand side by side on every file system: the same one twice, two that
-/// differ only in case or in their Unicode form, or a file where another one needs a folder.
+/// A set that detects paths which would collide on some file system: duplicates, paths that differ
+/// only in case or Unicode normalization, and a file where another path needs a folder.
 class PathSet {
  public:
   /// Returns the file or folder that a valid path collides with. If there is none, adds the path
@@ -16,8 +16,9 @@ class PathSet {
   [[nodiscard]] std::string add(std::string_view path);
 
  private:
-  /// Whole paths by their folded form, in which NUL separates names so that keys sort name by name.
-  /// Folders have no entries, because those would take memory quadratic in a path's length.
+  /// Full paths, keyed by their case-folded form with NUL as the separator, so that keys sort
+  /// component by component. Folders have no entries, because those would take memory quadratic in
+  /// a path's length.
   std::map<std::string, std::string> paths_;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What happens to a submission before the core sees it.
+// Resolves, validates and stores the parts of a submission before it reaches the core.
 #include <algorithm>
 
 #include "answers.hpp"
@@ -24,11 +24,11 @@ std::unexpected<Error> no_such_module() {
 
 std::unexpected<Error> no_such_blob() { return fail_field("/input_blob", "there is no such blob"); }
 
-/// Finds the module by its name, if that was given.
+/// Resolves the module's name to its digest, if the submission uses a name.
 Result<> take_name(State& api, const http::Principal& who, Submission& submission) {
   if (submission.module.empty()) return {};
   const auto module = api.views().modules.find_named(who.owner, submission.module);
-  if (!module) return fail_field("/module", "there is no module of this name");
+  if (!module) return fail_field("/module", "there is no module with this name");
   submission.spec.module = module->digest;
   return {};
 }
@@ -37,7 +37,7 @@ Result<> check_call(const wasm::ModuleInfo& info, const mesh::TaskSpec& spec) {
   return wasm::check_call(info, spec.function, spec.args);
 }
 
-/// Finds the blob that is the input.
+/// Resolves `input_blob` to the task's input, if the submission uses a blob.
 Result<> take_blob(State& api, const http::Principal& who, Submission& submission) {
   if (!submission.input_blob) return {};
   const auto blob = api.views().blobs.find(who.owner, *submission.input_blob);
@@ -57,8 +57,8 @@ std::optional<mesh::ProvingFiles> proving_files(const coordinator::Circuit& circ
                             .memory_mb = circuit.proving_mb};
 }
 
-/// Checks what a task demands to be proved against the circuit that it names, and says what nodes
-/// prove it with.
+/// Checks the task's proof requirement against its circuit, and fills in the files that nodes need
+/// to generate the proof.
 Result<> prepare_proof(const Views& views, const std::string& owner, mesh::TaskSpec& spec) {
   if (!spec.verification.proof) return {};
   mesh::ProofDemand demand = *spec.verification.proof;
@@ -82,20 +82,20 @@ Result<> prepare_proof(const Views& views, const std::string& owner, mesh::TaskS
   if (is_receipt(circuit->format)) {
     if (entries == 0) return {};
     return fail_field("/verification/bind",
-                      "a receipt is bound by its output: there must be no entries");
+                      "must be empty, because a zkVM receipt is bound by its output");
   }
   if (entries == circuit->public_signals || find_function(*circuit, spec)) return {};
-  return fail_field("/verification/bind",
-                    "must have an entry for each public signal: the circuit has " +
-                        std::to_string(circuit->public_signals) + ", but there are " +
-                        std::to_string(entries) +
-                        (entries == 0 ? "; it needs none with the manifest of its function" : ""));
+  return fail_field(
+      "/verification/bind",
+      "must have an entry for each public signal: the circuit has " +
+          std::to_string(circuit->public_signals) + ", but there are " + std::to_string(entries) +
+          (entries == 0 ? "; no entries are needed once the circuit has a manifest" : ""));
 }
 
-/// A zk_proof task has a circuit instead.
+/// Returns whether the task runs a module. A zk_proof task has a circuit instead.
 bool runs_module(const mesh::TaskSpec& spec) { return spec.type != mesh::TaskType::zk_proof; }
 
-/// What it takes in memory, about.
+/// Returns the approximate memory usage of `info`.
 std::size_t bytes_of(const wasm::ModuleInfo& info) {
   std::size_t bytes = sizeof info;
   for (const wasm::Import& each : info.imports) {
@@ -273,7 +273,7 @@ Result<mesh::TaskPtr> submit(Coordinator::Writer& writer, Prepared&& prepared) {
   const auto known = [&] { return writer.has_module(spec.owner, spec.module); };
   if (prepared.module && !known()) writer.put_module(std::move(*prepared.module));
   if (runs_module(spec) && !known()) return no_such_module();
-  // Its files may have been exchanged since.
+  // Check the circuit again: its files may have been replaced since the task was prepared.
   const Result<> provable = prepare_proof(writer.views, spec.owner, spec);
   if (!provable) return std::unexpected(provable.error());
   const auto pins_input = [&spec](const Contents::Pin& pin) {

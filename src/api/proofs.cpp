@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Verification on request. Parsing and pairings are both done on the pool, a job a request; a batch
-// is a job for each 500 proofs, no more at a time than the pool has threads, so that a long one
-// lets others in between.
+// On-demand proof verification. Parsing and pairings both run on the thread pool, as one job per
+// request. A batch is split into jobs of 500 proofs, with at most one job per pool thread at a
+// time, so that a large batch does not starve other requests.
 #include <algorithm>
 #include <atomic>
 #include <boost/asio/experimental/awaitable_operators.hpp>
@@ -25,7 +25,7 @@ constexpr std::size_t kMaxTaskId = 128;
 constexpr std::size_t kMaxProofs = 10'000;
 constexpr std::size_t kProofsAtOnce = 500;
 
-/// The circuit that the request names, ready to verify with.
+/// Loads the circuit named in the request, ready for verification.
 Result<zk::Circuit> take_circuit(State& api, const http::Principal& who, Fields& fields) {
   const auto id = fields.digest("circuit_id");
   const bool known = id && find_visible(api.views().circuits, who, *id);
@@ -35,7 +35,7 @@ Result<zk::Circuit> take_circuit(State& api, const http::Principal& who, Fields&
   return std::unexpected(fields.errors().result().error());
 }
 
-/// Reads the members that say what is proved and how; the other members are the caller's affair.
+/// Parses the proof and its statement. The caller must already have read all other members.
 Result<zk::Presentation> take_presentation(const zk::Circuit& circuit, const Value& object,
                                            Fields& fields) {
   static_cast<void>(fields.value("proof"));
@@ -82,13 +82,13 @@ Result<std::string> verify_one(State& api, const http::Request& request) {
   return answer;
 }
 
-/// A batch and the jobs that share it. Its values live in the document.
+/// A batch of proofs, shared by the jobs that verify it. The values point into `document`.
 struct Batch {
   json::Document document;
   std::optional<zk::Circuit> circuit = {};
   std::vector<Value> proofs = {};
   std::vector<zk::Outcome> outcomes = {};  ///< one for each proof
-  std::atomic<std::size_t> taken = 0;      ///< proofs that a job has or had
+  std::atomic<std::size_t> taken = 0;      ///< the number of proofs claimed by jobs
 };
 
 Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) {
@@ -113,7 +113,8 @@ Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) 
   return true;
 }
 
-/// A proof that cannot be read harms no other.
+/// Parses one proof of a batch. A parse error is recorded as a flaw, so that it affects no other
+/// proof.
 zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) {
   FieldErrors errors;
   Fields fields(item, errors);
@@ -122,7 +123,7 @@ zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) 
   return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};
 }
 
-/// Verifies the next proofs that no job has taken; false if there are none.
+/// Claims and verifies the next chunk of proofs. Returns false if none are left.
 Result<bool> verify_next(State& api, Batch& batch) {
   const std::size_t first = batch.taken.fetch_add(kProofsAtOnce);
   if (first >= batch.proofs.size()) return false;
@@ -137,7 +138,7 @@ Result<bool> verify_next(State& api, Batch& batch) {
   return true;
 }
 
-/// Verifies the proofs that no job has taken, with up to `jobs` at a time.
+/// Verifies all unclaimed proofs, running up to `jobs` jobs at a time.
 Async<Result<bool>> verify_rest(State& api, Batch& batch, std::size_t jobs) {
   using asio::experimental::awaitable_operators::operator&&;
   if (jobs > 1) {
@@ -151,7 +152,7 @@ Async<Result<bool>> verify_rest(State& api, Batch& batch, std::size_t jobs) {
     };
     const auto done = co_await api.coordinator().pools().quick.run(std::move(verify));
     if (!done) {
-      batch.taken = batch.proofs.size();  // the other jobs need not go on
+      batch.taken = batch.proofs.size();  // stop the other jobs
       co_return done;
     }
   }
@@ -198,7 +199,7 @@ Async<Handled> post_proofs(State& api, http::Request& request) {
   co_return json_response(render(batch));
 }
 
-/// The proof that a task was accepted with, and what it is a proof of.
+/// Returns the proof that a task was accepted with, and the statement that it proves.
 Async<Handled> get_proof(State& api, http::Request& request) {
   const auto id = Digest::parse(request.param("id"));
   if (!id) co_return not_found("proof");
@@ -213,7 +214,7 @@ Async<Handled> get_proof(State& api, http::Request& request) {
   writer.begin_object()
       .member("proof_id", id->to_string())
       .member("task_id", (*task)->id.to_string());
-  // The document is an object too: its members go on here.
+  // The document is a JSON object too, so splice its members into this one.
   co_return json_response(body + "," + document->substr(1));
 }
 

@@ -17,7 +17,7 @@ using mesh::TaskSpec;
 
 namespace {
 
-/// The salt among the input signals of a call; nothing if all of its arguments are public.
+/// Returns the salt among the call's input signals, or nothing if all arguments are public.
 std::optional<zk::Fr> salt_of(const mesh::ProvedCall& call) {
   json::Document document;
   const auto signals = document.parse(call.signals);
@@ -25,35 +25,36 @@ std::optional<zk::Fr> salt_of(const mesh::ProvedCall& call) {
   return salt ? zk::Fr::from_decimal(salt->as_string().value_or("")) : std::nullopt;
 }
 
-/// That the task calls what the circuit is of.
+/// Checks that the task calls the function that the circuit was compiled from.
 Result<> check_program(const ProvedFunction& function, const TaskSpec& spec) {
   if (spec.module != function.module) {
-    return fail_field("/verification/circuit_id",
-                      "the circuit is of another module, " + function.module.to_string());
+    return fail_field("/verification/circuit_id", "the circuit was compiled from another module, " +
+                                                      function.module.to_string());
   }
-  // Of a reactor it goes without saying.
+  // A task may omit the function name when it calls a reactor.
   if (spec.function == function.name || (function.takes_bytes && spec.function.empty())) return {};
-  return fail_field("/verification/circuit_id",
-                    "the circuit is of another function, " + json::quote(function.name));
+  return fail_field("/verification/circuit_id", "the circuit was compiled from another function, " +
+                                                    json::quote(function.name));
 }
 
 Result<> check_manifest(const Circuit& circuit, const ProvedFunction& function) {
   if (function.public_signals() != circuit.public_signals) {
-    return fail(Code::invalid, "the manifest is of another circuit: its proofs have " +
+    return fail(Code::invalid, "the manifest belongs to another circuit: its proofs have " +
                                    std::to_string(function.public_signals()) +
-                                   " public signals, and the key is for " +
+                                   " public signals, but the key is for " +
                                    std::to_string(circuit.public_signals));
   }
   if (circuit.witness_generator &&
       circuit.witness_generator->digest != function.witness_generator) {
-    return fail(Code::invalid,
-                "the manifest is of another circuit: the witness generator is not the one that was "
-                "made with it");
+    return fail(
+        Code::invalid,
+        "the manifest belongs to another circuit: it was made with a different witness generator");
   }
   return {};
 }
 
-/// Records what the circuit is of, unless tasks rely on something else. Whether that is new.
+/// Records the circuit's manifest, unless unfinished tasks need the current one. Returns whether
+/// the circuit changed.
 Result<bool> record(Coordinator::Writer& writer, const Circuit& given) {
   const auto known = writer.views.circuits.find(given.owner, given.digest);
   if (!known) return not_found("circuit");
@@ -164,7 +165,7 @@ Async<Handled> put_manifest(State& api, http::Request& request) {
   const auto found = find_in_path(api.views().circuits, request, "circuit");
   if (!found) co_return std::unexpected(found.error());
   if ((*found)->format != zk::Format::snarkjs) {
-    co_return fail(Code::conflict, "only circuits of snarkjs are made of functions");
+    co_return fail(Code::conflict, "only snarkjs circuits can have a manifest");
   }
   std::move_only_function<Result<ProvedFunction>()> read = [&request] {
     return circuit::read_manifest(request.body);

@@ -8,27 +8,28 @@
 #include "submission.hpp"
 #include "vcp/circuit/call.hpp"
 
-/// Tasks whose proof is of the call itself, because their circuit was made of the function.
+/// Tasks whose proof covers the call itself, because the circuit was compiled from the function.
 namespace vcp::api {
 
-/// What the circuit that a task is proved under was made of; null if `bind` ties its proof, or
-/// nothing has to.
+/// Returns the function that `circuit` was compiled from. Returns null if it has no manifest, or if
+/// the task uses `bind`, needs no proof or is of type zk_proof.
 [[nodiscard]] const circuit::ProvedFunction* find_function(const coordinator::Circuit& circuit,
                                                            const mesh::TaskSpec& spec);
 
-/// Whether what the submission demands needs `tie_to_call`.
+/// Returns whether the submission must go through `tie_to_call`.
 [[nodiscard]] bool is_proved_call(State& api, const std::string& owner,
                                   const Submission& submission);
 
-/// Checks the call against its circuit, and makes the signals that its nodes prove and the server
-/// expects, with the submitter's salt or a new one. Private arguments leave the task's own
-/// description. Reads the input: for the pool.
+/// Checks the call against its circuit and computes the input signals that nodes prove and the
+/// server expects, using the submitter's salt or a random one. Removes private arguments from the
+/// task's `args`. Reads the input from disk, so call it on a thread pool.
 [[nodiscard]] Result<> tie_to_call(State& api, const std::string& owner, Submission& submission);
 
-/// What such a task was submitted as; others as they are.
+/// Undoes `tie_to_call`, returning the spec as it was submitted. Other specs are returned
+/// unchanged.
 [[nodiscard]] mesh::TaskSpec without_call(mesh::TaskSpec spec);
 
-/// Returns the salt that the task's submitter chose. A retry keeps it, to have the same commitment.
+/// Returns the salt that the submitter chose, if any. A retry reuses it to get the same commitment.
 [[nodiscard]] std::optional<zk::Fr> given_salt(const mesh::TaskSpec& spec);
 
 void write_function(json::Writer& writer, const circuit::ProvedFunction& function);

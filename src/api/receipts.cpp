@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Receipts, and the transparency log that they are leaves of.
+// Handlers for receipts and the transparency log that contains them.
 #include "answers.hpp"
 #include "handlers.hpp"
 
@@ -21,7 +21,7 @@ Response log_response(std::string body, std::string_view media_type, std::string
   return response;
 }
 
-/// The log whose number the path has; null if there is none.
+/// Returns the ended log whose number is in the path, or null if there is none.
 const ReceiptLog::Ended* find_ended(State& api, const Request& request) {
   const std::vector<ReceiptLog::Ended>& logs = api.coordinator().receipts().ended();
   for (std::size_t i = 0; i < logs.size(); ++i) {
@@ -38,7 +38,8 @@ Result<bool> wants_witnessed(const Request& request) {
   return value == "true";
 }
 
-/// Returns the best cosigned checkpoint with at least that many leaves, or else `newest`.
+/// Returns the most cosigned checkpoint with at least `leaves` leaves, or `newest` if there is
+/// none.
 Witnessing::Checkpoint cosigned_or(State& api, std::uint64_t leaves,
                                    const Witnessing::Checkpoint& newest) {
   const Witnessing::Checkpoint cosigned = api.services.witnessing.most_cosigned(leaves);

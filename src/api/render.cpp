@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What answers say of tasks.
+// The responses that describe tasks, and their schemas.
 #include "render.hpp"
 
 #include <ranges>
@@ -16,7 +16,7 @@ using mesh::TaskSpec;
 
 namespace {
 
-/// One run; with its output, if that is to be shown, and then its log too.
+/// One run of a task. Its output, log and files are shown only if `output` is set.
 struct RunAnswer {
   const mesh::TaskResult* result = nullptr;
   const std::string* output = nullptr;
@@ -32,11 +32,11 @@ void describe(Visitor& visit, const RunAnswer& r) {
   visit(run.output_sha256, {.name = "output_sha256"});
   visit(r.output ? &run.log : nullptr,
         {.name = "log",
-         .help = "Standard error. Of more than 64 KiB, the start and the end.",
+         .help = "Standard error. If it exceeds 64 KiB, only its start and end are kept.",
          .empty = Empty::left_out});
-  visit(run.log_truncated,
-        {.name = "log_truncated",
-         .help = "Whether a part of the log is missing: at `log_cut`, or without one at the end."});
+  visit(run.log_truncated, {.name = "log_truncated",
+                            .help = "Whether part of the log is missing: at `log_cut` if that is "
+                                    "present, otherwise at the end."});
   visit(r.output && run.log_cut ? &*run.log_cut : nullptr,
         {.name = "log_cut",
          .help = "Where the middle of `log` is missing. Older nodes keep only the start.",
@@ -47,16 +47,16 @@ void describe(Visitor& visit, const RunAnswer& r) {
   const mesh::WrittenFiles* const written = run.written ? &*run.written : nullptr;
   visit(written ? &written->sha256 : nullptr,
         {.name = "files_sha256",
-         .help = "Of a task with `files_bytes`: the hash of the list of its files, as in receipts.",
+         .help = "For a task with `files_bytes`: the hash of its file list, as in receipts.",
          .empty = Empty::left_out});
   visit(written && r.output ? &written->files.list : nullptr,
         {.name = "files",
-         .help = "The files that the program left below `/out`.",
+         .help = "The files that the program left in `/out`.",
          .empty = Empty::left_out,
          .schema = "TaskFile"});
 }
 
-/// What a rank gave.
+/// The result of one rank of a gang.
 struct PartAnswer {
   std::uint32_t rank = 0;
   std::string_view node = {};
@@ -100,7 +100,7 @@ std::optional<ResultAnswer> result_of(const Task& task, const Outputs* outputs) 
   return result;
 }
 
-/// What a node answered, and how that was judged.
+/// A node's result and the judgement on it.
 struct NodesAnswer {
   const mesh::Answer* answer = nullptr;
 };
@@ -120,7 +120,7 @@ void describe(Visitor& visit, const NodesAnswer& r) {
         {.name = "files_sha256", .empty = Empty::left_out});
 }
 
-/// As it was asked for; of `auto` also the way that was chosen.
+/// The requested verification and, in `auto` mode, the method that was chosen.
 struct VerificationAnswer {
   const mesh::Verification& asked;
   const mesh::Plan* plan = nullptr;
@@ -137,7 +137,7 @@ void describe(Visitor& visit, const VerificationAnswer& r) {
   const auto& proof = r.asked.proof;
   visit(proof && proof->call && proof->call->is_private() ? &proof->call->commitment : nullptr,
         {.name = "commitment",
-         .help = "proof: to the private arguments, if there are any.",
+         .help = "proof: the commitment to the private arguments, if there are any.",
          .empty = Empty::left_out});
 }
 
@@ -159,7 +159,7 @@ struct TaskAnswer {
   const Outputs* outputs = nullptr;
 };
 
-/// Who runs it now, or whose result ended it.
+/// Returns the nodes that are running the task or whose results have not been rejected.
 std::vector<std::string_view> assigned(const Task& task) {
   std::vector<std::string_view> nodes;
   for (const mesh::Lease& lease : task.leases) nodes.push_back(lease.node.value);
@@ -182,9 +182,10 @@ void describe(Visitor& visit, const TaskAnswer& r) {
   visit(task.status, {.name = "status", .schema = "TaskStatus"});
   visit(spec.owner, {.name = "owner", .schema = "Owner"});
   visit(spec.module, {.name = "module_id"});
-  visit(assigned(task), {.name = "assigned_nodes",
-                         .help = "The nodes that run the task, or those whose result ended it.",
-                         .schema = "NodeId"});
+  visit(assigned(task),
+        {.name = "assigned_nodes",
+         .help = "The nodes that are running the task, or those whose result ended it.",
+         .schema = "NodeId"});
   visit(task.created_at, {.name = "created_at"});
   visit(task.updated_at, {.name = "updated_at"});
   visit(task.started, {.name = "attempts", .help = "How many leases have been granted."});
@@ -208,7 +209,7 @@ void describe(Visitor& visit, const TaskAnswer& r) {
   visit(spec, protocol::Shown{});
   visit(task.reused ? &task.reused->task : nullptr,
         {.name = "reused_from",
-         .help = "The equal task whose result was reused. This one did not run.",
+         .help = "The identical task whose result was reused. This task did not run.",
          .empty = Empty::left_out});
   const mesh::TaskResult* const run = task.result();
   const mesh::Segment* const reached = run && run->segment ? &*run->segment

@@ -10,19 +10,19 @@ namespace vcp::api {
 
 [[nodiscard]] std::string render_node(const mesh::Node& node);
 
-/// What tasks gave, as bytes.
+/// The output bytes of a task.
 struct Outputs {
   std::string whole;
-  std::vector<std::string> parts;  ///< of a gang, by rank
+  std::vector<std::string> parts;  ///< the outputs of a gang, indexed by rank
 };
 
-/// `outputs` are the result's, if they are to be shown with its log; a list shows neither.
+/// Renders a task. If `outputs` is null, as it is for lists, the output and the log are omitted.
 [[nodiscard]] std::string render_task(const mesh::Task& task, const Outputs* outputs);
 
-/// A task as its owner may see it: of an anonymous training nobody is told who takes part.
+/// Returns the task as its owner may see it: anonymous training does not reveal which nodes ran it.
 [[nodiscard]] mesh::Task visible(mesh::Task task);
 
-/// Whether a task has an output that can be shown.
+/// Returns whether the task has an output that can be shown.
 [[nodiscard]] bool has_output(const mesh::Task& task);
 
 }  // namespace vcp::api

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What answers say of nodes, and the schemas of all that nodes and the server tell one another.
+// The responses that describe nodes, and the schemas of the node protocol.
 #include "member_schemas.hpp"
 #include "openapi_schemas.hpp"
 #include "render.hpp"
@@ -11,7 +11,7 @@ namespace {
 
 struct NodeAnswer {
   const mesh::Node& node;
-  std::string_view token = {};  ///< only for the schema: post_node adds it
+  std::string_view token = {};  ///< used only for the schema; post_node adds the real token
 };
 
 template <class Visitor>
@@ -56,21 +56,23 @@ void describe(Visitor& visit, const NodeAnswer& r) {
 }
 
 constexpr std::string_view kSafetyPolicy =
-    "When the node enters safe mode: above either of the first two values, or at the third.";
+    "The node enters safe mode when it exceeds either of the first two limits or reaches the "
+    "third.";
 
 constexpr std::string_view kLease =
     "The right to run one task until the deadline. An input above 64 KiB comes as `input_blob` "
     "instead of `input`. For a `zk_proof` task, `module_id` is the witness generator.";
 
 constexpr std::string_view kProofOrder =
-    "The circuit to prove. It has both files if the node is to make the proof.";
+    "The circuit to prove. Includes both files if the node must generate the proof.";
 
 constexpr std::string_view kTrainingOrder =
     "The round to train for. `input_blob` is its model. The node sends the module's output to the "
     "round as an update, which ends the lease; a result of `ok` without an update is 409.";
 
 constexpr std::string_view kReport =
-    "How a lease ended. A result sent to a task needs a `node_id`, one sent to a node a `task_id`.";
+    "How a lease ended. Needs a `node_id` when sent to a task's route, and a `task_id` when sent "
+    "to a node's.";
 
 constexpr const char* kTaskResultAnswer = R"({
   "type": "object",
@@ -98,7 +100,7 @@ constexpr const char* kResultOutcome = R"({
   ]
 })";
 
-/// What the server tells nodes, which leaves out what is empty.
+/// Returns the schema of a message from the server to a node. These messages omit empty members.
 template <class Message>
 std::string message_schema(std::string_view description, const Message& usual) {
   return answer_schema(description, usual, Empty::left_out);
@@ -123,8 +125,8 @@ std::vector<Schema> node_schemas() {
       {"ProofOrder", message_schema(kProofOrder, protocol::ProofOrder{})},
       {"TrainingOrder", message_schema(kTrainingOrder, protocol::TrainingOrder{})},
       {"LogParts", request_schema("", protocol::LogParts{})},
-      {"FollowedLogs",
-       message_schema("The node's leases whose logs somebody follows.", protocol::FollowedLogs{})},
+      {"FollowedLogs", message_schema("The node's leases whose logs are being followed.",
+                                      protocol::FollowedLogs{})},
       {"TaskResultReport", request_schema(kReport, ResultNames{}, protocol::Report{})},
       {"TaskResultAnswer", kTaskResultAnswer},
       {"ResultOutcome", kResultOutcome},

@@ -58,7 +58,7 @@ Result<SentReport> parse_report(json::Value body, const ReportContext& known) {
     ResultNames names;
     protocol::read_members(fields, names, sent.report);
     check_names(fields, std::move(names), known, sent);
-    // Of a zk_proof task the public signals are the output.
+    // For a zk_proof task, the public signals serve as the output.
     if (sent.report.status == protocol::Status::ok && !fields.has("output") &&
         !fields.has("public_signals")) {
       fields.fail("output", "missing");
@@ -86,7 +86,7 @@ std::string render_report_answer(const http::Principal& who, mesh::Outcome repor
 
 namespace {
 
-/// A result for the task in the path, of a node that the caller speaks for.
+/// Parses a result for the task in the path, and checks that the caller may act for its node.
 Result<SentReport> read_report(const http::Request& request, std::string_view text) {
   const auto id = TaskId::parse(request.param("id"));
   if (!id) return not_found("task");
@@ -114,7 +114,7 @@ Async<Handled> take(State& api, const http::Principal& who, SentReport sent,
   co_return json_response(render_report_answer(who, reported, **task));
 }
 
-/// Reads up to the end of the first line. `rest` is what has come beyond it.
+/// Reads the first line of the body. Sets `rest` to any bytes that were read beyond it.
 Async<Result<std::string>> read_line(http::Exchange& exchange, std::string_view& rest) {
   std::string line;
   while (line.size() <= kMaxResultBytes) {
@@ -129,10 +129,10 @@ Async<Result<std::string>> read_line(http::Exchange& exchange, std::string_view&
     rest = part->substr(end + 1);
     co_return line;
   }
-  co_return fail(Code::too_large, "the result is too long without its files");
+  co_return fail(Code::too_large, "the result is too large, not counting its files");
 }
 
-/// What comes in a request behind its first line.
+/// The part of a request body that follows its first line.
 class Rest final : public coordinator::Incoming {
  public:
   Rest(http::Exchange& exchange, std::string_view read) : exchange_(exchange), read_(read) {}
@@ -144,7 +144,7 @@ class Rest final : public coordinator::Incoming {
 
  private:
   http::Exchange& exchange_;
-  std::string_view read_;  // with the line
+  std::string_view read_;  // bytes that were read together with the first line
 };
 
 Async<Handled> take_with_files(State& api, http::Exchange& exchange) {
@@ -176,7 +176,7 @@ Async<void> post_result_files(State& api, http::Exchange& exchange) {
     co_return;
   }
   const Result<> sent = co_await exchange.respond(std::move(*taken));
-  static_cast<void>(sent);  // a node that is gone sends it again
+  static_cast<void>(sent);  // a node that has disconnected will resend the result
 }
 
 }  // namespace vcp::api

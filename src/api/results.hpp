@@ -12,17 +12,17 @@
 
 namespace vcp::api {
 
-/// A result may carry 1.4 times the greatest output, its log, and what stands around them.
+/// The maximum size of a result: the largest output in base64, plus the log and the other members.
 inline constexpr std::size_t kMaxResultBytes =
     (std::size_t{64} << 20) * 14 / 10 + (std::size_t{1} << 20);
 
-/// A result as it was sent, and the node that it speaks for.
+/// A parsed result and the node that reported it.
 struct SentReport {
   NodeId node;
   protocol::Report report;
 };
 
-/// The members of a result that may stand in the path instead.
+/// The members of a result that identify it. The ids may come from the request path instead.
 struct ResultNames {
   std::string task_id = {};
   std::string node_id = {};
@@ -36,16 +36,15 @@ void describe(Visitor& visit, Is<ResultNames> auto& r) {
   visit(r.trace, {.name = "trace", .help = "Reserved: must be null.", .text = Text::json});
 }
 
-/// Reads a result. `task_id` and `node_id` stand in the path or in the body; `known` says what the
-/// path gave.
+/// The ids that the request path supplies. The body of a result must contain the missing ones.
 struct ReportContext {
   std::optional<TaskId> task;
   std::optional<NodeId> node;
 };
 [[nodiscard]] Result<SentReport> parse_report(json::Value body, const ReportContext& known);
 
-/// `{"task_id", "status"}`: what became of the task. A node is told the same whatever that is, or
-/// it could find out which of its answers are checked.
+/// Renders the `{"task_id", "status"}` response to a result. A node gets the same status whatever
+/// happened to the task; otherwise it could learn which of its results are verified.
 [[nodiscard]] std::string render_report_answer(const http::Principal& who, mesh::Outcome reported,
                                                const mesh::Task& task);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one table of what this server serves, put together from its parts.
+// Assembles the server's route table from its groups.
 #include "routes.hpp"
 
 #include "openapi.hpp"

@@ -7,8 +7,7 @@
 #include "handlers.hpp"
 #include "vcp/http/route.hpp"
 
-/// What the parts of the route table are written with. Each part is a file; `Api::routes` puts them
-/// together.
+/// Building blocks of the route table. `Api::routes` concatenates the groups declared below.
 namespace vcp::api {
 
 using http::Method;
@@ -21,17 +20,17 @@ inline constexpr Roles kPublic{Role::none, Role::admin, Role::submitter, Role::r
 inline constexpr Roles kAdmin{Role::admin};
 inline constexpr Roles kReaders{Role::admin, Role::submitter, Role::reader};
 inline constexpr Roles kSubmitters{Role::admin, Role::submitter};
-/// Who may read content that nodes need, too.
+/// The roles that may download content which nodes need to run tasks.
 inline constexpr Roles kContent{Role::admin, Role::submitter, Role::reader, Role::node};
 
 inline constexpr std::uint64_t kSmallBody = 1 << 20;
 
 using MediaTypes = std::vector<std::string_view>;
 inline const MediaTypes kJson{"application/json"};
-/// Taken wherever a body is no JSON: many clients send nothing else.
+/// Accepted for every body that is not JSON, because many clients cannot send any other type.
 inline constexpr std::string_view kBytes = "application/octet-stream";
 
-/// Handlers bound to the state, in the three forms that a route knows.
+/// Binds a handler to the API's state, producing one of the three handler types of a route.
 class Binder {
  public:
   explicit Binder(State& api) : api_(api) {}

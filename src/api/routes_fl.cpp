@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes of federated learning.
+// Routes for federated learning.
 #include "routes.hpp"
 
 namespace vcp::api {
@@ -55,7 +55,7 @@ std::vector<Route> fl_routes(const Binder& to, const Limits& limits) {
        .body_limit = kSmallBody,
        .handler = to(pause_fl_job),
        .tag = "Federated learning",
-       .summary = "Pause a job; 409 before its first model and after its end",
+       .summary = "Pause a job; 409 before its first model and after it has ended",
        .detail = "Updates that were accepted are kept.",
        .response_schema = "FlJob"},
       {.method = Method::post,
@@ -64,7 +64,7 @@ std::vector<Route> fl_routes(const Binder& to, const Limits& limits) {
        .body_limit = kSmallBody,
        .handler = to(resume_fl_job),
        .tag = "Federated learning",
-       .summary = "Resume a job; 409 before its first model and after its end",
+       .summary = "Resume a job; 409 before its first model and after it has ended",
        .detail = "The open round's timeout starts again.",
        .response_schema = "FlJob"},
       {.method = Method::put,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes of nodes, tasks, and the modules and blobs that tasks are made of.
+// Routes for nodes, tasks, modules and blobs.
 #include "results.hpp"
 #include "routes.hpp"
 
@@ -79,11 +79,10 @@ std::vector<Route> node_routes(const Binder& to) {
        .handler = to(put_heartbeat),
        .tag = "Nodes",
        .summary = "Report that a node is alive, and renew its leases",
-       .detail =
-           "Renews each lease that is named, until one lease term after its task's time limit. The "
-           "limit counts from when the lease is no longer `preparing`, or after an hour. A node "
-           "that misses three heartbeats in a row, or one right after the server has restarted, is "
-           "`offline`. It keeps its leases until they expire.",
+       .detail = "Renews each listed lease, up to one lease term past its task's time limit. That "
+                 "limit starts when the lease stops `preparing`, or after an hour at most. A node "
+                 "that misses three heartbeats in a row, or one right after the server has "
+                 "restarted, is `offline`. It keeps its leases until they expire.",
        .request_schema = "Heartbeat",
        .response_schema = "HeartbeatReply"},
       {.method = Method::post,
@@ -108,9 +107,9 @@ std::vector<Route> node_routes(const Binder& to) {
        .long_poll = true,
        .handler = to(post_logs),
        .tag = "Nodes",
-       .summary = "Send the logs that somebody follows, and learn which those are",
-       .detail = "Optional for nodes. Parts that nobody asked for are ignored. If nobody follows "
-                 "a task that the node runs, the response waits for that.",
+       .summary = "Send the logs that are being followed, and learn which those are",
+       .detail = "Optional for nodes. Parts that were not requested are ignored. If none of the "
+                 "node's tasks is being followed, the response waits until one is.",
        .query = {"wait"},
        .request_schema = "LogParts",
        .response_schema = "FollowedLogs"},
@@ -154,8 +153,8 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .tag = "Tasks",
        .summary = "Submit many tasks, one per line",
        .detail = "Returns a line for each task in the same order, once it is on disk: `index`, "
-                 "which counts the lines that are not blank from 0, with `task_id` or `problem`. "
-                 "An invalid line does not affect the others. Line ends may be LF or CRLF.",
+                 "which numbers the non-blank lines from 0, with `task_id` or `problem`. An "
+                 "invalid line does not affect the others. Line endings may be LF or CRLF.",
        .request_schema = "TaskSubmission",
        .response_schema = "SubmissionOutcome"},
       {.method = Method::get,
@@ -203,7 +202,7 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .roles = kReaders,
        .handler = to(list_files),
        .tag = "Tasks",
-       .summary = "The files that a task left below `/out`; 409 if it has ended without",
+       .summary = "The files that a task left in `/out`; 409 if they are not available",
        .query = {"limit", "cursor", "given"},
        .response_schema = "TaskFileList"},
       {.method = Method::get,
@@ -211,31 +210,31 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .roles = kReaders,
        .handler = to(get_files_archive),
        .tag = "Tasks",
-       .summary = "All of these files in one archive; 409 as for the list"},
+       .summary = "All of a task's files as a tar archive; 409 if they are not available"},
       {.method = Method::get,
        .pattern = "/api/v1/tasks/{id}/files/{path...}",
        .roles = kReaders,
        .handler = to(get_file),
        .tag = "Tasks",
-       .summary = "One of these files, or a range of it; 409 as for the list",
+       .summary = "One of a task's files, or a range of it; 409 if they are not available",
        .query = {"given"}},
       {.method = Method::get,
        .pattern = "/api/v1/tasks/{id}/opening",
        .roles = kSubmitters,
        .handler = to(get_opening),
        .tag = "Tasks",
-       .summary = "What opens the commitment to a task's private arguments; 409 if it has none",
+       .summary = "The opening of the commitment to a task's private arguments; 409 if it has none",
        .response_schema = "Opening"},
       {.method = Method::get,
        .pattern = "/api/v1/tasks/{id}/events",
        .roles = kReaders,
        .handler = to(get_task_events),
        .tag = "Tasks",
-       .summary = "What a program writes to standard error, as it writes it",
-       .detail = "Server-sent events: `log` with `{from, text}`, the next part and the byte it "
-                 "starts at, and at the end `end` with `{status}`. Of a long log, the part behind "
-                 "the cut has `omitted_bytes`, and `end` has `log_truncated`. 429 if too many logs "
-                 "are being followed.",
+       .summary = "Follow a task's standard error as it is written",
+       .detail = "Server-sent events: `log` with `{from, text}` for each part, where `from` is its "
+                 "byte offset, and finally `end` with `{status}`. If the log was truncated, the "
+                 "part after the cut has `omitted_bytes`, and `end` has `log_truncated`. 429 if "
+                 "too many logs are being followed.",
        .query = {"from", "for"}},
       {.method = Method::get,
        .pattern = "/api/v1/tasks/{id}/receipt",
@@ -261,7 +260,7 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .handler = to(cancel_task),
        .tag = "Tasks",
        .summary = "Cancel a task; 409 if it has already ended",
-       .detail = "A node that runs it is told at its next heartbeat.",
+       .detail = "A node that is running it is notified at its next heartbeat.",
        .response_schema = "TaskInfo"},
       {.method = Method::post,
        .pattern = "/api/v1/tasks/cancel",
@@ -270,8 +269,7 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .handler = to(cancel_tasks),
        .tag = "Tasks",
        .summary = "Cancel many tasks at once",
-       .detail =
-           "Those of the `ids` that have ended, or are not there, are left out of the answer.",
+       .detail = "Tasks in `ids` that have ended or do not exist are left out of the response.",
        .query = {"ids"},
        .response_schema = "CancelledTasks"},
       {.method = Method::del,
@@ -281,7 +279,7 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .tag = "Tasks",
        .summary = "Delete an ended task with its inputs, results and receipt",
        .detail = "409 if it has not ended, belongs to a set, or has files that an unfinished task "
-                 "waits for. Blobs that it was given stay until they are deleted too.",
+                 "is waiting for. Its input blobs remain until they are deleted too.",
        .success_status = 204},
       {.method = Method::post,
        .pattern = "/api/v1/tasks/delete",
@@ -302,9 +300,9 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .handler = to(retry_task),
        .tag = "Tasks",
        .summary = "Submit an ended task again; 409 if it has not ended",
-       .detail = "Creates a new task of the same owner, outside any set. 409 also for a federated "
-                 "learning task, which only its job can repeat. 422 if something that it needs is "
-                 "gone, or a predecessor did not complete.",
+       .detail = "Creates a new task with the same owner, outside any set. 409 also for a "
+                 "federated learning task, which only its job can repeat. 422 if something that it "
+                 "needs has been deleted, or a predecessor did not complete.",
        .response_schema = "TaskInfo",
        .success_status = 201},
       {.method = Method::post,
@@ -328,7 +326,7 @@ std::vector<Route> task_routes(const Binder& to, const Limits& limits) {
        .media_types = {kBytes},
        .handler = to(post_result_files),
        .tag = "Nodes",
-       .summary = "Report a result with the files that the program left below `/out`",
+       .summary = "Report a result with the files that the program left in `/out`",
        .detail = "The body is the result as a line of JSON (`TaskResultReport`), followed by the "
                  "bytes of its `files`, one after another. 409 if the lease is no longer live; "
                  "sending the same result twice is fine.",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes of circuits and proofs.
+// Routes for circuits and proofs.
 #include "routes.hpp"
 
 namespace vcp::api {
@@ -43,7 +43,7 @@ std::vector<Route> proof_routes(const Binder& to, const Limits& limits) {
        .summary = "Upload a snarkjs circuit's .zkey, so that nodes can prove it",
        .detail =
            "The server checks every index and point, and that the file contains the circuit's "
-           "verification key. Returns 200 if the file is already there; 409 while unfinished tasks "
+           "verification key. Returns 200 if the file already exists; 409 while unfinished tasks "
            "need a different one. An interrupted upload leaves nothing behind and must start over.",
        .response_schema = "Circuit",
        .success_status = 201},
@@ -59,9 +59,9 @@ std::vector<Route> proof_routes(const Binder& to, const Limits& limits) {
        .body_limit = limits.module_bytes,
        .handler = to(put_witness_generator),
        .tag = "Proofs",
-       .summary = "Upload the .wasm with which circom's circuit computes witnesses",
+       .summary = "Upload a circuit's witness generator, the .wasm from circom",
        .detail = "Its witnesses must have the size that the proving key expects. Returns 200 if "
-                 "the file is already there; 409 while unfinished tasks need a different one.",
+                 "the file already exists; 409 while unfinished tasks need a different one.",
        .query = {"replace"},
        .response_schema = "Circuit",
        .success_status = 201},
@@ -78,10 +78,10 @@ std::vector<Route> proof_routes(const Binder& to, const Limits& limits) {
        .media_types = kJson,
        .handler = to(put_manifest),
        .tag = "Proofs",
-       .summary = "Say which WebAssembly function a circuit was made of",
-       .detail =
-           "The .json of `vcp circuits compile`. Proofs of calls then need no `bind`. Returns "
-           "200 if it is already there; 409 while unfinished tasks need a different one.",
+       .summary = "Declare which WebAssembly function a circuit was compiled from",
+       .detail = "The body is the .json from `vcp circuits compile`. Proofs of calls then need no "
+                 "`bind`. Returns 200 if the manifest already exists; 409 while unfinished tasks "
+                 "need a different one.",
        .request_schema = "CircuitManifest",
        .response_schema = "Circuit",
        .success_status = 201},
@@ -104,7 +104,7 @@ std::vector<Route> proof_routes(const Binder& to, const Limits& limits) {
        .media_types = kJson,
        .handler = to(post_proofs),
        .tag = "Proofs",
-       .summary = "Verify many proofs under one circuit, each in a fraction of the time",
+       .summary = "Verify many proofs under one circuit, much faster than one by one",
        .detail =
            "At most 10,000. An unreadable proof counts as invalid and does not affect the others.",
        .request_schema = "ProofBatch",

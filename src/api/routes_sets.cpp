@@ -49,7 +49,7 @@ std::vector<Route> set_routes(const Binder& to) {
        .handler = to(cancel_set),
        .tag = "Sets",
        .summary = "Cancel all tasks of a set; 409 if it has already ended",
-       .detail = "The first 1,000 are cancelled at once, the others right after.",
+       .detail = "The first 1,000 are cancelled immediately, the rest shortly after.",
        .response_schema = "Set"},
       {.method = Method::post,
        .pattern = "/api/v1/sets/{id}/retry",
@@ -58,9 +58,9 @@ std::vector<Route> set_routes(const Binder& to) {
        .handler = to(retry_set),
        .tag = "Sets",
        .summary = "Submit the failed and cancelled tasks of a set again",
-       .detail = "The new tasks take the places of the old ones. 409 while the set is being "
-                 "cancelled. 422 if something that a task needs is gone, or a predecessor did not "
-                 "complete. With an `Idempotency-Key`, a repeat returns the original response.",
+       .detail = "The new tasks replace the old ones. 409 while the set is being cancelled. 422 if "
+                 "something that a task needs has been deleted, or a predecessor did not complete. "
+                 "With an `Idempotency-Key`, a repeated request returns the original response.",
        .response_schema = "Set"},
       {.method = Method::del,
        .pattern = "/api/v1/sets/{id}",
@@ -68,8 +68,8 @@ std::vector<Route> set_routes(const Binder& to) {
        .handler = to(delete_set),
        .tag = "Sets",
        .summary = "Delete an ended set with all of its tasks",
-       .detail = "409 if it has not ended, or has files that an unfinished task waits for. Blobs "
-                 "that its tasks were given stay until they are deleted too.",
+       .detail = "409 if it has not ended, or has files that an unfinished task is waiting for. "
+                 "The input blobs of its tasks remain until they are deleted too.",
        .success_status = 204},
       {.method = Method::post,
        .pattern = "/api/v1/sets/delete",

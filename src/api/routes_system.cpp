@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes of the server itself, of tokens and of the transparency log.
+// Routes for the server itself, tokens and the transparency log.
 #include "routes.hpp"
 
 namespace vcp::api {
@@ -139,7 +139,7 @@ std::vector<Route> token_routes(const Binder& to) {
        .roles = kAdmin,
        .handler = to(delete_token),
        .tag = "Tokens",
-       .summary = "Revoke a token at once, for open requests too",
+       .summary = "Revoke a token immediately, even for requests in progress",
        .success_status = 204},
   };
 }
@@ -152,7 +152,7 @@ std::vector<Route> log_routes(const Binder& to) {
        .handler = to(get_checkpoint),
        .tag = "Log",
        .summary = "The latest checkpoint, a signed note",
-       .detail = "Cosignatures of witnesses are further signature lines of the note.",
+       .detail = "Witness cosignatures appear as additional signature lines in the note.",
        .query = {"witnessed"}},
       {.method = Method::get,
        .pattern = "/log/key",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sets: tasks that are submitted, watched, cancelled and repeated together.
+// Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
 #include <algorithm>
 #include <charconv>
 #include <unordered_map>
@@ -31,7 +31,7 @@ constexpr Duration kMaxSetWait{3'600'000};
 constexpr std::string_view kSets = "/api/v1/sets/";
 constexpr std::size_t kRetriedTogether = 500;
 
-/// A set as answers have it.
+/// A set as it appears in responses.
 struct SetAnswer {
   const mesh::Set& set;
   Time now;
@@ -86,10 +86,10 @@ bool can_be_retried(const mesh::Task& task) {
   return task.status == TaskStatus::failed || task.status == TaskStatus::cancelled;
 }
 
-/// Tasks of a set that were submitted again, by the ids of those whose places they took.
+/// A map from the id of each retried task to the id of its replacement.
 using Renewed = std::unordered_map<mesh::WorkId, mesh::WorkId>;
 
-/// Waits for the new tasks in place of those that ended.
+/// Updates `spec.after` to wait for the replacements of retried tasks.
 void follow_renewed(mesh::TaskSpec& spec, const Renewed& renewed) {
   if (spec.after.is_usual()) return;
   mesh::After after = *spec.after;
@@ -100,7 +100,7 @@ void follow_renewed(mesh::TaskSpec& spec, const Renewed& renewed) {
   spec.after = std::move(after);
 }
 
-/// Submits ended tasks of a set again, together.
+/// Resubmits ended tasks of a set as one batch.
 Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<TaskPtr> tasks,
                             Renewed& renewed) {
   std::vector<Coordinator::Creation> creations;
@@ -140,7 +140,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) 
   Coordinator::Command<SetPtr> reopen = [id](Coordinator::Writer& writer) {
     return writer.core.reopen_set(writer.now, id);
   };
-  // Once this is durable, so are the places of all tasks that ended before.
+  // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
   const auto reopened = co_await api.coordinator().apply(std::move(reopen));
   if (!reopened) co_return std::unexpected(reopened.error());
   Renewed renewed;
@@ -155,8 +155,8 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) 
   co_return Result<>();
 }
 
-/// Returns the response that is stored for the key. If there is none, shows the set and stores that
-/// response, or fails with `not_found` if no set is given.
+/// Returns the stored response for the idempotency key. If there is none, renders the set and
+/// stores that response, or fails with `not_found` if `id` is empty.
 Async<Handled> respond_once(State& api, const http::Principal& who,
                             const std::optional<coordinator::Once>& once, std::optional<SetId> id) {
   Coordinator::Command<Coordinator::Render> command =
@@ -327,7 +327,7 @@ Async<Handled> retry_set(State& api, Request& request) {
     auto held = api.keys.hold(**once);
     if (!held) co_return std::unexpected(held.error());
     key.emplace(std::move(*held));
-    // A retry takes many turns, so its response is looked for first and stored last.
+    // A retry spans many commit cycles, so look for a stored response first and store ours last.
     Handled earlier = co_await respond_once(api, request.principal, *once, std::nullopt);
     if (earlier || earlier.error().code != Code::not_found) co_return earlier;
   }

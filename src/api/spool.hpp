@@ -10,8 +10,8 @@
 
 namespace vcp::api {
 
-/// A queue of bytes, in memory while it is short and then in a file without a name, which grows to
-/// 1 GiB at most until it is empty again.
+/// A queue of bytes that starts in memory and overflows into an unnamed temporary file. The file is
+/// limited to 1 GiB, and its space is reclaimed only when the queue becomes empty.
 class Spool {
  public:
   explicit Spool(std::filesystem::path directory) : directory_(std::move(directory)) {}
@@ -19,10 +19,10 @@ class Spool {
   Spool(const Spool&) = delete;
   Spool& operator=(const Spool&) = delete;
 
-  /// `no_space` if the file is full.
+  /// Appends bytes to the queue. Fails with `no_space` if the file is full.
   [[nodiscard]] Result<> push(std::string_view bytes);
 
-  /// What was pushed first, a part of it; empty if there is nothing.
+  /// Removes and returns some of the oldest bytes. Returns an empty string if the queue is empty.
   [[nodiscard]] Result<std::string> pop();
 
   [[nodiscard]] bool empty() const { return memory_.empty() && file_size() == 0; }
@@ -36,7 +36,7 @@ class Spool {
   [[nodiscard]] Result<> push_to_file(std::string_view bytes);
 
   std::filesystem::path directory_;
-  std::string memory_;  ///< older than what is in the file
+  std::string memory_;  ///< precedes the bytes in the file
   int file_ = -1;
   std::uint64_t read_ = 0;
   std::uint64_t written_ = 0;

@@ -14,8 +14,8 @@
 
 namespace vcp::api {
 
-/// What modules export and import, found out once for each as long as it is not among the oldest
-/// of too many, or of those that take too much.
+/// A cache of the exports and imports of modules. Evicts the oldest entries when it exceeds its
+/// limit on entries or bytes. Thread-safe.
 class ModuleInfos {
  public:
   using Ptr = std::shared_ptr<const wasm::ModuleInfo>;
@@ -33,11 +33,11 @@ class ModuleInfos {
   std::size_t bytes_ = 0;
 };
 
-/// The Idempotency-Keys of submissions that are being answered, for as long as they wait, and
-/// whatever else only one request may do at a time.
+/// The Idempotency-Keys of requests in progress, including requests that are waiting for a task.
+/// Also holds keys for other operations that only one request may perform at a time. Thread-safe.
 class KeysUnderWay {
  public:
-  /// Holds a key until it is destroyed.
+  /// A claim on a key, which is released on destruction.
   class Hold {
    public:
     Hold(KeysUnderWay& keys, std::string key) : keys_(&keys), key_(std::move(key)) {}
@@ -51,10 +51,10 @@ class KeysUnderWay {
     std::string key_;
   };
 
-  /// `conflict` if another request holds the key.
+  /// Claims an Idempotency-Key. Fails with `conflict` if another request holds it.
   [[nodiscard]] Result<Hold> hold(const coordinator::Once& once);
 
-  /// Likewise, with `otherwise` as the message.
+  /// Claims an arbitrary key. Fails with `conflict` and `message` if another request holds it.
   [[nodiscard]] Result<Hold> hold(std::string key, std::string otherwise);
 
  private:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// From the JSON of a submission to the fields of a task. The descriptions of both say what each
-// member may be; here is what depends on several.
+// Parses a task submission. The record descriptions validate individual members; this file checks
+// the rules that involve several.
 #include "submission.hpp"
 
 #include "path_set.hpp"
@@ -21,13 +21,13 @@ namespace {
 constexpr std::size_t kMaxEntries = 1'024;
 constexpr std::size_t kMaxEntryBytes = 64 * 1024;
 
-/// args, argv and env share a limit. The first that exceeds it is invalid.
+/// Checks the limit that args, argv and env share. The error names the first one to exceed it.
 void check_entries(Fields& fields, const TaskSpec& spec) {
   std::size_t entries = spec.args.empty() ? 0 : fields.value("args")->size();
   std::size_t bytes = spec.args.size();
   const auto fits = [&](std::string_view name) {
     if (entries <= kMaxEntries && bytes <= kMaxEntryBytes) return true;
-    fields.fail(name, "args, argv and env may have 1024 entries and 64 KiB together");
+    fields.fail(name, "args, argv and env together may have at most 1024 entries and 64 KiB");
     return false;
   };
   if (!fits("args")) return;
@@ -43,11 +43,12 @@ void check_input(Fields& fields) {
   const bool has_inputs = fields.has("inputs");
   const bool has_input = fields.has("input");
   if (int{has_inputs} + int{has_input} + int{fields.has("input_blob")} > 1) {
-    fields.fail(has_inputs ? "inputs" : "input", "give one of inputs, input and input_blob");
+    fields.fail(has_inputs ? "inputs" : "input", "give only one of inputs, input and input_blob");
   }
 }
 
-/// Paths must be good, and able to stand side by side on every file system.
+/// Checks that each file has exactly one source, and a valid path that collides with no other path
+/// on any file system.
 void check_files(Fields& fields, const std::vector<GivenFile>& files) {
   if (files.empty()) return;
   PathSet paths;
@@ -57,12 +58,12 @@ void check_files(Fields& fields, const std::vector<GivenFile>& files) {
     const int sources = int{file.text.has_value()} + int{file.bytes.has_value()} +
                         int{file.blob.has_value()} + int{file.from.has_value()};
     if (sources != 1) {
-      fields.errors().add(pointer, "must have one of text, base64, blob_id and from");
+      fields.errors().add(pointer, "must have exactly one of text, base64, blob_id and from");
     }
     if (!file.from_path.empty() && !file.from) {
       fields.errors().add(json::pointer(pointer, "from_path"), "needs from");
     }
-    if (file.path.empty()) continue;  // noted already
+    if (file.path.empty()) continue;  // already reported
     const std::string_view flaw = path_flaw(file.path);
     const std::string other = flaw.empty() ? paths.add(file.path) : std::string();
     if (!flaw.empty()) fields.errors().add(json::pointer(pointer, "path"), std::string(flaw));
@@ -73,29 +74,31 @@ void check_files(Fields& fields, const std::vector<GivenFile>& files) {
   }
 }
 
-/// The folder for what the program writes must be there for it alone.
+/// Checks that the task may keep files, and that no input file occupies its output folder.
 void check_output_folder(Fields& fields, const TaskSpec& spec,
                          const std::vector<GivenFile>& files) {
   if (!spec.keeps_files()) return;
   const bool is_run = spec.segments.has_value();
   const std::string member =
       is_run ? fields.pointer("segments") : json::pointer(fields.pointer("limits"), "files_bytes");
-  if (spec.requirements.min_nodes > 1) fields.errors().add(member, "is for tasks of one node");
+  if (spec.requirements.min_nodes > 1)
+    fields.errors().add(member, "is only for tasks with one node");
   if (spec.verification.mode == VerificationMode::proof) {
-    fields.errors().add(
-        member, "cannot be combined with the mode proof, because proofs do not cover files");
+    fields.errors().add(member,
+                        "cannot be combined with proof mode, because proofs do not cover files");
   }
   for (std::size_t i = 0; i < files.size(); ++i) {
     const std::string_view path = files[i].path;
-    // A run may be given the state that it starts with.
+    // A segmented run may receive its initial state as files inside `state/`.
     const bool is_taken = is_run ? path == "state" : path == "out" || path.starts_with("out/");
     if (!is_taken) continue;
     fields.errors().add(json::pointer(fields.pointer("files"), i) + "/path",
-                        "is where the program writes");
+                        "is reserved for the program's output");
   }
 }
 
-/// A run of several segments always keeps files.
+/// Checks the options of a segmented run. Such a run always keeps files, so `files_bytes` gets a
+/// default.
 void check_segments(Fields& fields, const Sources& sources, TaskSpec& spec) {
   if (!spec.segments) {
     if (spec.keep_state) fields.fail("keep_state", "needs segments");
@@ -104,12 +107,13 @@ void check_segments(Fields& fields, const Sources& sources, TaskSpec& spec) {
   constexpr std::uint64_t kUsualStateBytes = std::uint64_t{1} << 30;
   if (spec.limits.files_bytes == 0) spec.limits.files_bytes = kUsualStateBytes;
   if (sources.set)
-    fields.fail("segments", "cannot be combined with set_id, because a run is a set of its own");
+    fields.fail("segments",
+                "cannot be combined with set_id, because a segmented run creates its own set");
   if (spec.reuse) fields.fail("segments", "cannot be combined with reuse");
   const std::uint64_t seconds =
       *spec.segments * std::uint64_t{spec.requirements.max_execution_time_sec};
   if (seconds > mesh::kMaxRunSeconds) {
-    fields.fail("segments", "times max_execution_time_sec must be at most 30 days");
+    fields.fail("segments", "multiplied by max_execution_time_sec must be at most 30 days");
   }
 }
 
@@ -119,14 +123,15 @@ void check_program(Fields& fields, const TaskSpec& spec) {
       int{fields.has("module_id")} + int{fields.has("module")} + int{fields.has("wasm_module")};
   if (modules > 1) {
     fields.fail(fields.has("wasm_module") ? "wasm_module" : "module",
-                "give one of module_id, module and wasm_module");
+                "give only one of module_id, module and wasm_module");
   } else if (modules == 0) {
     fields.fail("module_id", "missing: give module_id, module or wasm_module");
   }
   check_entries(fields, spec);
 }
 
-/// The circuit of a zk_proof task, which is verified by its proof whether that is said or not.
+/// Sets the circuit of a zk_proof task. Such a task is always verified by its proof, even if the
+/// submission omits `verification`.
 void set_circuit(Fields& fields, const Sources& sources, mesh::Verification& asked) {
   for (const std::string_view name : {"module", "wasm_module"}) {
     if (fields.has(name)) fields.fail(name, "is not allowed for tasks of type zk_proof");
@@ -153,7 +158,8 @@ void check_bind(Fields& fields, const mesh::ProofDemand& demand) {
   }
 }
 
-/// A referee is called by a disagreement, so every run must be compared with another one.
+/// Checks the options for a referee. Only a disagreement triggers the referee, so every run must be
+/// compared with another one.
 void check_referee(Fields& fields, mesh::Verification& asked) {
   const std::string pointer = fields.pointer("verification");
   const auto adaptive = fields.value("verification")->find("adaptive");
@@ -180,20 +186,20 @@ void check_verification(Fields& fields, TaskSpec& spec) {
   const auto requirements = fields.value("requirements");
   const auto needs_proof = requirements ? requirements->find("require_proof") : std::nullopt;
   if (needs_proof && needs_proof->as_bool() == true && !proves) {
-    fields.fail("verification", "require_proof requires the mode proof");
+    fields.fail("verification", "require_proof requires proof mode");
   }
   if (spec.requirements.min_nodes == 1) return;
-  if (proves) fields.fail("verification", "the mode proof is only for tasks with one node");
+  if (proves) fields.fail("verification", "proof mode is only for tasks with one node");
   if (asked.distinct_owners) {
     fields.fail("verification", "distinct_owners is only for tasks with one node");
   }
 }
 
-/// Whether the circuit really has private arguments is checked later, by `tie_to_call`.
+/// Parses `private` and `salt`. `tie_to_call` later checks that the circuit has private arguments.
 void set_privacy(Fields& fields, const Sources& sources, Submission& submission) {
   const TaskSpec& spec = submission.spec;
   if (spec.type == TaskType::zk_proof || spec.verification.mode != VerificationMode::proof) {
-    constexpr const char* kNeedsProof = "needs a module whose call is verified in the mode proof";
+    constexpr const char* kNeedsProof = "needs a module whose call is verified in proof mode";
     if (sources.keeps_private) fields.fail("private", kNeedsProof);
     if (sources.salt) fields.fail("salt", kNeedsProof);
     return;

@@ -15,7 +15,7 @@
 
 namespace vcp::api {
 
-/// A file of a submission, and where its bytes are.
+/// An input file of a submission and the source of its content.
 struct GivenFile {
   std::string path = {};
   std::optional<std::string> text = {};
@@ -27,37 +27,40 @@ struct GivenFile {
 
 template <class Visitor>
 void describe(Visitor& visit, Is<GivenFile> auto& r) {
-  visit(r.path, {.name = "path",
-                 .help = "Where the program finds it, below `/`, such as `data/2026.csv`.",
-                 .least = 1,
-                 .greatest = 1'024,
-                 .required = true});
-  visit(r.text, {.name = "text", .help = "Its content, if that is text."});
-  visit(r.bytes, {.name = "base64", .help = "Its content.", .text = Text::base64});
-  visit(r.blob, {.name = "blob_id", .help = "The blob that has its content."});
+  visit(r.path,
+        {.name = "path",
+         .help = "Where the program finds the file, relative to `/`, such as `data/2026.csv`.",
+         .least = 1,
+         .greatest = 1'024,
+         .required = true});
+  visit(r.text, {.name = "text", .help = "The file's content, as text."});
+  visit(r.bytes, {.name = "base64", .help = "The file's content.", .text = Text::base64});
+  visit(r.blob, {.name = "blob_id", .help = "The blob to use as the file's content."});
   visit(r.from, {.name = "from",
-                 .help = "The task or set that writes it below `/out`. It is waited for as if it "
-                         "were in `after`.",
+                 .help = "The task or set that writes the file to `/out`. The new task waits for "
+                         "it as if it were in `after`.",
                  .greatest = 64});
-  visit(r.from_path, {.name = "from_path",
-                      .help = "The file's path there. Without it, `path` is a folder with all that "
-                              "the task wrote, or with a folder for each task of the set.",
-                      .greatest = 1'024});
+  visit(r.from_path,
+        {.name = "from_path",
+         .help = "The file's path in that `/out`. If omitted, `path` becomes a folder with "
+                 "everything that the task wrote, or with one folder for each task of the set.",
+         .greatest = 1'024});
 }
 
-/// A task as it was submitted, before its module is known to be there and its large parts are on
-/// disk.
+/// A parsed task submission. Its module has not been looked up yet, and its large parts are still
+/// in memory.
 struct Submission {
   mesh::TaskSpec spec;
-  std::optional<std::string> wasm_module;  ///< sent along, in place of an id
-  std::string module = {};                 ///< its name, in place of an id
+  std::optional<std::string> wasm_module;  ///< the module's bytes, if sent instead of an id
+  std::string module = {};                 ///< the module's name, if sent instead of an id
   std::optional<Digest> input_blob;
   std::vector<GivenFile> files = {};
-  bool keeps_private = false;       ///< to be refused unless some of the arguments stay private
-  std::optional<zk::Fr> salt = {};  ///< of the commitment to them; nothing if the server picks it
+  bool keeps_private = false;       ///< reject the task unless some arguments stay private
+  std::optional<zk::Fr> salt = {};  ///< for the commitment; unset if the server picks it
 };
 
-/// The members of a submission beside those of a task: where its program and its input come from.
+/// The members of a submission that are not read into the TaskSpec directly, such as the sources of
+/// its program and input.
 struct Sources {
   std::optional<Digest> circuit = {};
   std::string module = {};
@@ -78,8 +81,8 @@ template <class Visitor>
 void describe(Visitor& visit, Is<Sources> auto& r) {
   visit(r.circuit, {.name = "circuit_id", .help = "zk_proof: the circuit to prove."});
   visit(r.module, {.name = "module",
-                   .help = "The name of an uploaded module, instead of its id. The task keeps that "
-                           "module, whatever has the name later.",
+                   .help = "The name of an uploaded module, instead of its id. The task keeps "
+                           "using that module even if the name is later reassigned.",
                    .greatest = kMaxModuleName});
   visit(r.wasm_module, {.name = "wasm_module",
                         .help = "The module itself, instead of its id.",
@@ -92,8 +95,8 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
   visit(r.set, {.name = "set_id", .help = "The set that the task belongs to."});
   visit(r.set_index,
         {.name = "set_index",
-         .help = "Its index there. Only the next free one is accepted, so that no task "
-                 "is submitted twice. By default, the next free one.",
+         .help = "The task's index in the set. Only the next free index is accepted, so that no "
+                 "task is submitted twice. By default, the next free index.",
          .greatest = 999'999});
   visit(r.after, {.name = "after",
                   .help = "Ids of tasks and sets that must end before the task runs.",
@@ -105,37 +108,42 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
                   .help = "Files that the program can read, each with one of `text`, `base64`, "
                           "`blob_id` and `from`. Only for WASI programs.",
                   .count = kMaxTaskFiles});
-  visit(r.keeps_private,
-        {.name = "private",
-         .help = "Refuse the task unless a proof keeps arguments private: `verification` in the "
-                 "mode `proof`, under a circuit that was compiled with private arguments."});
-  visit(r.salt, {.name = "salt",
-                 .help = "The secret salt of the commitment to the private arguments, to match a "
-                         "commitment made beforehand: a random number from 2^96 to below the order "
-                         "of BN254, in decimal or after `0x`. By default, the server picks one."});
+  visit(
+      r.keeps_private,
+      {.name = "private",
+       .help =
+           "Reject the task unless its proof keeps some arguments private. Requires `verification` "
+           "in `proof` mode, with a circuit that was compiled with private arguments."});
+  visit(r.salt,
+        {.name = "salt",
+         .help =
+             "The secret salt of the commitment to the private arguments, to match a commitment "
+             "made beforehand: a random number of at least 2^96 and less than the order of BN254, "
+             "in decimal or in hexadecimal after `0x`. By default, the server picks one."});
 }
 
-/// Reads a submission. `invalid` with every wrong field.
+/// Parses a submission. Fails with `invalid`, listing every bad field.
 [[nodiscard]] Result<Submission> parse_submission(json::Value body);
 
-/// A submission that is ready to be given to the core, with what it holds on to until then.
+/// A submission that is ready for the core, and the pins that protect its content until then.
 struct Prepared {
   mesh::TaskSpec spec;
-  std::optional<coordinator::Module> module = {};  ///< to be recorded with it
+  std::optional<coordinator::Module> module = {};  ///< to be recorded together with the task
   std::vector<coordinator::Contents::Pin> pins = {};
-  std::optional<mesh::TaskStatus> again = {};  ///< of a set: how the task ended that it replaces
+  /// The final status of the task that this one replaces, when a set is retried.
+  std::optional<mesh::TaskStatus> again = {};
 };
 
-/// What the task was made of, to be submitted once more.
+/// Reconstructs the submission of a task, so that it can be submitted again.
 [[nodiscard]] Async<Result<Submission>> submission_of(State& api, const mesh::Task& task);
 
-/// Prepares submissions of one owner that need nothing from the disk. What it has found out for one
-/// holds for the next, so it must not live through a wait.
+/// The fast path for preparing submissions of one owner that need no disk access. It caches lookups
+/// between calls, so it must not be kept across a suspension point.
 class QuickPreparer {
  public:
   QuickPreparer(State& api, const http::Principal& who) : api_(api), who_(who) {}
 
-  /// Whether the submission's `spec` is prepared now. If not, it is still good for `prepare`.
+  /// Returns true if `submission.spec` is now prepared, or false if it must be passed to `prepare`.
   [[nodiscard]] Result<bool> operator()(Submission& submission);
 
  private:
@@ -145,19 +153,19 @@ class QuickPreparer {
   const http::Principal& who_;
   bool has_room_ = false;
   std::optional<Digest> module_;
-  ModuleInfos::Ptr info_;  ///< of `module_`; null if it has to be read first
+  ModuleInfos::Ptr info_;  ///< for `module_`; null if it must be read from disk first
 };
 
-/// For a single one; there is no value if it needs `prepare`.
+/// Prepares a single submission on the fast path. Returns nothing if it needs `prepare`.
 [[nodiscard]] std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& who,
                                                           Submission& submission);
 
-/// Does all of it: stores what is large, inspects the module and checks the call against it.
+/// Prepares any submission: stores its large parts, inspects the module and checks the call.
 [[nodiscard]] Async<Result<Prepared>> prepare(State& api, const http::Principal& who,
                                               Submission submission);
 
-/// Records the task, and its module if it brought one; `invalid` if what it refers to has gone
-/// meanwhile. In a command.
+/// Records the task, and its module if one was sent with it. Fails with `invalid` if something that
+/// it refers to has been deleted since it was prepared. Must be called from a command.
 [[nodiscard]] Result<mesh::TaskPtr> submit(coordinator::Coordinator::Writer& writer,
                                            Prepared&& prepared);
 

@@ -28,7 +28,7 @@ void describe(Visitor& visit, const WitnessStatus& r) {
 
 namespace {
 
-/// Of the probes of an orchestrator.
+/// The response to a liveness or readiness probe.
 struct ProbeAnswer {
   std::string_view status = {};
 };
@@ -54,7 +54,7 @@ void describe(Visitor& visit, const HealthAnswer& r) {
                       .empty = Empty::left_out});
 }
 
-/// Who the caller is to the server.
+/// The caller's role and owner.
 struct WhoAmIAnswer {
   const http::Principal& who;
 };

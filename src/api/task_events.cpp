@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a program writes to standard error, as it writes it.
+// Streams a running task's standard error from its node to clients.
 #include <algorithm>
 #include <memory>
 
@@ -23,7 +23,7 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr Duration kMaxLogsWait{60'000};
 constexpr std::uint64_t kMaxFollowSeconds = 30ULL * 24 * 3'600;
 
-/// Where a stream begins, and for how long it lasts.
+/// The starting byte offset and maximum duration of a stream.
 struct Extent {
   std::uint64_t from = 0;
   std::chrono::seconds lasts{0};
@@ -41,7 +41,7 @@ Result<Extent> extent_of(const http::Request& request) {
   return Extent{.from = last_id->value_or(*from), .lasts = std::chrono::seconds(*lasts)};
 }
 
-/// The events of a task. Their ids are the bytes of the log that the client has by then.
+/// The event stream of one task. Each event's id is the number of log bytes delivered so far.
 class TaskStream {
  public:
   TaskStream(State& api, http::Exchange& exchange, TaskId task, const Extent& extent)
@@ -51,7 +51,8 @@ class TaskStream {
         begin_(extent.from),
         until_(SteadyClock::now() + extent.lasts) {}
 
-  /// Fails if too many logs are being followed. That of an ended task is simply read.
+  /// Starts following the log, unless the task has ended. Fails if too many logs are being
+  /// followed.
   Result<> begin(const Task& task) {
     if (is_final(task.status)) return {};
     auto follower = api_.coordinator().live_logs().follow(task, {wake_, &wake_->signal});
@@ -72,7 +73,7 @@ class TaskStream {
   }
 
  private:
-  /// Sends what there is, or waits for more. False if the stream has come to its end.
+  /// Sends any new log output, or waits for more. Returns false once the stream has ended.
   Async<bool> step() {
     const auto found = api_.views().tasks.find(task_);
     if (!found || !*found) co_return co_await drop("the task was deleted");
@@ -115,13 +116,13 @@ class TaskStream {
     co_return false;
   }
 
-  /// Whether the client has a beginning of the final log. What it got may have come from a run
-  /// that does not count.
+  /// Returns whether the client's bytes are a prefix of the final log. They may instead have come
+  /// from a run that was not accepted.
   [[nodiscard]] bool continues_in(const mesh::TaskResult& run) const {
     const std::string& log = run.log;
     if (position() > log.size() || log.compare(begin_, sent_.size(), sent_) != 0) return false;
-    // The end behind a cut is sent in one event. A client that has only some bytes beyond the cut
-    // got them while the program ran, so they are from the omitted middle.
+    // The tail after a cut is sent in one event. A client that has only some bytes beyond the cut
+    // received them while the program was running, so they belong to the omitted middle.
     return !run.log_cut || position() <= run.log_cut->offset || begin_ == log.size();
   }
 
@@ -142,7 +143,7 @@ class TaskStream {
     return events;
   }
 
-  /// Returns the event for the next part of the log, before which `omitted` bytes are missing.
+  /// Returns the event for the next part of the log. `omitted` counts the bytes missing before it.
   std::string log_event(std::string_view part, std::uint64_t omitted = 0) {
     std::string data;
     json::Writer writer(data);
@@ -155,7 +156,7 @@ class TaskStream {
     return text;
   }
 
-  /// Ends the stream with the reason, if the client still takes it.
+  /// Ends the stream, telling the client why if it is still reading.
   Async<bool> drop(std::string_view reason) {
     const std::string text = dropped_event(reason);
     const bool sent = co_await send(text);
@@ -169,17 +170,17 @@ class TaskStream {
     co_return sent.has_value();
   }
 
-  /// The byte of the log that comes next.
+  /// Returns the offset of the next log byte to send.
   [[nodiscard]] std::size_t position() const { return begin_ + sent_.size(); }
 
   State& api_;
   http::Exchange& exchange_;
   const TaskId task_;
-  std::size_t begin_;  ///< bytes that the client had before
-  std::string sent_;   ///< what it got since
+  std::size_t begin_;  ///< the offset at which this stream started
+  std::string sent_;   ///< the log bytes sent since then
   const SteadyClock::time_point until_;
   std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
-  std::unique_ptr<LiveLogs::Follower> follower_;  ///< none if the task had ended
+  std::unique_ptr<LiveLogs::Follower> follower_;  ///< null if the task had already ended
   SteadyClock::time_point last_sent_ = SteadyClock::now();
 };
 

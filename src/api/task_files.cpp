@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files that tasks leave below /out, and those that they were given.
+// Handlers for the input files of tasks and the output files that they leave in /out.
 #include <algorithm>
 
 #include "answers.hpp"
@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::uint32_t kMode = 0644;
 
-/// The task in the path, if it has files.
+/// Returns the task named in the path. Fails with `conflict` if it has no output files.
 Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
   auto task = find_task(api, request);
   if (!task) return task;
@@ -37,7 +37,7 @@ Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
 
 const mesh::TaskFiles& files_of(const mesh::Task& task) { return task.result()->written->files; }
 
-/// A task, and either the files that it left or those that it was given.
+/// A task and either its output files or its input files.
 struct ChosenFiles {
   TaskPtr task;
   const mesh::TaskFiles* files = nullptr;
@@ -48,16 +48,17 @@ Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
   const auto task = find_task(api, request);
   if (!task) return std::unexpected(task.error());
   const mesh::TaskSpec& spec = *(*task)->spec;
-  if (spec.borrowed) return fail(Code::conflict, "the task has not been given all its files");
+  if (spec.borrowed)
+    return fail(Code::conflict, "the task has not received all of its input files");
   if ((*task)->next && !spec.keep_state && spec.set->index > 0) {
     return fail(Code::conflict, "the run has continued, so the state of this segment is gone");
   }
   return ChosenFiles{.task = *task, .files = spec.files ? &*spec.files : &kNoFiles};
 }
 
-/// Finds the files that `?given=` asks for.
+/// Finds the task's input files if `?given=true`, and otherwise its output files.
 Result<ChosenFiles> choose_files(State& api, const http::Request& request) {
-  // Other parameters alone are ignored here, such as those that defeat caches.
+  // A query without `given` is ignored here, since it may only hold cache-busting parameters.
   if (request.query.contains("given")) {
     const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
     if (!query) return std::unexpected(query.error());
@@ -70,7 +71,7 @@ Result<ChosenFiles> choose_files(State& api, const http::Request& request) {
   return ChosenFiles{.task = *task, .files = &files_of(**task)};
 }
 
-/// An archive that is made as it is sent.
+/// A tar archive of a task's files, generated as it is sent.
 class Archive {
  public:
   Archive(const store::ContentStore& store, TaskPtr task) : store_(store), task_(std::move(task)) {}
@@ -83,7 +84,7 @@ class Archive {
     return bytes;
   }
 
-  /// The next part; empty at the end. Blocks on the disk.
+  /// Returns the next part, or an empty string at the end. Blocks on disk I/O.
   [[nodiscard]] Result<std::string> next() {
     std::string part;
     while (part.size() < kPart && !ended_) {
@@ -131,8 +132,8 @@ class Archive {
 
   const store::ContentStore& store_;
   TaskPtr task_;
-  std::size_t next_ = 0;    // the file that is being sent
-  std::uint64_t sent_ = 0;  // of its bytes
+  std::size_t next_ = 0;    // the index of the current file
+  std::uint64_t sent_ = 0;  // the bytes of that file sent so far
   Sha256 hash_;
   bool ended_ = false;
 };
@@ -208,11 +209,12 @@ Async<void> get_files_archive(State& api, http::Exchange& exchange) {
   Archive archive(api.coordinator().contents().files(), *task);
   const Result<> started = co_await exchange.start(std::move(head), archive.size());
   if (!started) co_return;
-  // What is cut off has fewer bytes than its head said, which the client notices.
+  // If we stop early, the client notices that the body is shorter than its Content-Length.
   while (still_serves(api, exchange.request().principal)) {
     std::move_only_function<Result<std::string>()> read = [&archive] { return archive.next(); };
     const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
-    if (!part) spdlog::error("the files of a task: {}", unreadable(part.error()).message);
+    if (!part)
+      spdlog::error("cannot send the files of a task: {}", unreadable(part.error()).message);
     if (!part || part->empty()) co_return;
     const Result<> written = co_await exchange.write(*part);
     if (!written) co_return;

@@ -29,7 +29,7 @@ namespace {
 
 constexpr Duration kMaxTaskWait{3'600'000};
 constexpr std::string_view kTasks = "/api/v1/tasks/";
-constexpr std::size_t kMaxIds = 200;  ///< as many as fit into a request's first line
+constexpr std::size_t kMaxIds = 200;  ///< about as many as fit in a request line
 
 }  // namespace
 
@@ -59,7 +59,7 @@ Async<Handled> show(State& api, TaskPtr task, unsigned status) {
   co_return json_response(std::move(*shown), status);
 }
 
-/// As it is once it has ended, or when the time is up.
+/// Waits until the task ends or `wait` elapses, and returns its current state.
 Async<Result<TaskPtr>> wait_for(State& api, TaskId id, Duration wait) {
   auto task = co_await api.coordinator().ended(id, wait);
   if (task && !*task) co_return not_found("task");
@@ -73,7 +73,7 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   if (asked->cursor) {
     before.emplace();
     if (asked->cursor->size() != before->bytes.size()) {
-      co_return fail_field("?cursor", "is not a cursor from a list");
+      co_return fail_field("?cursor", "is not a valid cursor");
     }
     std::ranges::copy(*asked->cursor, before->bytes.begin());
   }
@@ -108,7 +108,7 @@ Result<std::vector<TaskId>> read_ids(std::string_view text) {
     const auto id = TaskId::parse(text.substr(0, comma));
     if (!id) return fail_field("?ids", "must be task ids, separated by commas");
     if (ids.size() == kMaxIds) {
-      return fail_field("?ids", "may have " + std::to_string(kMaxIds) + " ids");
+      return fail_field("?ids", "must not have more than " + std::to_string(kMaxIds) + " ids");
     }
     ids.push_back(*id);
     if (comma == std::string_view::npos) return ids;
@@ -116,8 +116,8 @@ Result<std::vector<TaskId>> read_ids(std::string_view text) {
   }
 }
 
-/// Tasks by their ids, each whole, in that order; those that are not there are left out. The cursor
-/// is how many of the ids were done with.
+/// Lists the tasks in `?ids=` in that order, with their outputs, and skips unknown ids. The cursor
+/// is the number of ids already processed.
 Async<Handled> list_by_ids(State& api, Request& request) {
   const auto query = Query::parse(request, {"ids", kCursorName});
   if (!query) co_return std::unexpected(query.error());
@@ -152,7 +152,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   co_return list_response(request, std::move(items), rest);
 }
 
-/// The name first, as it leaves the fewest tasks to look at.
+/// Parses the name and tag filters. The name comes first because it is the most selective.
 Result<std::vector<coordinator::Tag>> tags_of(const Query& query) {
   std::vector<coordinator::Tag> tags;
   if (const auto name = query.find("name")) {
@@ -169,7 +169,7 @@ Result<std::vector<coordinator::Tag>> tags_of(const Query& query) {
   return tags;
 }
 
-/// Bytes of a task, once it is durable; `digest` is for those that are in the record.
+/// Sends a task's input or output once the task is durable. `digest` is used only for inline bytes.
 Async<void> send_payload(State& api, http::Exchange& exchange, const Task& task,
                          const mesh::Payload& payload, Digest digest) {
   ContentHead head{.media_type = "application/octet-stream"};
@@ -183,8 +183,8 @@ Async<void> send_payload(State& api, http::Exchange& exchange, const Task& task,
   }
 }
 
-/// Shows the new task as it is after the wait. It has been made, so it is shown as it was then if
-/// that fails.
+/// Waits for the new task to end and updates the response body. If that fails, the original body is
+/// kept, because the task has been created regardless.
 Async<void> await_end(State& api, Duration wait, Answer& answer) {
   const auto task = co_await wait_for(api, *TaskId::parse(answer.subject), wait);
   if (!task) co_return;
@@ -192,13 +192,13 @@ Async<void> await_end(State& api, Duration wait, Answer& answer) {
   if (shown) answer.body = std::move(shown->body);
 }
 
-/// Records what was prepared, which must stay until then, and renders the answer. The answer stays
-/// longer than the task may: what was asked for once is not run twice.
+/// Records the task and renders the response. `prepared` must outlive the operation. The stored
+/// response remains valid even if the task is deleted, so that a repeated request never runs twice.
 Async<Result<Created>> create_task(State& api, const http::Principal& who,
                                    const std::optional<Once>& once, Result<Prepared>& prepared) {
   Coordinator::Command<Coordinator::Render> command =
       [&prepared](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    // Only here, so that a repetition gets the first answer whatever has become of the rest.
+    // Report the error only now, so that a repeated request still gets the stored response.
     if (!prepared) return std::unexpected(prepared.error());
     auto task = submit(writer, std::move(*prepared));
     if (!task) return std::unexpected(task.error());
@@ -212,8 +212,8 @@ Async<Result<Created>> create_task(State& api, const http::Principal& who,
       {.token = token_of(who), .once = once, .command = std::move(command)});
 }
 
-/// Takes deleted tasks and sets out of `after`. Those whose files are still needed stay, so that
-/// the submission is refused.
+/// Removes deleted tasks and sets from `after`. Those whose files are still needed are kept, so
+/// that the submission is rejected.
 void drop_deleted_predecessors(const coordinator::Views& views, mesh::TaskSpec& spec) {
   if (spec.after.is_usual()) return;
   std::unordered_set<mesh::WorkId> lenders;
@@ -242,7 +242,7 @@ Async<Result<Prepared>> prepare_retry(State& api, const Request& request) {
   }
   auto submission = co_await submission_of(api, **task);
   if (!submission) co_return std::unexpected(submission.error());
-  submission->spec.set.reset();  // its set has it already
+  submission->spec.set.reset();  // the original task keeps its place in the set
   http::Principal owner = request.principal;
   owner.owner = (*task)->spec->owner;
   co_return co_await prepare(api, owner, std::move(*submission));
@@ -450,7 +450,7 @@ Async<Handled> cancel_tasks(State& api, Request& request) {
     const bool seen = *task && sees(request.principal, (*task)->spec->owner);
     if (seen && !is_final((*task)->status)) active.push_back(id);
   }
-  // All in one turn, and so in one write to disk.
+  // Cancel them all in one command, which takes a single disk write.
   Coordinator::Command<std::vector<TaskId>> command =
       [active =
            std::move(active)](Coordinator::Writer& writer) mutable -> Result<std::vector<TaskId>> {

@@ -24,7 +24,7 @@ namespace {
 
 using TokenPtr = coordinator::TokenRegistry::Ptr;
 
-/// A token as answers have it.
+/// A token as it appears in responses.
 struct TokenAnswer {
   const Token& token;
   std::string_view secret = {};
@@ -34,8 +34,8 @@ template <class Visitor>
 void describe(Visitor& visit, const TokenAnswer& r) {
   const Token& token = r.token;
   visit(r.secret, {.name = "token",
-                   .help = "The secret. Only the first response to creating the token has it; the "
-                           "server stores its hash.",
+                   .help = "The secret. It appears only in the first response to the request that "
+                           "created the token; the server stores only its hash.",
                    .empty = Empty::left_out});
   visit(token.id, {.name = "token_id"});
   visit(token.role, {.name = "role", .names = names_of(Role{})});
@@ -60,8 +60,8 @@ std::string render(const Token& token, std::string_view secret = {}) {
   return protocol::to_json(TokenAnswer{.token = token, .secret = secret}, Empty::written);
 }
 
-/// The token of an `fl_client` is for a client of a job that its maker sees, and belongs to the
-/// job's owner.
+/// Checks that an `fl_client` token has a valid client id and is for a job that its creator may
+/// see. Assigns the token to the job's owner.
 void check_fl_client(Fields& fields, State& api, const http::Principal& maker, Token& token) {
   const std::string pointer = fields.pointer("fl");
   if (!is_client_id(token.fl->client)) {
@@ -146,7 +146,8 @@ Async<Handled> post_token(State& api, http::Request& request) {
   Coordinator::Command<Coordinator::Render> record =
       [made, &secret,
        &jobs = api.services.fl_jobs](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    // Only here, so that a repetition gets the first answer even after the token has expired.
+    // Report the error only now, so that a repeated request still gets the stored response even
+    // after the token has expired.
     if (!*made) return std::unexpected(made->error());
     Token& fresh = **made;
     if (fresh.fl) {
@@ -157,7 +158,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
     fresh.secret = sha256(secret);
     fresh.id = writer.next_token_id();
     writer.put_token(fresh);
-    // What is kept for a repetition has no secret in it.
+    // The stored response must not contain the secret.
     Answer answer{.status = 201, .body = render(fresh), .subject = fresh.id.to_string()};
     return [answer = std::move(answer)] { return answer; };
   };
@@ -174,7 +175,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
   if (!created) co_return std::unexpected(created.error());
   if (!created->replayed) {
     created->answer.body = render(*token, secret);
-    log_change(request, "token " + token->id.to_string() + " was made: " + token->role + " of " +
+    log_change(request, "token " + token->id.to_string() + " was created: " + token->role + " of " +
                             token->owner);
   }
   http::Response response = created_response(*created, "/api/v1/tokens/");

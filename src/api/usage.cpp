@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What owners have stored, for themselves and for administrators.
+// Reports storage usage to owners and administrators.
 #include "answers.hpp"
 #include "handlers.hpp"
 #include "member_schemas.hpp"
@@ -12,7 +12,7 @@ namespace {
 
 using coordinator::Usage;
 
-/// Of the owners that the caller sees; itself always.
+/// Returns the usage of each owner that the caller may see, always including the caller's own.
 Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
   const Usage& usage = api.views().usage;
   Usage::ByOwner shown;
@@ -21,7 +21,7 @@ Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
   return shown;
 }
 
-/// What an owner has stored, and may store.
+/// An owner's storage usage and limit.
 struct UsageAnswer {
   std::string_view owner = {};
   std::uint64_t stored = 0;
@@ -34,7 +34,8 @@ void describe(Visitor& visit, const UsageAnswer& r) {
   visit(
       r.stored,
       {.name = "stored_bytes",
-       .help = "Uploads, models, and the inputs and outputs of tasks. Equal content counts once."});
+       .help =
+           "Uploads, models, and the inputs and outputs of tasks. Identical content counts once."});
   visit(r.most, {.name = "max_stored_bytes", .help = "null if there is no limit."});
 }
 

@@ -6,9 +6,9 @@
 
 namespace vcp::api {
 
-/// A file of `web/`, put into the program by cmake/Embed.cmake.
+/// A file of the web page, embedded in the executable at build time.
 struct WebFile {
-  std::string_view path;  ///< where it is served: "/web/page.js"
+  std::string_view path;  ///< the URL path, such as "/web/page.js"
   std::string_view content;
 };
 

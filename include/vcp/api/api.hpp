@@ -35,27 +35,28 @@ struct Services {
   coordinator::FlJobs& fl_jobs;
   coordinator::Backups& backups;
   const wasm::Compiler& compiler;
-  std::filesystem::path spool_directory;  ///< for responses that clients do not read yet
+  std::filesystem::path spool_directory;  ///< for responses that clients have not read yet
   Limits limits;
-  std::function<std::string()> metrics;  ///< in Prometheus text format
+  std::function<std::string()> metrics;  ///< renders the metrics in Prometheus text format
   std::function<bool()> draining;
   Witnessing witnessing;
-  std::string own_node =
-      {};  ///< the id of the node that this process is itself; empty if it is none
+  /// The id of the node that runs inside this process; empty if there is none.
+  std::string own_node = {};
 };
 
-/// The API: parses requests, calls the coordinator and renders responses. Must outlive the server.
+/// The REST API: parses requests, calls the coordinator and renders responses. Must outlive the
+/// HTTP server.
 class Api {
  public:
   explicit Api(Services services);
   ~Api();
 
-  /// All routes. Call it once.
+  /// Returns all routes. Call it only once.
   [[nodiscard]] std::vector<http::Route> routes();
 
   [[nodiscard]] http::Authenticator authenticator() const;
 
-  /// The OpenAPI 3.1 document, generated from the routes.
+  /// Returns the OpenAPI 3.1 document, which is generated from the routes.
   [[nodiscard]] const std::string& openapi() const;
 
   struct State;
@@ -67,8 +68,8 @@ class Api {
 /// Creates the secret of a new token: 256 random bits as text.
 [[nodiscard]] std::string make_secret(Random& random);
 
-/// Creates the administrator's token at the first start.
-/// Its record is durable before the secret is returned.
+/// Creates the administrator's token when the server first starts. Its record is durable before the
+/// secret is returned.
 [[nodiscard]] Async<Result<std::string>> make_admin_token(coordinator::Coordinator& coordinator);
 
 }  // namespace vcp::api

@@ -13,19 +13,19 @@
 
 namespace vcp::api {
 
-/// Counts and measures for Prometheus. Thread-safe.
+/// The server's Prometheus metrics. Thread-safe.
 class Metrics {
  public:
   explicit Metrics(std::string_view version);
   ~Metrics();
 
-  /// For http::Server.
+  /// Records a finished request. Called by http::Server.
   void observe(const http::Observation& request);
 
-  /// For coordinator::Coordinator.
+  /// Returns the callbacks through which the coordinator reports its measurements.
   [[nodiscard]] coordinator::Observer observer();
 
-  /// All metrics in text format, including current values from `coordinator` and the server.
+  /// Renders all metrics in Prometheus text format, after updating the gauges from the arguments.
   [[nodiscard]] std::string render(coordinator::Coordinator& coordinator,
                                    const coordinator::FlJobs& fl_jobs, std::size_t connections,
                                    std::span<const WitnessStatus> witnesses) const;

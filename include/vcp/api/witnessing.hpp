@@ -15,16 +15,16 @@ namespace vcp::api {
 struct WitnessStatus {
   std::string name = {};
   bool up = false;     ///< whether it cosigned the last checkpoint that it was sent
-  bool alarm = false;  ///< whether it has reported a larger or different tree since the start
+  bool alarm = false;  ///< whether it has reported a larger or different tree since startup
   std::uint64_t cosigned_leaves = 0;  ///< the size of the last tree that it cosigned
 };
 
-/// What the routes need to know about witnesses. All functions are thread-safe.
+/// Callbacks through which routes query the witnesses. All of them are thread-safe.
 struct Witnessing {
   using Checkpoint = std::shared_ptr<const coordinator::ReceiptLog::Published>;
 
-  /// Returns the checkpoint with the most cosignatures among those
-  /// with at least that many leaves, or null if none of them has any.
+  /// Returns the checkpoint with the most cosignatures among those with at least `leaves` leaves,
+  /// or null if none of them is cosigned.
   std::function<Checkpoint(std::uint64_t leaves)> most_cosigned;
 
   /// Returns the latest checkpoint that all responding witnesses
