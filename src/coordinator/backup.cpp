@@ -23,11 +23,11 @@ namespace {
 constexpr std::size_t kPartBytes = 1 << 20;
 constexpr int kNiceness = 10;
 
-// As vcpd names them in its data directory.
+// The directory names that vcpd uses in its data directory.
 constexpr std::string_view kStore = "store/";
 constexpr std::string_view kContent = "content/";
 
-/// Beside the store's own files; without it the store is refused.
+/// The commit marker next to the store's files. A store without it cannot be opened.
 constexpr std::string_view kMark = "acknowledged";
 
 }  // namespace
@@ -39,7 +39,9 @@ Backup::Backup(Contents::Hold hold, const store::ContentStore& files, fs::path d
 
 Backup::~Backup() {
   if (const Result<> removed = remove_path(directory_); !removed) {
-    spdlog::warn("the copy for a backup stays until the next start: {}", removed.error().message);
+    spdlog::warn(
+        "cannot remove the backup's temporary copy; it will be removed at the next start: {}",
+        removed.error().message);
   }
 }
 
@@ -55,7 +57,8 @@ Result<> Backup::list_store() {
   return {};
 }
 
-/// In this order, so that an archive that was unpacked only in part is no store that opens.
+/// Returns an entry by position: the store's files, the content, and then the marker. The marker
+/// comes last so that a partly unpacked archive cannot be opened as a store.
 Backup::Entry Backup::entry(std::size_t number) const {
   if (number < store_.size()) return store_[number];
   number -= store_.size();
@@ -78,15 +81,15 @@ Result<std::string> Backup::read() {
   return part;
 }
 
-/// Adds the header of the next file; after the last one, the seal.
+/// Appends the header of the next file, or the seal if there are no more files.
 Result<> Backup::begin(std::string& part) {
   if (next_ > store_.size() + contents_.size()) {
     hash_.update(part);
     const std::string remark =
         damaged_ == 0 ? ""
                       : std::to_string(damaged_) +
-                            " files are damaged on the server's disk, and so in this backup: the "
-                            "server's log names them";
+                            " files are damaged on the server's disk and therefore in this backup; "
+                            "the server's log names them";
     part += tar::seal(hash_.finish(), remark, now_);
     sealed_ = true;
     return {};
@@ -94,7 +97,7 @@ Result<> Backup::begin(std::string& part) {
   Entry next = entry(next_++);
   Result<File> file = File::open(next.path, O_RDONLY);
   if (!file && next.content) {
-    // Only the content store can tell a lost file from one that cannot be opened or fetched now.
+    // Only the content store can distinguish a lost file from a temporarily unavailable one.
     const Result<std::uint64_t> found = files_.size(*next.content);
     if (!found && found.error().code != Code::not_found && found.error().code != Code::corrupt) {
       return std::unexpected(found.error());
@@ -115,14 +118,14 @@ Result<> Backup::begin(std::string& part) {
   return {};
 }
 
-/// Adds more of the file, and what comes after it.
+/// Appends the next piece of the current file, followed by padding if the file ends.
 Result<> Backup::go_on(std::string& part) {
   Source& from = *source_;
   const auto length = static_cast<std::size_t>(
       std::min<std::uint64_t>(from.size - from.offset, kPartBytes - part.size()));
   std::string piece(length, '\0');
   const Result<> read = from.file.read_at(from.offset, piece);
-  // What is damaged in one content is no reason to have no backup of the others.
+  // One damaged content file should not prevent a backup of the others.
   if (!read && !from.entry.content) return read;
   part += piece;
   from.offset += length;
@@ -138,7 +141,7 @@ Result<> Backup::go_on(std::string& part) {
 
 void Backup::note_damage(const Digest& content) {
   ++damaged_;
-  spdlog::error("the content {} is damaged on disk, and so in the backup", content.to_string());
+  spdlog::error("content {} is damaged on disk and therefore in the backup", content.to_string());
 }
 
 // --- Backups
@@ -170,7 +173,7 @@ Async<Result<std::unique_ptr<Backup>>> Backups::make() {
   std::move_only_function<Result<std::unique_ptr<Backup>>()> work = [this] { return copy(); };
   auto backup = co_await pool_.run(std::move(work));
   if (!backup) co_return std::unexpected(backup.error());
-  // The copy may have what was only being synced: it must not know more than the original.
+  // The copy may include a commit that is still being synced. It must not be ahead of the original.
   const Result<> durable = co_await coordinator_.durable((*backup)->last_commit_);
   if (!durable) co_return std::unexpected(durable.error());
   co_return std::move(*backup);
@@ -184,9 +187,9 @@ Async<Result<std::string>> Backups::read(Backup& backup) {
 }
 
 Result<std::unique_ptr<Backup>> Backups::copy() {
-  // Of this thread alone, for good: everybody else's work comes first.
+  // Permanently lower the priority of this thread only, so that all other work comes first.
   (void)::setpriority(PRIO_PROCESS, 0, kNiceness);
-  // Before the copy is made: what it refers to must still be there.
+  // Take the hold before copying, so that the content the copy refers to cannot be removed.
   auto hold = coordinator_.contents().hold();
   if (!hold) return std::unexpected(hold.error());
   std::unique_ptr<Backup> backup(new Backup(std::move(*hold), coordinator_.contents().files(),
@@ -199,7 +202,7 @@ Result<std::unique_ptr<Backup>> Backups::copy() {
   return backup;
 }
 
-/// Opens the copy as a restart would, reads all of it, and makes it one that can be gone on with.
+/// Opens the copy as a restart would, verifies it, and prepares it for being restored.
 Result<> Backups::finish(Backup& backup) {
   const auto copy = store::open_rocksdb(directory_);
   if (!copy) return std::unexpected(copy.error());
@@ -216,7 +219,7 @@ Result<> Backups::finish(Backup& backup) {
   return (*copy)->commit(batch);
 }
 
-/// Every record, so that each block of each file is held against its checksum.
+/// Reads every record, which verifies the checksum of each block, and collects the content digests.
 Result<> Backups::read_all(const store::Backend& copy, std::vector<Digest>& contents) const {
   for (std::size_t i = 0; i < store::kTables; ++i) {
     const auto table = static_cast<Table>(i);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks whose predecessors have ended. The files that those wrote for a task each become a content
-// of their own, which nodes fetch once however many tasks read it.
+// Starts tasks whose predecessors have ended. Each large file that a predecessor wrote for such a
+// task is stored as separate content, so a node downloads it once however many tasks read it.
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -29,19 +29,20 @@ namespace {
 
 constexpr std::size_t kPart = 1 << 20;
 
-/// Tasks of a set that are looked at together.
+/// The number of a set's tasks that are read at a time.
 constexpr std::size_t kPage = 100;
 
 /// A receipt names at most this many tasks, which keeps it below 2 MB.
 constexpr std::size_t kMaxSources = kMaxTaskFiles;
 
-/// All files of a task, and what keeps those that are new on disk until they are recorded. Small
-/// ones share a content. Blocks on the disk.
+/// Collects all input files of a task, and pins new content until it is recorded. Small files share
+/// one payload. Blocks on disk I/O.
 class Borrowing {
  public:
   Borrowing(const TaskStore& tasks, Contents& contents) : tasks_(tasks), contents_(contents) {}
 
-  /// `not_found` if a file is not there, `invalid` if a task cannot have all of them.
+  /// Adds the task's own files and those it borrows from its predecessors. Fails with `not_found`
+  /// if a file is missing, and with `invalid` if there are too many files or a path is invalid.
   Result<> add_borrowed(const mesh::TaskSpec& spec, const SetRegistry& sets) try {
     if (!spec.borrowed) return {};
     if (spec.files) files_ = *spec.files;
@@ -58,20 +59,20 @@ class Borrowing {
     std::ranges::sort(files_.list, {}, &TaskFile::path);
     return keep_small();
   } catch (const std::bad_alloc&) {
-    // Without an error nothing would try again, and the task would stay pending.
+    // Return an error so that the caller retries. Otherwise the task would stay pending.
     return fail(Code::unavailable, "out of memory");
   }
 
   [[nodiscard]] const TaskFiles& files() const { return files_; }
 
-  /// The tasks that the files come from, and those that could have left some and did not.
+  /// Returns the tasks that files were requested from, including tasks that wrote none.
   [[nodiscard]] mesh::Lineage lineage() const {
     mesh::Lineage lineage{.sources_omitted = sources_omitted_};
     for (const auto& [task, receipt] : sources_) lineage.sources.push_back({task, receipt});
     return lineage;
   }
 
-  /// The contents that the task did not have before.
+  /// Returns the payloads that the task did not have before.
   [[nodiscard]] std::span<const Payload> fresh() const {
     return std::span(files_.contents).subspan(known_);
   }
@@ -151,7 +152,7 @@ class Borrowing {
   Result<> add_file(const mesh::Task& lender, const TaskFile& written, std::string path) {
     if (files_.list.size() == kMaxTaskFiles) {
       return fail(Code::invalid, "it would have more than " + std::to_string(kMaxTaskFiles) +
-                                     " files, with those of other tasks");
+                                     " files, including those from other tasks");
     }
     if (const std::string_view flaw = path_flaw(path); !flaw.empty()) {
       return fail(Code::invalid, "the path " + json::quote(path) + " " + std::string(flaw));
@@ -194,9 +195,9 @@ class Borrowing {
     return {};
   }
 
-  /// The file as a content by itself.
+  /// Extracts `file` from `content` and stores it as separate content.
   Result<Contents::Pin> cut_out(const TaskFile& file, const Digest& content) {
-    if (auto known = contents_.pin(file.sha256)) return known;  // another task's, or all of it
+    if (auto known = contents_.pin(file.sha256)) return known;  // already stored separately
     auto writer = contents_.create();
     if (!writer) return std::unexpected(writer.error());
     for (std::uint64_t done = 0; done < file.size;) {
@@ -220,13 +221,13 @@ class Borrowing {
   const TaskStore& tasks_;
   Contents& contents_;
   TaskFiles files_;
-  std::size_t known_ = 0;  // contents that the task had already; the next has the small files
+  std::size_t known_ = 0;  // the task's original payload count; also indexes the small files
   std::vector<Contents::Pin> pins_;
   std::map<TaskId, std::optional<Digest>> sources_;  // with their receipts
   std::uint64_t sources_omitted_ = 0;
 };
 
-/// Whether no later try can go better.
+/// Returns whether retrying cannot fix the error.
 bool is_hopeless(const Error& error) {
   return error.code == Code::not_found || error.code == Code::invalid;
 }
@@ -239,7 +240,7 @@ void Loop::begin(TaskPtr task, unsigned failures) {
     const Result<> done = all->add_borrowed(*task->spec, parts_.views.sets);
     if (!done && !is_hopeless(done.error())) {
       if (failures == 0) {
-        spdlog::warn("cannot give task {} its files, and goes on trying: {}", task->id.to_string(),
+        spdlog::warn("cannot prepare the files of task {}; will retry: {}", task->id.to_string(),
                      done.error().message);
       }
       return again_later(failures + 1, [this, task, failures] { begin(task, failures + 1); });
@@ -249,7 +250,7 @@ void Loop::begin(TaskPtr task, unsigned failures) {
       Writer& writer = (*turn)->writer;
       if (!done) {
         const auto cancelled = core_.cancel(writer.now, id, done.error().message);
-        return static_cast<void>(cancelled);  // or has ended meanwhile
+        return static_cast<void>(cancelled);  // the task may have ended in the meantime
       }
       const TaskPtr begun = core_.begin(writer.now, id, all->files(), all->lineage());
       if (!begun) return;

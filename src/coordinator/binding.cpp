@@ -50,7 +50,7 @@ Fr half(const Digest& digest, bool high) {
       .value();
 }
 
-/// What signals must be, or why that cannot be said.
+/// A visitor that returns the value a binding requires, or the reason why it has none.
 class Expected {
  public:
   explicit Expected(const BoundRun& run) : run_(run) {}

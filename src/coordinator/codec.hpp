@@ -25,19 +25,19 @@
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 
-/// The stored form of records, by their descriptions (vcp/base/description.hpp).
+/// Encodes and decodes stored records, driven by their `describe` functions.
 ///
-/// Every release reads what earlier ones wrote. So a member never moves, goes or changes its type.
-/// A new one comes last in its `describe`, with `.since` as the kRecordVersion of the next release:
-/// in a record of an older version it has its default. Enumerations and variants grow at the end.
-/// tests/coordinator/stored_records_test.cpp holds the bytes of each version.
+/// Every release must read the records of earlier ones, so never move, remove or retype a member.
+/// Add new members last in `describe`, with `.since` set to the next release's kRecordVersion;
+/// older records decode with the member's default. Extend enumerations and variants only at the
+/// end. The tests of stored records keep sample bytes of each version.
 namespace vcp::coordinator {
 
-/// The version of all records that this release writes. It rises by one with the first field that
-/// is added after a release.
+/// The version of all records that this release writes. Increment it when adding the first new
+/// field after a release.
 inline constexpr std::uint8_t kRecordVersion = 5;
 
-/// The greatest value of an enumeration that may stand in a record.
+/// Returns the greatest value of an enumeration that is valid in a record.
 template <class E>
 std::uint64_t greatest() {
   if constexpr (Named<E>) {
@@ -52,10 +52,10 @@ concept Enumeration = std::is_enum_v<T>;
 template <class T>
 concept Described = std::is_aggregate_v<T>;
 
-/// Appends fields to a string, one after the other: those that records of this version have.
+/// Appends a record's fields to a string, in order. Skips fields that are newer than `version`.
 template <std::uint8_t version = kRecordVersion>
 class Encoder {
-  static constexpr std::size_t kRoomBytes = 256;  ///< hold most records
+  static constexpr std::size_t kRoomBytes = 256;  ///< enough for most records
   static constexpr std::size_t kMaxVarintBytes = 10;
 
  public:
@@ -77,7 +77,7 @@ class Encoder {
     field(part);
   }
 
-  /// Takes the room that is left off the string.
+  /// Trims the unused space from the end of the string.
   void finish() { out_.erase(static_cast<std::size_t>(at_ - out_.data())); }
 
  private:
@@ -175,7 +175,7 @@ class Encoder {
     end_ = at_ + bytes + kRoomBytes;
   }
 
-  /// Static, so that the encoder itself can stay in registers.
+  /// Grows `out`. This function is static so that the encoder's members can stay in registers.
   [[gnu::noinline]] static char* make_room(std::string& out, const char* at, std::size_t bytes) {
     const auto used = static_cast<std::size_t>(at - out.data());
     out.resize_and_overwrite(used + bytes, [=](char*, std::size_t) { return used + bytes; });
@@ -183,12 +183,12 @@ class Encoder {
   }
 
   std::string& out_;
-  char* at_;   // in `out_`, which has room for more ...
-  char* end_;  // ... up to here
+  char* at_;   // the write position in `out_`
+  char* end_;  // the end of the reserved space in `out_`
 };
 
-/// Reads fields one after the other. After the first that cannot be read every other stays empty
-/// and `done` is false. Takes no more memory than a small multiple of its input.
+/// Reads a record's fields in order. After the first error, the remaining fields stay empty and
+/// `done` returns false. Memory use is at most a small multiple of the input size.
 class Decoder {
  public:
   explicit Decoder(std::string_view bytes) : in_(bytes) {
@@ -210,7 +210,7 @@ class Decoder {
     field(part);
   }
 
-  /// Whether all was read, and nothing is left over.
+  /// Returns whether every field was read and no input is left over.
   [[nodiscard]] bool done() const { return good_ && in_.empty(); }
 
  private:

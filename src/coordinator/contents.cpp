@@ -11,7 +11,7 @@ using store::Table;
 
 namespace {
 
-/// Of content whose record cannot be read: so many that it is never removed.
+/// The reference count given to content whose record is unreadable, so that it is never removed.
 constexpr std::uint64_t kUncountable = std::uint64_t{1} << 62;
 
 }  // namespace
@@ -22,8 +22,8 @@ struct Contents::Pins {
   std::mutex mutex;
   std::unordered_map<Digest, std::size_t> counts;
   bool held = false;
-  std::vector<Digest> unused;  // what would have been removed, had there been no hold
-  Unpinned unpinned;           // empty once the Contents are gone
+  std::vector<Digest> unused;  // content whose removal the hold deferred
+  Unpinned unpinned;           // empty once the Contents is destroyed
 };
 
 Contents::Pin::Pin(std::shared_ptr<Pins> pins, const Digest& digest)
@@ -93,16 +93,16 @@ Result<Contents::Pin> Contents::adopt(const std::filesystem::path& file) {
 }
 
 Result<Contents::Hold> Contents::hold() {
-  const std::unique_lock no_removal(removal_);  // nor one that has begun
+  const std::unique_lock no_removal(removal_);  // waits for any removal in progress
   const std::lock_guard lock(pins_->mutex);
   if (std::exchange(pins_->held, true)) {
-    return fail(Code::conflict, "a backup is being made: one at a time");
+    return fail(Code::conflict, "a backup is already in progress; only one at a time is allowed");
   }
   return Hold(pins_);
 }
 
 void Contents::remove_if_unused(const Digest& digest) {
-  if (in_use(digest)) return;  // as nearly always: then arrivals need not wait
+  if (in_use(digest)) return;  // the common case; avoids blocking uploads
   const std::unique_lock no_arrival(removal_);
   if (in_use(digest) || is_held(digest)) return;
   if (const auto removed = files_.remove(digest); !removed) {
@@ -110,22 +110,22 @@ void Contents::remove_if_unused(const Digest& digest) {
   }
 }
 
-/// Whether nothing may be removed now; then it is looked at again once the hold has gone.
+/// Returns whether a hold prevents removal. If so, the content is rechecked when the hold ends.
 bool Contents::is_held(const Digest& digest) {
   const std::lock_guard lock(pins_->mutex);
   if (pins_->held) pins_->unused.push_back(digest);
   return pins_->held;
 }
 
-/// Whether something pins it or refers to it, by the last batch or by what is on disk, or may.
+/// Returns whether the content is pinned or may be referenced, by a pending commit or on disk.
 bool Contents::in_use(const Digest& digest) const {
   {
-    // Pins first: what one of them was for has been counted when it goes.
+    // Check pins first: a reference is always counted before its pin is released.
     const std::lock_guard lock(pins_->mutex);
     if (pins_->counts.contains(digest)) return true;
   }
   const std::lock_guard lock(mutex_);
-  // Until a change is durable, a crash may undo it, or stop at an earlier one that refers to this.
+  // Until a change is durable, a crash may revert to an earlier state that refers to this content.
   if (fresh_.contains(digest)) return true;
   const Result<ContentRecord> counted = stored(digest);
   return !counted || counted->references > 0;
@@ -139,7 +139,8 @@ Result<> Contents::remove_all_unused() {
 }
 
 std::optional<std::filesystem::space_info> Contents::disk() const {
-  // More than can be written until the system is asked again: that takes longer than a submission.
+  // Querying the system takes longer than a submission, so the result is cached as long as there
+  // is more free space than could be filled before the next query.
   constexpr std::uintmax_t kPlenty = std::uintmax_t{8} << 30;
   constexpr std::chrono::milliseconds kGoodFor{100};
   const auto now = std::chrono::steady_clock::now();
@@ -181,7 +182,7 @@ void Contents::forget(std::uint64_t commit) {
   std::erase_if(fresh_, [commit](const auto& entry) { return entry.second.commit <= commit; });
 }
 
-/// What the last batch that touched it says; under the lock.
+/// Returns the latest record for the content, durable or not. The caller must hold the lock.
 Result<ContentRecord> Contents::record(const Digest& digest) const {
   if (const auto found = fresh_.find(digest); found != fresh_.end()) return found->second.record;
   return stored(digest);

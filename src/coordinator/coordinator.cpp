@@ -11,12 +11,12 @@ using mesh::TaskPtr;
 
 namespace {
 
-/// With less room than this beside its reserve, a disk counts as full.
+/// The disk counts as full if it has less free space than this in addition to its reserve.
 constexpr std::uint64_t kLeastSpace = 2 << 20;
 
 }  // namespace
 
-// --- Life
+// --- Lifecycle
 
 Coordinator::Coordinator(asio::io_context& io, store::Backend& backend, store::ContentStore& files,
                          const Clock& clock, Random& random, Options options, Observer observer)
@@ -61,7 +61,7 @@ Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
   const Result<> loaded = coordinator->loop_->load();
   if (!loaded) return std::unexpected(loaded.error());
   const Result<> swept = coordinator->parts_.contents.remove_all_unused();
-  // If a database cannot list its content now, the unused part can wait for the next start.
+  // If the database cannot list its content now, unused content is removed at the next start.
   if (!swept && swept.error().code != Code::unavailable && swept.error().code != Code::no_space) {
     return std::unexpected(swept.error());
   }
@@ -81,7 +81,7 @@ void Coordinator::enqueue(Step step) { loop_->enqueue(std::move(step)); }
 
 template <class T, class Outcome, class Asked>
 Async<T> Coordinator::decided(Asked&& asked) {
-  // In one place, so that all that is passed on is small enough to need no allocation.
+  // Bundle the state in one object, so that the callbacks are small enough to avoid allocation.
   struct Job {
     Coordinator& coordinator;
     Asked asked;
@@ -119,7 +119,7 @@ void Coordinator::decide(Turn& turn, std::vector<Creation>& creations,
 }
 
 void Coordinator::decide(Turn& turn, Creation& creation, Result<Created>& outcome) {
-  Command<Render> command = std::move(creation.command);  // what it holds on to ends here
+  Command<Render> command = std::move(creation.command);  // frees its captures on return
   if (creation.token) {
     if (const Result<> serves = turn.writer.check_token(*creation.token); !serves) {
       outcome = std::unexpected(serves.error());
@@ -237,7 +237,7 @@ Result<> Coordinator::has_room(std::uint64_t bytes) const {
 Result<> Coordinator::can_write() const {
   if (std::optional<Error> outage = backend_.outage()) return std::unexpected(std::move(*outage));
   if (const std::optional<Error> failed = failure()) {
-    // What exactly is wrong names files, and stands in the log.
+    // The detailed error names files, so it appears only in the log.
     return fail(failed->code, failed->code == Code::no_space
                                   ? "the store cannot be written: the disk is full"
                                   : "the store cannot be written");

@@ -16,16 +16,16 @@ using store::Table;
 
 namespace {
 
-/// In Table::meta, followed by the id of a set that is gone and may still have tasks.
+/// A key prefix in Table::meta, followed by the id of a removed set that may still have tasks.
 constexpr std::string_view kDeletedSetPrefix = "deleted_set/";
 
-/// In Table::meta, followed by the ids of a set and of a task that a retry replaced in it.
+/// A key prefix in Table::meta, followed by a set's id and the id of a task that a retry replaced.
 constexpr std::string_view kReplacedPrefix = "replaced/";
 
-/// Decoding this many bytes of a record weighs as much as deleting a task.
+/// Decoding this many bytes of a record costs about as much as deleting one task.
 constexpr std::size_t kBytesPerWeight = 4'096;
 
-/// One step reads the ids of this many tasks of a set.
+/// The number of a set's tasks that one step checks for dependents.
 constexpr std::uint32_t kMaxCheckedMembers = 10'000;
 
 template <class Id>
@@ -44,14 +44,14 @@ std::string replaced_prefix(const mesh::SetId& set) {
   return std::string(kReplacedPrefix).append(set.view());
 }
 
-/// Whether the task reused the result of another that is still fit for reuse.
+/// Returns whether the task reused the result of another task that is still fit for reuse.
 bool has_sound_original(const Views& views, const EndedTask& task) {
   if (!task.original || !views.tasks.is_kept(*task.original).value_or(false)) return false;
   const mesh::TaskPtr original = views.tasks.find(*task.original).value_or(nullptr);
   return original && !is_refuted(views.store, views.tasks, *original).value_or(true);
 }
 
-/// Takes the task out of the reuse index. If it reused a result, the original takes its place.
+/// Removes the task from the reuse index. If it reused a result, the original task replaces it.
 void erase_equal(Writer& writer, const EndedTask& task) {
   for (const std::string& key : task.equality) {
     const auto is_noted = [&] {
@@ -59,8 +59,8 @@ void erase_equal(Writer& writer, const EndedTask& task) {
       return known && *known && **known == task.id.view();
     };
     if (key.empty() || !is_noted()) continue;
-    // An earlier turn may have deleted the task that refutes the original, and this entry with it.
-    // The store has both until that is durable, and then neither, so the entry is read last.
+    // An earlier cycle may have deleted both this entry and the task that refutes the original.
+    // Both leave the store together when that commit becomes durable, so recheck the entry last.
     if (has_sound_original(writer.views, task) && is_noted()) {
       writer.batch.put(Table::equal, key, task.original->view());
     } else {
@@ -69,7 +69,8 @@ void erase_equal(Writer& writer, const EndedTask& task) {
   }
 }
 
-/// The place of a task that was replaced belongs to its successor, which is found by it.
+/// Erases the task's entry in its set. If a retry replaced the task, the entry belongs to the
+/// successor, so only the replacement marker is erased.
 void erase_place(Writer& writer, const mesh::SetPlace& place, const TaskId& task) {
   const std::string key = replaced_prefix(place.set).append(task.view());
   if (writer.views.store.get(Table::meta, key).value_or(std::nullopt)) {
@@ -79,7 +80,8 @@ void erase_place(Writer& writer, const mesh::SetPlace& place, const TaskId& task
   }
 }
 
-/// Adds the task unless it is gone, and returns its share of kMaxDeletedPerTurn.
+/// Adds the task to `members` unless it is already deleted, and returns the cost of doing so, which
+/// counts towards kMaxDeletedPerCycle.
 std::size_t add_member(const Views& views, const TaskId& id, std::vector<EndedTask>& members) {
   if (!views.tasks.is_kept(id).value_or(true)) return 1;
   const auto record = views.store.get(Table::finished, id.view());
@@ -129,7 +131,7 @@ Result<DeletedTasks> delete_tasks(Writer& writer, std::span<const EndedTask> tas
   std::vector<TaskId> ids;
   std::vector<std::string> refuted;
   for (const EndedTask& task : tasks) {
-    // Its content must not be released twice, or that of other tasks would go.
+    // Releasing a task's content twice could remove files that other tasks still use.
     const Result<bool> kept = writer.views.tasks.is_kept(task.id);
     if (!kept) return std::unexpected(kept.error());
     if (!*kept) continue;
@@ -196,7 +198,7 @@ Result<> SetDeletion::remove_set(Writer& writer) {
   return {};
 }
 
-/// Looks at the next tasks of the set. Returns whether these were the last.
+/// Checks that no task depends on the next batch of the set's tasks. Returns true after the last.
 Result<bool> SetDeletion::check_members(const Writer& writer) {
   const std::uint32_t end = std::min(checked_ + kMaxCheckedMembers, set_->submitted);
   if (checked_ == end) return true;
@@ -218,7 +220,7 @@ Result<bool> SetDeletion::check_members(const Writer& writer) {
   return end == set_->submitted;
 }
 
-/// Goes through the set's places, and then through the tasks that retries replaced.
+/// Deletes the next batch of tasks: the set's current members first, then the replaced ones.
 Result<> SetDeletion::delete_members(Writer& writer) {
   std::vector<EndedTask> members;
   std::size_t weight = 0;

@@ -12,7 +12,7 @@ using store::Table;
 
 namespace {
 
-/// Events that one call may look at in search of matches.
+/// The maximum number of events that one read scans for matches.
 constexpr std::size_t kMaxEventsSeen = 10'000;
 
 std::string key_of(std::uint64_t number) {
@@ -117,7 +117,7 @@ std::uint64_t EventLog::append(store::Batch& batch, Events events) {
   batch.put(Table::events, key_of(number), record);
   records_.push_back(number);
   add(std::move(events));
-  // The newest record stays in any case: the numbers go on from it.
+  // Always keep the newest record, because numbering continues from it after a restart.
   while (records_.size() > 1 && records_[1] <= first_) {
     batch.erase(Table::events, key_of(records_.front()));
     records_.pop_front();
@@ -135,7 +135,7 @@ void EventLog::show(std::uint64_t newest) {
   for (const auto& more : readers_->signals) more->set();
 }
 
-/// Adds them as the newest, and forgets as many of the oldest as are too many.
+/// Appends the events, and discards the oldest ones if there are more than `keep_`.
 void EventLog::add(Events events) {
   std::ranges::move(events, std::back_inserter(events_));
   for (; events_.size() > keep_; ++first_) events_.pop_front();

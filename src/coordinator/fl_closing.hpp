@@ -11,15 +11,15 @@
 
 namespace vcp::coordinator {
 
-/// A round on its way to the pool and back.
+/// A round that is being aggregated on the pool.
 struct FlJobs::Closing {
   FlJobId job;
   fl::Round round;
-  std::vector<UpdateKey> updates;  ///< those that it is made of
-  std::vector<Digest> files;       ///< those that it reads
+  std::vector<UpdateKey> updates;  ///< the updates to aggregate
+  std::vector<Digest> files;       ///< the content that aggregation reads
 };
 
-/// What a round came to: files that are pinned, but not referred to yet.
+/// The result of aggregating a round. Its files are pinned but not yet referenced.
 struct FlJobs::Aggregated {
   struct File {
     Contents::Pin pin;
@@ -33,8 +33,8 @@ struct FlJobs::Aggregated {
   std::optional<double> next_clip;
 };
 
-/// The record of a round that is made of these updates; of a private job it says nothing about
-/// single clients, nor what they measured.
+/// Returns the record of a round made up of these updates. For a private job, it omits individual
+/// clients and their metrics.
 [[nodiscard]] FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates);
 
 }  // namespace vcp::coordinator

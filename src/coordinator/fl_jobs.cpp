@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is asked of jobs. fl_rounds.cpp opens and closes their rounds, fl_nodes.cpp has nodes train.
+// Loading, querying and changing FL jobs. Rounds and training on nodes are implemented separately.
 #include "vcp/coordinator/fl_jobs.hpp"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ namespace {
 
 std::string quoted_round(std::uint64_t round) { return "round " + std::to_string(round); }
 
-/// Whether the job has begun and has not ended.
+/// Fails with `conflict` unless the job has started and has not completed.
 Result<> check_under_way(const FlJob& job) {
   if (job.state == FlState::waiting) return fail(Code::conflict, "the job has no model yet");
   if (job.state == FlState::completed) return fail(Code::conflict, "the job has already completed");
@@ -74,7 +74,7 @@ Result<> FlJobs::restore(FlJob job) {
   }
   const FlJobId id = job.id;
   ids_.go_on_after(id);
-  // The clock that it was stored by may have been fast.
+  // The clock may have been fast when the deadline was stored.
   const Duration longest(job.terms.round_timeout_ms);
   job.closes_at = std::min(job.closes_at, coordinator_.clock().now() + longest);
   entry.job = std::make_shared<const FlJob>(std::move(job));
@@ -160,7 +160,7 @@ FlJobs::Statistics FlJobs::statistics() const {
   return statistics;
 }
 
-/// Whether an update that is not there yet may be taken.
+/// Checks whether a new update can be accepted.
 Result<> FlJobs::check(const Entry& entry, const UpdateKey& key) {
   const FlJob& job = *entry.job;
   const std::uint64_t round = key.first;
@@ -175,7 +175,7 @@ Result<> FlJobs::check(const Entry& entry, const UpdateKey& key) {
   }
   if (job.state == FlState::paused) return fail(Code::conflict, "the job is paused");
   if (job.terms.takes_stale_updates()) {
-    // What comes while a buffer is being put together goes into the next one.
+    // Updates that arrive while a buffer is being aggregated go into the next buffer.
     if (entry.accepted < 2 * job.terms.target()) return {};
     return fail(Code::unavailable, "waiting updates are being aggregated; try again soon");
   }
@@ -194,7 +194,7 @@ Result<FlJobView> FlJobs::create(Writer& writer, std::string owner, FlTerms term
   const std::uint64_t most = coordinator_.views().policy(owner).max_fl_jobs;
   if (there >= most) {
     return fail(Code::no_space, "owner " + owner + " has " + std::to_string(there) +
-                                    " jobs of federated learning, and may have " +
+                                    " federated learning jobs; the limit is " +
                                     std::to_string(most));
   }
   FlJob job{.id = ids_.next<FlJobId>(writer.now),

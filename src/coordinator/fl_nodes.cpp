@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes of the mesh as clients: a task asks as many of them as a round lacks updates.
+// Mesh nodes as FL clients. A training task requests one node for each update that a round lacks.
 #include <algorithm>
 #include <mutex>
 
@@ -10,7 +10,7 @@
 namespace vcp::coordinator {
 namespace {
 
-/// What an update may be longer than its model: another header.
+/// An update may be this much larger than its model, to allow for a different header.
 constexpr std::uint64_t kHeaderBytes = 2 << 20;
 
 mesh::TaskSpec training_task(const FlJob& job, mesh::Training training) {
@@ -35,7 +35,7 @@ mesh::TaskSpec training_task(const FlJob& job, mesh::Training training) {
   return spec;
 }
 
-/// Answers that a training still waits for.
+/// Returns the number of results that a training task is still waiting for.
 std::uint64_t outstanding(const mesh::Task& task) {
   const std::uint64_t clients = task.spec->training->clients;
   return clients - std::min<std::uint64_t>(clients, task.answers.size());
@@ -43,7 +43,7 @@ std::uint64_t outstanding(const mesh::Task& task) {
 
 }  // namespace
 
-/// Has nodes train for the updates that the open round lacks and that nobody was asked for yet.
+/// Submits a training task for the updates that the open round lacks and has not yet requested.
 void FlJobs::ask_nodes(Writer& writer, const Entry& entry, FlJob& job) {
   if (!job.terms.trainer) return;
   std::uint64_t expected = entry.accepted;
@@ -70,25 +70,26 @@ void FlJobs::ask_nodes(Writer& writer, const Entry& entry, FlJob& job) {
   if (task) {
     job.trainings.push_back((*task)->id);
   } else {
-    // The round goes on with other clients, and nodes are asked again when it is extended.
-    spdlog::warn("FL job {}: nodes are not asked to train: {}", job.id.to_string(),
+    // The round continues with other clients. If it is extended, the submission is retried.
+    spdlog::warn("FL job {}: cannot submit a training task: {}", job.id.to_string(),
                  task.error().message);
   }
 }
 
-/// Calls back those that train for rounds before that one.
+/// Cancels the training tasks of rounds earlier than `before`.
 void FlJobs::release_nodes(Writer& writer, FlJob& job, std::uint64_t before) {
   std::erase_if(job.trainings, [&](const TaskId& id) {
     const mesh::TaskPtr task = writer.core.find_task(id);
     if (task && task->spec->training->round >= before) return false;
     const auto cancelled =
-        writer.core.cancel(writer.now, id, "the job needs no more updates of it");
-    static_cast<void>(cancelled);  // it may have ended
+        writer.core.cancel(writer.now, id, "the job needs no more updates from this task");
+    static_cast<void>(cancelled);  // the task may have ended already
     return true;
   });
 }
 
-/// An update is the result of its node's lease. False if the node holds none for that round.
+/// Completes the node's training lease, whose result is the update. Returns false if the node holds
+/// no lease for that round.
 bool FlJobs::end_training(Writer& writer, const FlJob& job, const NodeId& node,
                           std::uint64_t round) {
   for (const TaskId& id : job.trainings) {

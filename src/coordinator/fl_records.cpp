@@ -11,7 +11,7 @@ namespace vcp::coordinator {
 
 namespace {
 
-/// Whether all is there that the rounds rely on.
+/// Returns whether the job has the strategy and the model that its rounds require.
 bool is_whole(const FlJob& job) {
   const bool needs_model = job.state != FlState::waiting;
   const bool has_model = !job.models.empty() && job.models.back().round == job.round;
@@ -43,7 +43,7 @@ bool FlTerms::takes_stale_updates() const {
   return info && info->takes_stale_updates;
 }
 
-// A client's own name has no colon.
+// The names of external clients cannot contain a colon.
 constexpr std::string_view kNodePrefix = "node:";
 
 std::string client_of(const NodeId& node) { return std::string(kNodePrefix) + node.value; }

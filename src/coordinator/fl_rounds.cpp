@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How rounds are opened and closed.
+// Opening and closing the rounds of FL jobs.
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -15,9 +15,9 @@ using store::Table;
 
 namespace {
 
-constexpr Duration kRetryAfter{1'000};  ///< when the pool was full
+constexpr Duration kRetryAfter{1'000};  ///< delay before retrying, e.g. if the pool was full
 
-/// Means over samples, each metric over the clients that reported it.
+/// Returns the sample-weighted mean of each metric, over the clients that reported it.
 FlMetrics mean_metrics(std::span<const FlUpdate* const> updates) {
   FlMetrics sums;
   std::map<std::string, double> samples;
@@ -62,14 +62,14 @@ FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates) {
 
 // --- Opening
 
-/// The round that trains from the newest model, or the end of the job.
+/// Opens the round that trains from the newest model, or completes the job.
 void FlJobs::open_next_round(Writer& writer, const Entry& entry, FlJob& job) {
   job.round = job.models.back().round;
   job.opened_at = writer.now;
   job.closes_at = writer.now + Duration(job.terms.round_timeout_ms);
   job.extended = false;
   const Result<> admitted = entry.plan ? entry.plan->admit(job.rounds_done()) : Result<>();
-  // Their updates would come too late.
+  // Cancel training tasks whose updates would arrive too late.
   release_nodes(writer, job,
                 job.terms.takes_stale_updates() ? job.models.front().round : job.round);
   if (job.round <= job.terms.rounds && admitted) {
@@ -82,7 +82,7 @@ void FlJobs::open_next_round(Writer& writer, const Entry& entry, FlJob& job) {
   announce(writer, job, job.rounds_done(), "completed");
 }
 
-// --- Closing in time
+// --- Deadlines
 
 void FlJobs::advance(Writer& writer) {
   const std::unique_lock lock(mutex_);
@@ -90,7 +90,7 @@ void FlJobs::advance(Writer& writer) {
   arm_timer(writer.now);
 }
 
-/// The clock was set: rounds last as long as they would have.
+/// Shifts deadlines after a clock adjustment, so that rounds keep their duration.
 void FlJobs::follow_clock(Writer& writer, Duration by) {
   const std::unique_lock lock(mutex_);
   for (auto& [id, entry] : entries_) {
@@ -102,7 +102,7 @@ void FlJobs::follow_clock(Writer& writer, Duration by) {
   }
 }
 
-/// Closes the round if it has all updates, and does what is due if its time is up.
+/// Closes the round if it has all its updates, or handles its timeout if that has passed.
 void FlJobs::advance(Writer& writer, Entry& entry) {
   if (entry.job->state != FlState::running || entry.closing) return;
   if (entry.retry_at && *entry.retry_at > writer.now) return;
@@ -126,13 +126,13 @@ void FlJobs::time_out(Writer& writer, Entry& entry) {
     job.state = FlState::paused;
     job.reason = "round " + std::to_string(job.round) + " had " + std::to_string(entry.accepted) +
                  " of at least " + std::to_string(job.terms.least()) +
-                 " updates when its time was up for the second time";
+                 " updates when it timed out for the second time";
     announce(writer, job, job.round, "paused");
   }
   put(writer, entry, std::move(job));
 }
 
-/// Wakes the writer when the next round's time is up.
+/// Sets the timer to wake the writer at the earliest deadline of any round.
 void FlJobs::arm_timer(Time now) {
   std::optional<Time> next;
   for (const auto& [id, entry] : entries_) {
@@ -157,7 +157,7 @@ Async<void> FlJobs::tick() {
   if (!advanced) spdlog::error("cannot close FL rounds: {}", advanced.error().message);
 }
 
-// --- Putting a round together
+// --- Aggregation
 
 void FlJobs::start_closing(Writer& writer, Entry& entry) {
   entry.closing = true;
@@ -199,7 +199,7 @@ FlJobs::Closing FlJobs::plan_closing(const Entry& entry) {
   return closing;
 }
 
-/// On the slow pool: computes the next model, and takes the files into the content store.
+/// Computes the next model and moves the new files into the content store. Runs on the slow pool.
 Result<FlJobs::Aggregated> FlJobs::aggregate(const fl::Round& round, Contents& contents,
                                              Random& random, std::size_t threads) {
   const auto outcome = fl::close_round(round, random, fl::on_threads(threads));
@@ -227,7 +227,7 @@ Async<void> FlJobs::close(Closing closing) {
   std::move_only_function<Result<Aggregated>()> work =
       [&closing, &contents = coordinator_.contents(), &random = coordinator_.random(),
        threads = options_.threads]() -> Result<Aggregated> {
-    // Fetches the files. If a database cannot deliver one now, the round is closed later.
+    // Fetch the files. If the database cannot deliver one now, closing is retried later.
     for (const Digest& file : closing.files) {
       const Result<std::uint64_t> fetched = contents.files().size(file);
       if (!fetched) return std::unexpected(fetched.error());
@@ -247,7 +247,7 @@ void FlJobs::finish_closing(Writer& writer, const Closing& closing,
                             const Result<Aggregated>& aggregated) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> found = entry_of(closing.job);
-  if (!found) return;  // deleted meanwhile
+  if (!found) return;  // the job was deleted in the meantime
   Entry& entry = **found;
   entry.closing = false;
   if (aggregated) {
@@ -273,7 +273,7 @@ void FlJobs::fail_closing(Writer& writer, Entry& entry, const Error& error) {
   put(writer, entry, std::move(job));
 }
 
-/// The end of a round and the beginning of the next, in one commit.
+/// Closes the round and opens the next one, in a single commit.
 void FlJobs::publish(Writer& writer, Entry& entry, const Closing& closing,
                      const Aggregated& aggregated) {
   FlJob job = *entry.job;
@@ -302,8 +302,8 @@ void FlJobs::publish(Writer& writer, Entry& entry, const Closing& closing,
   ++rounds_closed_;
 }
 
-/// The updates of a round are part of the model now. Where earlier versions are taken it is kept
-/// in mind who sent what, lest it comes once more.
+/// Releases the updates that were aggregated into the model. If the job accepts stale updates,
+/// their records are kept so that duplicates can be detected.
 void FlJobs::spend_updates(Writer& writer, Entry& entry, const Closing& closing) {
   const FlJob& job = *entry.job;
   for (const UpdateKey& key : closing.updates) {
@@ -320,7 +320,7 @@ void FlJobs::spend_updates(Writer& writer, Entry& entry, const Closing& closing)
   }
 }
 
-/// Models beyond what is kept go, but for those that updates which wait were trained from.
+/// Drops models beyond the retention limits, except those that pending updates were trained from.
 void FlJobs::drop_old_models(Writer& writer, Entry& entry, FlJob& job) const {
   std::uint64_t needed = job.models.back().round;
   for (const auto& [key, update] : entry.updates) {
@@ -341,7 +341,7 @@ void FlJobs::drop_old_models(Writer& writer, Entry& entry, FlJob& job) const {
     writer.release(job.owner, model->file.digest);
   }
   job.models.erase(job.models.begin(), first);
-  // What was trained from a model that is gone cannot come again.
+  // Updates trained from a dropped model are rejected anyway, so their records are not needed.
   while (!entry.updates.empty() && entry.updates.begin()->first.first < job.models.front().round) {
     writer.batch.erase(Table::fl_updates, fl_update_key(job.id, entry.updates.begin()->second));
     entry.updates.erase(entry.updates.begin());

@@ -16,7 +16,7 @@
 
 namespace vcp::coordinator {
 
-/// Holds back what waits for a commit to be on disk, and lets it go on the io_context. Any thread.
+/// Holds callbacks until a commit is on disk, then runs them on the io_context. Thread-safe.
 class DurableGate {
  public:
   using Resume = std::move_only_function<void(const Result<>&)>;
@@ -24,7 +24,7 @@ class DurableGate {
   DurableGate(boost::asio::io_context& io, std::uint64_t durable)
       : io_(io), durable_(durable), begun_(durable) {}
 
-  /// Whether that commit is on disk.
+  /// Returns whether `commit` is on disk.
   [[nodiscard]] bool passed(std::uint64_t commit) const {
     const std::lock_guard lock(mutex_);
     return commit <= durable_;
@@ -40,13 +40,13 @@ class DurableGate {
     return failure_;
   }
 
-  /// From now on readers may see what this commit will write.
+  /// Marks `commit` as begun. Readers may see its changes from now on.
   void begin(std::uint64_t commit) {
     const std::lock_guard lock(mutex_);
     begun_ = commit;
   }
 
-  /// The last commit that was begun wrote nothing: its number is free again.
+  /// Abandons the commit begun last because it wrote nothing. Its number will be reused.
   void abandon() {
     std::vector<Resume> waiting;
     std::uint64_t before = 0;
@@ -60,8 +60,8 @@ class DurableGate {
     wait(before, std::move(waiting));
   }
 
-  /// After a failure: readers see nothing any more that is not on disk. Only now do those who wait
-  /// hear of it, so that whoever has heard can go on reading.
+  /// Reports a failure to all waiters. Call this once the views show only durable state, so that a
+  /// waiter that receives the error can safely continue reading.
   void roll_back() {
     std::vector<Resume> failed;
     std::unique_lock lock(mutex_);
@@ -74,14 +74,14 @@ class DurableGate {
     release(std::move(failed), outcome);
   }
 
-  /// Resumes all of them, never within the call, once that commit is on disk or has failed.
+  /// Runs the callbacks once `commit` is on disk or has failed. Never runs them inside this call.
   void wait(std::uint64_t commit, std::vector<Resume> resumes) {
     if (resumes.empty()) return;
     std::unique_lock lock(mutex_);
     settle(lock, commit, std::move(resumes));
   }
 
-  /// As `wait`, for all that readers may have seen so far.
+  /// Like `wait`, but waits for everything that readers may have seen so far.
   void wait_for_begun(Resume resume) {
     std::vector<Resume> resumes;
     resumes.push_back(std::move(resume));
@@ -89,7 +89,7 @@ class DurableGate {
     settle(lock, begun_, std::move(resumes));
   }
 
-  /// The committer's word on a commit. After a failure `roll_back` must follow.
+  /// Records the outcome of a commit. After a failure, `roll_back` must be called.
   void reached(std::uint64_t commit, const Result<>& outcome) {
     std::vector<Resume> freed;
     bool disk_is_idle = false;
@@ -111,15 +111,14 @@ class DurableGate {
   }
 
  private:
-  // Counted in rounds through the io_context's queue.
-  /// Behind the turn that earlier requests have called for, so that the disk has the next commit
-  /// while these are answered.
+  // These delays are counted in passes through the io_context's queue.
+  /// Lets an already scheduled cycle run first, so that the disk writes the next commit while the
+  /// responses are being sent.
   static constexpr int kAfterTurn = 2;
-  /// Behind the next requests of those who were answered, too: waiting for them, reading them, and
-  /// their turn.
+  /// Also leaves time for the first half's next requests to arrive, be read, and run in a cycle.
   static constexpr int kAfterNextRequests = kAfterTurn + 4;
 
-  /// Fewer than this are not worth two commits.
+  /// The smallest number of waiters that is worth splitting across two commits.
   static constexpr std::size_t kConvoy = 16;
 
   static void add(std::vector<Resume>& all, std::vector<Resume> more) {
@@ -141,8 +140,8 @@ class DurableGate {
     release(std::move(resumes), std::move(outcome));
   }
 
-  /// Clients that are answered together come back together, and then the server and the disk take
-  /// turns at doing nothing. In two groups, one is served while the other waits for the disk.
+  /// Breaks up a convoy. Clients that get responses together return together, so the server and the
+  /// disk are idle alternately. With two groups, one is served while the other waits for the disk.
   void release_in_halves(std::vector<Resume> resumes) {
     const auto middle = resumes.begin() + std::ssize(resumes) / 2;
     std::vector<Resume> later(std::make_move_iterator(middle),

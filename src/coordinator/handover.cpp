@@ -18,10 +18,10 @@ using mesh::Outcome;
 namespace {
 
 constexpr std::uint64_t kMaxInlineInput = std::uint64_t{64} << 10;
-constexpr std::uint64_t kMaxInlineInputs = std::uint64_t{8} << 20;  // in one answer
+constexpr std::uint64_t kMaxInlineInputs = std::uint64_t{8} << 20;  // total per response
 
-/// Whether the lease has the bytes themselves, which are on disk. A model is always fetched: the
-/// same one goes to many.
+/// Returns whether to read the input from disk and include it in the lease. Models are never
+/// included, because many nodes get the same one.
 bool is_inlined(const mesh::TaskSpec& spec, std::uint64_t left) {
   return spec.input.content && spec.input.size <= std::min(kMaxInlineInput, left);
 }
@@ -42,13 +42,13 @@ constexpr std::size_t kMaxProgress = 128;
 constexpr std::size_t kMaxProof = 16 * 1024;
 constexpr std::size_t kMaxSignals = 512 * 1024;
 
-/// Shortens a node's detail instead of refusing it, because its result counts all the same.
+/// Truncates an overlong detail instead of rejecting it, because the result is still valid.
 std::string shortened_detail(std::string detail) {
   if (detail.size() <= kMaxDetail) return detail;
   return with_cut_shown(as_text({.text = std::move(detail)}, kMaxDetail), kMaxDetail);
 }
 
-/// Whether a node's cut omits something, and lies between two characters of its log.
+/// Returns whether `cut` omits at least one byte and lies on a character boundary of `log`.
 bool is_cut_of(std::string_view log, const protocol::LogCut& cut) {
   if (cut.omitted_bytes == 0 || cut.offset > log.size()) return false;
   const std::string_view end = log.substr(cut.offset);
@@ -63,7 +63,7 @@ void take_log(protocol::Report& sent, mesh::TaskResult& result) {
     log.cut_at = sent.log_cut->offset;
     log.omitted = sent.log_cut->omitted_bytes;
   } else if (result.log_truncated) {
-    // The end may be missing, as it is from older nodes. A `log_cut` would claim that it is there.
+    // The end may be missing, as in logs from older nodes. A `log_cut` would imply it is present.
     result.log = valid_utf8(utf8_prefix(log.text, kKeptLogBytes));
     return;
   }
@@ -75,7 +75,7 @@ void take_log(protocol::Report& sent, mesh::TaskResult& result) {
                                     .omitted_bytes = std::min(log.omitted, protocol::kMaxCount)};
 }
 
-/// The first line of the file in which a program may say how far it is.
+/// Returns the first line of the `progress` file, in which a program may report its progress.
 Async<std::string> read_progress(Coordinator& coordinator, const mesh::TaskFiles& state) {
   const mesh::TaskFile* const file = state.find("progress");
   if (file == nullptr) co_return std::string();
@@ -96,7 +96,7 @@ Async<std::string> read_progress(Coordinator& coordinator, const mesh::TaskFiles
   co_return plain_text(text);
 }
 
-/// JSON that is believed only once it has been verified, in its canonical form.
+/// Returns untrusted JSON of at most `most` bytes in canonical form. Errors name `pointer`.
 Result<std::string> canonical(std::string_view json, std::string_view pointer, std::size_t most) {
   if (json.empty()) return "";
   if (json.size() > most) {
@@ -104,10 +104,11 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
   }
   auto text = log::canonical_json(json);
   if (text) return text;
-  return fail_field(std::string(pointer), "may have no numbers but integers below 2^53");
+  return fail_field(std::string(pointer),
+                    "must not contain numbers other than integers below 2^53");
 }
 
-/// Makes a file of bytes that are in memory.
+/// Moves a payload's bytes from memory to the content store.
 Async<Result<Contents::Pin>> store(Coordinator& coordinator, mesh::Payload& payload) {
   std::move_only_function<Result<Contents::Pin>()> put = [&coordinator, &payload] {
     return coordinator.contents().put(payload.bytes);
@@ -144,7 +145,7 @@ Async<std::vector<LeasedInput>> read_inputs(Coordinator& coordinator,
     return Result<bool>(true);
   };
   const Result<bool> done = co_await coordinator.pools().quick.run(std::move(read));
-  static_cast<void>(done);  // if the pool is busy, nodes fetch them all
+  static_cast<void>(done);  // if the pool is busy, the node downloads the inputs itself
   co_return inputs;
 }
 
@@ -293,14 +294,14 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   const auto id = TaskId::parse(sent.task_id);
   if (!id) co_return fail_field("/task_id", "is not a task id");
   if (!sent.files.empty() && !files) {
-    co_return fail_field("/files", "go with their bytes to /tasks/{id}/result/files");
+    co_return fail_field("/files", "must be sent with their bytes to /tasks/{id}/result/files");
   }
   if (files && !files->refusal.empty()) {
     sent.status = protocol::Status::output_too_large;
     sent.detail = "its files cannot be kept: " + files->refusal;
   }
   if (sent.unfit && sent.status != protocol::Status::handed_back) {
-    co_return fail_field("/unfit", "goes with the status handed_back only");
+    co_return fail_field("/unfit", "is only allowed with the status handed_back");
   }
   const auto proof = canonical(sent.proof, "/proof", kMaxProof);
   if (!proof) co_return std::unexpected(proof.error());
@@ -325,7 +326,7 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   mesh::TaskResult& result = prepared.report.result;
   take_log(sent, result);
   result.exit_code = sent.exit_code;
-  // How far a program went tells much about what it was given.
+  // Gas usage reveals a lot about a program's private inputs.
   result.gas_used = spec.is_private() ? 0 : sent.gas_used;
   result.execution_time_ms = static_cast<std::uint64_t>(sent.execution_time.count());
   const bool ended = outcome == Outcome::ok || outcome == Outcome::exit_code;
@@ -347,15 +348,15 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   result.output.size = result.output.bytes.size();
   result.output_sha256 = sha256(result.output.bytes);
 
-  // A stale report must not fill the disk, and who has no lease learns nothing of the task.
+  // A stale report must not fill the disk, or tell a node without a lease anything about the task.
   if (!holds(**task, prepared.report.node, sent.epoch)) co_return prepared;
   if (result.output.size > spec.limits.output_bytes) {
     co_return fail_field("/output", "is longer than the task's limit of " +
                                         std::to_string(spec.limits.output_bytes) + " bytes");
   }
   const auto& demand = spec.verification.proof;
-  if (!demand && !proof->empty()) co_return fail_field("/proof", "the task asks for no proof");
-  // That there is none is for the verification to say.
+  if (!demand && !proof->empty()) co_return fail_field("/proof", "the task requires no proof");
+  // A missing proof is detected later, during verification.
   if (!proof->empty()) result.proof = make_evidence(demand->circuit, *proof, *signals);
   for (mesh::Payload* const payload :
        {&result.output, result.proof ? &result.proof->document : nullptr}) {

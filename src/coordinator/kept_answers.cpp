@@ -31,7 +31,8 @@ Result<std::optional<KeptAnswer>> KeptAnswers::find(const Once& once, Time now) 
   };
   auto record = read(key);
   if (record && !*record) {
-    // Release 0.1.0 kept one key for all of an owner's tokens: another request may be another's.
+    // Release 0.1.0 shared keys among all of an owner's tokens, so an entry for a different request
+    // may belong to another token.
     record = read(owned_key(once.owner, once.key));
     if (record && *record && (*record)->request != once.request) return std::nullopt;
   }
@@ -84,7 +85,7 @@ std::vector<std::string> KeptAnswers::find_expired(std::string_view first, Time 
   };
   const Result<> scanned =
       backend_.scan(Table::idempotency, first, "", store::Order::ascending, visit);
-  if (!scanned) spdlog::warn("cannot look for expired answers: {}", scanned.error().message);
+  if (!scanned) spdlog::warn("cannot scan for expired responses: {}", scanned.error().message);
   return expired;
 }
 
@@ -92,7 +93,7 @@ std::optional<std::string> KeptAnswers::erase(store::Batch& batch,
                                               const std::vector<std::string>& expired,
                                               Time now) const {
   for (const std::string& key : expired) {
-    // The key may have been used again meanwhile.
+    // The key may have been reused since the scan.
     const auto stored = backend_.get(Table::idempotency, key);
     if (fresh_.contains(key) || !stored || !*stored) continue;
     const auto record = decode_answer(**stored);

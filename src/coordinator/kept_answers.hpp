@@ -17,36 +17,38 @@
 
 namespace vcp::coordinator {
 
-/// The answers to requests with an Idempotency-Key: whoever repeats the request gets the first
-/// answer again. Only the writer uses it, but for `find_expired`.
+/// Stores the responses to requests with an Idempotency-Key, so that a repeated request gets the
+/// original response. Only the writer may use it, except for `find_expired`.
 class KeptAnswers {
  public:
   KeptAnswers(const store::Backend& backend, const DurableGate& gate, const Clock& clock,
               Duration keep)
       : backend_(backend), gate_(gate), clock_(clock), keep_(keep) {}
 
-  /// The answer that stands for this key: nothing if it is new, an error if it must not be used.
+  /// Returns the response stored for this key, or nothing if the key is new. Fails if the key's
+  /// first request is still in progress, or if the key was used for a different request.
   [[nodiscard]] Result<std::optional<KeptAnswer>> find(const Once& once, Time now) const;
 
-  /// From now on the key is in use: its answer comes with this commit.
+  /// Marks the key as in use until `commit`, which stores its response, is durable.
   void claim(const Once& once, std::uint64_t commit);
   void put(store::Batch& batch, const Once& once, Answer answer, Time now) const;
 
-  /// Lets go of what can be read back from the store by now.
+  /// Drops the claims whose responses can now be read from the store.
   void forget_durable();
 
-  /// The wall clock was set. Forward, it ends no answer: the request that is repeated would be a
-  /// new one.
+  /// Handles a wall clock adjustment. A forward jump must not expire responses early, because a
+  /// repeated request would then be treated as new.
   void follow_clock(Duration by);
 
-  /// Answers whose time was up then are forgotten.
+  /// Returns the expiry cutoff: `now`, minus any recent forward jump of the clock.
   [[nodiscard]] Time expire_by(Time now) const;
 
-  /// Up to a thousand expired answers, from the key `first` on. Any thread.
+  /// Returns the keys of up to 1,000 expired responses, starting at `first`. Thread-safe.
   [[nodiscard]] std::vector<std::string> find_expired(std::string_view first,
                                                       Time expired_by) const;
 
-  /// Erases those of them that have not been used again. Where to look for more, if there may be.
+  /// Erases the `expired` keys that have not been reused. Returns the key at which to resume the
+  /// scan, if there may be more.
   [[nodiscard]] std::optional<std::string> erase(store::Batch& batch,
                                                  const std::vector<std::string>& expired,
                                                  Time now) const;
@@ -56,10 +58,10 @@ class KeptAnswers {
   const DurableGate& gate_;
   const Clock& clock_;
   const Duration keep_;
-  Duration set_forward_{0};  ///< the clock was, of late ...
-  Time set_until_;           ///< ... and by its steady time answers are kept longer until then
-  std::unordered_map<std::string, std::uint64_t> fresh_;      ///< key to its commit
-  std::deque<std::pair<std::uint64_t, std::string>> claims_;  ///< the same, in order
+  Duration set_forward_{0};  ///< how far the clock recently jumped forward
+  Time set_until_;           ///< steady time until which that jump delays expiry
+  std::unordered_map<std::string, std::uint64_t> fresh_;      ///< the commit of each claimed key
+  std::deque<std::pair<std::uint64_t, std::string>> claims_;  ///< the same claims, oldest first
 };
 
 }  // namespace vcp::coordinator

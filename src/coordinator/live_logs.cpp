@@ -14,7 +14,7 @@ namespace vcp::coordinator {
 
 namespace {
 
-/// `vcp submit` follows in many short requests, which continue the same log.
+/// How long to keep a log without followers. `vcp submit` follows one log in many short requests.
 constexpr Duration kKeepUnfollowed{10'000};
 
 }  // namespace
@@ -23,9 +23,9 @@ struct LiveLogs::Shared {
   struct Log {
     std::string owner;
     std::set<std::shared_ptr<Signal>> followers;
-    std::optional<Time> left_at;  ///< since when it has had none
-    NodeId node;                  ///< that sends it; empty while nobody runs the task
-    Epoch epoch{};                ///< of its lease
+    std::optional<Time> left_at;  ///< when the log was first seen without followers
+    NodeId node;                  ///< the sender; empty while the task is not running
+    Epoch epoch{};                ///< the epoch of the sender's lease
     std::uint64_t received = 0;   ///< bytes that the program wrote; `text` can be longer
     std::string text;
     bool full = false;
@@ -54,7 +54,7 @@ struct LiveLogs::Shared {
   std::set<std::pair<NodeId, std::shared_ptr<Signal>>> listeners;
   bool closed = false;
 
-  /// Under the lock.
+  /// Wakes the node's listeners. The caller must hold the lock.
   void wake(const NodeId& node) {
     for (auto at = listeners.lower_bound({node, nullptr});
          at != listeners.end() && at->first == node; ++at) {
@@ -104,7 +104,7 @@ std::string LiveLogs::Follower::read(const mesh::Task& task, std::size_t positio
   const bool still_runs = std::ranges::any_of(
       task.leases, [&log](const mesh::Lease& lease) { return log.is_of(lease.node, lease.epoch); });
   if (!still_runs) {
-    // The next node runs the same program, which writes the same once more.
+    // The next node runs the same program, so it produces the same log again.
     const auto next = std::ranges::find(task.leases, 0U, &mesh::Lease::rank);
     log.begin(next == task.leases.end() ? mesh::Lease() : *next);
     logs_->wake(log.node);
@@ -124,7 +124,7 @@ void LiveLogs::tell(std::span<const mesh::TaskChange> changes) {
 
 // --- Nodes
 
-/// A node that waits for somebody to follow one of its tasks; `wanted` is set then.
+/// Registers a waiting node, so that `wanted` is set when one of its tasks gets a follower.
 class LiveLogs::Listener {
  public:
   Listener(std::shared_ptr<Shared> logs, NodeId node, std::shared_ptr<Signal> wanted)
@@ -188,7 +188,7 @@ void LiveLogs::close() {
   for (const auto& [node, wanted] : logs_->listeners) wanted->set();
 }
 
-/// Under the lock.
+/// Drops logs that have had no followers for kKeepUnfollowed. The caller must hold the lock.
 void LiveLogs::drop_unfollowed() {
   const Time now = clock_.steady();
   for (auto& [id, log] : logs_->logs) {

@@ -20,10 +20,10 @@ namespace {
 
 constexpr Duration kSweepInterval{60 * 60 * 1000};
 
-/// The wall clock was set if it went so much more or less than the steady one.
+/// The wall clock counts as adjusted if it moves at least this much relative to the steady clock.
 constexpr Duration kClockWasSet{1'000};
 
-/// Of the record of a small task and its event; and of one that has ended, with its receipt.
+/// Typical batch bytes for a small task with its event, and for an ended task with its receipt.
 constexpr std::size_t kUsualBytesPerTask = 384;
 constexpr std::size_t kUsualBytesPerEndedTask = 2'048;
 
@@ -87,8 +87,8 @@ Result<> Loop::load() {
   return restore_failures(stored->active);
 }
 
-/// Tells the core which tasks ended badly that others come after: it may not have got to all of
-/// those before it was stopped.
+/// Tells the core which predecessors of active tasks failed or were cancelled. The core may not
+/// have processed all their dependents before the last shutdown.
 Result<> Loop::restore_failures(const std::vector<std::shared_ptr<mesh::Task>>& active) {
   std::unordered_set<mesh::WorkId> known;
   for (const auto& task : active) {
@@ -148,7 +148,7 @@ void Loop::wake() {
   if (!std::exchange(scheduled_, true)) asio::post(io_, [this] { run(); });
 }
 
-/// One turn. `scheduled_` stays set while it runs, so there is never a second one beside it.
+/// Runs one cycle. `scheduled_` stays set throughout, so two cycles never run concurrently.
 void Loop::run() {
   std::vector<Step> steps;
   {
@@ -163,12 +163,12 @@ void Loop::run() {
   if (scheduled_) asio::post(io_, [this] { run(); });
 }
 
-// --- A turn
+// --- The commit cycle
 
-/// The wall clock as it would be had nobody set it since the start: for what lasts.
+/// Returns the wall clock time without any adjustments since startup. Used to measure durations.
 Time Loop::steady() const { return parts_.clock.steady() + first_ahead_; }
 
-/// Sees to it that what is waited for comes neither sooner nor later when the wall clock is set.
+/// Compensates for wall clock adjustments, so that timeouts fire neither early nor late.
 void Loop::follow_clock(Turn& turn) {
   ahead_ = turn.writer.now - steady();
   core_.set_clock_ahead(ahead_);
@@ -216,7 +216,7 @@ void Loop::turn(std::vector<Step> steps) {
   parts_.live_logs.tell(changes.tasks);
   resume_polls(turn, std::move(changes.polls));
   resume_watches(turn, changes);
-  // Leases and ends of tasks go out first: somebody is idle until they arrive.
+  // Deliver leases and task completions first, because their recipients are idle until then.
   std::ranges::rotate(turn.when_durable, turn.when_durable.begin() + answers_to_commands);
   for (const TaskPtr& task : changes.to_verify) verify(task);
   for (const TaskPtr& task : changes.to_begin) {
@@ -238,7 +238,7 @@ void Loop::turn(std::vector<Step> steps) {
     last_commit_ = commit;
     committer_.commit(commit, std::move(batch), [this, commit](const Result<>& outcome) {
       gate_.reached(commit, outcome);
-      if (!outcome) wake();  // for those who wait, and to hide what is lost
+      if (!outcome) wake();  // to roll back the lost changes and notify waiters
     });
   }
   gate_.wait(last_commit_, std::move(turn.when_durable));
@@ -260,7 +260,7 @@ void Loop::turn(std::vector<Step> steps) {
   arm_timer();
 }
 
-/// Removes the files that nothing refers to any more, once that is durable.
+/// Removes files that lost their last reference in this cycle, once the commit is durable.
 void Loop::remove_unreferenced(Turn& turn) {
   if (turn.writer.unreferenced.empty()) return;
   turn.when_durable.emplace_back(
@@ -272,11 +272,11 @@ void Loop::remove_unreferenced(Turn& turn) {
       });
 }
 
-/// What a turn is once the store has failed: all who wait hear of it.
+/// Runs instead of a cycle after the store has failed, and fails all steps, polls and watches.
 void Loop::refuse(std::vector<Step> steps, const Error& failure) {
   if (!std::exchange(rolled_back_, true)) {
     if (!backend_.outage()) {
-      spdlog::error("nothing is written any more, until a restart: {}", failure.message);
+      spdlog::error("writes are disabled until the server is restarted: {}", failure.message);
     }
     roll_back();
   }
@@ -286,15 +286,15 @@ void Loop::refuse(std::vector<Step> steps, const Error& failure) {
   for (auto& watch : set_watches_.take_due(Time::max())) watch.resume(std::unexpected(failure));
 }
 
-/// Shows readers what is on disk, so that they may go on without the writer.
+/// Resets the views to the state on disk, so that reads can continue without the writer.
 void Loop::roll_back() {
   Result<Stored> stored = read_stored(backend_);
   if (!stored) {
-    spdlog::error("nothing can be read any more: {}", stored.error().message);
+    spdlog::error("the store can no longer be read: {}", stored.error().message);
     gate_.roll_back();
     return;
   }
-  // A record in memory that a durable commit wrote is as good, and knows of renewals.
+  // Prefer the in-memory record if its commit is durable, because it also has lease renewals.
   const auto shown = [this](auto current, decltype(current) on_disk) {
     return current && gate_.passed(current->commit) ? current : on_disk;
   };
@@ -328,13 +328,13 @@ void Loop::roll_back() {
   parts_.views.blobs.assign(std::move(stored->blobs));
   parts_.views.circuits.assign(std::move(stored->circuits));
   if (const Result<> loaded = parts_.views.usage.load(); !loaded) {
-    spdlog::error("what owners store is not known any more: {}", loaded.error().message);
+    spdlog::error("cannot reload the owners' storage usage: {}", loaded.error().message);
   }
   publish(statistics);
   gate_.roll_back();
 }
 
-/// The sandbox that a node said it has; empty if it did not, or is gone.
+/// Returns the sandbox that a node declared, or an empty string if it declared none or was removed.
 std::string Loop::engine_of(const NodeId& node) const {
   const mesh::NodePtr known = parts_.views.nodes.find(node);
   return known ? known->registration.engine : std::string();
@@ -350,7 +350,7 @@ void name_previous(Task& segment, const mesh::Link& previous) {
 
 }  // namespace
 
-/// Puts into the batch what the store must hear of.
+/// Adds the changes that must be stored to the batch.
 void Loop::record(Turn& turn, mesh::Changes& changes) {
   store::Batch& batch = turn.writer.batch;
   std::size_t bytes = 0;
@@ -367,7 +367,7 @@ void Loop::record(Turn& turn, mesh::Changes& changes) {
     if (durable) batch.put(Table::sets, set->id.view(), encode(*set));
   }
   bool any_ended = false;
-  // A segment is made in the turn in which the one before it ends, and comes after it here.
+  // A segment is created in the cycle in which its predecessor ends, and follows it in this list.
   std::unordered_map<TaskId, mesh::Link> continued;
   for (const auto& [task, durable] : changes.tasks) {
     if (!durable) continue;
@@ -411,7 +411,7 @@ void Loop::record_ended(Turn& turn, const Task& task) {
   switch (task.status) {
     case mesh::TaskStatus::completed:
       ++ended_.completed;
-      // Of others nobody has yet wanted the answer twice.
+      // Index only set members and tasks that asked for reuse; other results are rarely reused.
       if (task.spec->set || task.spec->reuse) {
         if (const std::string key = equality_key(*task.spec); !key.empty()) {
           batch.put(Table::equal, key, id);
@@ -432,7 +432,7 @@ void Loop::record_ended(Turn& turn, const Task& task) {
 
 void Loop::record_counts(Turn& turn) const { put_ended(turn.writer.batch, ended_); }
 
-/// Signs a checkpoint if one is due, and publishes it once what it covers is durable.
+/// Signs a checkpoint if one is due, and publishes it once the leaves it covers are durable.
 void Loop::sign_log(Turn& turn) {
   ReceiptLog& receipts = parts_.receipts;
   const auto due = receipts.due();
@@ -443,7 +443,7 @@ void Loop::sign_log(Turn& turn) {
       });
 }
 
-/// Keeps the hour's figures.
+/// Adds a task's transition to the history of the last hour.
 void Loop::count(Time at, const mesh::Transition::OfTask& change) {
   History& history = parts_.views.history;
   if (is_final(change.status)) return history.ended(at, change.status);
@@ -503,7 +503,7 @@ void Loop::resume_polls(Turn& turn, std::vector<mesh::PollAnswer> answers) {
 
 void Loop::watch(Turn& turn, const TaskId& id, Duration wait, Watches<Task>::Resume resume) {
   const TaskPtr active = core_.find_task(id);
-  // One that ended in this turn resumes those who watch it at the end of the turn.
+  // If the task ended in this cycle, its watches are resumed at the end of the cycle.
   const bool waits = active && !closed_ && wait > Duration::zero();
   if (waits || (active && is_final(active->status))) {
     return task_watches_.add(id, steady() + wait, std::move(resume));
@@ -536,7 +536,7 @@ void Loop::resume_watches(Turn& turn, const mesh::Changes& changes) {
   end_watches(turn, steady());
 }
 
-/// Shows those whose time is up the task or set as it is.
+/// Resumes the watches that have timed out, with the current state of their task or set.
 void Loop::end_watches(Turn& turn, Time due) {
   for (auto& watch : task_watches_.take_due(due)) {
     end_watch<Task>(turn, std::move(watch.resume), core_.find_task(watch.id));
@@ -569,20 +569,20 @@ void Loop::close(Turn& turn) {
 
 // --- Sweeping
 
-/// Removes nodes that are long gone, with the next turn.
+/// Queues a step that removes nodes that have been silent for too long.
 void Loop::forget_nodes() {
   if (core_.long_gone(parts_.clock.now()).empty()) return;
   enqueue([](Result<Turn*> turn) {
     if (!turn) return;
     for (const NodeId& id : (*turn)->writer.core.long_gone((*turn)->writer.now)) {
-      spdlog::info("the node {} is forgotten: it was silent for too long", id.value);
+      spdlog::info("removing node {}: it was silent for too long", id.value);
       const Result<> removed = (*turn)->writer.remove_node(id);
-      static_cast<void>(removed);  // it is there
+      static_cast<void>(removed);  // cannot fail: the node exists
     }
   });
 }
 
-/// Looks for expired answers from the key `first` on, on the pool; erases them in a later turn.
+/// Scans for expired responses on the pool, starting at `first`, and erases them in a later cycle.
 void Loop::sweep_answers(std::string first) {
   const Time expired_by = answers_.expire_by(parts_.clock.now());
   parts_.pools.quick.post([this, expired_by, first = std::move(first)] {
@@ -594,7 +594,7 @@ void Loop::sweep_answers(std::string first) {
   });
 }
 
-// --- After a turn
+// --- After a cycle
 
 void Loop::publish(const Statistics& statistics) {
   const std::lock_guard lock(statistics_mutex_);
@@ -611,7 +611,7 @@ std::optional<Time> Loop::wakes_at() const {
   return *wakes_at_ - first_ahead_;
 }
 
-/// Wakes the writer when the core or a watch has something due next.
+/// Sets the timer for the next deadline of the core, a watch or a checkpoint.
 void Loop::arm_timer() {
   wakes_at_ = core_.next_event();
   if (wakes_at_) *wakes_at_ -= ahead_;
@@ -624,7 +624,7 @@ void Loop::arm_timer() {
     timer_.expires_at({});
     return;
   }
-  // Setting the timer takes two system calls, and a turn that comes too early does no harm.
+  // Setting the timer costs two system calls, and a cycle that runs too early is harmless.
   const auto now = std::chrono::steady_clock::now();
   const auto due = now + std::max(*wakes_at_ - steady(), Duration{1});
   if (timer_.expiry() > now && timer_.expiry() <= due + Duration{1}) return;

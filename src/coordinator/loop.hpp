@@ -20,9 +20,9 @@
 
 namespace vcp::coordinator {
 
-/// The single writer: takes the steps that wait, lets the core decide on all of them, publishes
-/// the changed records, hands them to the committer, and goes on with the next turn while those
-/// reach the disk. Everything below `--- The writer's own` is touched by one turn at a time.
+/// The single writer. Each commit cycle runs the queued steps against the core, publishes the
+/// changed records and hands them to the committer. The next cycle can start while they are being
+/// written. Members marked "Only for the writer" are accessed by one cycle at a time.
 class Loop {
   using TaskPtr = mesh::TaskPtr;
 
@@ -46,15 +46,15 @@ class Loop {
     clock_set_ = std::move(follow);
   }
 
-  /// Ends all waiting from the next turn on, whatever is queued.
+  /// Ends all polls and watches, starting with the next cycle. Works even if the queue is full.
   void close();
 
-  // In a step.
+  // Call these only from a step.
   void poll(Turn& turn, const NodeId& node, std::uint32_t max, Duration wait, PollResume resume);
   void watch(Turn& turn, const TaskId& id, Duration wait, Watches<mesh::Task>::Resume resume);
   void watch(Turn& turn, const mesh::SetId& id, Duration wait, Watches<mesh::Set>::Resume resume);
 
-  /// When `wake` is due by the clock's steady time, if nothing else gives the writer a turn before.
+  /// Returns the steady clock time at which `wake` is due, unless another cycle runs before then.
   [[nodiscard]] std::optional<Time> wakes_at() const;
   void wake();
   void step_commits() { committer_.step(); }
@@ -84,19 +84,19 @@ class Loop {
                         std::shared_ptr<const Record> record);
   void close(Turn& turn);
 
-  // Verification (verification.cpp).
-  /// `runs` are those that earlier tries have finished.
+  // Verification.
+  /// Verifies a task on a pool. `runs` are the reruns that earlier attempts completed.
   void verify(TaskPtr task, unsigned failures = 0, std::vector<mesh::OwnRun> runs = {});
   [[nodiscard]] std::string engine_of(const NodeId& node) const;
   void apply_verdict(Turn& turn, const TaskId& task, const mesh::Verdict& verdict);
 
-  /// Tries once more what has failed so often in a row.
+  /// Retries `work` after a delay that grows with `failures`, the number of consecutive failures.
   void again_later(unsigned failures, std::function<void()> work);
 
-  // Tasks whose predecessors have ended (beginning.cpp).
+  /// Collects the files of a task whose predecessors have ended, and lets it start.
   void begin(TaskPtr task, unsigned failures = 0);
 
-  // Retention (retention.cpp).
+  // Retention.
   struct Sweep;
   void sweep_ended(Time now);
   void walk(std::unique_ptr<Sweep> sweep);
@@ -130,11 +130,11 @@ class Loop {
   mutable std::mutex statistics_mutex_;
   Statistics statistics_;
 
-  // --- The writer's own.
+  // --- Only for the writer.
   mesh::Core core_;
-  const Duration first_ahead_;  ///< of the clock's `now` before its `steady`, at the start
-  Duration ahead_{0};           ///< so much more it is ahead in this turn
-  Duration ahead_told_{0};      ///< the same when it last was set
+  const Duration first_ahead_;  ///< wall clock minus steady clock, at startup
+  Duration ahead_{0};           ///< how much that offset has grown, as of this cycle
+  Duration ahead_told_{0};      ///< the value of `ahead_` at the last adjustment
   UuidSource ids_;
   std::uint64_t last_commit_;
   EndedCounts ended_;
@@ -142,23 +142,23 @@ class Loop {
   bool rolled_back_ = false;
   std::uint64_t next_poll_ = 0;
   std::unordered_map<mesh::PollId, PollResume> polls_;
-  Watches<mesh::Task> task_watches_;  ///< by steady()
-  Watches<mesh::Set> set_watches_;    ///< likewise
+  Watches<mesh::Task> task_watches_;  ///< deadlines in steady() time
+  Watches<mesh::Set> set_watches_;    ///< deadlines in steady() time
   KeptAnswers answers_;
-  Time next_sweep_;               ///< by steady()
-  std::optional<Time> wakes_at_;  ///< by steady()
+  Time next_sweep_;               ///< in steady() time
+  std::optional<Time> wakes_at_;  ///< in steady() time
 
   std::atomic<bool> sweeping_ended_ = false;
-  bool sweep_again_ = false;         ///< more are to go than one sweep takes
+  bool sweep_again_ = false;         ///< whether another sweep is needed
   std::string swept_to_;             ///< the key at which the next sweep begins
-  std::uint64_t swept_in_vain_ = 0;  ///< so many were kept when a sweep found none to go
-  Time set_gone_;                    ///< when the newest set had ended that is not kept any more
+  std::uint64_t swept_in_vain_ = 0;  ///< tasks retained when a sweep last deleted none
+  Time set_gone_;                    ///< the latest end time of any expired set
 
   asio::basic_waitable_timer<std::chrono::steady_clock,
                              asio::wait_traits<std::chrono::steady_clock>, Executor>
       timer_;
 
-  store::Committer committer_;  ///< last, so that it ends first
+  store::Committer committer_;  ///< declared last, so that it is destroyed first
 };
 
 }  // namespace vcp::coordinator

@@ -34,7 +34,7 @@ Result<> check_objects(const Views& views, const std::string& owner, std::uint64
   if (there < most && most - there >= objects) return {};
   return fail(Code::no_space,
               "owner " + owner + " has " + std::to_string(there) +
-                  " modules, blobs, circuits, sets and tokens of FL clients, and may have " +
+                  " modules, blobs, circuits, sets and FL client tokens; the limit is " +
                   std::to_string(most) +
                   ". Delete some with `vcp sets rm`, `vcp blobs rm` or `vcp modules rm`");
 }
@@ -67,7 +67,7 @@ Result<> Views::may_store(const std::string& owner, const StoredFile& content,
 }
 
 Result<> Views::may_receive(const std::string& owner, std::uint64_t bytes) const {
-  // Content that is no larger than the owner's total may be content that the owner has.
+  // Content no larger than the owner's total may turn out to be content the owner already has.
   if (bytes > 0 && bytes <= usage.of(owner)) return {};
   return may_store(owner, bytes);
 }

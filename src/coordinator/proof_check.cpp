@@ -21,8 +21,8 @@ BoundRun run_of(const mesh::Task& task, std::string_view output) {
           .output = output};
 }
 
-/// Whether the results of a call are spelled as the sandbox writes them. A proof is of the numbers
-/// alone, but the receipt and the submitter go by the bytes.
+/// Returns whether a call's results are formatted exactly as the sandbox writes them. A proof
+/// covers only the numbers, but the receipt and the submitter rely on the bytes.
 bool is_spelled_plainly(std::string_view output) {
   json::Document document;
   const auto results = document.parse(output);
@@ -35,13 +35,13 @@ bool is_spelled_plainly(std::string_view output) {
   return plain == output;
 }
 
-/// Why signals are not those of the call that the task is, with that output.
+/// Returns why `signals` do not match the task's call and `output`, or nothing if they match.
 Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output,
                              std::span<const zk::Fr> signals, const ProofCheck& check) {
   const mesh::ProofDemand& demand = *spec.verification.proof;
   const auto record = check.circuits.find(spec.owner, demand.circuit);
   if (!record || !record->function) {
-    return fail(Code::internal, "the circuit of a task does not say what function it is of");
+    return fail(Code::internal, "the task's circuit does not declare its function");
   }
   const auto input = read_payload(spec.input, check.files);
   if (!input) return std::unexpected(input.error());
@@ -51,10 +51,10 @@ Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output
   const auto expected = call->public_signals(zk::Fr::from_decimal(demand.call->commitment), output);
   if (!expected) return Flaw(expected.error().message);
   if (!std::ranges::equal(*expected, signals)) {
-    return Flaw("the proof is of other arguments or results");
+    return Flaw("the proof is for other arguments or results");
   }
   if (!record->function->takes_bytes && !is_spelled_plainly(output)) {
-    return Flaw("the output is not written as the sandbox writes the proved results");
+    return Flaw("the output is not formatted the way the sandbox writes the proved results");
   }
   return Flaw();
 }
@@ -65,7 +65,7 @@ Result<Flaw> find_flaw(const mesh::Task& task, const mesh::TaskResult& answer,
                        const ProofCheck& check) {
   if (!answer.proof) return Flaw("the result has no proof");
   if (answer.exit_code != 0) {
-    return Flaw("a proved run exits with 0, not with " + std::to_string(answer.exit_code));
+    return Flaw("a proved run must exit with 0, not with " + std::to_string(answer.exit_code));
   }
   const mesh::ProofDemand& demand = *task.spec->verification.proof;
   const auto circuit = check.proofs.load(demand.circuit);
@@ -82,7 +82,7 @@ Result<Flaw> find_flaw(const mesh::Task& task, const mesh::TaskResult& answer,
       zk::is_receipt(circuit->format()) ? std::optional<std::string_view>(*output) : std::nullopt;
   const auto presentation = zk::read_presentation(*circuit, *sent, "", statement);
   if (!presentation) return Flaw(presentation.error().message);
-  // Comparing is cheaper than pairing.
+  // Check the signals first, because comparing is cheaper than computing pairings.
   if (presentation->flaw.empty() && demand.call) {
     auto other = find_other_call(*task.spec, *output, presentation->signals, check);
     if (!other || *other) return other;

@@ -12,16 +12,15 @@
 
 namespace vcp::coordinator {
 
-/// What proofs are checked with.
+/// The components needed to check a proof.
 struct ProofCheck {
   const store::ContentStore& files;
   const Catalog<Circuit>& circuits;
   ProofVerifier& proofs;
 };
 
-/// Why the proof that came with an answer does not prove it: it does not hold, or is not tied to
-/// this run as the task demands. No value in the optional if it does prove it; an error if that
-/// could not be found out.
+/// Returns why a result's proof is unacceptable: it is missing, invalid, or not bound to this run
+/// as the task requires. Returns nothing if the proof is good, and fails if it cannot be checked.
 [[nodiscard]] Result<std::optional<std::string>> find_flaw(const mesh::Task& task,
                                                            const mesh::TaskResult& answer,
                                                            const ProofCheck& check);

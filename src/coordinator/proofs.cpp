@@ -12,7 +12,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kMaxKeptBytes = std::size_t{256} << 20;
 
-// What a PreparedKey takes.
+// The approximate memory use of a PreparedKey: a fixed part, and a part per public signal.
 constexpr std::size_t kKeyBytes = 45'000;
 constexpr std::size_t kSignalBytes = 5'000;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a receipt says. Members stand in the order of RFC 8785, that of their names, because the
-// text is made in its canonical form at once.
+// Renders receipts. The text is written directly in canonical form, so members must be written in
+// the order that RFC 8785 requires: sorted by name.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -20,8 +20,8 @@ namespace {
 
 constexpr std::size_t kUsualReceiptBytes = 1'280;
 
-/// More than 1 only with members that 1 does not have, so that programs for 1 can read all others;
-/// 3 if some of its own are missing.
+/// Returns the lowest version that can express the receipt, so that older readers can read as many
+/// receipts as possible. Version 2 adds members; version 3 omits some that version 1 requires.
 std::uint64_t version_of(const Task& task) {
   const TaskSpec& spec = *task.spec;
   if (spec.is_private()) return 3;
@@ -64,7 +64,7 @@ void write_answers(json::Writer& writer, const Task& task) {
   writer.end_array();
 }
 
-/// Whether a rank was taken on fewer equal answers than a quorum asks for otherwise.
+/// Returns whether any rank was accepted with fewer matching results than the quorum requires.
 bool accepted_adaptively(const Task& task) {
   const mesh::Verification& asked = task.verification();
   if (asked.mode != VerificationMode::quorum || asked.referee || task.rechecked) return false;
@@ -75,14 +75,14 @@ bool accepted_adaptively(const Task& task) {
   return std::ranges::any_of(votes, [&](std::uint32_t count) { return count < asked.agree; });
 }
 
-/// Probabilities are texts: numbers of a receipt are integers.
+/// Formats a probability as a string, because all numbers in a receipt must be integers.
 std::string to_text(double probability) {
   std::string text;
   json::Writer(text).number(probability);
   return text;
 }
 
-/// How it was verified in the end.
+/// Writes the verification that was actually applied.
 void write_verification(json::Writer& writer, const Task& task) {
   const mesh::Verification& held = task.verification();
   writer.begin_object();
@@ -117,7 +117,7 @@ void write_verification(json::Writer& writer, const Task& task) {
   writer.end_object();
 }
 
-/// As it was asked for; of `auto` the plan that was chosen, with the estimate of its risk.
+/// Writes the requested verification. For `auto`, adds the chosen plan and its estimated risk.
 void write_asked(json::Writer& writer, const Task& task) {
   if (!task.plan) return write_verification(writer, task);
   writer.begin_object()
@@ -147,7 +147,7 @@ void write_sources(json::Writer& writer, const mesh::Lineage& lineage) {
   if (lineage.sources_omitted > 0) writer.member("sources_omitted", lineage.sources_omitted);
 }
 
-/// The environment as an object, whose names are not in order yet.
+/// Returns the environment as a canonical JSON object, sorted by variable name.
 std::string environment(const TaskSpec& spec) {
   if (spec.env.empty()) return "{}";
   std::string object;
@@ -168,7 +168,7 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   json::Writer writer(out);
   writer.begin_object().key("answers");
   write_answers(writer, task);
-  // As text, because arguments may be numbers that canonical JSON has no form for.
+  // Written as a string, because arguments may be numbers that canonical JSON cannot represent.
   if (!spec.is_private()) writer.member("args", spec.args.empty() ? "[]" : spec.args);
   writer.key("argv").begin_array();
   for (const std::string& argument : spec.argv) writer.string(argument);
@@ -212,7 +212,7 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
     writer.key("previous");
     write_link(writer, *previous);
   } else if (spec.segment && spec.set && spec.set->index == 0) {
-    // Tells a first segment from a later one of release 0.2.0, which names no predecessor either.
+    // Distinguishes a first segment from a later one of release 0.2.0, which omits `previous`.
     writer.member("previous", nullptr);
   }
   if (task.reused) {

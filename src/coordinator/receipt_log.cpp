@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kSaltBytes = 16;
 
-/// The receipt's index in the log, eight bytes, then the receipt.
+/// Decodes a stored receipt: its eight-byte index in the log, followed by its text.
 Result<IssuedReceipt> decode_receipt(std::string_view bytes) {
   if (bytes.size() < sizeof(std::uint64_t)) {
     return fail(Code::corrupt, "the receipt log is damaged: a receipt is truncated");
@@ -114,7 +114,7 @@ Result<> ReceiptLog::load() {
   return {};
 }
 
-/// What the log was called, and what those before it were.
+/// Loads the names of this log and of the ended logs, and checks the keys' name against them.
 Result<> ReceiptLog::load_names() {
   const auto stored = stored_.name();
   if (!stored) return std::unexpected(stored.error());
@@ -127,9 +127,9 @@ Result<> ReceiptLog::load_names() {
   if (!ended) return std::unexpected(ended.error());
   ended_ = std::move(*ended);
   if (std::ranges::find(ended_, name(), &Ended::name) != ended_.end()) {
-    return fail(Code::conflict, "the log of receipts " + name() +
-                                    " has ended, as this store was restored from a backup: the "
-                                    "next one needs keys of another name");
+    return fail(Code::conflict, "the receipt log " + name() +
+                                    " has ended because this store was restored from a backup: "
+                                    "the next log needs keys with another name");
   }
   return {};
 }

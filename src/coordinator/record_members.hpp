@@ -6,8 +6,8 @@
 #include "vcp/coordinator/fl_records.hpp"
 #include "vcp/coordinator/records.hpp"
 
-/// What stored records consist of, in the order on disk. Those that the API shows or takes are
-/// described beside their structures, in vcp/coordinator/, vcp/mesh/ and vcp/protocol/.
+/// The members of stored records, in their order on disk. Records that also appear in the API are
+/// described next to their definitions instead.
 namespace vcp::coordinator {
 
 template <class Visitor>

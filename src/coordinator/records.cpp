@@ -11,7 +11,7 @@ namespace vcp::coordinator {
 
 namespace {
 
-/// Whether every file is part of a content that is there.
+/// Returns whether every file refers to a payload that exists.
 bool is_whole(const mesh::TaskFiles& files) {
   return std::ranges::all_of(
       files.list,
@@ -22,7 +22,7 @@ bool is_whole(const mesh::TaskResult& result) {
   return !result.written || is_whole(result.written->files);
 }
 
-/// Whether all is there that others rely on.
+/// Returns whether the task satisfies the invariants that other code relies on.
 bool is_whole(const mesh::Task& task) {
   if (!task.spec || (task.spec->training && !task.spec->training->model.content)) return false;
   if (task.spec->files && !is_whole(*task.spec->files)) return false;
@@ -89,7 +89,7 @@ Result<Circuit> decode_circuit(std::string_view bytes) {
   return decode_record<Circuit>(bytes, "circuit");
 }
 Result<AnswerRecord> decode_answer(std::string_view bytes) {
-  return decode_record<AnswerRecord>(bytes, "answer");
+  return decode_record<AnswerRecord>(bytes, "response");
 }
 Result<ContentRecord> decode_content(std::string_view bytes) {
   return decode_record<ContentRecord>(bytes, "content record");

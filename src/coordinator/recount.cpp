@@ -27,10 +27,10 @@ constexpr std::string_view kOldTotalPrefix = "stored_bytes/";
 /// About this many holdings are kept in memory, and written or erased in one commit.
 constexpr std::size_t kRecountBatch = 5'000;
 
-/// During the count, the holdings under this name sum up those of all owners. No owner has it.
+/// A reserved owner name whose holdings sum those of all owners during the recount.
 constexpr std::string_view kAllOwners;
 
-/// Adds the erasure of up to `limit` keys of Table::meta with this prefix to the batch.
+/// Erases, in `batch`, up to `limit` keys of Table::meta that have this prefix.
 Result<> erase_prefix(const store::Backend& backend, std::string_view prefix, std::size_t limit,
                       store::Batch& batch) {
   return backend.scan(Table::meta, prefix, "", store::Order::ascending,
@@ -45,7 +45,7 @@ class Recount {
  public:
   Recount(store::Backend& backend, Time now) : backend_(backend), now_(now) {}
 
-  /// Erases what an earlier count left, its mark first.
+  /// Erases the records of an earlier count, starting with the marker that says it is complete.
   Result<> clear() {
     for (const std::string_view prefix : {kTotalPrefix, kHoldingPrefix}) {
       while (true) {
@@ -79,7 +79,7 @@ class Recount {
     Holding holding;
   };
 
-  /// Scans the table in parts, because the store is not written to during a scan.
+  /// Scans the table in chunks, because the store must not be written to during a scan.
   template <class T>
   Result<> count_table(Table table, Result<T> (*decode)(std::string_view)) {
     std::string next;
@@ -179,8 +179,8 @@ class Recount {
     return {};
   }
 
-  /// Release 0.2.0 could release content twice. With too few references in Table::content, a
-  /// deletion would remove a file that others still have. Erases the sums that it has used.
+  /// Raises reference counts in Table::content that are too low, and erases the temporary sums.
+  /// Release 0.2.0 could release content twice, so a deletion might remove a file still in use.
   Result<> raise_contents() {
     const std::string prefix = std::string(kHoldingPrefix) + owned_key(kAllOwners, "");
     for (std::string next = prefix;;) {
@@ -226,7 +226,7 @@ class Recount {
 }  // namespace
 
 Result<> recount_usage(store::Backend& backend, Time now) {
-  // The old totals go in the last commit. If they are there, an older release wrote last.
+  // The last commit erases the old totals, so if any exist, an older release wrote the store last.
   store::Batch last;
   if (const Result<> read = erase_prefix(backend, kOldTotalPrefix, SIZE_MAX, last); !read) {
     return read;

@@ -40,7 +40,7 @@ Result<> go_on_with_copy(store::Backend& store, Time now) {
   if (Result<> skipped = skip_used_numbers(batch, store, now); !skipped) return skipped;
   batch.erase(Table::meta, kCopiedAtKey);
   const Result<> committed = store.commit(batch);
-  if (committed) spdlog::warn("this store is restored from a backup of {}", **copied_at);
+  if (committed) spdlog::warn("this store was restored from a backup made at {}", **copied_at);
   return committed;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which ended tasks and unused blobs are kept. Tasks that go are looked for on the pool, a batch at
-// a time in the order of their making, and come back as a command. The tasks of a set are kept as
-// long as the set: when it is old enough it goes first, and then they do.
+// Retention of ended tasks and unused blobs. A pool job scans for expired tasks in creation order,
+// one batch at a time, and queues a command that deletes them. A set's tasks are kept as long as
+// the set: when the set expires, it is deleted first and its tasks follow.
 #include <algorithm>
 
 #include "loop.hpp"
@@ -16,32 +16,32 @@ using store::Table;
 
 namespace {
 
-constexpr std::size_t kMaxForgotten = 1'000;  // in one sweep
-constexpr std::size_t kMaxSwept = 10'000;     // in one sweep
+constexpr std::size_t kMaxForgotten = 1'000;  // tasks deleted per sweep
+constexpr std::size_t kMaxSwept = 10'000;     // tasks scanned per sweep
 
-/// When the task with this id was made: the first 48 bits of a UUID of version 7 (RFC 9562).
+/// Returns a task's creation time, which is the first 48 bits of its version 7 UUID (RFC 9562).
 Time made_at(std::string_view id) {
   return Time(Duration(static_cast<std::int64_t>(read_u64(id) >> 16)));
 }
 
 }  // namespace
 
-/// One walk over a part of the table of ended tasks.
+/// One scan over part of the table of ended tasks.
 struct Loop::Sweep {
-  Time ended_before;      ///< those go
-  std::uint64_t surplus;  ///< and so many of the oldest, whatever their age
-  std::string reached;    ///< where to go on
+  Time ended_before;      ///< tasks that ended by this time have expired
+  std::uint64_t surplus;  ///< how many of the oldest tasks to delete regardless of age
+  std::string reached;    ///< the key at which the scan resumes
   const SetRegistry& sets;
-  Time set_gone;      ///< tasks made until then may be of a set that is not kept any more
-  bool more = false;  ///< there may be others beyond
+  Time set_gone;      ///< tasks created up to this time may belong to a deleted set
+  bool more = false;  ///< whether the scan stopped at a limit
   std::vector<EndedTask> found = {};
-  std::set<mesh::SetId> over = {};  ///< sets that are to go
-  std::uint64_t of_those = 0;       ///< tasks
+  std::set<mesh::SetId> over = {};  ///< the sets to delete
+  std::uint64_t of_those = 0;       ///< the number of tasks in those sets
 
-  /// Whether to walk on.
+  /// Examines one task, and returns whether the scan should continue.
   bool visit(std::string_view key, std::string_view bytes) {
     const bool too_many = found.size() + of_those < surplus;
-    // What was made later cannot have ended before.
+    // A task created after the cutoff cannot have ended before it.
     if (!too_many && made_at(key) > std::max(ended_before, set_gone)) return false;
     reached = std::string(key) + '\0';
     auto task = decode_task(bytes);
@@ -56,7 +56,7 @@ struct Loop::Sweep {
     return true;
   }
 
-  /// The set that it is kept with.
+  /// Returns the set that the task is retained with, or null.
   [[nodiscard]] mesh::SetPtr set_of(const Task& task) const {
     return task.spec->set ? sets.find(task.spec->set->set) : nullptr;
   }
@@ -72,7 +72,7 @@ struct Loop::Sweep {
   }
 };
 
-/// So many more ended tasks are kept than should be.
+/// Returns the number of retained ended tasks in excess of the limit.
 std::uint64_t Loop::surplus() const {
   const std::uint64_t most = options_.keep_ended_tasks.value_or(UINT64_MAX);
   return ended_.kept() > most ? ended_.kept() - most : 0;
@@ -84,7 +84,7 @@ void Loop::sweep_ended(Time now) {
   // A sweep costs the same for one task as for many.
   const std::uint64_t slack =
       std::min<std::uint64_t>(options_.keep_ended_tasks.value_or(0) / 10, kMaxForgotten);
-  // While a large set runs, all of its tasks are kept, and looked at in vain.
+  // All tasks of a running set are retained, so avoid rescanning a large one repeatedly.
   const bool too_many = surplus() > slack && ended_.kept() > swept_in_vain_ + swept_in_vain_ / 10;
   if (!sweep_again_ && !too_many) return;
   sweeping_ended_ = true;
@@ -113,7 +113,7 @@ void Loop::walk(std::unique_ptr<Sweep> sweep) {
   });
 }
 
-/// Their tasks go with the next sweep.
+/// Removes the expired sets. Their tasks are deleted afterwards.
 void Loop::forget_sets(const Sweep& sweep) {
   for (const mesh::SetId& id : sweep.over) {
     const mesh::SetPtr set = core_.find_set(id);
@@ -126,7 +126,7 @@ void Loop::forget_sets(const Sweep& sweep) {
 }
 
 void Loop::forget(Turn& turn, const Sweep& sweep) {
-  // An hourly sweep that came due meanwhile begins at the first task.
+  // If an hourly sweep came due in the meantime, it must start from the first task.
   if (!sweep_again_) swept_to_ = sweep.reached;
   if (sweep.more) {
     sweep_again_ = true;
@@ -140,7 +140,7 @@ void Loop::forget(Turn& turn, const Sweep& sweep) {
   swept_in_vain_ = counts && counts->deleted > 0 ? 0 : ended_.kept();
 }
 
-/// Takes one step in each turn. After an error, the next hourly sweep starts again.
+/// Runs one step of the deletion per cycle. After an error, the next hourly sweep restarts it.
 template <class Deletion>
 void Loop::run_deletion(Deletion deletion) {
   enqueue([this, deletion = std::move(deletion)](Result<Turn*> turn) mutable {
@@ -157,7 +157,8 @@ void Loop::run_deletion(Deletion deletion) {
   });
 }
 
-/// Deletes the tasks of deleted sets that a request or a crash left behind, or that were needed.
+/// Deletes the remaining tasks of deleted sets. Tasks remain if a request or a crash interrupted
+/// the deletion, or if other tasks still needed them.
 void Loop::finish_set_deletions(std::string_view only) {
   auto unfinished = SetDeletion::unfinished(backend_, only);
   if (!unfinished) return spdlog::warn("cannot read deleted sets: {}", unfinished.error().message);

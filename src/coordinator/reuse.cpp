@@ -20,7 +20,7 @@ bool can_be_shared(const TaskSpec& spec) {
          spec.verification.mode != VerificationMode::proof;
 }
 
-/// Whether an answer that was verified like this is good enough for who asks for that.
+/// Returns whether the verification `had` is at least as strong as `wanted`.
 bool is_as_sure(const mesh::Verification& had, const mesh::Verification& wanted) {
   if (had.mode != wanted.mode || had.distinct_owners < wanted.distinct_owners) return false;
   switch (wanted.mode) {
@@ -36,7 +36,7 @@ bool is_as_sure(const mesh::Verification& had, const mesh::Verification& wanted)
   }
 }
 
-/// Where the answer of a task comes from, by its stored receipt.
+/// Returns the provenance of a task's result, given its stored receipt.
 mesh::Reused to_reused(const mesh::Task& task, std::string_view record) {
   mesh::Reused reused{.task = task.id, .receipt = *task.receipt, .engine = ""};
   json::Document document;
@@ -47,19 +47,19 @@ mesh::Reused to_reused(const mesh::Task& task, std::string_view record) {
   return reused;
 }
 
-/// The record in the oldest version that has all that the task uses: its digest is a key in the
-/// store, and stays the same when later releases add members.
+/// Encodes the spec in the oldest record version that has all the members it uses. The digest is a
+/// key in the store, so it must not change when later releases add members.
 std::string lasting_record(const TaskSpec& essence) {
   return essence.keeps_files() || essence.seed ? encode_record<3>(essence)
                                                : encode_record<2>(essence);
 }
 
-/// No task is shared in the mode `proof`, so its keys are free for the coordinator's own runs.
+/// Results in the mode `proof` are never reused, so its keys can index the coordinator's own runs.
 constexpr VerificationMode kOwnRuns = VerificationMode::proof;
 
 std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
   if (!can_be_shared(spec)) return {};
-  TaskSpec essence;  // without all that does not change what a run gives
+  TaskSpec essence;  // only the members that affect the result
   essence.module = spec.module;
   essence.function = spec.function;
   essence.args = spec.args;
@@ -70,7 +70,7 @@ std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
   essence.limits = spec.limits;
   essence.verification.mode = mode;
   essence.parameters = spec.parameters;
-  essence.seed = spec.seed;  // without one, any randomness will do
+  essence.seed = spec.seed;  // without a seed, any randomness is acceptable
   if (spec.files) {
     mesh::TaskFiles files;
     for (const mesh::TaskFile& file : spec.files->list) {
@@ -81,7 +81,7 @@ std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
   return owned_key(spec.owner, sha256(lasting_record(essence)).view());
 }
 
-/// The task that is noted under a key, or null.
+/// Returns the task that the reuse index has under `key`, or null.
 Result<mesh::TaskPtr> task_at(const store::Backend& backend, const TaskStore& tasks,
                               const std::string& key) {
   const auto known = backend.get(Table::equal, key);
@@ -92,26 +92,26 @@ Result<mesh::TaskPtr> task_at(const store::Backend& backend, const TaskStore& ta
   return tasks.find(id);
 }
 
-/// The node that gave an answer. Null if it was removed since, even if another has taken its name.
+/// Returns the node that produced a result, or null if it was removed, even if its id was reused.
 mesh::NodePtr author(const mesh::Core& core, const mesh::Answer& answer) {
   mesh::NodePtr node = core.find_node(answer.lease.node);
   return node && node->registered_at <= answer.lease.granted_at ? node : nullptr;
 }
 
-/// The constraints that the submitter stated, without those that follow from the task.
+/// Returns the constraints that the submitter stated, without those derived from the task.
 Usual<mesh::Constraints> stated_constraints(const TaskSpec& spec) {
   mesh::Constraints stated = *spec.requirements.constraints;
   stated.features.clear();
   return stated;
 }
 
-/// Whether the accepted answers come from nodes that `wanted` could have gone to.
+/// Returns whether the accepted results come from nodes on which `wanted` could have been placed.
 bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const TaskStore& tasks,
                        const mesh::Core& core) {
   const Usual<mesh::Constraints> allowed = stated_constraints(wanted);
   if (allowed.is_usual()) return true;
-  // Only the constraints of the task that was run say anything: 0.2.0 reused without regard to
-  // them.
+  // Only the constraints of the task that actually ran count, because release 0.2.0 ignored
+  // constraints when reusing results.
   const mesh::TaskPtr original =
       task.reused ? tasks.find(task.reused->task).value_or(nullptr) : nullptr;
   const mesh::Task* const run = task.reused ? original.get() : &task;
@@ -123,8 +123,8 @@ bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const Tas
   });
 }
 
-/// Whether the result rests on the word of a node that was caught lying. A node that is gone took
-/// its record with it, and being removed is what happens to liars.
+/// Returns whether the result relies on a node that was caught returning a wrong result. A removed
+/// node counts as well, because its track record is lost and dishonest nodes tend to be removed.
 bool rests_on_a_liar(const mesh::Task& task, const mesh::Core& core) {
   return !task.rechecked && std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
     if (answer.judgement != mesh::Judgement::accepted) return false;
@@ -137,10 +137,10 @@ std::optional<std::uint64_t> seed_of(const mesh::Task& task) {
   return task.reused ? task.reused->seed : task.spec->randomness();
 }
 
-/// Whether the coordinator's run for `checked` gave another result than `answer` of `task`.
+/// Returns whether the coordinator's run of `checked` contradicts one result of `task`.
 bool refutes(const mesh::Task& checked, const mesh::Task& task, const mesh::Answer& answer) {
-  // With other random numbers, both may be right. Then only an earlier result gives way, so that
-  // the task does not run again for ever.
+  // With different seeds, both results may be correct. In that case only an earlier result is
+  // refuted, so that the task is not rerun forever.
   const bool same_seed = seed_of(task) && seed_of(task) == seed_of(checked);
   if (!same_seed && checked.updated_at < answer.lease.granted_at) return false;
   if (const mesh::OwnRun* own = checked.own_run(answer.lease.rank)) {
@@ -162,7 +162,7 @@ bool refutes(const mesh::Task& checked, const mesh::Task& task) {
 Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
                         const mesh::Task& task) {
   if (task.rechecked) return false;
-  // Release 0.2.0 noted rechecked tasks only under their own modes.
+  // Release 0.2.0 indexed rechecked tasks only under their own modes.
   for (const auto mode : {kOwnRuns, VerificationMode::recheck, VerificationMode::automatic}) {
     const auto checked = task_at(backend, tasks, key_in_mode(*task.spec, mode));
     if (!checked) return std::unexpected(checked.error());
@@ -194,7 +194,7 @@ void add_refuted(const store::Backend& backend, const TaskStore& tasks, const me
                           VerificationMode::recheck, VerificationMode::automatic}) {
     std::string key = key_in_mode(*checked.spec, mode);
     const auto task = task_at(backend, tasks, key);
-    // Without a task, a deletion may just have given the entry to another.
+    // If there is no task, a pending deletion may have just reassigned the entry to another one.
     if (!task || !*task || refutes(checked, **task)) keys.push_back(std::move(key));
   }
 }

@@ -53,7 +53,7 @@ void SetRegistry::assign(std::vector<SetPtr> sets) {
   for (const SetPtr& set : sets) put(set);
 }
 
-/// Under the exclusive lock.
+/// Adds or replaces a set. The caller must hold the exclusive lock.
 void SetRegistry::put(const SetPtr& set) {
   sets_.insert_or_assign(set->id, set);
   by_owner_[set->spec.owner].insert_or_assign(set->id, set);

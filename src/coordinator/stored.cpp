@@ -27,7 +27,7 @@ void add(std::vector<std::shared_ptr<T>>& records, T record) {
   records.push_back(std::make_shared<T>(std::move(record)));
 }
 
-/// Adds every record of a table; an error at the first that is damaged.
+/// Appends every record of a table to `records`. Fails at the first damaged record.
 template <class T, class Records>
 Result<> read_table(const store::Backend& backend, Table table,
                     std::type_identity_t<Result<T> (*)(std::string_view)> decode,

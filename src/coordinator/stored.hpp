@@ -10,7 +10,7 @@
 
 namespace vcp::coordinator {
 
-/// What the store holds of all that is kept in memory.
+/// The stored records from which the in-memory state is rebuilt.
 struct Stored {
   std::vector<std::shared_ptr<mesh::Node>> nodes;
   std::vector<std::shared_ptr<mesh::Set>> sets;
@@ -24,14 +24,14 @@ struct Stored {
   EndedCounts ended;
 };
 
-/// `corrupt` if a record is damaged.
+/// Reads the state from the store. Fails with `corrupt` if a record is damaged.
 [[nodiscard]] Result<Stored> read_stored(const store::Backend& backend);
 
-/// The module as its catalog has it: without a description that is long, as the names of its
-/// exports may be. That stays in the store.
+/// Returns the module as the catalog holds it. A long description, which export names can cause, is
+/// dropped and remains only in the store.
 [[nodiscard]] Module in_memory(Module module);
 
-/// The last epoch that was given.
+/// Returns the last epoch that was issued.
 [[nodiscard]] Result<std::optional<Epoch>> stored_epoch(const store::Backend& backend);
 void put_epoch(store::Batch& batch, Epoch last);
 void put_ended(store::Batch& batch, const EndedCounts& counts);

@@ -11,10 +11,11 @@ using store::Table;
 
 namespace {
 
-// In Table::meta:
+// Keys in Table::meta. An ended log's key is the prefix and its number; its value is its verifier
+// keys, an empty line, and its last checkpoint.
 constexpr std::string_view kNameKey = "log_name";
-constexpr std::string_view kEndedPrefix = "log_ended/";  // before a number: keys, "\n", checkpoint
-constexpr std::string_view kEndedLast = "log_ended0";    // what comes after all of those
+constexpr std::string_view kEndedPrefix = "log_ended/";
+constexpr std::string_view kEndedLast = "log_ended0";  // sorts after all keys with that prefix
 constexpr std::size_t kDigestBytes = sizeof(Digest::bytes);
 
 std::string entry_key(std::uint64_t first) {
@@ -44,7 +45,7 @@ Result<std::vector<EndedLog>> StoredLog::ended() const {
   const auto visit = [&ended](std::string_view, std::string_view record) {
     const std::size_t keys = record.find("\n\n");
     if (keys == std::string_view::npos) {
-      ended = damaged_log("one that has ended cannot be read");
+      ended = damaged_log("the record of an ended log cannot be read");
       return false;
     }
     ended->push_back({.keys = std::string(record.substr(0, keys + 1)),
@@ -76,7 +77,7 @@ Result<std::vector<Digest>> StoredLog::entries(std::uint64_t first, std::uint64_
     }
     return found.size() < last - first;
   };
-  // A run of entries never goes beyond its bundle, so one begins with each.
+  // A run of entries never crosses a bundle boundary, so every bundle starts with a new run.
   const Result<> scanned = backend_.scan(Table::log_entries, entry_key(first), entry_key(last),
                                          store::Order::ascending, visit);
   if (!scanned) return std::unexpected(scanned.error());
@@ -122,7 +123,7 @@ void StoredLog::put_tile(store::Batch& batch, const log::StoredTile& tile) {
   batch.put(Table::log_tiles, tile_key(tile.id), tile.bytes);
 }
 
-/// Counts the entries by the position and length of their last run.
+/// Returns the number of entries, computed from the position and length of the last run.
 Result<std::uint64_t> StoredLog::size() const {
   Result<std::uint64_t> count = 0;
   const auto visit = [&count](std::string_view key, std::string_view run) {

@@ -68,7 +68,7 @@ Holding Usage::holding(std::string_view owner, const Digest& digest) const {
   }
   const Result<Holding> stored = read_holding(backend_, key);
   if (stored) return *stored;
-  // Only the count suffers: Contents decides by its own references when a file may be removed.
+  // This affects only the usage total. Contents uses its own counts to decide what to remove.
   spdlog::error("content {} may be miscounted for owner {}: {}", digest.to_string(), owner,
                 stored.error().message);
   return {};
@@ -93,7 +93,7 @@ Result<> Usage::load() {
   bytes_ = std::move(stored);
   fresh_.clear();
   changed_.clear();
-  if (!counted) changed_.insert("");  // A new store gets its mark with the first commit.
+  if (!counted) changed_.insert("");  // The first commit marks a new store as counted.
   return {};
 }
 

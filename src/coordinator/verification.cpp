@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a task in verification needs beside the core's decision: its ranks run again, its proof
-// verified, and the parts of a gang put together. All happens on the pool and comes back as a
-// command.
+// The verification work that the core cannot do itself: rerunning a task's ranks, verifying its
+// proof, and joining the outputs of a gang. It runs on a pool, and the verdict is queued as a step.
 #include <algorithm>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
@@ -23,19 +22,19 @@ using mesh::Verdict;
 
 namespace {
 
-/// A run that the coordinator could not repeat so often, over about six minutes, it will not: the
-/// module or its memory is too much for this machine.
+/// After this many failed reruns, which take about six minutes, the coordinator gives up and
+/// assumes that the module or its memory is too large for this machine.
 constexpr unsigned kMaxFailedReruns = 12;
 constexpr unsigned kMaxTimedOutReruns = 2;  // Each of these costs the task's whole time limit.
-constexpr unsigned kMaxDoublings = 6;       // of the wait in between
+constexpr unsigned kMaxDoublings = 6;       // Limits the backoff between attempts.
 
-/// A verdict, and what keeps an assembled output on disk until it is recorded.
+/// A verdict, and the pin that keeps its assembled output on disk until it is recorded.
 struct Verified {
   Verdict verdict;
   std::optional<Contents::Pin> pin;
 };
 
-/// How the coordinator runs a task itself.
+/// The context in which the coordinator reruns a task.
 struct Reruns {
   const Rerun& run;
   std::stop_token stop;
@@ -43,11 +42,11 @@ struct Reruns {
 };
 
 Result<> run_again(const Task& task, const Reruns& reruns, Verdict& verdict) {
-  // In the mode `proof`, an inconclusive answer without a run shows that no run can decide.
+  // In the mode `proof`, an inconclusive result without a rerun means that rerunning has failed.
   if (task.spec->verification.mode == mesh::VerificationMode::proof && task.own_runs->empty() &&
       std::ranges::find(task.answers, mesh::Judgement::inconclusive, &mesh::Answer::judgement) !=
           task.answers.end()) {
-    return fail(Code::too_large, "it could not for an earlier answer");
+    return fail(Code::too_large, "the rerun for an earlier result already failed");
   }
   const std::vector<std::uint32_t> ranks = mesh::ranks_to_run(task);
   for (const std::uint32_t rank : std::span(ranks).subspan(verdict.runs.size())) {
@@ -64,7 +63,7 @@ Result<> run_again(const Task& task, const Reruns& reruns, Verdict& verdict) {
 
 Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdict) {
   const mesh::Answer* answer = task.believed(0);
-  if (!answer) return fail(Code::internal, "a task awaits its proof without an answer");
+  if (!answer) return fail(Code::internal, "the task has no result whose proof could be verified");
   auto flaw = find_flaw(task, *answer->result, proofs);
   if (!flaw) return std::unexpected(flaw.error());
   if (*flaw) {
@@ -75,14 +74,14 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
   return {};
 }
 
-/// Whether the coordinator will not come to run the task again. What else a verification may fail
-/// for is a matter of its disk, which somebody will mend.
+/// Returns whether to stop trying to rerun the task. Other kinds of verification fail only because
+/// of disk problems, which an operator can fix, so they are retried indefinitely.
 bool gives_up(const Task& task, const Error& failure, unsigned failures) {
   const unsigned most = failure.code == Code::timed_out ? kMaxTimedOutReruns : kMaxFailedReruns;
   return task.recheck && (failure.code == Code::too_large || failures >= most);
 }
 
-/// The answers to all ranks as one: their outputs in the order of ranks, and their gas added up.
+/// Joins the results of all ranks: concatenates their outputs in rank order and sums their gas.
 Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
   const std::uint32_t ranks = task.spec->requirements.min_nodes;
   auto writer = contents.create();
@@ -91,7 +90,7 @@ Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
   Sha256 hash;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
     const mesh::Answer* answer = task.believed(rank);
-    if (!answer) return fail(Code::internal, "a rank has no answer");
+    if (!answer) return fail(Code::internal, "a rank has no result");
     const TaskResult& part = *answer->result;
     Result<std::string> bytes = part.output.content ? contents.files().read(*part.output.content)
                                                     : Result<std::string>(part.output.bytes);
@@ -137,45 +136,45 @@ void Loop::verify(TaskPtr task, unsigned failures, std::vector<mesh::OwnRun> run
     }
   }
   Pool& pool = mesh::ranks_to_run(*task).empty() ? parts_.pools.quick : parts_.pools.reruns;
-  pool.post([this, reruns = std::move(reruns), task = std::move(task), failures,
-             runs = std::move(runs)] {
-    auto verified = std::make_unique<Verified>();
-    verified->verdict.runs = runs;
-    const ProofCheck proofs{.files = parts_.contents.files(),
-                            .circuits = parts_.views.circuits,
-                            .proofs = parts_.proofs};
-    const Result<> done = check(*task, reruns, parts_.contents, proofs, *verified);
-    if (reruns.stop.stop_requested()) return;
-    if (!done) {
-      const std::string& why = done.error().message;
-      // An outage of the database says nothing about the task, so it uses up no attempts.
-      const bool is_outage = done.error().code == Code::unavailable && backend_.outage();
-      const unsigned counted = is_outage ? std::max(failures, 1U) : failures + 1;
-      if (is_outage || !gives_up(*task, done.error(), counted)) {
-        if (failures == 0) {
-          spdlog::warn("cannot verify task {}, and goes on trying: {}", task->id.to_string(), why);
+  pool.post(
+      [this, reruns = std::move(reruns), task = std::move(task), failures, runs = std::move(runs)] {
+        auto verified = std::make_unique<Verified>();
+        verified->verdict.runs = runs;
+        const ProofCheck proofs{.files = parts_.contents.files(),
+                                .circuits = parts_.views.circuits,
+                                .proofs = parts_.proofs};
+        const Result<> done = check(*task, reruns, parts_.contents, proofs, *verified);
+        if (reruns.stop.stop_requested()) return;
+        if (!done) {
+          const std::string& why = done.error().message;
+          // An outage of the database says nothing about the task, so it uses up no attempts.
+          const bool is_outage = done.error().code == Code::unavailable && backend_.outage();
+          const unsigned counted = is_outage ? std::max(failures, 1U) : failures + 1;
+          if (is_outage || !gives_up(*task, done.error(), counted)) {
+            if (failures == 0) {
+              spdlog::warn("cannot verify task {}; will retry: {}", task->id.to_string(), why);
+            }
+            return again_later(counted, [this, task, counted, finished = verified->verdict.runs] {
+              verify(task, counted, finished);
+            });
+          }
+          spdlog::warn("cannot rerun task {}; giving up: {}", task->id.to_string(), why);
+          verified->verdict = {};
+          if (done.error().code == Code::timed_out) {
+            verified->verdict.spent_in_vain =
+                std::chrono::seconds(task->spec->requirements.max_execution_time_sec) *
+                kMaxTimedOutReruns;
+          }
+          verified->verdict.undecided =
+              "the coordinator cannot run it again to check the result (" + why + ")";
+          if (task->verification().mode != mesh::VerificationMode::proof) {
+            verified->verdict.undecided += "; a quorum without a referee does not need this rerun";
+          }
         }
-        return again_later(counted, [this, task, counted, finished = verified->verdict.runs] {
-          verify(task, counted, finished);
+        enqueue([this, id = task->id, verified = std::move(verified)](Result<Turn*> turn) {
+          if (turn) apply_verdict(**turn, id, verified->verdict);
         });
-      }
-      spdlog::warn("cannot run task {} again, and gives up: {}", task->id.to_string(), why);
-      verified->verdict = {};
-      if (done.error().code == Code::timed_out) {
-        verified->verdict.spent_in_vain =
-            std::chrono::seconds(task->spec->requirements.max_execution_time_sec) *
-            kMaxTimedOutReruns;
-      }
-      verified->verdict.undecided =
-          "the coordinator cannot run it again to check the answer (" + why + ")";
-      if (task->verification().mode != mesh::VerificationMode::proof) {
-        verified->verdict.undecided += "; a quorum without a referee needs no run of its own";
-      }
-    }
-    enqueue([this, id = task->id, verified = std::move(verified)](Result<Turn*> turn) {
-      if (turn) apply_verdict(**turn, id, verified->verdict);
-    });
-  });
+      });
 }
 
 void Loop::apply_verdict(Turn& turn, const TaskId& task, const Verdict& verdict) {

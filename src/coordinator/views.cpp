@@ -15,10 +15,10 @@ using mesh::NodePtr;
 using mesh::Task;
 using mesh::TaskPtr;
 
-/// Records that one call may look at in search of matches.
+/// The maximum number of records that one call scans for matches.
 constexpr std::size_t kMaxLooks = 10'000;
 
-/// Bytes of records that one call may read from the store.
+/// The maximum number of record bytes that one call reads from the store.
 constexpr std::size_t kMaxRead = 16 << 20;
 
 /// Estimates the size of a task's record from the parts that can take megabytes.
@@ -54,16 +54,16 @@ CopyOut copy_out(std::string_view kind, const std::vector<Ptr>& copied, double s
           .seconds = seconds};
 }
 
-/// The first key that sorts after every id.
+/// A key that sorts after every id.
 const std::string kAfterIds(17, '\xff');
 
-/// Keys of the store that end with ids of ended tasks.
+/// A range of store keys that end with the ids of ended tasks.
 struct Source {
   store::Table table;
   std::string prefix;
 };
 
-/// Those that leave the fewest tasks to look at.
+/// Returns the key range that leaves the fewest tasks to scan for this filter.
 Source source_of(const TaskFilter& filter) {
   using store::Table;
   const std::string owner = filter.owner.value_or("");
@@ -98,7 +98,7 @@ void NodeRegistry::apply(std::span<const mesh::Change<NodePtr>> changes,
                          std::span<const NodeId> removed) {
   if (changes.empty() && removed.empty()) return;
   const std::unique_lock lock(mutex_);
-  // A node that was removed and registered again in one batch stands in both lists.
+  // A node that was removed and registered again in one batch appears in both lists.
   for (const NodeId& id : removed) {
     const auto found = index_.find(id);
     if (found == index_.end()) continue;
@@ -171,7 +171,7 @@ Result<TaskPtr> TaskStore::find_proven(const Digest& proof,
 
 Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId> before,
                                  std::size_t limit) const {
-  // Memory first: what leaves it meanwhile is in the store by then.
+  // Scan memory first: a task that is evicted in the meantime is already in the store.
   std::vector<Walk> walks;
   walks.push_back(walk_memory(filter, before, limit));
   if (!filter.status || is_final(*filter.status)) {
@@ -180,7 +180,7 @@ Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId>
     walks.push_back(std::move(*stored));
   }
 
-  // Every walk has seen all matches from the newest down to the highest point that one stopped at.
+  // The results are complete only from the newest id down to the highest id where a walk stopped.
   std::optional<TaskId> cut;
   TaskPage page;
   for (Walk& walk : walks) {
@@ -188,7 +188,7 @@ Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId>
     std::ranges::move(walk.tasks, std::back_inserter(page.tasks));
   }
   if (cut) std::erase_if(page.tasks, [&cut](const TaskPtr& task) { return task->id < *cut; });
-  // Of a task that both have, memory's record stays: it alone knows its commit.
+  // If both walks found a task, keep the in-memory record, because only it has the commit number.
   std::ranges::sort(page.tasks, std::greater<>{},
                     [](const TaskPtr& task) { return std::pair(task->id, task->commit); });
   const auto doubles = std::ranges::unique(page.tasks, {}, &Task::id);
@@ -250,7 +250,7 @@ TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
   return all;
 }
 
-/// Under the shared lock.
+/// Scans one owner's tasks in memory. The caller must hold the shared lock.
 TaskStore::Walk TaskStore::walk_owner(const Ids& tasks, const TaskFilter& filter,
                                       const std::optional<TaskId>& before,
                                       std::size_t limit) const {
@@ -327,7 +327,7 @@ void TaskStore::apply(std::span<const mesh::TaskChange> changes, std::uint64_t d
 
 Result<bool> TaskStore::is_kept(const TaskId& id) const {
   if (deleted_.contains(id)) return false;
-  if (by_id_.contains(id)) return true;  // Only the writer changes it, so it needs no lock.
+  if (by_id_.contains(id)) return true;  // Only the writer modifies the map: no lock needed.
   const auto stored = backend_.get(store::Table::finished, id.view());
   if (!stored) return std::unexpected(stored.error());
   return stored->has_value();
@@ -353,13 +353,13 @@ void TaskStore::assign(const std::vector<TaskPtr>& active) {
   for (const TaskPtr& task : active) put(task);
 }
 
-/// Under the exclusive lock.
+/// Adds or replaces a task in memory. The caller must hold the exclusive lock.
 void TaskStore::put(const TaskPtr& task) {
   const bool fresh = by_id_.insert_or_assign(task->id, task).second;
   if (fresh) by_owner_[task->spec->owner].insert(task->id);
 }
 
-/// Under the exclusive lock.
+/// Removes a task from memory. The caller must hold the exclusive lock.
 void TaskStore::drop(const TaskPtr& task) {
   by_id_.erase(task->id);
   const auto owned = by_owner_.find(task->spec->owner);

@@ -16,8 +16,7 @@
 
 namespace vcp::coordinator {
 
-/// Those who wait for a task or a set to end, each until a time of its own. Only the writer uses
-/// it.
+/// The callbacks that wait for a task or a set to end, each with a deadline. Only for the writer.
 template <class Record>
 class Watches {
  public:
@@ -35,7 +34,7 @@ class Watches {
     by_id_.emplace(id, key);
   }
 
-  /// Takes out those who wait for this one.
+  /// Removes and returns the watches on `id`.
   [[nodiscard]] std::vector<Watch> take(const Id& id) {
     std::vector<Watch> taken;
     const auto [first, last] = by_id_.equal_range(id);
@@ -46,7 +45,7 @@ class Watches {
     return taken;
   }
 
-  /// Takes out those whose time is up.
+  /// Removes and returns the watches whose deadline has passed.
   [[nodiscard]] std::vector<Watch> take_due(Time now) {
     std::vector<Watch> taken;
     while (!watches_.empty() && watches_.begin()->first.first <= now) {
@@ -59,14 +58,14 @@ class Watches {
     return taken;
   }
 
-  /// When the next one's time is up.
+  /// Returns the earliest deadline, or nothing if there are no watches.
   [[nodiscard]] std::optional<Time> next() const {
     if (watches_.empty()) return std::nullopt;
     return watches_.begin()->first.first;
   }
 
  private:
-  using Key = std::pair<Time, std::uint64_t>;  ///< until when, and which one of those
+  using Key = std::pair<Time, std::uint64_t>;  ///< the deadline and a sequence number
 
   std::uint64_t last_ = 0;
   std::map<Key, Watch> watches_;

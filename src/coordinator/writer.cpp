@@ -124,7 +124,8 @@ void Writer::forget_tasks(std::span<const TaskId> ids) {
 
 namespace {
 
-/// Whether what a task comes after is there, as far as the core does not know any more.
+/// Checks the predecessors that have left the core. Each must exist, and must have completed if its
+/// failure would cancel the new task.
 Result<> check_ended(const TaskStore& tasks, const mesh::Core& core, const mesh::TaskSpec& spec) {
   const mesh::After& after = *spec.after;
   std::unordered_set<TaskId> checked;  // Reading a record again can cost megabytes.
@@ -165,7 +166,7 @@ void Writer::record_new(const mesh::Task& task) {
   }
 }
 
-/// Whose answer it is, and what keeps that: the equal task may be on its way out.
+/// An equal task, and pins that keep its content in case the task is being deleted.
 struct Writer::KnownAnswer {
   Equal equal;
   std::vector<Contents::Pin> pins = {};
@@ -198,7 +199,7 @@ Result<TaskPtr> Writer::submit_or_reuse(mesh::TaskSpec&& spec,
 
 void Writer::answer(const mesh::Task& task) {
   const auto known = find_answer(*task.spec);
-  if (!known || !*known) return;  // it runs
+  if (!known || !*known) return;  // the task runs normally
   const auto& [equal, reused] = (*known)->equal;
   if (const TaskPtr ended = core.answer(now, task.id, *equal, reused)) refer_to_answers(*ended);
 }
@@ -211,7 +212,7 @@ void Writer::refer_to_answers(const mesh::Task& task) {
 
 Result<TaskPtr> Writer::report(const mesh::Report& report) {
   if (const TaskPtr active = core.find_task(report.task)) {
-    // Its update ends a training well (FlJobs::accept); a report can only say so once more.
+    // A training succeeds through its update (FlJobs::accept). A report can only confirm that.
     if (active->spec->training && report.outcome == mesh::Outcome::ok) {
       const auto live = std::ranges::find(active->leases, report.epoch, &mesh::Lease::epoch);
       if (live != active->leases.end()) {

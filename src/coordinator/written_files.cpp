@@ -13,7 +13,7 @@ namespace {
 
 using store::ContentStore;
 
-/// The list as it can be believed: good paths in their order, and no more bytes than allowed.
+/// Validates a node's file list: paths must be valid and sorted, and sizes total at most `most`.
 Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFile>& written,
                                            std::uint64_t most) {
   std::vector<ListedFile> files;
@@ -24,7 +24,7 @@ Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFi
       return fail_field(pointer, std::string(flaw));
     }
     if (!files.empty() && files.back().path >= path) {
-      return fail_field(pointer, "must come after the one before it, in the order of bytes");
+      return fail_field(pointer, "must come after the previous path in byte order");
     }
     if (size > left) {
       return fail_field("/files",
@@ -36,7 +36,7 @@ Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFi
   return files;
 }
 
-/// What has come: few bytes stay in memory, for the task's record.
+/// Stores the received bytes: in memory if they fit in the task's record, and on disk otherwise.
 class Kept {
  public:
   [[nodiscard]] static Result<Kept> begin(Contents& contents, std::uint64_t size) {
@@ -55,7 +55,7 @@ class Kept {
     return {};
   }
 
-  /// Pins what is on disk.
+  /// Returns the payload. If it is on disk, also sets `pin`.
   [[nodiscard]] Result<mesh::Payload> finish(std::optional<Contents::Pin>& pin) {
     if (writer_) {
       auto finished = contents_->finish(std::move(*writer_));
@@ -89,7 +89,8 @@ mesh::WrittenFiles to_written(const std::vector<ListedFile>& files, mesh::Payloa
   return written;
 }
 
-/// A node whose result was taken may not know it, and sends it again.
+/// Returns whether the node already has a result for this lease. A node that missed the response
+/// sends its result again.
 bool has_answered(const mesh::Task& task, const NodeId& node, Epoch epoch) {
   return std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
     return answer.lease.epoch == epoch && answer.lease.node == node;
@@ -116,7 +117,7 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
     co_return fail(Code::conflict, "the node does not hold this lease");
   }
   const mesh::TaskSpec& spec = *(*task)->spec;
-  if (!spec.keeps_files()) co_return fail_field("/files", "the task keeps none");
+  if (!spec.keeps_files()) co_return fail_field("/files", "the task keeps no files");
   auto listed = check_list(report.files, spec.limits.files_bytes);
   if (!listed) co_return std::unexpected(listed.error());
   std::uint64_t size = 0;
@@ -147,7 +148,7 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
     if (part->size() > left) co_return fail_field("/files", "have fewer bytes than were sent");
     left -= part->size();
     hasher.update(*part);
-    // Memory traffic: not worth a trip to the pool.
+    // Appending only copies to memory or the page cache, so it is not worth using the pool.
     const Result<> appended = kept->append(*part);
     if (!appended) co_return std::unexpected(appended.error());
   }

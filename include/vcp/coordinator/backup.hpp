@@ -23,21 +23,21 @@
 
 namespace vcp::coordinator {
 
-/// A consistent snapshot of everything that a coordinator must not lose, as a sealed archive
-/// that is read sequentially. Content in it is not removed while this object exists.
+/// A consistent snapshot of a coordinator's durable state, as a sealed archive that is read
+/// sequentially. The content it includes is not removed while this object exists.
 class Backup {
  public:
   ~Backup();
   Backup(const Backup&) = delete;
   Backup& operator=(const Backup&) = delete;
 
-  /// The next part of the archive; empty at the end. Blocks on the disk.
+  /// Returns the next chunk of the archive, or an empty string at the end. Blocks on disk I/O.
   [[nodiscard]] Result<std::string> read();
 
  private:
   friend class Backups;
 
-  /// A file in the archive. Content has its expected digest.
+  /// A file in the archive. For a content file, `content` is the expected digest.
   struct Entry {
     std::string name;
     std::filesystem::path path;
@@ -63,7 +63,7 @@ class Backup {
 
   Contents::Hold hold_;
   const store::ContentStore& files_;
-  const std::filesystem::path directory_;  ///< has the copy of the store
+  const std::filesystem::path directory_;  ///< holds the copy of the store
   const Time now_;
   std::uint64_t last_commit_ = 0;
   std::vector<Entry> store_;
@@ -71,7 +71,7 @@ class Backup {
 
   std::size_t next_ = 0;
   std::optional<Source> source_;
-  Sha256 hash_;  ///< of everything read so far
+  Sha256 hash_;  ///< running hash of the archive so far
   std::size_t damaged_ = 0;
   bool sealed_ = false;
 };
@@ -79,9 +79,9 @@ class Backup {
 /// Makes backups while the coordinator keeps running, one at a time, on its own thread.
 class Backups {
  public:
-  /// `directory` must be on the store's disk and is used only for
-  /// copies; leftovers of a killed process are removed. `receipts` are
-  /// the coordinator's. References passed here must outlive the object.
+  /// Creates the backup service. `directory` must be on the store's disk and is reserved for
+  /// copies; anything a killed process left there is removed. `receipts` must be the options of
+  /// the coordinator's receipt log. All references must outlive the returned object.
   [[nodiscard]] static Result<std::unique_ptr<Backups>> open(Coordinator& coordinator,
                                                              const store::Backend& backend,
                                                              asio::io_context& io,
@@ -89,12 +89,13 @@ class Backups {
                                                              std::filesystem::path directory);
   ~Backups();
 
-  /// Copies everything that was acknowledged before the call, opens the copy as
-  /// after a restart, and reads all its records. Fails with `conflict` during
-  /// another backup, and with `no_space` if only the disk reserve is left.
+  /// Copies everything that was acknowledged before the call, then checks the copy by opening it
+  /// and reading every record. Fails with `conflict` if another backup is in progress, and with
+  /// `no_space` if only the disk reserve is left.
   [[nodiscard]] Async<Result<std::unique_ptr<Backup>>> make();
 
-  /// Like Backup::read, but fails with `no_space` once others need the space that the backup holds.
+  /// Runs Backup::read on the backup thread. Fails with `no_space` if the disk is full, so that
+  /// the space held by the backup can be freed.
   [[nodiscard]] Async<Result<std::string>> read(Backup& backup);
 
  private:

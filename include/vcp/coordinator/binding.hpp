@@ -11,26 +11,27 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/zk/field.hpp"
 
-/// Binds a proof to the run of a task: says what value each public signal must have.
+/// Bindings tie a proof to one run of a task by specifying the value of each public signal.
 namespace vcp::coordinator {
 
-/// `any`
+/// The binding `any`, which accepts every value.
 struct AnySignal {};
 
-/// `literal:<decimal>`
+/// The binding `literal:<decimal>`, which requires a constant.
 struct LiteralSignal {
   zk::Fr value;
 };
 
-/// `module_sha256.hi` and similar: 16 bytes of a hash as a big-endian
-/// number. For `task_id`, the hash is the SHA-256 of the id as text.
+/// A binding such as `module_sha256.hi`, which requires 16 bytes of a hash, read as a big-endian
+/// number. For `task_id`, the hash is the SHA-256 of the id's text form.
 struct HalfOfHash {
   enum class Of : std::uint8_t { module, input, output, task };
   Of of = Of::module;
   bool high = true;
 };
 
-/// `output[i]`: element i of the output, parsed as a JSON array; an integer from 0 to r - 1.
+/// The binding `output[i]`, which requires element i of the output. The output must be a JSON
+/// array, and the element an integer from 0 to r - 1.
 struct OutputElement {
   std::size_t index = 0;
 };
@@ -44,12 +45,12 @@ using Binding = std::variant<AnySignal, LiteralSignal, HalfOfHash, OutputElement
 struct BoundRun {
   Digest module;
   Digest input;
-  Digest task;  ///< the SHA-256 of its id as text
+  Digest task;  ///< SHA-256 of the task id's text form
   std::string_view output;
 };
 
-/// Describes the first signal that does not have the value required by
-/// `bind`, or returns nothing. Outputs of more than 4 MiB have no elements.
+/// Describes the first signal that does not have the value required by `bind`, or returns nothing
+/// if all match. `output[i]` never matches an output larger than 4 MiB.
 [[nodiscard]] std::optional<std::string> find_unbound(std::span<const std::string> bind,
                                                       std::span<const zk::Fr> signals,
                                                       const BoundRun& run);

@@ -18,8 +18,8 @@
 
 namespace vcp::coordinator {
 
-/// What owners uploaded, by owner and digest, in memory; `T` is Module, Blob or Circuit. Readers
-/// copy out; only the writer changes it.
+/// An in-memory index of uploads by owner and digest. `T` is Module, Blob or Circuit. Any thread
+/// may read it; only the writer modifies it.
 template <class T>
 class Catalog {
  public:
@@ -33,7 +33,7 @@ class Catalog {
     return found == entries_.end() ? nullptr : found->second;
   }
 
-  /// By the name that the owner gave it.
+  /// Returns the owner's entry with the given name, or null.
   [[nodiscard]] Ptr find_named(const std::string& owner, const std::string& name) const
     requires kHasNames
   {
@@ -42,7 +42,7 @@ class Catalog {
     return found == names_.end() ? nullptr : entries_.at({owner, found->second});
   }
 
-  /// Any owner's: for administrators.
+  /// Returns an entry with this digest regardless of its owner, or null. For administrators.
   [[nodiscard]] Ptr find(const Digest& digest) const {
     const auto found = of_all_owners(digest);
     return found.empty() ? nullptr : found.front();
@@ -57,14 +57,14 @@ class Catalog {
     return found;
   }
 
-  /// How many the owner has.
+  /// Returns the number of entries that the owner has.
   [[nodiscard]] std::size_t count(const std::string& owner) const {
     const std::shared_lock lock(mutex_);
     const auto found = counts_.find(owner);
     return found == counts_.end() ? 0 : found->second;
   }
 
-  /// In the order of owner and digest, from after `after`, at most `limit`.
+  /// Returns up to `limit` entries that follow `after`, ordered by owner and digest.
   [[nodiscard]] std::vector<Ptr> list(const std::optional<std::string>& owner,
                                       const std::optional<std::pair<std::string, Digest>>& after,
                                       std::size_t limit) const {
@@ -79,7 +79,7 @@ class Catalog {
     return page;
   }
 
-  // The writer's only.
+  // Only the writer may call the following methods.
 
   void put(T entry) {
     std::pair key{entry.owner, entry.digest};
@@ -99,7 +99,7 @@ class Catalog {
     if (entries_.erase({owner, digest}) > 0) --counts_[owner];
   }
 
-  /// These, and no others.
+  /// Replaces all entries.
   void assign(std::vector<T> entries) {
     Catalog fresh;
     for (T& entry : entries) fresh.put(std::move(entry));
@@ -121,40 +121,40 @@ class Catalog {
 
   mutable std::shared_mutex mutex_;
   std::map<Key, Ptr> entries_;
-  std::map<std::pair<std::string, std::string>, Digest> names_;  ///< of each owner's entries
-  std::unordered_map<std::string, std::size_t> counts_;          ///< of each owner
+  std::map<std::pair<std::string, std::string>, Digest> names_;  ///< keyed by owner and name
+  std::unordered_map<std::string, std::size_t> counts_;          ///< entries per owner
 };
 
-/// Every token that was made and not revoked, in memory.
+/// An in-memory index of all tokens that have not been revoked.
 class TokenRegistry {
  public:
   using Ptr = std::shared_ptr<const Token>;
 
-  /// Who holds the token with this SHA-256, unless it has expired.
+  /// Returns the token whose SHA-256 is `secret`, or null if it is unknown or has expired.
   [[nodiscard]] Ptr authenticate(const Digest& secret, Time now) const;
 
   [[nodiscard]] Ptr find(const TokenId& id) const;
 
-  /// `unauthenticated` if the token was revoked or has expired.
+  /// Fails with `unauthenticated` if the token was revoked or has expired.
   [[nodiscard]] Result<> check(const TokenId& id, Time now) const;
 
   [[nodiscard]] Ptr find_for_node(const NodeId& node) const;
-  [[nodiscard]] std::vector<Ptr> all() const;  ///< in the order of making
+  [[nodiscard]] std::vector<Ptr> all() const;  ///< in creation order
 
-  /// How many the clients of the owner's FL jobs have.
+  /// Returns the number of tokens issued to clients of the owner's FL jobs.
   [[nodiscard]] std::size_t count_clients(const std::string& owner) const;
 
-  // The writer's only.
+  // Only the writer may call the following methods.
   void put(Token token);
   void erase(const TokenId& id);
-  void assign(std::vector<Token> tokens);  ///< these, and no others
+  void assign(std::vector<Token> tokens);  ///< replaces all tokens
 
  private:
   mutable std::shared_mutex mutex_;
   std::map<TokenId, Ptr> by_id_;
   std::unordered_map<Digest, Ptr> by_secret_;
   std::unordered_map<std::string, Ptr> by_node_;
-  std::unordered_map<std::string, std::size_t> clients_;  ///< of each owner
+  std::unordered_map<std::string, std::size_t> clients_;  ///< FL client tokens per owner
 };
 
 }  // namespace vcp::coordinator

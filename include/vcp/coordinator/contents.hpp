@@ -32,7 +32,7 @@ class Contents {
   Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned = {});
   ~Contents();
 
-  /// Prevents the removal of content while it exists. May outlive the Contents.
+  /// Prevents one content file from being removed while the pin exists. May outlive the Contents.
   class Pin {
    public:
     Pin(Pin&& other) noexcept = default;
@@ -49,8 +49,8 @@ class Contents {
     Digest digest_;
   };
 
-  /// Prevents the removal of all content while it exists,
-  /// referenced or not. May outlive the Contents.
+  /// Prevents all content, referenced or not, from being removed while the hold exists. May
+  /// outlive the Contents.
   class Hold {
    public:
     Hold(Hold&& other) noexcept = default;
@@ -64,9 +64,9 @@ class Contents {
     std::shared_ptr<Pins> pins_;
   };
 
-  // Thread-safe, but may block on the disk.
+  // These methods are thread-safe, but may block on disk I/O.
 
-  /// Fails with `conflict` while another hold exists.
+  /// Takes a hold on all content. Fails with `conflict` while another hold exists.
   [[nodiscard]] Result<Hold> hold();
 
   [[nodiscard]] Result<store::ContentStore::Writer> create() { return files_.create(); }
@@ -76,13 +76,13 @@ class Contents {
   /// Pins existing content. Fails with `not_found` if there is none.
   [[nodiscard]] Result<Pin> pin(const Digest& digest);
 
-  /// Like ContentStore::new_path and adopt.
+  /// See ContentStore::new_path and ContentStore::adopt.
   [[nodiscard]] std::filesystem::path new_path() { return files_.new_path(); }
   [[nodiscard]] Result<Pin> adopt(const std::filesystem::path& file);
 
   [[nodiscard]] const store::ContentStore& files() const { return files_; }
 
-  /// The disk's size and free space, if the system reports them.
+  /// Returns the disk's size and free space, if the system reports them.
   [[nodiscard]] std::optional<std::filesystem::space_info> disk() const;
 
   /// Removes the file if it is certain that nothing refers to it or pins it.
@@ -91,7 +91,7 @@ class Contents {
   /// Calls `remove_if_unused` for every file.
   [[nodiscard]] Result<> remove_all_unused();
 
-  // Only for the writer.
+  // Only the writer may call the following methods.
 
   /// Adds a reference, in the batch of commit `commit`.
   void refer(store::Batch& batch, std::uint64_t commit, const Digest& digest, std::uint64_t size);
@@ -104,7 +104,7 @@ class Contents {
   /// Removes a reference.
   [[nodiscard]] Released release(store::Batch& batch, std::uint64_t commit, const Digest& digest);
 
-  /// Commits up to `commit` can now be read back from the store.
+  /// Drops cached counts of commits up to `commit`, which can now be read from the store.
   void forget(std::uint64_t commit);
 
  private:
@@ -126,9 +126,9 @@ class Contents {
   std::shared_ptr<Pins> pins_;
   mutable std::mutex mutex_;
   std::unordered_map<Digest, Fresh> fresh_;  // counts that may not be in the store yet
-  std::shared_mutex removal_;                // shared: content appears; exclusive: it goes
+  std::shared_mutex removal_;                // shared to add content, exclusive to remove it
 
-  mutable std::mutex disk_mutex_;  // guards what `disk` saw last
+  mutable std::mutex disk_mutex_;  // guards the cached result of `disk`
   mutable std::filesystem::space_info disk_{};
   mutable std::chrono::steady_clock::time_point disk_seen_;
 };

@@ -23,7 +23,7 @@
 
 namespace vcp::coordinator {
 
-/// An answer, and whether it is the first one once more.
+/// The response to a creation request, and whether it is a replay of an earlier response.
 struct Created {
   Answer answer;
   bool replayed = false;
@@ -31,82 +31,87 @@ struct Created {
 
 class Loop;
 
-/// Runs the core: the queue of commands, the single writer, the views that readers copy from, and
-/// the rule that no answer leaves before what it shows is on disk.
+/// Runs the core. Owns the command queue, the single writer and the views that readers copy from,
+/// and ensures that no response is sent before the state it shows is on disk.
 class Coordinator {
  public:
-  using Writer = coordinator::Writer;  ///< what a command works on
+  using Writer = coordinator::Writer;
 
   template <class T>
   using Command = std::move_only_function<Result<T>(Writer&)>;
 
   using Render = coordinator::Render;
 
-  /// Loads everything from the store. `clock`, `random`, `backend` and `files` must outlive it.
+  /// Creates a coordinator and loads its state from the store. `clock`, `random`, `backend` and
+  /// `files` must outlive the coordinator.
   [[nodiscard]] static Result<std::unique_ptr<Coordinator>> open(
       asio::io_context& io, store::Backend& backend, store::ContentStore& files, const Clock& clock,
       Random& random, Options options, Observer observer);
 
   ~Coordinator();
 
-  // --- Writing. Commands run one after the other; the caller resumes once everything that the
-  // command did or saw is durable. `unavailable` if the queue is full, or if the store has failed.
+  // --- Writing. Commands run sequentially. The caller resumes once everything the command wrote
+  // or read is durable. Calls fail with `unavailable` if the queue is full or the store has failed.
 
   template <class T>
   [[nodiscard]] Async<Result<T>> apply(Command<T> command);
 
-  /// Whether what a kept answer made is still there. If not, the answer has ended with it, and the
-  /// request is one like any other.
+  /// Returns whether the object that an earlier request created still exists. If it does not, the
+  /// stored response is ignored and the request is treated as new.
   using Stands = std::move_only_function<bool(Writer&, const KeptAnswer&)>;
 
-  /// A command that makes something; with `once` a repetition gives the first answer again.
+  /// A command that creates something. If it has an idempotency key, repeating it returns the
+  /// original response.
   struct Creation {
-    std::optional<TokenId> token = {};  ///< who asks: `unauthenticated` if it is gone by then
+    /// The caller's token. If it is no longer valid when the command runs, the creation fails with
+    /// `unauthenticated`.
+    std::optional<TokenId> token = {};
     std::optional<Once> once = {};
     Command<Render> command;
-    Stands stands = {};  ///< empty: the answer stays whatever becomes of the thing
+    Stands stands = {};  ///< if empty, the response is always replayed
   };
   [[nodiscard]] Async<Result<Created>> create(Creation&& creation);
 
-  /// Several of them, in order, in one go; an outcome each.
+  /// Runs several creations in order, in one commit cycle, and returns an outcome for each.
   [[nodiscard]] Async<Result<std::vector<Result<Created>>>> create_all(
       std::vector<Creation> creations);
 
   // --- Waiting.
 
-  /// Up to `max` leases for the node, as soon as there are any, or none when the time is up.
+  /// Returns up to `max` leases for the node as soon as any are available, or none after `wait`.
   [[nodiscard]] Async<Result<std::vector<mesh::Offer>>> lease(NodeId node, std::uint32_t max,
                                                               Duration wait);
 
-  /// The task once it has ended, or as it is when the time is up; null if there is none.
+  /// Waits up to `wait` for the task or set to end, and returns its current record. Returns null
+  /// if it does not exist.
   [[nodiscard]] Async<Result<mesh::TaskPtr>> ended(TaskId id, Duration wait);
   [[nodiscard]] Async<Result<mesh::SetPtr>> ended(mesh::SetId id, Duration wait);
 
-  /// Resumes once that commit is on disk; at once if it is.
+  /// Waits until `commit` is on disk. Returns immediately if it already is.
   [[nodiscard]] Async<Result<>> durable(std::uint64_t commit);
 
-  /// As `durable`, for everything that can be read by now. Once the store has failed and what did
-  /// not reach it is hidden again, that is on disk.
+  /// Waits until everything that readers can currently see is on disk. After a store failure, this
+  /// succeeds again once the lost changes have been rolled back.
   [[nodiscard]] Async<Result<>> durable_now();
 
-  /// Answers what waits for leases of that node now.
+  /// Ends the node's pending lease polls.
   void end_polls_of(NodeId node);
 
-  /// Answers all that wait for leases or for tasks to end, now and from now on.
+  /// Ends all current and future waits for leases, tasks and sets.
   void close();
 
-  // --- Stepping, with `Options::stepped`: whoever runs the io_context says when the rest happens,
-  // all of it on one thread, so that the same choices give the same run.
+  // --- Stepping, for `Options::stepped`. The caller that runs the io_context also drives commits,
+  // pool jobs and timers, all on one thread, so that the same schedule always gives the same run.
 
   class Steps {
    public:
-    /// Writes what waits for the disk.
+    /// Writes the queued commits.
     void commit();
 
-    /// Runs one piece of work of the pool; false if none waits.
+    /// Runs one queued pool job. Returns false if there is none.
     bool work();
 
-    /// When the writer wants a turn although nobody asks for one.
+    /// Returns when `wake` should be called to run a cycle even if no command arrives.
     [[nodiscard]] std::optional<Time> wakes_at() const;
     void wake();
 
@@ -128,20 +133,20 @@ class Coordinator {
   [[nodiscard]] const Clock& clock() const { return parts_.clock; }
   [[nodiscard]] Random& random() { return parts_.random; }
 
-  /// `no_space` unless the disk has room for so many bytes more, beside its reserve. To be asked
-  /// before anything is taken that does not end what is there.
+  /// Fails with `no_space` unless the disk has `bytes` free in addition to its reserve. Call this
+  /// before accepting new data, except for data that finishes existing work.
   [[nodiscard]] Result<> has_room(std::uint64_t bytes = 0) const;
 
-  /// Why writes cannot succeed at the moment, in words for clients; success if they can.
+  /// Fails, with a message suitable for clients, if writes cannot currently succeed.
   [[nodiscard]] Result<> can_write() const;
 
-  /// `follow` is called on the writer when the wall clock was set, with by how much. For those who
-  /// keep times to come in their records. Before anything runs.
+  /// Registers a callback that the writer calls with the size of each wall clock adjustment, for
+  /// components that store deadlines in their records. Must be called before any command runs.
   void on_clock_set(std::function<void(Writer&, Duration)> follow);
 
   [[nodiscard]] Statistics statistics() const;
 
-  /// Why nothing is written any more; nothing while all is well.
+  /// Returns the error that stopped all writes, or nothing if the store is healthy.
   [[nodiscard]] std::optional<Error> failure() const;
 
   [[nodiscard]] std::size_t queued_commands() const;
@@ -153,12 +158,12 @@ class Coordinator {
 
   void enqueue(Step step);
 
-  /// Decides one creation. Both must stay until the turn's placement is done; then `outcome` is
-  /// complete.
+  /// Runs one creation. `creation` and `outcome` must stay alive until the cycle has placed its
+  /// tasks; `outcome` is complete only then.
   void decide(Turn& turn, Creation& creation, Result<Created>& outcome);
   void decide(Turn& turn, std::vector<Creation>& creations, std::vector<Result<Created>>& outcomes);
 
-  /// Has a turn `decide` the Outcome of `asked`, which the caller gets once that is durable.
+  /// Queues a call to `decide` for `asked`, and returns the outcome once it is durable.
   template <class T, class Outcome, class Asked>
   [[nodiscard]] Async<T> decided(Asked&& asked);
 
@@ -172,7 +177,8 @@ class Coordinator {
   std::unique_ptr<Loop> loop_;
 };
 
-/// Suspends the calling coroutine; `start` gets what resumes it with a T, to be called later.
+/// Suspends the calling coroutine and passes `start` a callback that resumes it with a T. The
+/// callback must not be called before `start` returns.
 template <class T, class Start>
 Async<T> Coordinator::suspend(Start start) {
   return asio::async_initiate<const asio::use_awaitable_t<Executor>, void(T)>(

@@ -23,7 +23,7 @@ namespace vcp::coordinator {
 
 /// Selects events for a reader.
 struct EventFilter {
-  std::optional<std::string> owner = {};  ///< for tasks and rounds; nothing: all owners
+  std::optional<std::string> owner = {};  ///< applies to tasks and rounds; unset for all
   bool tasks = true;
   bool nodes = true;
   bool rounds = true;
@@ -31,8 +31,8 @@ struct EventFilter {
   [[nodiscard]] bool admits(const Event& event) const;
 };
 
-/// The newest events, numbered from 1 without gaps, even across restarts. The writer stores
-/// a turn's events with its batch. Readers copy durable events, and are woken for new ones.
+/// The most recent events, numbered from 1 without gaps, even across restarts. The writer stores
+/// each cycle's events in its batch. Readers see only durable events and are woken for new ones.
 class EventLog {
   struct Readers;
 
@@ -44,18 +44,18 @@ class EventLog {
 
   struct Page {
     std::vector<std::pair<std::uint64_t, Event>> events;  ///< with their numbers
-    std::uint64_t reached = 0;                            ///< continue after this number
-    std::uint64_t first = 0;  ///< where it starts: later than requested if necessary
+    std::uint64_t reached = 0;                            ///< pass as `after` to continue
+    std::uint64_t first = 0;  ///< first number covered; skips events that were discarded
   };
 
-  /// Returns up to `max` matching durable events after number `after`. Each call looks at
-  /// a limited number of events: there are more as long as `reached` is below the newest.
+  /// Returns up to `max` matching durable events after number `after`. Each call scans a limited
+  /// number of events, so more may follow as long as `reached` is less than `newest()`.
   [[nodiscard]] Page read(std::uint64_t after, const EventFilter& filter, std::size_t max) const;
 
-  /// The number of the last durable event; 0 if there is none.
+  /// Returns the number of the last durable event, or 0 if there is none.
   [[nodiscard]] std::uint64_t newest() const;
 
-  /// Sets the signal whenever there are new events, as long as it exists. May outlive the log.
+  /// A subscription that sets the signal `more` whenever there are new events. May outlive the log.
   class Subscription {
    public:
     Subscription(const EventLog& log, std::shared_ptr<Signal> more);
@@ -71,7 +71,7 @@ class EventLog {
     std::shared_ptr<Signal> more_;
   };
 
-  /// The number of readers, and of those dropped so far.
+  /// The number of current readers, and the number of readers dropped so far.
   [[nodiscard]] std::size_t subscriptions() const;
   [[nodiscard]] std::uint64_t dropped_readers() const;
 
@@ -84,8 +84,8 @@ class EventLog {
   [[nodiscard]] static Result<> renumber(const store::Backend& backend, store::Batch& batch,
                                          std::uint64_t by);
 
-  /// Numbers the events, adds them to the batch, and removes
-  /// old ones from the store. Returns the last number.
+  /// Numbers the events, adds them to the batch, and removes old events from the store. Returns
+  /// the number of the last event.
   std::uint64_t append(store::Batch& batch, Events events);
 
   /// Makes events up to this number visible to readers. Thread-safe.

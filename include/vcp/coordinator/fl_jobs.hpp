@@ -23,7 +23,7 @@ namespace vcp::coordinator {
 struct FlOptions {
   std::size_t keep_models = 100;                ///< per job
   std::uint64_t keep_model_bytes = 4ULL << 30;  ///< per job; the newest model is always kept
-  std::size_t threads = 2;                      ///< for closing a round
+  std::size_t threads = 2;                      ///< threads used to aggregate a round
 };
 
 /// A snapshot of a job.
@@ -31,23 +31,23 @@ struct FlJobView {
   std::shared_ptr<const FlJob> job;
   std::shared_ptr<const fl::PrivacyPlan> plan;  ///< null unless the job is private
   std::uint64_t accepted = 0;                   ///< updates in the open round
-  bool closing = false;                         ///< they are being aggregated
+  bool closing = false;                         ///< whether the updates are being aggregated
   std::uint64_t commit = 0;                     ///< must be durable before this is shown
 
-  /// The ε spent by the end of the round; nothing if the job is not private.
+  /// Returns the ε spent by the end of `round`, or nothing if the job is not private.
   [[nodiscard]] std::optional<double> epsilon_after(std::uint64_t round) const;
 };
 
 /// Federated learning jobs: their settings, global models, rounds and updates.
 ///
-/// Changes are commands of the coordinator, and durable with its commits. Rounds are closed on the
-/// pool. A single commit has the next model, the round's record, the result of its updates and the
-/// privacy spent, so each update counts once and each round closes once, whenever a crash happens.
+/// Changes run as coordinator commands and become durable with its commits. Rounds are aggregated
+/// on the pool. The next model, the round's record, the consumed updates and the privacy spent are
+/// written in one commit, so even after a crash each update counts once and each round closes once.
 class FlJobs {
  public:
   using Writer = Coordinator::Writer;
 
-  /// Loads all jobs from the store, and continues them.
+  /// Loads all jobs from the store and resumes them.
   /// `coordinator`, `backend` and `io` must outlive the object.
   [[nodiscard]] static Result<std::unique_ptr<FlJobs>> open(Coordinator& coordinator,
                                                             const store::Backend& backend,
@@ -58,34 +58,34 @@ class FlJobs {
 
   [[nodiscard]] std::optional<FlJobView> find(const FlJobId& id) const;
 
-  /// Jobs created before `before`, newest first.
+  /// Returns up to `limit` matching jobs created before `before`, newest first.
   [[nodiscard]] std::vector<FlJobView> list(const std::optional<std::string>& owner,
                                             std::optional<FlState> state,
                                             const std::optional<FlJobId>& before,
                                             std::size_t limit) const;
 
-  /// The current state of the open round.
+  /// Returns the current state of the job's open round.
   [[nodiscard]] std::optional<FlRound> open_round(const FlJobId& id) const;
 
-  /// A closed round, from the store. It is there once the view's commit is durable.
+  /// Reads a closed round from the store. The round is available once FlJobView::commit is durable.
   [[nodiscard]] Result<std::optional<FlRound>> closed_round(const FlJobId& id,
                                                             std::uint64_t round) const;
 
-  /// Whether this client's update for this round would be accepted now,
-  /// or has been already. Otherwise fails with `conflict` and the reason.
+  /// Succeeds if this client's update for this round would be accepted now, or already has been.
+  /// Otherwise fails with `conflict` and the reason.
   [[nodiscard]] Result<> may_send(const FlJobId& id, std::uint64_t round,
                                   const std::string& client) const;
 
   struct Statistics {
     std::map<FlState, std::uint64_t> jobs;
-    std::uint64_t updates_accepted = 0;  ///< since the start, like the next one
-    std::uint64_t rounds_closed = 0;
+    std::uint64_t updates_accepted = 0;  ///< since startup
+    std::uint64_t rounds_closed = 0;     ///< since startup
   };
   [[nodiscard]] Statistics statistics() const;
 
-  // --- Commands. Only within a command of the coordinator, with files pinned.
+  // --- Commands. Call these only from a coordinator command, with any files pinned.
 
-  /// Fails with `no_space` beyond the owner's limit.
+  /// Creates a job. Fails with `no_space` if the owner has reached its job limit.
   [[nodiscard]] Result<FlJobView> create(Writer& writer, std::string owner, FlTerms terms,
                                          std::optional<fl::PrivacyPlan> plan);
 
@@ -93,8 +93,8 @@ class FlJobs {
   [[nodiscard]] Result<FlJobView> set_model(Writer& writer, const FlJobId& id,
                                             const StoredFile& model);
 
-  /// Accepts a checked update. Returns true if the same one was already
-  /// accepted. A node's update ends its lease, and is refused without one.
+  /// Accepts a validated update. Returns true if an identical update was already accepted. An
+  /// update from a node ends the node's lease, and is rejected if the node has none.
   [[nodiscard]] Result<bool> accept(Writer& writer, const FlJobId& id, FlUpdate update);
 
   [[nodiscard]] Result<FlJobView> pause(Writer& writer, const FlJobId& id);
@@ -103,7 +103,7 @@ class FlJobs {
   /// Deletes the job with its models, updates, rounds and tokens.
   [[nodiscard]] Result<> erase(Writer& writer, const FlJobId& id);
 
-  /// Whether a job of this owner uses the module to train on nodes.
+  /// Returns whether any unfinished job of this owner uses the module to train on nodes.
   [[nodiscard]] bool uses_module(const std::string& owner, const Digest& module) const;
 
  private:
@@ -112,10 +112,10 @@ class FlJobs {
   struct Entry {
     std::shared_ptr<const FlJob> job;
     std::shared_ptr<const fl::PrivacyPlan> plan;
-    std::map<UpdateKey, FlUpdate> updates;  // those that wait, and those that may come again
-    std::uint64_t accepted = 0;             // of these, those that wait
+    std::map<UpdateKey, FlUpdate> updates;  // pending, or kept to detect duplicates
+    std::uint64_t accepted = 0;             // number of pending updates
     bool closing = false;
-    std::optional<Time> retry_at;  // a round is due, but could not be closed just now
+    std::optional<Time> retry_at;  // when to retry a round that failed to close
     std::uint64_t commit = 0;
   };
 
@@ -139,13 +139,13 @@ class FlJobs {
   [[nodiscard]] static Result<> check(const Entry& entry, const UpdateKey& key);
   [[nodiscard]] Result<Entry*> entry_of(const FlJobId& id);
 
-  // Changes. On the writer, under the lock.
+  // Record changes. These run on the writer with the lock held.
   static void put(Writer& writer, Entry& entry, FlJob job);
   static void put_update(Writer& writer, Entry& entry, FlUpdate update);
   static void announce(Writer& writer, const FlJob& job, std::uint64_t round,
                        std::string_view state, std::string metrics = {});
 
-  // Rounds, also there (fl_rounds.cpp).
+  // Rounds. These run on the writer with the lock held, except `aggregate`.
   static void open_next_round(Writer& writer, const Entry& entry, FlJob& job);
   void advance(Writer& writer, Entry& entry);
   void time_out(Writer& writer, Entry& entry);
@@ -159,13 +159,13 @@ class FlJobs {
   void drop_old_models(Writer& writer, Entry& entry, FlJob& job) const;
   void arm_timer(Time now);
 
-  // Nodes as clients, also there (fl_nodes.cpp).
+  // Training on nodes. These run on the writer with the lock held.
   static void ask_nodes(Writer& writer, const Entry& entry, FlJob& job);
   static void release_nodes(Writer& writer, FlJob& job, std::uint64_t before = UINT64_MAX);
   [[nodiscard]] static bool end_training(Writer& writer, const FlJob& job, const NodeId& node,
                                          std::uint64_t round);
 
-  // On the writer.
+  // These run on the writer and acquire the lock.
   void advance(Writer& writer);
   void follow_clock(Writer& writer, Duration by);
   void finish_closing(Writer& writer, const Closing& closing, const Result<Aggregated>& aggregated);
@@ -178,7 +178,7 @@ class FlJobs {
   asio::io_context& io_;
   const FlOptions options_;
 
-  mutable std::shared_mutex mutex_;  // exclusive: the writer only
+  mutable std::shared_mutex mutex_;  // only the writer locks it exclusively
   std::map<FlJobId, Entry> entries_;
   std::uint64_t updates_accepted_ = 0;
   std::uint64_t rounds_closed_ = 0;

@@ -18,16 +18,16 @@
 #include "vcp/fl/round.hpp"
 #include "vcp/fl/strategy.hpp"
 
-/// The records of federated learning jobs, in the form that records.hpp tells of.
+/// The records of federated learning jobs. They are stored in the same format as other records.
 namespace vcp::coordinator {
 
-/// What clients measured, by its name: "loss", "accuracy".
+/// Metrics reported by clients, keyed by name, such as "loss" or "accuracy".
 using FlMetrics = std::map<std::string, double>;
 
 enum class FlState : std::uint8_t {
-  waiting,    ///< for the first global model
+  waiting,    ///< the first global model has not been uploaded
   running,    ///< a round is open
-  paused,     ///< by somebody, or because a round could not close
+  paused,     ///< paused on request, or because a round could not close
   completed,  ///< all rounds are done, or the privacy budget is spent
 };
 
@@ -42,12 +42,12 @@ struct FlModel {
   friend bool operator==(const FlModel&, const FlModel&) = default;
 };
 
-/// What nodes of the mesh train with, where a job does not only wait for clients of its own.
+/// The program with which mesh nodes train, for jobs that do not rely solely on external clients.
 struct FlTrainer {
   Digest module;
-  std::string config = "{}";                ///< JSON as it was sent: the module's argument
-  mesh::WantedLabels labels = {};           ///< as a task's
-  mesh::Limits limits{.memory_mb = 1'024};  ///< but for the output, which is an update
+  std::string config = "{}";                ///< the module's argument, as verbatim JSON
+  mesh::WantedLabels labels = {};           ///< same meaning as for a task
+  mesh::Limits limits{.memory_mb = 1'024};  ///< the output limit is set by the job
 
   friend bool operator==(const FlTrainer&, const FlTrainer&) = default;
 };
@@ -66,29 +66,29 @@ void describe(Visitor& visit, Is<FlTrainer> auto& r) {
          .schema = "TaskLimits"});
 }
 
-/// Clients of one round: each is an open file when it is closed.
+/// The maximum number of clients per round. Closing a round opens one file per client.
 inline constexpr std::uint64_t kMaxFlClients = 10'000;
 
-/// What whoever opened a job asked for.
+/// The settings that a job was created with.
 struct FlTerms {
   std::string name = {};
   std::uint64_t rounds = 1;
-  fl::Strategy strategy = {};  ///< as validate_strategy() gave it
+  fl::Strategy strategy = {};  ///< as returned by validate_strategy()
   std::uint64_t min_clients = 1;
   std::uint64_t target_clients = 1;
   std::uint64_t round_timeout_ms = 0;
-  std::optional<std::uint64_t> max_samples = {};  ///< of one client
+  std::optional<std::uint64_t> max_samples = {};  ///< per client
   std::uint64_t max_update_bytes = 0;
   std::optional<fl::Privacy> privacy = {};
   std::optional<FlTrainer> trainer = {};
 
-  /// How many updates close a round at once.
+  /// Returns the number of updates that closes a round immediately.
   [[nodiscard]] std::uint64_t target() const;
 
-  /// How many updates a round needs at its timeout.
+  /// Returns the number of updates that a round needs in order to close at its timeout.
   [[nodiscard]] std::uint64_t least() const;
 
-  /// Whether updates may have been trained from earlier models than the newest.
+  /// Returns whether the job accepts updates trained from a model older than the newest.
   [[nodiscard]] bool takes_stale_updates() const;
 };
 
@@ -109,12 +109,13 @@ void describe(Visitor& visit, Is<FlTerms> auto& r) {
                            .greatest = kMaxFlClients});
   visit(r.round_timeout_ms);
   visit(r.max_samples, {.name = "max_samples_per_client",
-                        .help = "Updates with more samples are 422.",
+                        .help = "Updates with more samples are rejected with 422.",
                         .least = 1,
                         .greatest = fl::kMaxSamples});
-  visit(r.max_update_bytes, {.name = "max_update_bytes",
-                             .help = "Larger updates are 413. By default, as the server allows.",
-                             .least = 1});
+  visit(r.max_update_bytes,
+        {.name = "max_update_bytes",
+         .help = "Larger updates are rejected with 413. Default: the server's limit.",
+         .least = 1});
   visit(r.privacy, {.name = "privacy", .schema = "FlPrivacy"});
   visit(r.trainer, {.name = "client", .schema = "FlTrainer"});
 }
@@ -127,40 +128,40 @@ struct FlJob {
   Time updated_at;
 
   FlState state = FlState::waiting;
-  std::string reason = {};      ///< why it is paused, or was completed before its last round
-  std::uint64_t round = 0;      ///< the one that trains from the newest model; 0 without a model
-  Time opened_at = {};          ///< of that round
-  Time closes_at = {};          ///< its timeout
-  bool extended = false;        ///< the timeout has been put off once
-  double clip = 0;              ///< of that round, if the job is private
-  std::vector<FlModel> models;  ///< those that are kept, oldest first
-  std::optional<StoredFile> optimizer = {};  ///< what the strategy keeps from round to round
-  std::vector<TaskId> trainings = {};        ///< tasks by which nodes are asked for updates
+  std::string reason = {};                   ///< why the job is paused or completed early
+  std::uint64_t round = 0;                   ///< the current round; 0 until there is a model
+  Time opened_at = {};                       ///< when the current round opened
+  Time closes_at = {};                       ///< when the current round times out
+  bool extended = false;                     ///< whether that timeout was already extended
+  double clip = 0;                           ///< the round's clipping norm, if the job is private
+  std::vector<FlModel> models;               ///< retained models, oldest first
+  std::optional<StoredFile> optimizer = {};  ///< strategy state carried between rounds
+  std::vector<TaskId> trainings = {};        ///< training tasks submitted for nodes
 
-  /// The model that a round trains from, if it is kept.
+  /// Returns the model that the given round trains from, or null if it is not retained.
   [[nodiscard]] const FlModel* model(std::uint64_t trained_by) const;
 
-  /// Rounds that were closed.
+  /// Returns the number of closed rounds.
   [[nodiscard]] std::uint64_t rounds_done() const { return round == 0 ? 0 : round - 1; }
 };
 
-/// The name under which a node of the mesh is a client: none that a token or a request can have, so
-/// that neither takes the other's place.
+/// Returns the client name of a mesh node. Tokens and requests cannot use such a name, so nodes and
+/// external clients cannot impersonate each other.
 [[nodiscard]] std::string client_of(const NodeId& node);
 
-/// The node, if the client is one.
+/// Returns the node that a client name refers to, or nothing for an external client.
 [[nodiscard]] std::optional<NodeId> node_of(std::string_view client);
 
 /// An update that was accepted.
 struct FlUpdate {
   std::string client;
-  std::uint64_t round = 0;  ///< whose model it was trained from
+  std::uint64_t round = 0;  ///< the round whose model it was trained from
   StoredFile file;
   std::uint64_t num_samples = 1;
   fl::Kind kind = fl::Kind::weights;
-  double norm = 0;  ///< of the difference from that model, L2
+  double norm = 0;  ///< L2 norm of the difference from that model
   FlMetrics metrics = {};
-  std::uint64_t counted_in = 0;  ///< the round that it became part of; 0: none yet
+  std::uint64_t counted_in = 0;  ///< the round that aggregated it; 0 while pending
 
   friend bool operator==(const FlUpdate&, const FlUpdate&) = default;
 };
@@ -178,9 +179,9 @@ struct FlRound {
   std::uint64_t round = 0;
   Time opened_at;
   Time closed_at;
-  std::uint64_t count = 0;      ///< updates that it is made of
+  std::uint64_t count = 0;      ///< number of aggregated updates
   std::vector<Member> clients;  ///< empty if the job is private
-  FlMetrics metrics;            ///< means over samples; empty if the job is private
+  FlMetrics metrics;            ///< sample-weighted means; empty if the job is private
 
   friend bool operator==(const FlRound&, const FlRound&) = default;
 };
@@ -189,13 +190,12 @@ struct FlRound {
 [[nodiscard]] std::string encode(const FlUpdate& update);
 [[nodiscard]] std::string encode(const FlRound& round);
 
-// `corrupt` for anything that `encode` does not write.
+// The decoders fail with `corrupt` on any input that `encode` could not have produced.
 [[nodiscard]] Result<FlJob> decode_fl_job(std::string_view bytes);
 [[nodiscard]] Result<FlUpdate> decode_fl_update(std::string_view bytes);
 [[nodiscard]] Result<FlRound> decode_fl_round(std::string_view bytes);
 
-/// Keys of Table::fl_rounds and of Table::fl_updates: those of one job or round are together, in
-/// order.
+/// The keys of Table::fl_rounds and Table::fl_updates, which sort by job, then by round.
 [[nodiscard]] std::string fl_round_key(const FlJobId& job, std::uint64_t round);
 [[nodiscard]] std::string fl_update_key(const FlJobId& job, const FlUpdate& update);
 

@@ -13,62 +13,63 @@
 #include "vcp/mesh/core.hpp"
 #include "vcp/protocol/node.hpp"
 
-/// What tasks take to nodes and back, whether over HTTP or within the process.
+/// The coordinator's side of the node protocol, shared by HTTP nodes and the in-process node.
 namespace vcp::coordinator {
 
-/// Bytes up to this stand in a task's own record; more become content on disk.
+/// Payloads up to this size are stored in the task's record; larger ones go to the content store.
 inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 
-/// The input of a task as a lease on it has it.
+/// A task's input as it appears in a lease.
 struct LeasedInput {
   std::string bytes;
-  bool as_blob = false;  ///< the node fetches it as content
+  bool as_blob = false;  ///< the node must download the input as a blob
 };
 
-/// The inputs of leases that are given together, in their order. Those above 64 KiB, those beyond
-/// 8 MiB in all and those that cannot be read now are left for the node to fetch.
+/// Returns the input for each offer, in order. The node must download an input itself if it is
+/// larger than 64 KiB, would bring the total above 8 MiB, or cannot be read right now.
 [[nodiscard]] Async<std::vector<LeasedInput>> read_inputs(Coordinator& coordinator,
                                                           const std::vector<mesh::Offer>& offers);
 
-/// A lease as its node gets it.
+/// Builds the lease message that is sent to the node.
 [[nodiscard]] protocol::Lease to_lease(const mesh::Task& task, const mesh::Lease& given,
                                        Duration lasts, LeasedInput input);
 
-/// What the core is told of a node that registers.
+/// Converts a node's registration message to the form that the core uses.
 [[nodiscard]] mesh::Registration to_registration(protocol::Registration given, std::string owner);
 
-/// The node as it is shown to itself: what became of its answers would tell it which are checked.
+/// Returns the node with its track record cleared, for showing to the node itself. The counters
+/// would reveal which of its results are checked.
 [[nodiscard]] mesh::Node without_record(mesh::Node node);
 
-/// Renews a node's leases. Those that are not its own, or not any more, come back as cancelled.
+/// Renews a node's leases. Leases that the node does not hold are reported as cancelled.
 [[nodiscard]] Async<Result<protocol::HeartbeatReply>> take_heartbeat(
     Coordinator& coordinator, NodeId node, const protocol::Heartbeat& beat);
 
-/// Whether the lease is live, and that node's.
+/// Returns whether `node` holds a live lease on the task with this epoch.
 [[nodiscard]] bool holds(const mesh::Task& task, const NodeId& node, Epoch epoch);
 
-/// A report that the core can take, with what it holds on to until then.
+/// A report that is ready for the core, with pins that keep its content until it is recorded.
 struct PreparedReport {
   mesh::Report report;
   std::vector<Contents::Pin> pins;
 };
 
-/// Checks a report against its task, and makes files of what is large. `invalid` names the member.
-/// `files` are those that came with it.
+/// Validates a report against its task, and moves large payloads to the content store. `files` are
+/// the files sent with the report. Fails with `invalid`, naming the offending member.
 [[nodiscard]] Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId node,
                                                            protocol::Report sent,
                                                            std::optional<ReceivedFiles> files = {});
 
-/// What a node proves its result with, as one document; `proof` and `public_signals` are canonical
-/// JSON (RFC 8785), the latter empty if there are none.
+/// Combines a proof and its public signals into one document. Both must be canonical JSON
+/// (RFC 8785); `public_signals` is empty if there are none.
 [[nodiscard]] mesh::Evidence make_evidence(const Digest& circuit, std::string_view proof,
                                            std::string_view public_signals);
 
-/// The outcome that a node reports. A run that it broke off is one that it hands back: tasks are
-/// cancelled here alone.
+/// Converts a status reported by a node to an outcome. A run that the node aborted counts as handed
+/// back, because only the coordinator cancels tasks.
 [[nodiscard]] mesh::Outcome outcome_of(protocol::Status status);
 
-/// The same, except that a segment may ask for another one with its exit code.
+/// Like the overload above, but returns `ok` if a segment's exit code requests another segment.
 [[nodiscard]] mesh::Outcome outcome_of(const mesh::TaskSpec& spec, const protocol::Report& report);
 
 }  // namespace vcp::coordinator

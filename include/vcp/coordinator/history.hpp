@@ -13,8 +13,8 @@
 
 namespace vcp::coordinator {
 
-/// What became of tasks in the last hour, interval by interval: enough for a chart, and never more
-/// memory than that. Begins anew with the process. Any thread.
+/// Task counts and wait times for each interval of the last hour, for charts. Uses a fixed amount
+/// of memory and is not persisted. Thread-safe.
 class History {
  public:
   static constexpr Duration kInterval{30'000};
@@ -22,12 +22,12 @@ class History {
 
   struct Interval {
     std::uint64_t submitted = 0;
-    std::uint64_t started = 0;  ///< for the first time
+    std::uint64_t started = 0;  ///< first attempts only
     std::uint64_t completed = 0;
     std::uint64_t failed = 0;
     std::uint64_t cancelled = 0;
-    Duration waited{};        ///< until they started, all of them together
-    Duration longest_wait{};  ///< of one
+    Duration waited{};  ///< total time that the started tasks waited
+    Duration longest_wait{};
   };
 
   explicit History(Time begun) : begun_(begun) {}
@@ -37,18 +37,18 @@ class History {
   void ended(Time at, mesh::TaskStatus status);
 
   struct Series {
-    Time from;                        ///< where the first interval begins
-    std::vector<Interval> intervals;  ///< without a gap; the last one has not ended
+    Time from;                        ///< start of the first interval
+    std::vector<Interval> intervals;  ///< contiguous; the last one is still in progress
   };
   [[nodiscard]] Series read(Time now) const;
 
  private:
   struct Slot {
-    std::int64_t number = -1;  ///< which interval since 1970 it holds
+    std::int64_t number = -1;  ///< index of the interval, counted from 1970
     Interval interval;
   };
 
-  /// Under the lock.
+  /// Returns the interval that contains `time`. The caller must hold the lock.
   Interval& at(Time time);
 
   const Time begun_;

@@ -16,23 +16,23 @@
 
 namespace vcp::coordinator {
 
-/// What running tasks write to standard error, for those who follow it. Nodes send a log
-/// only while somebody does. It is kept in memory until the result brings all of it. Thread-safe.
+/// Streams the standard error of running tasks to followers. A node sends a log only while it has
+/// a follower. Logs are held in memory only; the task's result has the complete log. Thread-safe.
 class LiveLogs {
   struct Shared;
 
  public:
-  static constexpr std::size_t kMaxBytes = 64 * 1024;  ///< of a log, as in results
+  static constexpr std::size_t kMaxBytes = 64 * 1024;  ///< per log, the same limit as in results
   static constexpr std::size_t kMaxFollowers = 1'000;
   static constexpr std::size_t kMaxFollowersOfOwner = 100;
 
   explicit LiveLogs(const Clock& clock);
 
-  /// Follows a task as long as it exists. May outlive the logs.
+  /// A subscription to one task's log. May outlive the LiveLogs.
   class Follower {
    public:
-    /// Returns the log from byte `position` on, as far as it has arrived. It is that of the first
-    /// node that runs the task, which is asked for it; after a loss, that of the next one.
+    /// Returns the part of the log received so far, starting at byte `position`. Requests the log
+    /// from the node that runs rank 0, and switches to the next node if that lease is lost.
     [[nodiscard]] std::string read(const mesh::Task& task, std::size_t position);
 
     Follower(std::shared_ptr<Shared> logs, const TaskId& task, std::shared_ptr<Signal> more);
@@ -46,25 +46,25 @@ class LiveLogs {
     std::shared_ptr<Signal> more_;
   };
 
-  /// Sets `more` whenever there is more to read, or the task has changed.
-  /// Fails with `rate_limited` if too many logs are being followed.
+  /// Starts following the task's log. Sets `more` whenever there is more to read or the task
+  /// changes. Fails with `rate_limited` if too many logs are being followed.
   [[nodiscard]] Result<std::unique_ptr<Follower>> follow(const mesh::Task& task,
                                                          std::shared_ptr<Signal> more);
 
-  /// Only for the writer, once readers see the changes.
+  /// Wakes the followers of changed tasks. The writer calls this once readers can see the changes.
   void tell(std::span<const mesh::TaskChange> changes);
 
   // --- For nodes.
 
-  /// Takes parts of logs that are followed, ignores others, and returns what the node is to send
-  /// next. If that is nothing, waits up to `wait` for somebody to follow one of its tasks.
+  /// Appends the parts that belong to followed logs, and returns the logs that the node should send
+  /// next. If there are none, waits up to `wait` for one of the node's tasks to get a follower.
   [[nodiscard]] Async<std::vector<protocol::FollowedLog>> exchange(
       NodeId node, std::vector<protocol::LogPart> parts, Duration wait);
 
   /// Ends a node's wait.
   void wake(const NodeId& node);
 
-  /// Ends the waits of all nodes, now and from now on.
+  /// Ends all current and future waits of nodes.
   void close();
 
  private:

@@ -9,18 +9,18 @@
 
 namespace vcp::coordinator {
 
-/// An Idempotency-Key and what it stands for.
+/// An Idempotency-Key header, together with its sender and the request that it identifies.
 struct Once {
   std::string owner;
-  std::string scope;  ///< within the owner, who uses the key: a role, and a client or node
+  std::string scope;  ///< who uses the key within the owner: a role, and a client or node
   std::string key;
-  Digest request;  ///< of the path and body
+  Digest request;  ///< hash of the path and body
 
-  /// What the key is known by: nobody else's is the same.
+  /// Returns the storage key, which is unique across owners and scopes.
   [[nodiscard]] std::string name() const;
 };
 
-/// The first answer to a request with an Idempotency-Key, as it was kept.
+/// The response that was stored for the first request with an Idempotency-Key.
 struct KeptAnswer {
   Answer answer;
   Time made_at;

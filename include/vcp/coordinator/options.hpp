@@ -19,34 +19,35 @@
 
 namespace vcp::coordinator {
 
-/// Runs a rank of a task again in this process, on the calling thread; an error if that could not
-/// be done at all, or was stopped. Of the report, what says who ran it stays empty.
+/// Reruns one rank of a task in this process, on the calling thread. Fails if the run could not be
+/// carried out or was stopped. The report's fields that identify the node are left empty.
 using Rerun = std::function<Result<mesh::Report>(const mesh::Task& task, std::uint32_t rank,
                                                  const std::stop_token& stop)>;
 
 struct Options {
   mesh::Settings mesh;
   std::size_t max_queued_commands = 100'000;
-  /// Of the disk, but at most a twentieth of it, for what frees room, and for results.
+  /// Disk space reserved for results and for operations that free space. Capped at 5% of the disk.
   std::uint64_t disk_reserve_bytes = 0;
   std::size_t keep_ended_in_memory = 10'000;
-  std::optional<Duration> keep_ended_for = {};         ///< none: for ever
-  std::optional<std::uint64_t> keep_ended_tasks = {};  ///< none: any number
-  std::optional<Duration> keep_unused_blobs_for = {};  ///< none: for ever
+  std::optional<Duration> keep_ended_for = {};         ///< unset: forever
+  std::optional<std::uint64_t> keep_ended_tasks = {};  ///< unset: no limit
+  std::optional<Duration> keep_unused_blobs_for = {};  ///< unset: forever
   std::size_t keep_events = 100'000;
   std::size_t pool_threads = 2;
   std::size_t max_pool_queue = 1'000;
-  Duration keep_answers{24 * 60 * 60 * 1000};  ///< of requests with an Idempotency-Key
+  Duration keep_answers{24 * 60 * 60 * 1000};  ///< for requests with an Idempotency-Key
   Rerun rerun = {};                            ///< for the verification mode `recheck`
-  std::chrono::milliseconds verify_again{
-      1'000};                         ///< after a failure of our own; doubles to 64-fold
-  ReceiptLog::Options receipts = {};  ///< with at least one key
+  /// The delay before retrying after a failure of the coordinator itself. Doubles with each
+  /// failure, up to 64 times this value.
+  std::chrono::milliseconds verify_again{1'000};
+  ReceiptLog::Options receipts = {};  ///< must have at least one key
   std::shared_ptr<const zk::ReceiptVerifiers> receipt_verifiers =
       zk::ReceiptVerifiers::make().value();
-  bool stepped = false;  ///< for simulations: no thread and no timer, but `Coordinator::Steps`
+  bool stepped = false;  ///< for simulations: `Coordinator::Steps` replaces threads and timers
 };
 
-/// Told what is measured, on whatever thread it happens.
+/// Callbacks that receive measurements. They may be called on any thread.
 struct Observer {
   std::function<void(const store::Committer::Sample&)> committed = [](const auto&) {};
   ObserveCopy copied_out = [](const CopyOut&) {};

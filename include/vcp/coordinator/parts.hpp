@@ -24,7 +24,7 @@
 #include "vcp/mesh/core.hpp"
 #include "vcp/store/backend.hpp"
 
-/// What the writer and those who read beside it share. Nothing here knows about either.
+/// The components shared by the writer and the readers. They depend on neither.
 namespace vcp::coordinator {
 
 struct Statistics {
@@ -32,7 +32,7 @@ struct Statistics {
   EndedCounts ended;
 };
 
-/// What readers see. Only the writer changes it.
+/// The state that readers see. Only the writer changes it.
 struct Views {
   const store::Backend& store;
   const mesh::Settings settings;
@@ -47,19 +47,20 @@ struct Views {
   TokenRegistry tokens = {};
   Usage usage = Usage(store);
 
-  /// The description of a durable module of the catalog, which holds it only if it is short.
+  /// Returns a module's description. The catalog holds only short descriptions and long ones are
+  /// read from the store, so the module must be durable.
   [[nodiscard]] Result<std::string> description_of(const Module& module) const;
 
   [[nodiscard]] const mesh::OwnerPolicy& policy(const std::string& owner) const {
     return settings.policy(owner);
   }
 
-  /// `no_space` unless the owner may have so many bytes of content more, and so many modules,
-  /// blobs, circuits, sets and tokens for clients of its FL jobs.
+  /// Fails with `no_space` unless the owner's quota allows `bytes` more content and `objects` more
+  /// objects. Objects are modules, blobs, circuits, sets and FL client tokens.
   [[nodiscard]] Result<> may_store(const std::string& owner, std::uint64_t bytes,
                                    std::uint64_t objects = 0) const;
 
-  /// Likewise for one content. If the owner has it already, it passes even above the limit.
+  /// Checks the quota for one file. Content that the owner already has passes even above the limit.
   [[nodiscard]] Result<> may_store(const std::string& owner, const StoredFile& content,
                                    std::uint64_t objects = 0) const;
 
@@ -67,21 +68,21 @@ struct Views {
   /// turns out to be.
   [[nodiscard]] Result<> may_receive(const std::string& owner, std::uint64_t bytes) const;
 
-  /// Returns by how much the contents would bring the owner closer to its limit; 0 if it has none.
+  /// Returns how many bytes `contents` would add to the owner's usage, or 0 if it has no limit.
   [[nodiscard]] std::uint64_t added_bytes(const std::string& owner,
                                           std::span<const StoredFile> contents) const;
 };
 
-/// Threads for work that the writer must not wait for, by how long that takes.
+/// Thread pools for work that must not block the writer, separated by how long the work takes.
 struct Pools {
   Pool quick;
-  Pool slow;    ///< seconds: what is short need not wait behind it
-  Pool reruns;  ///< a program that runs again may take as long as its time limit
+  Pool slow;    ///< for jobs that take seconds, so that short jobs do not wait behind them
+  Pool reruns;  ///< for reruns, which may take as long as the task's time limit
   std::stop_source stopping = {};
 
   void stop();
 
-  /// Runs one piece of work on the calling thread; false if none waits.
+  /// Runs one queued job on the calling thread. Returns false if there is none.
   bool step() { return quick.step() || slow.step() || reruns.step(); }
 };
 
@@ -95,7 +96,7 @@ struct Parts {
   ReceiptLog receipts;
   ProofVerifier proofs;
 
-  /// Removes content on a pool, unless something needs it.
+  /// Queues a pool job that removes the content if it is unused.
   void remove_later(const Digest& digest) {
     pools.quick.post([this, digest] { contents.remove_if_unused(digest); });
   }

@@ -12,14 +12,14 @@
 
 namespace vcp::coordinator {
 
-/// All bytes of a payload, from its record or from the disk, on which it may block.
+/// Returns all bytes of a payload, from its record or from the content store. May block on I/O.
 [[nodiscard]] inline Result<std::string> read_payload(const mesh::Payload& payload,
                                                       const store::ContentStore& files) {
   if (payload.content) return files.read(*payload.content);
   return payload.bytes;
 }
 
-/// At most `length` of them, from `offset` on.
+/// Returns up to `length` bytes of a payload, starting at `offset`.
 [[nodiscard]] inline Result<std::string> read_payload(const mesh::Payload& payload,
                                                       const store::ContentStore& files,
                                                       std::uint64_t offset, std::size_t length) {

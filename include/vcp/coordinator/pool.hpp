@@ -17,29 +17,29 @@
 
 namespace vcp::coordinator {
 
-/// Threads for computations and for work that blocks on the disk, with a bounded queue.
+/// A thread pool with a bounded queue, for computation and blocking disk I/O.
 class Pool {
  public:
-  /// With 0 threads, work waits for `step`.
+  /// Starts the threads. If `threads` is 0, jobs run only when `step` is called.
   Pool(asio::io_context& io, std::size_t threads, std::size_t max_queued);
 
   /// Runs `work` on the pool, and resumes the caller on the io_context with its result. Fails
-  /// with `unavailable` at once if the queue is full, and with `internal` if it throws.
+  /// immediately with `unavailable` if the queue is full, and with `internal` if `work` throws.
   template <class T>
   [[nodiscard]] Async<Result<T>> run(std::move_only_function<Result<T>()> work);
 
-  /// Queues `work` regardless of the limit. For work that the server itself needs.
+  /// Queues `work` even if the queue is full. Use this for the server's internal work.
   void post(std::move_only_function<void()> work);
 
   [[nodiscard]] std::size_t threads() const { return threads_.size(); }
 
-  /// The number of waiting and running jobs.
+  /// Returns the number of queued and running jobs.
   [[nodiscard]] std::size_t load() const { return load_.load(std::memory_order_relaxed); }
 
   /// Runs one job on the calling thread. Returns false if there is none.
   bool step() { return queue_.poll_one() > 0; }
 
-  /// Waits for running jobs, and drops waiting ones.
+  /// Waits for running jobs and discards queued ones.
   void stop() {
     queue_.stop();
     threads_.clear();

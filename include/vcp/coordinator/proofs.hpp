@@ -28,18 +28,18 @@ struct CheckedProof {
   double seconds = 0;
 };
 
-/// Verifies proofs. Keeps the keys of recently used circuits prepared, up to
-/// 256 MiB. Thread-safe, but use it on the pool, because it takes milliseconds.
+/// Verifies proofs, and caches up to 256 MiB of prepared keys for recently used circuits.
+/// Thread-safe. Calls take milliseconds, so make them on a pool.
 class ProofVerifier {
  public:
-  /// `files` contains the circuits. To verify batches, `random`
-  /// must be unpredictable and thread-safe, as SystemRandom is.
+  /// Creates a verifier that loads circuits from `files`. For batch verification, `random` must be
+  /// unpredictable and thread-safe, like SystemRandom.
   ProofVerifier(const store::ContentStore& files,
                 std::shared_ptr<const zk::ReceiptVerifiers> receipts, Random& random,
                 ObserveProofs observe);
 
-  /// Parses, checks and prepares the body of POST /circuits. Fails with
-  /// `invalid` and the fields concerned, or the reason why a key is unsafe.
+  /// Parses, checks and prepares the body of POST /circuits. Fails with `invalid`, naming the
+  /// offending fields or explaining why the key is unsafe.
   [[nodiscard]] Result<zk::Circuit> read(const json::Value& body);
 
   /// Loads a circuit from its stored canonical bytes.
@@ -54,7 +54,7 @@ class ProofVerifier {
     zk::Circuit circuit;
     std::size_t bytes;
   };
-  using Order = std::list<Kept>;  // the one that was asked for last in front
+  using Order = std::list<Kept>;  // most recently used first
 
   void keep(const zk::Circuit& circuit);
 

@@ -23,24 +23,24 @@
 
 namespace vcp::coordinator {
 
-/// The receipt of a completed task in canonical JSON: the request, the result, and how it was
-/// verified. docs/transparency-log.md lists the members. `engine` names the sandbox needed to
-/// run the task again; `salt` is 128 random bits, so that the digest reveals nothing.
+/// Returns the receipt of a completed task as canonical JSON: the request, the result, and how it
+/// was verified. docs/transparency-log.md lists the members. `engine` names the sandbox needed to
+/// rerun the task. `salt` is 128 random bits, so that the receipt's digest reveals nothing.
 [[nodiscard]] std::string render_receipt(const mesh::Task& task, std::string_view engine,
                                          std::string_view salt);
 
-/// A receipt as issued, and the leaf with its SHA-256.
+/// A receipt as it was issued, and the index of the leaf that holds its SHA-256.
 struct IssuedReceipt {
   std::uint64_t leaf_index = 0;
   std::string receipt;
 };
 
-/// The transparency log of receipts. The writer adds a receipt, its entry and the tiles
-/// it completes to the batch that records the completion. Readers see the tree of the
-/// last published checkpoint. All of it is durable, so a checkpoint is never taken back.
+/// The transparency log of receipts. The writer adds a receipt, its entry and any completed tiles
+/// to the batch that records the task's completion. Readers see the tree of the last published
+/// checkpoint. That tree is always durable, so a checkpoint is never retracted.
 ///
-/// A copy of the store does not know what its original logs later. So the log ends in the
-/// copy, which starts a new one under another name, beginning with the old log's leaves.
+/// A copy of the store lacks the entries that the original adds later. The copy therefore ends
+/// the log and starts a new one under a different name, beginning with the old log's leaves.
 class ReceiptLog {
  public:
   /// An immutable tree with its signed head.
@@ -54,7 +54,7 @@ class ReceiptLog {
     std::string engine;                ///< see wasm::Engine::name
     Duration interval{100};            ///< time between checkpoints while there are new leaves
 
-    /// If set, it gets each durable checkpoint, and must see to it that `publish` is called.
+    /// If set, receives each durable checkpoint and is responsible for calling `publish`.
     std::function<void(std::shared_ptr<const Published>)> publisher = {};
   };
 
@@ -67,30 +67,30 @@ class ReceiptLog {
 
   using Ended = EndedLog;
 
-  /// The earlier logs that this one continues, oldest first. Never changes after loading.
+  /// Returns the earlier logs that this one continues, oldest first. Constant after loading.
   [[nodiscard]] const std::vector<Ended>& ended() const { return ended_; }
 
   /// Returns the published tree once it contains the leaf, or after the timeout.
   [[nodiscard]] Async<std::shared_ptr<const Published>> covering(std::uint64_t leaf, Duration wait);
 
-  /// A tile or bundle of entries of the published tree, as sent to
-  /// clients. Fails with `not_found` if it is not part of the tree.
+  /// Returns a tile or entry bundle of the published tree, in the form served to clients. Fails
+  /// with `not_found` if it is not part of the tree.
   [[nodiscard]] Result<std::string> read(const log::TilePath& path) const;
 
-  /// A task's receipt; nothing if there is none, or if it is no longer stored.
+  /// Returns a task's receipt, or nothing if none was issued or it has been deleted.
   [[nodiscard]] Result<std::optional<IssuedReceipt>> find(const TaskId& task) const;
 
-  /// The receipt as JSON, with its proof of inclusion in `in`, which must cover it.
+  /// Returns the receipt as JSON with its inclusion proof. The tree `in` must contain the receipt.
   [[nodiscard]] Result<std::string> with_evidence(const IssuedReceipt& issued,
                                                   const Published& in) const;
 
-  /// The log's name, which is also that of its keys.
+  /// Returns the log's name, which is also the name of its keys.
   [[nodiscard]] const std::string& name() const { return options_.keys.front().verifier().name; }
 
-  /// This process's sandbox.
+  /// Returns the name of this process's sandbox.
   [[nodiscard]] const std::string& engine() const { return options_.engine; }
 
-  /// The keys that sign, one per line.
+  /// Returns the verifier keys that correspond to the signing keys, one per line.
   [[nodiscard]] std::string verifier_keys() const;
 
   // --- Only for the writer.
@@ -99,12 +99,11 @@ class ReceiptLog {
   /// with `conflict` if it has a different name, or if a log with this name has ended.
   [[nodiscard]] Result<> load();
 
-  /// Ends the loaded log, in a copy of the store.
+  /// Marks the loaded log as ended. Used only on a copy of the store.
   void end(store::Batch& batch) const;
 
-  /// Issues the receipt for a task that completes in this
-  /// batch, and returns its digest. `engine` is the node's
-  /// sandbox; if it is empty, the receipt names this process's.
+  /// Issues the receipt for a task that completes in this batch, and returns its digest. `engine`
+  /// is the node's sandbox; if it is empty, the receipt names this process's sandbox.
   Digest issue(store::Batch& batch, const mesh::Task& task, const std::string& engine = {});
 
   /// Deletes the receipt. Its leaf remains.
@@ -113,17 +112,17 @@ class ReceiptLog {
   /// Adds the leaves issued since the last call, and completed tiles, to the batch.
   void append(store::Batch& batch);
 
-  /// When to sign the next checkpoint; nothing while all leaves are covered.
+  /// Returns when the next checkpoint is due, or nothing if the last one covers all leaves.
   [[nodiscard]] std::optional<Time> due() const;
 
-  /// Signs the current tree, which can be published once it
-  /// is durable. `now` and `due` are from the steady clock.
+  /// Signs the current tree. The checkpoint may be published once the tree is durable. `now` and
+  /// `due` use the steady clock.
   [[nodiscard]] std::shared_ptr<const Published> sign(Time now);
 
   /// Publishes the checkpoint, or hands it to the publisher if there is one.
   void make_public(std::shared_ptr<const Published> next);
 
-  /// Thread-safe.
+  /// Makes the checkpoint visible to readers. Thread-safe.
   void publish(std::shared_ptr<const Published> next);
 
  private:
@@ -137,12 +136,12 @@ class ReceiptLog {
 
   mutable std::mutex mutex_;
   std::shared_ptr<const Published> published_;
-  std::multimap<std::uint64_t, std::shared_ptr<Signal>> waiting_;  ///< by the leaf that is awaited
+  std::multimap<std::uint64_t, std::shared_ptr<Signal>> waiting_;  ///< keyed by the awaited leaf
 
   // --- Only for the writer.
   bool is_named_ = false;  ///< whether the name is in the store
   log::Tree tree_;
-  std::vector<Digest> issued_;  ///< of this turn's receipts
+  std::vector<Digest> issued_;  ///< digests of this cycle's receipts
   std::uint64_t signed_size_ = 0;
   Time next_;
 };

@@ -20,11 +20,11 @@
 #include "vcp/mesh/task.hpp"
 #include "vcp/zk/circuit.hpp"
 
-/// The records that the coordinator keeps, and their form on disk: a version byte, then the fields
-/// in order, integers as LEB128, texts with their length before them. store::Table lists them.
+/// The records that the coordinator stores. On disk, a record is a version byte followed by its
+/// fields in order, with LEB128 integers and length-prefixed strings. store::Table lists them.
 namespace vcp::coordinator {
 
-/// The one client of one FL job that a token speaks for.
+/// The FL job and client that a token is restricted to.
 struct FlClient {
   FlJobId job;
   std::string client;
@@ -42,23 +42,23 @@ void describe(Visitor& visit, Is<FlClient> auto& r) {
                    .required = true});
 }
 
-/// A bearer token, but for the secret itself.
+/// A bearer token. The secret itself is not stored.
 struct Token {
   TokenId id = {};
   Digest secret = {};  ///< SHA-256 of the token
   std::string role = {};
   std::string owner = {};
   std::string name = {};
-  std::string node = {};  ///< the one node that a node token is for
+  std::string node = {};  ///< for a node token, the node it belongs to
   Time created_at = {};
   std::optional<Time> expires_at = {};
   std::optional<FlClient> fl = {};
-  std::optional<std::uint32_t> max_nodes = {};  ///< of a join token: that it may have at a time
+  std::optional<std::uint32_t> max_nodes = {};  ///< for a join token, its node limit
 
   friend bool operator==(const Token&, const Token&) = default;
 };
 
-/// Roles that tokens are made for on request.
+/// The roles for which a token can be requested.
 inline constexpr std::array<std::string_view, 5> kTokenRoles{"admin", "submitter", "reader", "join",
                                                              "fl_client"};
 
@@ -74,35 +74,36 @@ void describe(Visitor& visit, Is<Token> auto& r) {
                   .least = 1,
                   .greatest = 64,
                   .schema = "Owner"});
-  visit(r.name, {.name = "name", .help = "A description for people.", .greatest = 256});
+  visit(r.name, {.name = "name", .help = "A human-readable description.", .greatest = 256});
   visit(r.node, r.created_at);
   visit(r.expires_at,
         {.name = "expires_at",
-         .help = "In the future, with any offset. By default, the token is valid until revoked."});
-  visit(
-      r.fl,
-      {.name = "fl",
-       .help = "fl_client, required: the job and the client. The token belongs to the job's owner.",
-       .required = true,
-       .when = r.role == "fl_client",
-       .schema = "FlClient"});
-  visit(r.max_nodes, {.name = "max_nodes",
-                      .help = "join: how many nodes may be registered with the token at a time; "
-                              "one more is 403. By default, 100000.",
-                      .least = 1,
-                      .greatest = 1'000'000,
-                      .since = 2,
-                      .when = r.role == "join"});
+         .help =
+             "A future time, with any UTC offset. By default, the token is valid until revoked."});
+  visit(r.fl, {.name = "fl",
+               .help = "Required for `fl_client`: the job and the client. The token belongs to the "
+                       "job's owner.",
+               .required = true,
+               .when = r.role == "fl_client",
+               .schema = "FlClient"});
+  visit(r.max_nodes,
+        {.name = "max_nodes",
+         .help = "For `join`: how many nodes may be registered with the token at a time. "
+                 "Further nodes are rejected with 403. Default: 100000.",
+         .least = 1,
+         .greatest = 1'000'000,
+         .since = 2,
+         .when = r.role == "join"});
 }
 
-/// A WebAssembly module that an owner uploaded; its bytes are content under `digest`.
+/// A WebAssembly module that an owner uploaded. Its bytes are in the content store under `digest`.
 struct Module {
   Digest digest;
   std::string owner;
   std::uint64_t size = 0;
   std::string description;  ///< JSON members: abi, exports, imports
   Time created_at;
-  std::string name = {};  ///< that only this one of the owner's modules has; empty: none
+  std::string name = {};  ///< unique among the owner's modules; empty if unnamed
 
   friend bool operator==(const Module&, const Module&) = default;
 };
@@ -139,19 +140,19 @@ void describe(Visitor& visit, Is<StoredFile> auto& r) {
   visit(r.size, {.name = "size", .help = "In bytes."});
 }
 
-/// What an owner has proofs verified against: a Groth16 key, or a program of a zkVM. The canonical
-/// bytes of the zk::Circuit are content under `digest`.
+/// A Groth16 key or zkVM program against which an owner's proofs are verified. The canonical bytes
+/// of the zk::Circuit are in the content store under `digest`.
 struct Circuit {
   Digest digest;
   std::string owner;
   std::uint64_t size = 0;
   zk::Format format{};
-  std::uint32_t public_signals = 0;  ///< of a zkVM, those of its latest release
+  std::uint32_t public_signals = 0;  ///< for a zkVM, the count in its latest release
   Time created_at;
-  std::optional<StoredFile> proving_key = {};        ///< snarkjs' `.zkey`
-  std::optional<StoredFile> witness_generator = {};  ///< circom's `.wasm`
-  std::uint32_t proving_mb = 0;                      ///< memory that a proof takes with that key
-  std::optional<circuit::ProvedFunction> function = {};  ///< that it was made of, as its owner says
+  std::optional<StoredFile> proving_key = {};            ///< snarkjs' `.zkey`
+  std::optional<StoredFile> witness_generator = {};      ///< circom's `.wasm`
+  std::uint32_t proving_mb = 0;                          ///< memory needed to prove with that key
+  std::optional<circuit::ProvedFunction> function = {};  ///< source, as declared by the owner
 
   friend bool operator==(const Circuit&, const Circuit&) = default;
 };
@@ -164,7 +165,7 @@ void describe(Visitor& visit, Is<Circuit> auto& r) {
   visit(r.format, {.name = "format"});
   visit(r.public_signals,
         {.name = "n_public",
-         .help = "The number of public signals; for a zkVM, that of its latest release."});
+         .help = "The number of public signals. For a zkVM, the number in its latest release."});
   visit(r.created_at, {.name = "created_at"});
   visit(r.proving_key, {.name = "proving_key", .schema = "CircuitFile"});
   visit(r.witness_generator, {.name = "witness_generator", .schema = "CircuitFile"});
@@ -172,39 +173,39 @@ void describe(Visitor& visit, Is<Circuit> auto& r) {
   visit(r.function, {.since = 3});
 }
 
-/// The first answer to a request that carried an Idempotency-Key.
+/// The response to a creation request. It is stored if the request had an Idempotency-Key.
 struct Answer {
   unsigned status = 0;
   std::string body;
-  std::string subject;  ///< the id of what was created
+  std::string subject;  ///< the id of the created object
 
   friend bool operator==(const Answer&, const Answer&) = default;
 };
 struct AnswerRecord {
-  Digest request;  ///< of the method, path and body
+  Digest request;  ///< hash of the path and body
   Time expires_at;
   Answer answer;
 
   friend bool operator==(const AnswerRecord&, const AnswerRecord&) = default;
 };
 
-/// How often content is referred to; a file with no reference left is removed.
+/// The reference count of a content file. The file is removed when the count reaches zero.
 struct ContentRecord {
   std::uint64_t size = 0;
   std::uint64_t references = 0;
 };
 
-/// Tasks that have ended, for the statistics.
+/// Counts of ended tasks, for statistics.
 struct EndedCounts {
   std::uint64_t completed = 0;
   std::uint64_t failed = 0;
   std::uint64_t cancelled = 0;
-  std::uint64_t forgotten = 0;  ///< of these, so many are not kept any more
+  std::uint64_t forgotten = 0;  ///< how many of these have since been deleted
 
   [[nodiscard]] std::uint64_t kept() const { return completed + failed + cancelled - forgotten; }
 };
 
-/// Something that clients are told of: a task, a node or a round of an FL job has a new state.
+/// A state change of a task, a node or an FL round, as reported to clients.
 struct Event {
   struct OfTask {
     TaskId task;
@@ -248,10 +249,10 @@ using Events = std::vector<Event>;
 [[nodiscard]] std::string encode(const EndedCounts& counts);
 [[nodiscard]] std::string encode(const Events& events);
 
-/// Appends what `encode` gives.
+/// Appends `encode(task)` to `out`.
 void append_task(std::string& out, const mesh::Task& task);
 
-// `corrupt` for anything that `encode` does not write.
+// The decoders fail with `corrupt` on any input that `encode` could not have produced.
 [[nodiscard]] Result<mesh::Node> decode_node(std::string_view bytes);
 [[nodiscard]] Result<mesh::Task> decode_task(std::string_view bytes);
 [[nodiscard]] Result<mesh::Set> decode_set(std::string_view bytes);
@@ -264,24 +265,24 @@ void append_task(std::string& out, const mesh::Task& task);
 [[nodiscard]] Result<EndedCounts> decode_counts(std::string_view bytes);
 [[nodiscard]] Result<Events> decode_events(std::string_view bytes);
 
-/// A key that sorts by owner, then by the rest.
+/// Returns a key that sorts by `owner`, then by `rest`.
 [[nodiscard]] std::string owned_key(std::string_view owner, std::string_view rest);
 
-/// What lists find tasks by: a key and its value; without a key, the name.
+/// A key and value by which task lists can be filtered. An empty key stands for the task's name.
 using Tag = std::pair<std::string, std::string>;
 [[nodiscard]] bool has_tag(const mesh::TaskSpec& spec, const Tag& tag);
 
-/// What the keys of an owner's tasks with that tag begin with in Table::by_tag, or without an owner
-/// those of all tasks with it.
+/// Returns the prefix in Table::by_tag of the owner's tasks with this tag. If `owner` is empty,
+/// the prefix covers the tasks of all owners.
 [[nodiscard]] std::string tag_prefix(std::string_view owner, const Tag& tag);
 
-/// All keys of a task in Table::by_tag.
+/// Returns all of a task's keys in Table::by_tag.
 [[nodiscard]] std::vector<std::string> tag_keys(const mesh::Task& task);
 
-/// The key in Table::set_tasks of a task with that place.
+/// Returns the key in Table::set_tasks for a position in a set.
 [[nodiscard]] std::string place_key(const mesh::SetPlace& place);
 
-/// The key of the task `owned` (an `owned_key`) among those that this proof completed.
+/// Returns the key in Table::proofs for a task completed by `proof`. `owned` is its `owned_key`.
 [[nodiscard]] std::string proof_key(const Digest& proof, std::string_view owned);
 
 }  // namespace vcp::coordinator

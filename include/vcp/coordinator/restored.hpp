@@ -5,20 +5,20 @@
 #include "vcp/base/time.hpp"
 #include "vcp/store/backend.hpp"
 
-/// A copy of a store does not know what its original has done since. A server that continues with
-/// it must never reuse a number that the original, or another copy, has given to something else.
+/// A copy of a store has no record of what the original did after the copy was made. A server that
+/// starts from the copy must never reuse a number assigned by the original or by another copy.
 namespace vcp::coordinator {
 
-/// Marks the store as a copy made at this time.
+/// Marks the store as a copy made at `now`.
 void mark_as_copy(store::Batch& batch, Time now);
 
-/// Makes epochs and event numbers continue from the current time in microseconds, which is more
-/// than any coordinator has used so far.
+/// Makes epochs and event numbers continue from the current time in microseconds, which is greater
+/// than any number a coordinator has used so far.
 [[nodiscard]] Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store,
                                          Time now);
 
 /// Turns a copy that has never been opened into an ordinary store, in a single commit, before
-/// anything is read. Does nothing to other stores.
+/// anything is read. Does nothing if the store is not such a copy.
 [[nodiscard]] Result<> go_on_with_copy(store::Backend& store, Time now);
 
 }  // namespace vcp::coordinator

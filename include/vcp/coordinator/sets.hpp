@@ -19,12 +19,12 @@ class SetRegistry {
  public:
   [[nodiscard]] mesh::SetPtr find(const mesh::SetId& id) const;
 
-  /// An owner's sets, or all, before `before`, newest first, at most `limit`.
+  /// Returns up to `limit` sets created before `before`, newest first, optionally for one owner.
   [[nodiscard]] std::vector<mesh::SetPtr> list(const std::optional<std::string>& owner,
                                                const std::optional<mesh::SetId>& before,
                                                std::size_t limit) const;
 
-  /// How many sets the owner has.
+  /// Returns the number of sets that the owner has.
   [[nodiscard]] std::size_t count(const std::string& owner) const;
 
   // Only for the writer.

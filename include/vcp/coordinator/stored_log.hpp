@@ -23,33 +23,33 @@ struct EndedLog {
   [[nodiscard]] std::string name() const { return keys.substr(0, keys.find('+')); }
 };
 
-/// The records of the transparency log in a store. Reading them needs no key, so a coordinator that
-/// stands by can do it too. Reads fail with `corrupt` if the records are inconsistent.
+/// The stored records of the transparency log. Reading them requires no signing key, so a standby
+/// coordinator can read them too. Reads fail with `corrupt` if the records are inconsistent.
 class StoredLog {
  public:
   /// `backend` must outlive this object and the result of `tiles`.
   explicit StoredLog(const store::Backend& backend) : backend_(backend) {}
 
-  /// Returns nothing for a log that has not begun.
+  /// Returns the log's name, or nothing if the log has not been started.
   [[nodiscard]] Result<std::optional<std::string>> name() const;
 
-  /// The earlier logs that this one continues, oldest first.
+  /// Returns the earlier logs that this one continues, oldest first.
   [[nodiscard]] Result<std::vector<EndedLog>> ended() const;
 
-  /// The tree of all entries.
+  /// Returns the tree of all entries.
   [[nodiscard]] Result<log::Tree> tree() const;
 
-  /// The entries [first, last), all of which must be stored. `first` is the start of a bundle.
+  /// Returns the entries [first, last), which must all be stored. `first` must start a bundle.
   [[nodiscard]] Result<std::vector<Digest>> entries(std::uint64_t first, std::uint64_t last) const;
 
   [[nodiscard]] log::ReadTile tiles() const;
 
   static void put_name(store::Batch& batch, std::string_view name);
 
-  /// Ends the log, which has `number` ended logs before it. The next one has no name yet.
+  /// Ends the current log and clears the stored name. `number` is the count of earlier ended logs.
   static void put_ended(store::Batch& batch, std::uint64_t number, const EndedLog& ended);
 
-  /// Adds entries from index `first` on.
+  /// Adds entries, starting at index `first`.
   static void put_entries(store::Batch& batch, std::uint64_t first,
                           std::span<const Digest> entries);
 

@@ -16,17 +16,17 @@
 
 namespace vcp::coordinator {
 
-/// One owner's references to one content.
+/// One owner's references to one content file.
 struct Holding {
   std::uint64_t size = 0;
   std::uint64_t references = 0;  ///< 0 if the owner does not have the content
   Time used_at = {};             ///< the last upload or use
-  bool uploaded = false;         ///< It was uploaded as a blob, and nothing has used it since.
+  bool uploaded = false;         ///< uploaded as a blob and not used since
 };
 
-/// How many bytes of content each owner stores: uploads, models, and inputs and outputs of tasks.
-/// Content counts once for each owner, however many of the owner's records refer to it. The totals
-/// are in memory; the holdings are in the store.
+/// Tracks how many bytes of content each owner stores: uploads, models, and task inputs and
+/// outputs. Content counts once per owner, however many of the owner's records refer to it. The
+/// totals are in memory; the holdings are in the store.
 class Usage {
  public:
   using ByOwner = std::map<std::string, std::uint64_t, std::less<>>;
@@ -43,17 +43,17 @@ class Usage {
 
   // Only for the writer.
 
-  /// Reads the totals from the store, and drops all changes that have not reached it.
+  /// Reads the totals from the store, and discards all changes that have not been written to it.
   [[nodiscard]] Result<> load();
 
-  /// Changes a holding in the batch of commit `commit`, and the owner's total with it.
+  /// Updates a holding in the batch of commit `commit`, and adjusts the owner's total.
   void put(store::Batch& batch, std::uint64_t commit, const std::string& owner,
            const Digest& digest, const Holding& before, const Holding& after);
 
   /// Adds the totals that have changed since the last call to the batch.
   void record(store::Batch& batch);
 
-  /// Commits up to `commit` can now be read back from the store.
+  /// Drops cached holdings of commits up to `commit`, which can now be read from the store.
   void forget(std::uint64_t commit);
 
  private:

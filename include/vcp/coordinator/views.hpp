@@ -22,8 +22,8 @@
 #include "vcp/mesh/core.hpp"
 #include "vcp/store/backend.hpp"
 
-/// What readers see. The writer changes a view in batches, under its exclusive lock.
-/// Readers copy pointers to immutable records under the shared lock, and release it.
+/// The views that readers see. The writer changes a view in batches, under its exclusive lock.
+/// Readers hold the shared lock only while they copy pointers to immutable records.
 namespace vcp::coordinator {
 
 /// The cost of copying records for one reader.
@@ -41,13 +41,13 @@ class NodeRegistry {
 
   [[nodiscard]] mesh::NodePtr find(const NodeId& id) const;
 
-  /// All nodes, in no particular order.
+  /// Returns all nodes, in no particular order.
   [[nodiscard]] std::vector<mesh::NodePtr> all() const;
 
-  /// Only for the writer.
+  /// Applies a cycle's changes. Only the writer may call this.
   void apply(std::span<const mesh::Change<mesh::NodePtr>> changes, std::span<const NodeId> removed);
 
-  /// Only for the writer. Replaces all nodes.
+  /// Replaces all nodes. Only the writer may call this.
   void assign(std::vector<mesh::NodePtr> nodes);
 
  private:
@@ -58,25 +58,25 @@ class NodeRegistry {
 };
 
 struct TaskFilter {
-  std::optional<std::string> owner = {};  ///< nothing: of all owners
+  std::optional<std::string> owner = {};  ///< unset for all owners
   std::optional<mesh::TaskStatus> status = {};
   std::optional<mesh::TaskType> type = {};
   std::optional<Digest> module = {};
   std::optional<Time> created_after = {};
   std::optional<Time> created_before = {};
-  std::vector<Tag> tags = {};  ///< must have all of them
+  std::vector<Tag> tags = {};  ///< a task must have all of these
 
   [[nodiscard]] bool admits(const mesh::Task& task) const;
 };
 
-/// A page of a list, newest first. It may have fewer tasks than requested and still
-/// be followed by another, because each call looks at a limited number of records.
+/// A page of tasks, newest first. Each call scans a limited number of records, so a page may have
+/// fewer tasks than requested and still not be the last.
 struct TaskPage {
   std::vector<mesh::TaskPtr> tasks;
   std::optional<TaskId> next;  ///< continue before this task
 };
 
-/// A page of a set, in order. Otherwise like a TaskPage.
+/// A page of a set's tasks, in index order. Like a TaskPage, it may be short without being last.
 struct SetPage {
   std::vector<mesh::TaskPtr> tasks;
   std::optional<std::uint32_t> next;  ///< continue at this index
@@ -88,39 +88,41 @@ class TaskStore {
   TaskStore(const store::Backend& backend, std::size_t keep_ended, ObserveCopy observe)
       : backend_(backend), keep_ended_(keep_ended), observe_(std::move(observe)) {}
 
-  /// Null if the task does not exist.
+  /// Returns the task, or null if it does not exist.
   [[nodiscard]] Result<mesh::TaskPtr> find(const TaskId& id) const;
 
-  /// An owner's or anyone's task that was completed with this proof; null if there is none.
+  /// Returns a task that this proof completed, optionally limited to one owner, or null.
   [[nodiscard]] Result<mesh::TaskPtr> find_proven(const Digest& proof,
                                                   const std::optional<std::string>& owner) const;
 
   [[nodiscard]] Result<TaskPage> list(const TaskFilter& filter, std::optional<TaskId> before,
                                       std::size_t limit) const;
 
-  /// A set's tasks in order, starting at index `first`, optionally with a certain
-  /// status, at most `limit`. Each call looks at a limited number of tasks.
+  /// Returns up to `limit` of a set's tasks in order, starting at index `first` and optionally
+  /// filtered by status. Each call scans a limited number of tasks.
   [[nodiscard]] Result<SetPage> list_set(const mesh::SetId& set, std::uint32_t first,
                                          std::optional<mesh::TaskStatus> status,
                                          std::size_t limit) const;
 
-  /// Only for the writer. Ended tasks can leave memory once commit `durable` covers them.
+  // Only the writer may call the following methods.
+
+  /// Applies a cycle's changes. Ended tasks written by commits up to `durable` may be evicted.
   void apply(std::span<const mesh::TaskChange> changes, std::uint64_t durable);
 
-  /// Only for the writer. Removes ended tasks from memory. Readers still find them in the store
-  /// until `commit`, which deletes them there, is durable.
+  /// Removes ended tasks from memory. Readers still find them in the store until `commit`, which
+  /// deletes them, is durable.
   void forget(std::span<const TaskId> ids, std::uint64_t commit);
 
-  /// Only for the writer. Whether the task exists, and no commit has begun to delete it.
+  /// Returns whether the task exists and no pending commit deletes it.
   [[nodiscard]] Result<bool> is_kept(const TaskId& id) const;
 
-  /// Only for the writer. Replaces all active tasks in memory.
+  /// Replaces all tasks in memory with `active`.
   void assign(const std::vector<mesh::TaskPtr>& active);
 
  private:
   struct Walk {
     std::vector<mesh::TaskPtr> tasks;
-    TaskId reached;  ///< the last task looked at
+    TaskId reached;  ///< the last task scanned
     bool exhausted = true;
   };
   using Ids = IdSequence<TaskId>;
@@ -141,8 +143,8 @@ class TaskStore {
   mutable std::shared_mutex mutex_;
   std::unordered_map<TaskId, mesh::TaskPtr> by_id_;
   std::map<std::string, Ids, std::less<>> by_owner_;
-  std::deque<mesh::TaskPtr> ended_;  // those in memory, in the order in which they ended
-  std::unordered_map<TaskId, std::uint64_t> deleted_;  // with their commits; the writer's own
+  std::deque<mesh::TaskPtr> ended_;  // ended tasks in memory, in the order they ended
+  std::unordered_map<TaskId, std::uint64_t> deleted_;  // deleting commits; writer only
 };
 
 }  // namespace vcp::coordinator

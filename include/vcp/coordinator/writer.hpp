@@ -21,8 +21,8 @@
 
 namespace vcp::coordinator {
 
-/// What commands work on, for one turn: they decide in the core, and read and change records here.
-/// What becomes of the changes is for whoever runs the turn.
+/// The context in which commands run during one commit cycle. Commands use it to call the core and
+/// to read and change records. The loop that runs the cycle commits the changes.
 class Writer {
  public:
   Writer(mesh::Core& core_of_all, Time at, std::uint64_t number, store::Batch& changes,
@@ -43,56 +43,56 @@ class Writer {
   const Views& views;
   Random& random;
 
-  /// As the views say, but without their locks for what was asked last: a turn takes many tasks of
-  /// one kind.
+  /// These look up a token or a module in the views. The last hit is cached to avoid locking, since
+  /// a cycle often handles many similar submissions.
   [[nodiscard]] Result<> check_token(const TokenId& id);
   [[nodiscard]] bool has_module(const std::string& owner, const Digest& digest);
 
   void put_token(Token token);
   void erase_token(const TokenId& id);
-  [[nodiscard]] Result<> remove_node(const NodeId& id);  ///< with its token
+  [[nodiscard]] Result<> remove_node(const NodeId& id);  ///< also erases the node's token
   void put_module(Module module);
-  void change_module(Module module);  ///< one that is there; with its description
+  void change_module(Module module);  ///< updates an existing module; needs the full description
   void erase_module(const Module& module);
   void put_blob(Blob blob);
-  void renew_blob(const Blob& blob);  ///< notes that it was uploaded once more
+  void renew_blob(const Blob& blob);  ///< records that the blob was uploaded again
   void erase_blob(const Blob& blob);
-  void put_circuit(Circuit circuit);  ///< a new one, or one with other files
+  void put_circuit(Circuit circuit);  ///< adds a circuit or replaces its files
   [[nodiscard]] TokenId next_token_id() { return ids_.next<TokenId>(now); }
 
-  /// As Core::report and Core::cancel, but also for tasks that ended long ago.
+  /// Like Core::report and Core::cancel, but these also handle tasks that have left the core.
   [[nodiscard]] Result<mesh::TaskPtr> report(const mesh::Report& report);
   [[nodiscard]] Result<mesh::TaskPtr> cancel(const TaskId& id);
 
-  /// As Core::submit and counting the reference to a large input. `invalid` if what it comes
-  /// after is not there, or did not complete.
+  /// Calls Core::submit and adds references to the task's content. Fails with `invalid` if a task
+  /// or set that it depends on does not exist or ended without completing.
   [[nodiscard]] Result<mesh::TaskPtr> submit(mesh::TaskSpec&& spec,
                                              std::optional<mesh::TaskStatus> again = std::nullopt);
 
-  /// Completes a task that is to run now with the answer of an equal one, if there is one.
+  /// Completes a task that is ready to run by reusing the result of an equal task, if there is one.
   void answer(const mesh::Task& task);
 
-  /// Records the place of a new task in its set, and its references to contents.
+  /// Records a new task's position in its set, and its references to content.
   void record_new(const mesh::Task& task);
 
-  /// Tells those who follow events, once this commit is durable.
+  /// Adds an event, which subscribers see once this commit is durable.
   void announce(Event::OfRound round) {
     announced.push_back({.at = now, .subject = std::move(round)});
   }
 
-  /// One reference to content more, which counts for its owner.
+  /// Adds a reference to content, and charges the content to `owner`.
   void refer(const std::string& owner, const Digest& digest, std::uint64_t size);
 
-  /// One reference fewer; the file goes when that is durable and nothing needs it. `used_at` is
-  /// when the record last used the content, if that is known.
+  /// Removes a reference to content. An unreferenced file is deleted once this commit is durable.
+  /// `used_at` is when the record last used the content, if known.
   void release(const std::string& owner, const Digest& digest, Time used_at = {});
 
-  /// Takes ended tasks out of the views. The caller erases their records.
+  /// Removes ended tasks from the views. The caller must erase their records.
   void forget_tasks(std::span<const TaskId> ids);
 
   Events announced = {};
-  std::uint64_t forgotten = 0;            ///< how many tasks were deleted
-  std::vector<Digest> unreferenced = {};  ///< content that may go once this commit is durable
+  std::uint64_t forgotten = 0;            ///< the number of deleted tasks
+  std::vector<Digest> unreferenced = {};  ///< content to remove once this commit is durable
 
  private:
   struct KnownAnswer;
@@ -107,12 +107,13 @@ class Writer {
   Catalog<Module>::Ptr last_module_;
 };
 
-/// Renders the answer to a creation; called once placement is done, still before the commit.
+/// Renders the response to a creation. Called after placement and before the commit.
 using Render = std::move_only_function<Answer()>;
 
-/// What one turn of the loop gathers: it runs the steps that wait, places tasks, and commits.
+/// The state of one iteration of the loop, which runs the queued steps, places tasks and commits.
 struct Turn {
-  /// Placement may still change what was made, and a repetition must get the same answer.
+  /// A response that is rendered after placement. Placement may still change the created object,
+  /// and a repeated request must get the same response.
   struct Unanswered {
     Render render;
     const std::optional<Once>& once;
@@ -124,7 +125,7 @@ struct Turn {
   std::vector<std::move_only_function<void(const Result<>&)>> when_durable = {};
 };
 
-/// Called in a turn, or with why there will be none.
+/// A queued callback. It receives the cycle it runs in, or the error that prevents it from running.
 using Step = std::move_only_function<void(Result<Turn*>)>;
 
 }  // namespace vcp::coordinator

@@ -10,28 +10,28 @@
 #include "vcp/mesh/task.hpp"
 #include "vcp/protocol/node.hpp"
 
-/// The files that tasks leave below /out, on their way from the node.
+/// Receives from a node the files that a task wrote under /out.
 namespace vcp::coordinator {
 
-/// Files that came with a result.
+/// The files that were sent with a result.
 struct ReceivedFiles {
   mesh::WrittenFiles files;
-  std::optional<Contents::Pin> pin;  ///< of their content, until the result is recorded
-  std::string refusal = {};          ///< why their owner may not have them; they are gone then
+  std::optional<Contents::Pin> pin;  ///< keeps the content until the result is recorded
+  std::string refusal = {};          ///< the quota error, if the files were discarded
 };
 
-/// Bytes that come part by part.
+/// A stream of bytes that arrives in chunks.
 class Incoming {
  public:
   virtual ~Incoming() = default;
 
-  /// The next part; empty at the end. The view lives until the next call.
+  /// Returns the next chunk, or an empty view at the end. The view is valid until the next call.
   [[nodiscard]] virtual Async<Result<std::string_view>> next() = 0;
 };
 
-/// Takes the files that a report lists, whose bytes come one after another, and keeps them as one
-/// content. `conflict` if the node neither holds the lease nor has answered it, `invalid` if the
-/// list or the number of bytes is wrong.
+/// Reads the concatenated bytes of the files that a report lists, and stores them as one payload.
+/// Fails with `conflict` if the node neither holds the lease nor has reported a result for it, and
+/// with `invalid` if the list or the number of bytes is wrong.
 [[nodiscard]] Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator,
                                                          const NodeId& node,
                                                          const protocol::Report& report,
