@@ -29,17 +29,17 @@ vcp_module(
   PRIVATE OpenSSL::Crypto PkgConfig::SODIUM
   INSTALLS hash.hpp random.hpp result.hpp signature.hpp)
 
-# In the directory that a module sees as its public headers, beside those.
+# Generate the release header in the same directory as the module's public headers.
 file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/include/base/vcp/release.hpp"
      CONTENT "#define VCP_RELEASE \"@PROJECT_VERSION@\"\n" @ONLY)
 
 if(PROJECT_IS_TOP_LEVEL)
-  # An object of its own, so that a program that compiles Asio itself does not get it twice.
+  # Use a separate object file, so that a program that compiles Asio itself does not link it twice.
   target_sources(vcp_base PRIVATE asio.cpp)
   set_source_files_properties(asio.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   target_compile_definitions(vcp_base PUBLIC $<BUILD_INTERFACE:BOOST_ASIO_SEPARATE_COMPILATION>)
 
-  # Settings are for programs, which alone need these libraries.
+  # Only the programs read settings, so only they need these libraries.
   add_library(vcp_config STATIC arguments.cpp config.cpp nearest.cpp)
   add_library(vcp::config ALIAS vcp_config)
   target_link_libraries(vcp_config PUBLIC vcp::base PRIVATE CLI11::CLI11 PkgConfig::TOMLPLUSPLUS)

@@ -13,7 +13,7 @@ namespace {
 using Texts = std::vector<std::string>;
 
 bool takes_value(const CLI::Option& option) { return option.get_items_expected_max() > 0; }
-/// "-1" and "-.5" are numbers: no program of ours has a digit for a flag.
+/// Returns whether the argument is a flag. "-1" and "-.5" are numbers: no flag is a digit.
 bool is_flag(std::string_view argument) {
   return argument.size() > 1 && argument[0] == '-' &&
          std::string_view("0123456789.").find(argument[1]) == std::string_view::npos;
@@ -59,7 +59,7 @@ class Arrangement {
     std::ranges::reverse(free_);
   }
 
-  /// The option of the verb, or of those that it stands below.
+  /// Finds a matching option in the current subcommand or its ancestors.
   template <class Matches>
   const CLI::Option* find(Matches matches) const {
     for (const CLI::App* app = app_; app != nullptr; app = app->get_parent()) {
@@ -77,7 +77,7 @@ class Arrangement {
     if (option == nullptr) return unknown_flag("--" + name);
     latest_ = option;
     if (equals + 1 == argument.size() && takes_value(*option)) {
-      // CLI11 would make it 0.
+      // CLI11 would convert the empty value to 0.
       if (is_number(*option)) return fail(Code::invalid, "--" + name + ": expected a number");
       arranged_.push_back("--" + name);
       arranged_.emplace_back();
@@ -97,7 +97,7 @@ class Arrangement {
     value_follows_ = option != nullptr && argument.size() == 2 && takes_value(*option) && has_next;
   }
 
-  /// A verb, an argument of one, or another value of the flag before it.
+  /// Handles a subcommand, a positional argument, or another value of the preceding flag.
   Result<> take_argument(const std::string& argument) {
     if (last_.empty()) {
       for (const CLI::App* verb : verbs_of(*app_)) {
@@ -152,12 +152,12 @@ class Arrangement {
     return fail(Code::invalid, message + "; the commands are " + CLI::detail::join(verbs, ", "));
   }
 
-  const CLI::App* app_ = nullptr;         ///< the verb so far
-  std::vector<const CLI::Option*> free_;  ///< its arguments that are not given yet, last first
-  const CLI::Option* latest_ = nullptr;   ///< the flag that was given last
+  const CLI::App* app_ = nullptr;         ///< the innermost subcommand so far
+  std::vector<const CLI::Option*> free_;  ///< its unfilled positional options, in reverse order
+  const CLI::Option* latest_ = nullptr;   ///< the most recent flag
   bool value_follows_ = false;
   Texts arranged_;
-  Texts last_;  ///< what is no flag
+  Texts last_;  ///< positional arguments, which go last
 };
 
 }  // namespace

@@ -15,18 +15,18 @@ namespace vcp {
 
 [[nodiscard]] bool takes_several(const CLI::Option& option);
 
-/// Whether the option's values are numbers, whole or not.
+/// Returns whether the option's values are integers or floating-point numbers.
 [[nodiscard]] bool is_number(const CLI::Option& option);
 
-/// The arguments behind the program's name, put so that CLI11 has nothing to guess:
+/// Rearranges the arguments after the program name so that CLI11 parses them unambiguously:
 ///
-/// - `--flag=` gives an empty value. CLI11 would take the next argument for it.
-/// - What is no flag comes last, behind `--`, so that -1 is a number and a file may have the name
-///   of a verb.
-/// - An option that is declared as a flag and as an argument ("--argv,ARGS") gets all arguments
-///   that are left, each by its flag.
+/// - `--flag=` gives an empty value. CLI11 would use the next argument as the value.
+/// - Positional arguments go last, after `--`, so that -1 is a number and a file can have the same
+///   name as a subcommand.
+/// - An option that is declared both as a flag and as a positional ("--argv,ARGS") receives all
+///   remaining arguments, each preceded by the flag.
 ///
-/// A flag or a verb that there is none of is `invalid`, with the one that was probably meant.
+/// Fails with `invalid` for an unknown flag or subcommand, and suggests the closest match.
 [[nodiscard]] Result<std::vector<std::string>> arrange_arguments(
     const CLI::App& app, const std::vector<std::string>& arguments);
 

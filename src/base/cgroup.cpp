@@ -22,12 +22,12 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Version 1 says that there is no limit with the largest number of pages.
+/// Larger limits mean "unlimited", which cgroup v1 reports as the maximum number of pages.
 constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 60;
 
-/// A mounted hierarchy: the group `root` and all below it appear at `point`.
+/// A mounted hierarchy: the group `root` and its descendants appear at `point`.
 struct Mount {
-  std::string controller;  ///< empty: version 2
+  std::string controller;  ///< empty for cgroup v2
   fs::path root;
   fs::path point;
 };
@@ -39,8 +39,8 @@ std::vector<std::string> split(const std::string& text, char separator) {
   return parts;
 }
 
-/// Where systems have them, and what this one says: a container may see its own group at the place
-/// of the machine's.
+/// Returns the standard mount points, followed by those that this system reports. A container may
+/// see its own group mounted in place of the machine's root group.
 std::vector<Mount> mounts(const fs::path& root) {
   const fs::path usual = root / "sys/fs/cgroup";
   std::vector<Mount> found{{"", "/", usual},
@@ -64,7 +64,7 @@ std::vector<Mount> mounts(const fs::path& root) {
   return found;
 }
 
-/// The group and those around it, as far as the mount shows them.
+/// Adds the group and its ancestors to `levels`, as far as they are visible under the mount.
 void add_levels(const Mount& mount, const fs::path& group, std::vector<fs::path>& levels) {
   fs::path below = group.lexically_relative(mount.root);
   if (below.empty() || below.begin()->string() == "..") below = ".";
@@ -85,7 +85,7 @@ std::optional<std::uint64_t> read_number(const fs::path& path) {
   return parse_number(first_line(path).value_or(""));
 }
 
-/// The smaller of two, where both are there.
+/// Returns the smaller value, ignoring any that is absent.
 template <class T>
 std::optional<T> least(std::optional<T> a, std::optional<T> b) {
   return a && b ? std::min(a, b) : (a ? a : b);
@@ -96,7 +96,7 @@ std::optional<double> quota(const fs::path& group) {  // "50000 100000" or "max 
   double time = 0;
   double period = 0;
   if (line >> time >> period && time > 0 && period > 0) return time / period;
-  const auto old_time = read_number(group / "cpu.cfs_quota_us");  // -1: none
+  const auto old_time = read_number(group / "cpu.cfs_quota_us");  // -1 means no quota
   const auto old_period = read_number(group / "cpu.cfs_period_us");
   if (!old_time || !old_period || *old_time == 0 || *old_period == 0) return std::nullopt;
   return static_cast<double>(*old_time) / static_cast<double>(*old_period);
@@ -108,7 +108,7 @@ std::optional<std::uint64_t> limit(const fs::path& group) {
   return bytes && *bytes < kUnlimited ? bytes : std::nullopt;
 }
 
-/// What the group has in use and the kernel cannot take back at once.
+/// Returns the group's memory usage, excluding memory that the kernel can reclaim immediately.
 std::optional<std::uint64_t> used(const fs::path& group) {
   auto bytes = read_number(group / "memory.current");
   const bool unified = bytes.has_value();
@@ -117,7 +117,7 @@ std::optional<std::uint64_t> used(const fs::path& group) {
   std::ifstream statistics(group / "memory.stat");
   std::string name;
   for (std::uint64_t value = 0; statistics >> name >> value;) {
-    // In version 1 those without "total_" leave out the groups within.
+    // In cgroup v1, only the counters that start with "total_" include child groups.
     const bool reclaimable =
         unified ? name == "active_file" || name == "inactive_file" || name == "slab_reclaimable"
                 : name == "total_active_file" || name == "total_inactive_file";
@@ -129,7 +129,7 @@ std::optional<std::uint64_t> used(const fs::path& group) {
 }  // namespace
 
 Cgroup::Cgroup(const fs::path& root) {
-  // By controller. Where /proc tells nothing, what is mounted is the process's own.
+  // Maps each controller to its group. If /proc lists none, assume the mounted root group.
   std::map<std::string, fs::path> groups{{"", "/"}, {"cpu", "/"}, {"memory", "/"}};
   std::ifstream file(root / "proc/self/cgroup");
   for (std::string line;
@@ -169,7 +169,7 @@ std::optional<std::uint64_t> Cgroup::memory_limit() const {
 std::optional<double> Cgroup::memory_percent() const {
   std::optional<double> fullest;
   for (const Levels* levels : {&unified_, &memory_}) {
-    std::optional<std::uint64_t> within;  // a group has at least what those within it have
+    std::optional<std::uint64_t> within;  // a group uses at least as much as its children
     for (const fs::path& group : *levels) {
       if (const auto own = used(group)) within = own;
       const auto most = limit(group);
@@ -183,7 +183,7 @@ std::optional<double> Cgroup::memory_percent() const {
 
 std::uint32_t detail::count_processors(
     const std::function<bool(std::size_t bytes, void* mask)>& read) {
-  constexpr std::size_t kMostWords = 1 << 14;  // for a million processors
+  constexpr std::size_t kMostWords = 1 << 14;  // enough for a million processors
   for (std::size_t words = 16; words <= kMostWords; words *= 2) {
     std::vector<unsigned long> mask(words);
     if (!read(words * sizeof mask[0], mask.data())) continue;

@@ -43,8 +43,8 @@ std::string lower_case(std::string_view text) {
   return lower;
 }
 
-/// Returns whether the text looks like a database's URL or connection string, however malformed,
-/// or like another URL with a password.
+/// Returns whether the text looks like a database URL or connection string, however malformed, or
+/// like any other URL with a password.
 bool may_have_password(std::string_view text) {
   const std::string lower = lower_case(text);
   const std::size_t colon = lower.find(':');
@@ -56,8 +56,8 @@ bool may_have_password(std::string_view text) {
          lower.find('=', keyword) != std::string::npos;
 }
 
-/// Returns the value, or at most its scheme if it may have a password. Where the password of a
-/// malformed URL begins and ends cannot be known.
+/// Returns the value, redacted down to its scheme if it may contain a password. In a malformed URL,
+/// there is no way to tell where the password begins and ends.
 std::string without_password(std::string_view value) {
   if (!may_have_password(value)) return std::string(value);
   const std::size_t end = value.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789+");
@@ -72,15 +72,15 @@ void replace_in(std::string& text, std::string_view old, std::string_view by) {
   }
 }
 
-/// Removes from an error the values that may have a password.
+/// Redacts any of `values` that may contain a password from the error message.
 void hide_passwords(Error& error, const Texts& values) {
   for (const std::string& value : values) {
     if (may_have_password(value)) replace_in(error.message, value, without_password(value));
   }
 }
 
-/// The same for the arguments of a program. The shell splits a URL at a blank in its password, so
-/// the arguments between such a value and the next flag are hidden too.
+/// Redacts command-line arguments that may contain a password. The shell splits a URL at a space in
+/// its password, so the arguments between such a value and the next flag are redacted too.
 void hide_passwords_in_arguments(Error& error, const Texts& arguments) {
   bool follows_password = false;
   for (const std::string& argument : arguments) {
@@ -96,14 +96,14 @@ void hide_passwords_in_arguments(Error& error, const Texts& arguments) {
   }
 }
 
-/// The shortest text that reads back as `value`.
+/// Returns the shortest text that parses back to `value`.
 std::string shortest(double value) {
   std::array<char, 32> digits;
   const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), value);
   return {digits.data(), end};
 }
 
-/// What CLI11 calls the type of the option's values, without the checks that it adds after it.
+/// Returns CLI11's name for the option's type, without the validator descriptions appended to it.
 std::string type_name(const CLI::Option& option) {
   const std::string name = option.get_type_name();
   return name.substr(0, name.find(':'));
@@ -118,7 +118,7 @@ bool is_integer(const CLI::Option& option) {
   return type == "INT" || type == "UINT";
 }
 
-/// What a value of the option has to be, for a person.
+/// Describes the values that the option accepts, for error messages.
 std::string wanted(const CLI::Option& option) {
   if (is_boolean(option)) return "true or false";
   const std::string type = type_name(option);
@@ -128,8 +128,8 @@ std::string wanted(const CLI::Option& option) {
   return type == "TEXT" ? "a string" : option.get_type_name();
 }
 
-/// What CLI11 reads as a number and is none: "nan" and "inf", which no range excludes, counts below
-/// 0, which it wraps around, and those that do not fit, which it cuts.
+/// Rejects invalid numbers that CLI11 accepts: "nan" and "inf", which no range check excludes;
+/// negative unsigned values, which wrap around; and values that are too large, which it clamps.
 Result<> check_numbers(const CLI::Option& option, std::string_view subject) {
   const std::string type = type_name(option);
   for (const std::string& value : option.results()) {
@@ -148,7 +148,7 @@ Result<> check_numbers(const CLI::Option& option, std::string_view subject) {
   return {};
 }
 
-/// The same for all flags of the program and of the subcommands that were given.
+/// Checks the numbers in all flags of the program and of the subcommands that were given.
 Result<> check_numbers(const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) {
     if (Result<> good = check_numbers(*option, option->get_name()); !good) return good;
@@ -159,7 +159,7 @@ Result<> check_numbers(const CLI::App& app) {
   return {};
 }
 
-/// CLI11 would read a number with a leading zero as octal.
+/// Strips leading zeros, which would make CLI11 parse the number as octal.
 std::string without_leading_zeros(std::string number) {
   const std::size_t first = number.starts_with('-') || number.starts_with('+') ? 1 : 0;
   while (number.size() > first + 1 && number[first] == '0' &&
@@ -179,7 +179,7 @@ void read_as_decimal(CLI::App& app) {
   }
 }
 
-/// Gives the option values that came from `subject`, and so checks, converts and stores them.
+/// Validates, converts and stores the option's values. `subject` names their source in errors.
 Result<> try_assign(CLI::Option& option, const Texts& values, std::string_view subject) {
   try {
     for (const std::string& value : values) option.add_result(value);
@@ -188,7 +188,7 @@ Result<> try_assign(CLI::Option& option, const Texts& values, std::string_view s
   } catch (const CLI::ConversionError&) {
     return invalid(subject, "'" + CLI::detail::join(values) + "' is not " + wanted(option));
   } catch (const CLI::Error& error) {
-    // CLI11 begins its messages with the flag, which is not what the user wrote.
+    // CLI11 starts its messages with the flag's name, but this value did not come from a flag.
     const std::string flag = option.get_name() + ": ";
     const std::string_view message = error.what();
     return invalid(subject, message.starts_with(flag) ? message.substr(flag.size()) : message);
@@ -201,7 +201,7 @@ Result<> assign(CLI::Option& option, const Texts& values, std::string_view subje
   return assigned;
 }
 
-/// The options of an app that are settings, by their names in snake_case.
+/// The options of an app that are settings, indexed by their snake_case names.
 class Settings {
  public:
   explicit Settings(CLI::App& app) : config_(app.get_option_no_throw("--config")) {
@@ -214,13 +214,13 @@ class Settings {
 
   [[nodiscard]] const std::map<std::string, CLI::Option*>& all() const { return options_; }
 
-  /// The option that a key of the file sets; null if there is none. The file cannot name a file.
+  /// Returns the option for a key in the file, or null. The file cannot set `config` itself.
   [[nodiscard]] CLI::Option* find(const std::string& key) const {
     const auto found = options_.find(key);
     return found == options_.end() || found->second == config_ ? nullptr : found->second;
   }
 
-  /// "; did you mean …?" where a key is near one that there is, else nothing.
+  /// Returns "; did you mean …?" if `key` is close to a known key, and "" otherwise.
   [[nodiscard]] std::string meant_by(const std::string& key) const {
     Texts known;
     for (const auto& [name, option] : options_) {
@@ -230,7 +230,7 @@ class Settings {
     return meant ? "; did you mean " + *meant + "?" : "";
   }
 
-  /// The configuration file, if one was named.
+  /// Returns the path of the configuration file, if one was given.
   [[nodiscard]] std::optional<std::string> file() const {
     if (config_ == nullptr || config_->count() == 0) return std::nullopt;
     return config_->as<std::string>();
@@ -247,7 +247,7 @@ class Settings {
   std::map<std::string, CLI::Option*> options_;
 };
 
-/// `required()` looks at the flags alone, so it is taken off while they are parsed.
+/// Suspends `required()` while flags are parsed, because CLI11 would ignore the other sources.
 class Requirements {
  public:
   explicit Requirements(const Settings& settings) {
@@ -259,7 +259,7 @@ class Requirements {
   Requirements(const Requirements&) = delete;
   Requirements& operator=(const Requirements&) = delete;
 
-  /// As the help shows them.
+  /// Marks the options as required again, so that the help text shows them correctly.
   void restore() const {
     for (CLI::Option* option : required_) option->required(true);
   }
@@ -275,7 +275,7 @@ class Requirements {
   std::vector<CLI::Option*> required_;
 };
 
-/// Help or version, which somebody asked for.
+/// Prints the help or version text that the user requested.
 Result<Outcome> print(std::string_view text, std::ostream& out) {
   out << text;
   if (Result<> done = finish_output(out); !done) return std::unexpected(done.error());
@@ -286,7 +286,7 @@ Result<Outcome> parse_flags(CLI::App& app, const Texts& given, const Requirement
                             std::ostream& out) {
   Result<Texts> arguments = arrange_arguments(app, given);
   if (!arguments) return std::unexpected(arguments.error());
-  std::ranges::reverse(*arguments);  // as CLI11 takes them
+  std::ranges::reverse(*arguments);  // CLI11 expects them in reverse order
   try {
     app.parse(*std::move(arguments));
     if (const Result<> good = check_numbers(app); !good) return std::unexpected(good.error());
@@ -304,8 +304,8 @@ Result<Outcome> parse_flags(CLI::App& app, const Texts& given, const Requirement
   }
 }
 
-/// A value without what files of variables, and secrets, leave around it: blanks and the end of a
-/// line, and the quotes that `docker --env-file` keeps.
+/// Strips the characters that env files and secret files leave around a value: trailing white
+/// space, and the quotes that `docker --env-file` preserves.
 std::string_view bare(std::string_view value) {
   value = value.substr(0, value.find_last_not_of(" \t\r\n") + 1);
   const bool quoted = value.size() > 1 && (value.front() == '"' || value.front() == '\'') &&
@@ -329,7 +329,7 @@ Result<> read_environment(const Settings& settings, const Environment& environme
   return {};
 }
 
-/// The line in which the text stops being UTF-8; nothing if it does not.
+/// Returns the number of the first line that is not valid UTF-8, or nullopt if all lines are.
 std::optional<std::size_t> line_of_other_encoding(std::string_view text) {
   std::size_t line = 1;
   while (!text.empty()) {
@@ -351,8 +351,8 @@ std::string_view line_of(std::string_view text, std::size_t line) {
   return text.substr(0, text.find('\n'));
 }
 
-/// What is wrong with a line that TOML cannot read, where its value lacks quotes: " (…)", or
-/// nothing.
+/// Returns a hint of the form " (…)" for an invalid TOML line whose value appears to be missing its
+/// quotes, and "" otherwise.
 std::string quoting_advice(std::string_view text) {
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return {};
@@ -369,15 +369,14 @@ std::string quoting_advice(std::string_view text) {
          "\")";
 }
 
-/// Explains a syntax error in `line`. TOML's own message may quote a part of the line.
+/// Explains a syntax error in `line`. The TOML parser's own message may quote part of the line.
 std::string syntax_problem(const toml::parse_error& error, std::string_view line) {
   if (!may_have_password(line)) return std::string(error.description()) + quoting_advice(line);
-  return "is not valid TOML (text needs quotes, and between double quotes \\ and \" need a \\ "
-         "before "
-         "them); the line is not shown, because it may contain a password";
+  return "is not valid TOML (text needs quotes, and inside double quotes \\ and \" must be "
+         "escaped with \\); the line is not shown, because it may contain a password";
 }
 
-/// A TOML file applied to the settings that nothing has set before.
+/// Applies a TOML file to the settings that are not already set.
 class SettingsFile {
  public:
   SettingsFile(std::string path, const Settings& settings, std::string_view free = {})
@@ -399,11 +398,11 @@ class SettingsFile {
     }
   }
 
-  /// The table whose keys are no options.
+  /// Returns the free-form table, whose keys are not options.
   [[nodiscard]] FreeTable take_free() { return std::move(free_values_); }
 
  private:
-  /// `path` names the table: "tls." or nothing.
+  /// Applies the keys of a table. `path` is their prefix, such as "tls.", or "" at the top level.
   Result<> apply_table(const toml::table& table, const std::string& path) {
     for (const auto& [name, node] : table) {
       const std::string key = path + std::string(name.str());
@@ -445,7 +444,7 @@ class SettingsFile {
     return subject + ": item " + std::to_string(index + 1);
   }
 
-  /// Explains a value for which text_of() returns nothing.
+  /// Explains why text_of() rejects a value.
   static std::string_view why_no_text(const toml::node& node) {
     if (node.is_array()) return "is a list inside a list; write it in quotes to pass it on as text";
     if (node.is_table())
@@ -453,7 +452,7 @@ class SettingsFile {
     return "is a date or a time; write it in quotes to pass it on as text";
   }
 
-  /// Any single value; nothing for others.
+  /// Converts a string, number or boolean to text. Returns nullopt for other types.
   static std::optional<std::string> text_of(const toml::node& node) {
     if (const auto* text = node.as_string()) return text->get();
     if (const auto* integer = node.as_integer()) return std::to_string(integer->get());
@@ -469,7 +468,7 @@ class SettingsFile {
     CLI::Option* const option = settings_.find(name);
     if (option == nullptr) return invalid(subject, "is not a setting" + settings_.meant_by(name));
     const auto [first, is_new] = lines_.emplace(name, node.source().begin.line);
-    if (!is_new) return invalid(subject, "is already set in line " + std::to_string(first->second));
+    if (!is_new) return invalid(subject, "is already set on line " + std::to_string(first->second));
 
     Result<Texts> values = read_values(node, *option, subject);
     if (!values) return std::unexpected(values.error());
@@ -477,8 +476,9 @@ class SettingsFile {
     return assign(*option, *values, subject);
   }
 
-  /// A list for an option whose type is called JSON. A string in it that only names something in
-  /// braces, "{alpha}", stands for a value of any type. False if there is what JSON does not have.
+  /// Writes a TOML value as JSON, for options whose type name is JSON. A string that is only a
+  /// placeholder, such as "{alpha}", is written unquoted because it can stand for any type. Returns
+  /// false if the value has no JSON equivalent.
   static bool write_json(json::Writer& writer, const toml::node& node) {
     if (const auto* text = node.as_string()) {
       const std::string& value = text->get();
@@ -534,10 +534,10 @@ class SettingsFile {
     return values;
   }
 
-  /// The text of a value whose TOML type suits the option, as a flag would give it.
+  /// Converts a value to the text that a flag would supply. Its TOML type must suit the option.
   static Result<std::string> read_scalar(const toml::node& node, const CLI::Option& option,
                                          const std::string& subject) {
-    // A type name that the program chose says nothing of the type.
+    // A custom type name does not reveal the underlying type.
     const bool may_be_number = type_name(option) != "TEXT";
     if (is_boolean(option)) {
       if (const auto* boolean = node.as_boolean()) return boolean->get() ? "true" : "false";

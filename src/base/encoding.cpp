@@ -16,8 +16,8 @@ constexpr std::string_view kHexDigits = "0123456789abcdef";
 constexpr std::string_view kBase64Digits =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/// The value of each character as a digit. For what is none, a value with the highest bit set, so
-/// that several looked-up values can be or-ed and checked at once.
+/// Marks a non-digit in a table of digit values. It is the highest bit, so that several lookups can
+/// be ORed together and checked with one test.
 constexpr std::uint32_t kNoDigit = 0x8000'0000;
 using DigitValues = std::array<std::uint32_t, 256>;
 
@@ -30,7 +30,7 @@ constexpr DigitValues digit_values(std::string_view digits, int shift = 0) {
   return values;
 }
 
-/// Two base64 digits for each 12 bits.
+/// Builds a table of the two base64 digits for each 12-bit value.
 constexpr auto base64_pairs() {
   std::array<std::array<char, 2>, 4096> pairs{};
   for (std::size_t i = 0; i < pairs.size(); ++i) {
@@ -41,14 +41,14 @@ constexpr auto base64_pairs() {
 
 constexpr auto kBase64Pairs = base64_pairs();
 
-/// The values of a group's four digits, each in its place of the 24 bits.
+/// The values of a group's four digits, each shifted to its position within the 24 bits.
 constexpr DigitValues kBase64First = digit_values(kBase64Digits, 18);
 constexpr DigitValues kBase64Second = digit_values(kBase64Digits, 12);
 constexpr DigitValues kBase64Third = digit_values(kBase64Digits, 6);
 constexpr DigitValues kBase64Fourth = digit_values(kBase64Digits);
 
-/// A string of `size` bytes that `write(char*)` writes all of. GCC 12.2 may pass more than `size`
-/// to the operation of resize_and_overwrite, so that argument is not used.
+/// Returns a string of `size` bytes, which `write(char*)` must fill completely. GCC 12.2 may pass a
+/// larger size to the resize_and_overwrite callback, so that argument is ignored.
 template <class Write>
 std::string string_of(std::size_t size, Write write) {
   std::string bytes;
@@ -59,11 +59,11 @@ std::string string_of(std::size_t size, Write write) {
   return bytes;
 }
 
-// Digests and ids are in every request, so hexadecimal is read and written by the block.
+// Every request contains digests and ids, so hexadecimal is converted in SIMD blocks.
 using Octets [[gnu::vector_size(16)]] = std::uint8_t;
 constexpr std::size_t kBytesPerBlock = sizeof(Octets) / 2;
 
-/// Writes the 16 digits of 8 bytes.
+/// Writes 8 bytes as 16 hex digits.
 void write_hex_block(char* out, const void* bytes) {
   using Words [[gnu::vector_size(16)]] = std::uint64_t;
   std::uint64_t word = 0;
@@ -75,7 +75,7 @@ void write_hex_block(char* out, const void* bytes) {
   std::memcpy(out, &digits, sizeof digits);
 }
 
-/// Reads 8 bytes from 16 digits; false if one is none. `fold` is or-ed to letters.
+/// Parses 16 hex digits into 8 bytes, or returns false. `fold` is ORed into letters to ignore case.
 bool read_hex_block(const char* text, std::uint8_t fold, std::uint8_t* out) {
   using Pairs [[gnu::vector_size(16)]] = std::uint16_t;
   using Packed [[gnu::vector_size(8)]] = std::uint8_t;
@@ -126,7 +126,7 @@ void encode_base64(char* out, std::string_view bytes) {
   if (bytes.size() == 1) out[2] = '=';
 }
 
-/// The 24 bits of four digits; has the bit of kNoDigit if one of them is none.
+/// Returns the 24 bits that four digits encode. The kNoDigit bit is set if any digit is invalid.
 std::uint32_t group_bits(const char* digits) {
   return kBase64First[byte(digits[0])] | kBase64Second[byte(digits[1])] |
          kBase64Third[byte(digits[2])] | kBase64Fourth[byte(digits[3])];
@@ -138,7 +138,7 @@ void put_bytes(char* out, std::uint32_t bits, std::size_t count) {
   std::memcpy(out, bytes.data(), count);
 }
 
-/// Decodes groups without padding into `out`, which holds 3 bytes for each 4 digits.
+/// Decodes unpadded groups into `out`, which must have room for 3 bytes per 4 digits.
 bool decode_groups(char* out, std::string_view digits) {
   std::uint32_t seen = 0;
   for (std::size_t i = 0; i < digits.size(); i += 4) {
@@ -150,7 +150,7 @@ bool decode_groups(char* out, std::string_view digits) {
   return (seen & kNoDigit) == 0;
 }
 
-/// Decodes a last group that has `padding` (1 or 2) digits missing.
+/// Decodes a final group that ends with `padding` (1 or 2) padding characters.
 bool decode_last(char* out, std::string_view digits, std::size_t padding) {
   std::array<char, 4> group{'A', 'A', 'A', 'A'};
   std::memcpy(group.data(), digits.data(), 4 - padding);
@@ -238,7 +238,7 @@ std::size_t utf8_sequence(std::string_view bytes) {
   const std::size_t length = lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
   if (lead < 0xC2 || lead > 0xF4 || bytes.size() < length) return 0;
 
-  // The second byte excludes what is overlong (E0, F0), a surrogate (ED) or past U+10FFFF (F4).
+  // The second byte rules out overlong forms (E0, F0), surrogates (ED) and > U+10FFFF (F4).
   const std::uint8_t second = byte(bytes[1]);
   const std::uint8_t low = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
   const std::uint8_t high = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;

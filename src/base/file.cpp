@@ -83,7 +83,7 @@ Result<> File::write_at(std::uint64_t offset, std::span<const std::string_view> 
                                   static_cast<off_t>(offset));
   if (count < 0 && errno != EINTR) return system_failure(errno, "write", path_);
   auto written = static_cast<std::size_t>(std::max<ssize_t>(count, 0));
-  for (const std::string_view part : parts) {  // what is left of them
+  for (const std::string_view part : parts) {  // finish after a short write
     const std::size_t done = std::min(written, part.size());
     if (const Result<> rest = write_at(offset + done, part.substr(done)); !rest) return rest;
     written -= done;
@@ -92,7 +92,7 @@ Result<> File::write_at(std::uint64_t offset, std::span<const std::string_view> 
   return {};
 }
 
-/// As many bytes as there are, at most all of `out`.
+/// Reads until `out` is full or the file ends, and returns the number of bytes read.
 Result<std::size_t> File::read_up_to(std::uint64_t offset, std::span<char> out) const {
   std::size_t have = 0;
   while (have < out.size()) {

@@ -17,15 +17,15 @@ constexpr std::size_t kMaxName = 255;
 std::string_view path_flaw(std::string_view path) {
   if (path.empty()) return "is empty";
   if (path.size() > kMaxPath) return "has more than 1024 bytes";
-  if (path.front() == '/') return "is absolute: give it without the slash that it begins with";
+  if (path.front() == '/') return "is absolute: remove the leading slash";
   if (!is_utf8(path)) return "is not UTF-8";
   if (path.contains('\0')) return "contains NUL";
   while (true) {
     const std::size_t end = std::min(path.find('/'), path.size());
     const std::string_view name = path.substr(0, end);
     if (name == "..") return "leaves its folder";
-    if (name.empty() || name == ".") return "has a name that is empty or '.'";
-    if (name.size() > kMaxName) return "has a name of more than 255 bytes";
+    if (name.empty() || name == ".") return "has a component that is empty or '.'";
+    if (name.size() > kMaxName) return "has a component of more than 255 bytes";
     if (end == path.size()) return {};
     path.remove_prefix(end + 1);
   }
@@ -41,7 +41,7 @@ void FileHasher::update(std::string_view bytes) {
   }
 }
 
-/// Moves on from a file that is whole, and from empty ones behind it.
+/// Finishes the current file if it is complete, along with any empty files that follow it.
 void FileHasher::end_files() {
   for (; !done() && hashed_ == files_[next_].size; ++next_) {
     files_[next_].sha256 = std::exchange(hash_, Sha256()).finish();

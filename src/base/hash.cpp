@@ -19,8 +19,8 @@ struct FreeContext {
 };
 using Context = std::unique_ptr<EVP_MD_CTX, FreeContext>;
 
-/// OpenSSL 3 looks an algorithm up by name each time that it is not given a fetched one, which
-/// costs more than hashing a kilobyte.
+/// Returns the SHA-256 algorithm, fetched once. Otherwise OpenSSL 3 would look it up by name on
+/// every use, which costs more than hashing a kilobyte.
 const EVP_MD* algorithm() {
   static const EVP_MD* const fetched = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   VCP_CHECK(fetched != nullptr);
@@ -63,7 +63,7 @@ std::string Digest::to_string() const {
   Digest digest;
   if (!text.starts_with(kPrefix)) return std::nullopt;
   text.remove_prefix(kPrefix.size());
-  // One digest has one text: upper case is another text.
+  // Reject upper case, so that each digest has exactly one text form.
   if (!read_lower_hex(text, digest.bytes)) return std::nullopt;
   return digest;
 }

@@ -9,7 +9,7 @@
 namespace vcp {
 namespace {
 
-/// English names of days and months, whatever the machine speaks.
+/// Returns a locale with English day and month names, regardless of the system's language.
 locale_t english() {
   static const locale_t locale = ::newlocale(LC_ALL_MASK, "C", nullptr);
   return locale;

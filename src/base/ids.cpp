@@ -12,8 +12,8 @@ namespace {
 constexpr std::size_t kTextLength = 36;
 constexpr int kCounterBits = 12;
 
-/// Calls `visit` for the digits between hyphens: the first of them, its place in the text, and how
-/// many they are.
+/// Calls `visit` for each hyphen-separated group of digits, with the index of its first digit, its
+/// offset in the text, and its length.
 template <class Visit>
 void for_each_group(Visit visit) {
   visit(0, 0, 8);

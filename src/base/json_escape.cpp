@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kUnicodeEscape = 6;  // \u0000
 
-/// The code unit of a \uXXXX escape that begins `text`.
+/// Parses the code unit of a \uXXXX escape at the start of `text`.
 std::optional<std::uint32_t> code_unit(std::string_view text) {
   if (text.size() < kUnicodeEscape || text[0] != '\\' || text[1] != 'u') return std::nullopt;
   std::uint32_t unit = 0;
@@ -42,7 +42,7 @@ void append_utf8(std::string& out, std::uint32_t code_point) {
   }
 }
 
-/// Appends what a good \uXXXX escape at the front of `text` stands for, its second half included.
+/// Decodes and appends the valid \uXXXX escape, or surrogate pair, at the start of `text`.
 void append_unicode(std::string& out, std::string_view text) {
   std::uint32_t code_point = *code_unit(text);
   if (is_high_surrogate(code_point)) {
@@ -52,7 +52,7 @@ void append_unicode(std::string& out, std::string_view text) {
   append_utf8(out, code_point);
 }
 
-/// What a backslash and this letter stand for.
+/// Returns the character denoted by a backslash followed by `letter`.
 char resolve_letter(char letter) {
   switch (letter) {
     case 'b':

@@ -8,12 +8,12 @@
 namespace vcp::json {
 namespace {
 
-/// The digits of a number, and where its decimal point is after the exponent moved it.
+/// The digits of a number, and the position of its decimal point after applying the exponent.
 struct Decimal {
   bool negative = false;
   std::string_view whole;
   std::string_view fraction;
-  std::int64_t point = 0;  ///< how many of all digits stand before it; may be outside them
+  std::int64_t point = 0;  ///< number of digits before the point; may lie outside [0, size()]
 
   [[nodiscard]] std::int64_t size() const {
     return static_cast<std::int64_t>(whole.size() + fraction.size());
@@ -24,7 +24,7 @@ struct Decimal {
   }
 };
 
-/// Beyond the length of any text, so that more makes no difference.
+/// A cap on exponents. It exceeds the length of any text, so larger ones give the same result.
 constexpr std::int64_t kHugeExponent = 1'000'000'000'000;
 
 std::int64_t read_exponent(std::string_view text) {
@@ -51,15 +51,15 @@ Decimal take_apart(std::string_view number) {
   return decimal;
 }
 
-/// Appends a digit to `value`; false if it overflows.
+/// Appends a digit to `value`. Returns false on overflow.
 bool append_digit(std::uint64_t& value, unsigned digit) {
   return !__builtin_mul_overflow(value, std::uint64_t{10}, &value) &&
          !__builtin_add_overflow(value, std::uint64_t{digit}, &value);
 }
 
-/// Whether the number is below 1 in magnitude.
+/// Returns whether the number's magnitude is less than 1.
 bool is_fraction(const Decimal& decimal) {
-  std::int64_t first = 0;  // significant digit
+  std::int64_t first = 0;  // index of the first significant digit
   while (first < decimal.size() && decimal.digit(first) == 0) ++first;
   return first == decimal.size() || first >= decimal.point;
 }
@@ -76,7 +76,7 @@ bool is_fraction(const Decimal& decimal) {
     }
   }
   if (integer.magnitude == 0) return Integer{};
-  // Ends after 20 zeros at the latest.
+  // This loop overflows, and therefore ends, after at most 20 zeros.
   for (std::int64_t i = decimal.size(); i < decimal.point; ++i) {
     if (!append_digit(integer.magnitude, 0)) return std::nullopt;
   }
@@ -86,7 +86,7 @@ bool is_fraction(const Decimal& decimal) {
 }  // namespace
 
 std::optional<Integer> to_integer(std::string_view number) {
-  Integer plain;  // as nearly all are: digits and nothing else
+  Integer plain;  // fast path: nearly all numbers consist only of digits
   for (const char c : number) {
     const auto digit = static_cast<unsigned>(c - '0');
     if (digit > 9 || !append_digit(plain.magnitude, digit)) return decimal_to_integer(number);

@@ -13,11 +13,11 @@ struct Integer {
   std::uint64_t magnitude = 0;
 };
 
-/// The value of a good JSON number, if it is exactly an Integer; in time linear in its length,
-/// whatever its exponent.
+/// Returns the value of a valid JSON number if an Integer can represent it exactly. Runs in time
+/// linear in the length of the text, regardless of the exponent.
 [[nodiscard]] std::optional<Integer> to_integer(std::string_view number);
 
-/// The double nearest to a good JSON number; nothing if that is infinite.
+/// Returns the double nearest to a valid JSON number, or nullopt on overflow.
 [[nodiscard]] std::optional<double> to_double(std::string_view number);
 
 }  // namespace vcp::json

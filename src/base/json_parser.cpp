@@ -12,14 +12,14 @@
 namespace vcp::json {
 namespace {
 
-/// Objects of up to this many members are searched for a repeated name as each is read, in time
-/// quadratic in this number; larger ones are sorted once at their end.
+/// Objects with up to this many members are checked for duplicates as each name is read, which
+/// takes quadratic time. Larger objects are checked once at the end, by sorting their names.
 constexpr std::uint32_t kSmallObject = 16;
 
-/// Recursion stays far below any thread's stack.
+/// The upper limit for `max_depth`, which keeps recursion well within any thread's stack.
 constexpr int kDeepest = 1000;
 
-/// Most texts have no more values and names than this, or one for so many bytes.
+/// Initial capacity: most texts have at most 64 nodes, and at most one node per 8 bytes.
 constexpr std::size_t kUsualNodes = 64;
 constexpr std::size_t kUsualBytesANode = 8;
 
@@ -28,9 +28,10 @@ bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; 
 
 }  // namespace
 
-/// Recursive descent over RFC 8259. Each function reads one production that begins at `at` and
-/// returns where it ends, or null through fail(). The position is no member, so that it stays in a
-/// register, and all but the rare cases are inlined into array() and object().
+/// A recursive-descent parser for RFC 8259. Each function parses one production starting at `at`
+/// and returns its end, or null after calling fail(). The position is a parameter rather than a
+/// member so that it stays in a register. All but the rare cases are inlined into array() and
+/// object().
 class Document::Parser {
  public:
   Parser(Document& document, std::string_view text)
@@ -53,7 +54,7 @@ class Document::Parser {
   }
 
  private:
-  /// The character there; at the end NUL, which is good nowhere.
+  /// Returns the character at `at`. At the end of the text, returns NUL, which is never valid.
   [[nodiscard]] char peek(const char* at) const { return at != end_ ? *at : '\0'; }
 
   [[nodiscard]] std::uint32_t offset(const char* at) const {
@@ -66,7 +67,7 @@ class Document::Parser {
     return nullptr;
   }
 
-  /// Moves `at` past white space, and peeks.
+  /// Advances `at` past white space, and returns the next character without consuming it.
   char next(const char*& at) const {
     for (; at != end_; ++at) {
       if (*at > ' ') return *at;
@@ -79,7 +80,7 @@ class Document::Parser {
     std::vector<Node>& nodes = document_.nodes_;
     if (nodes.size() == nodes.capacity()) grow();
     if (nodes.size() == nodes.capacity()) std::unreachable();
-    // In place: a copy would stall until the parts of the original have been stored.
+    // Construct in place: copying a temporary would stall until its fields had been stored.
     Node& node = nodes.emplace_back();
     node.begin = offset(begin);
     node.end = offset(end);
@@ -91,7 +92,7 @@ class Document::Parser {
 
   [[gnu::noinline]] void grow() { document_.nodes_.reserve(2 * std::size_t{count_} + 1); }
 
-  /// An array or object of that size, and all that it contains, ends at `end`.
+  /// Completes the array or object at `index`, which has `size` children and ends at `end`.
   const char* close(std::uint32_t index, std::uint32_t size, const char* end) {
     Node& node = document_.nodes_[index];
     node.end = offset(end);
@@ -137,7 +138,7 @@ class Document::Parser {
     const std::uint32_t index = count_;
     at = add(Kind::object, at, at + 1);
     if (next(at) == '}') return close(index, 0, at + 1);
-    std::uint64_t names = 0;  // their bits
+    std::uint64_t names = 0;  // the union of name_bit() over the names so far
     std::uint32_t size = 1;
     for (;; ++size) {
       if (next(at) != '"') return fail(at, "expected a member name");
@@ -165,7 +166,8 @@ class Document::Parser {
     return at;
   }
 
-  /// A name with escapes is kept resolved, to be compared and to be given out as a view.
+  /// Stores the resolved form of an escaped name, so that it can be compared and returned as a
+  /// view.
   [[gnu::noinline]] void resolve(Node& name) {
     std::string& names = document_.resolved_names_;
     name.next = static_cast<std::uint32_t>(names.size());
@@ -173,7 +175,7 @@ class Document::Parser {
     name.size = static_cast<std::uint32_t>(names.size()) - name.next;
   }
 
-  /// Whether a member before the one whose name is the node `last` has the same name.
+  /// Returns whether the name in node `last` duplicates an earlier name in the object.
   [[nodiscard]] bool is_repeated(std::uint32_t object, std::uint32_t last) const {
     const std::vector<Node>& nodes = document_.nodes_;
     const std::string_view name = nodes[last].name(document_);
@@ -222,7 +224,7 @@ class Document::Parser {
     return peek(at) == '"' ? add(Kind::string, begin, at + 1) : rest_of_string(begin, at);
   }
 
-  /// From its first escape, or character beyond ASCII.
+  /// Parses the rest of a string, starting at its first escape or non-ASCII character.
   [[gnu::noinline]] const char* rest_of_string(const char* const begin, const char* at) {
     bool escaped = false;
     while (peek(at) != '"') {
@@ -247,10 +249,10 @@ class Document::Parser {
   Document& document_;
   const char* const begin_;
   const char* const end_;
-  std::uint32_t count_ = 0;  // of nodes
+  std::uint32_t count_ = 0;  // number of nodes
   std::uint32_t failed_at_ = 0;
   const char* problem_ = "";
-  std::vector<std::string_view> names_;  // of a large object, while it is checked
+  std::vector<std::string_view> names_;  // scratch space for has_repeated_name()
 };
 
 Document::Document() = default;

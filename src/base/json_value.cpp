@@ -13,7 +13,7 @@ std::optional<std::int64_t> Value::as_int64() const {
   if (!integer) return std::nullopt;
   constexpr auto kMax = std::uint64_t{std::numeric_limits<std::int64_t>::max()};
   if (integer->magnitude > kMax + (integer->negative ? 1 : 0)) return std::nullopt;
-  // Two's complement: negated before it is narrowed, the lowest value is no special case.
+  // Negate as unsigned before converting, so that the minimum value needs no special case.
   return static_cast<std::int64_t>(integer->negative ? 0 - integer->magnitude : integer->magnitude);
 }
 

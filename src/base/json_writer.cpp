@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kReplacement = "\xEF\xBF\xBD";  // U+FFFD
 
-/// How many bytes at the front of `text` go into a string as they are.
+/// Returns the length of the prefix of `text` that needs no escaping or replacement.
 std::size_t verbatim_prefix(std::string_view text) {
   const char* const end = text.data() + text.size();
   const char* at = skip_plain(text.data(), end);
@@ -26,9 +26,9 @@ std::size_t verbatim_prefix(std::string_view text) {
   return static_cast<std::size_t>(at - text.data());
 }
 
-/// Appends the escape of a character that may not stand in a string as it is.
+/// Appends the escape sequence for a character that cannot appear literally in a string.
 void append_escape(std::string& out, char c) {
-  constexpr std::string_view kLetters = "btnvfr";  // of 8 to 13; JSON has no \v
+  constexpr std::string_view kLetters = "btnvfr";  // for characters 8 to 13; JSON has no \v
   constexpr std::string_view kHexDigits = "0123456789abcdef";
   out += '\\';
   if (c == '"' || c == '\\') {
@@ -42,7 +42,7 @@ void append_escape(std::string& out, char c) {
   }
 }
 
-/// Appends a string in quotes, of which the first `length` bytes are known to need no escapes.
+/// Appends a quoted string whose first `length` bytes are known to need no escaping.
 [[gnu::noinline]] void append_escaped(std::string& out, std::string_view text, std::size_t length) {
   out += '"';
   for (;; length = verbatim_prefix(text)) {
@@ -59,14 +59,15 @@ void append_escape(std::string& out, char c) {
   out += '"';
 }
 
-/// Copies from `piece` to twice as many bytes.
+/// Copies `size` bytes, where `piece` <= `size` <= 2 * `piece`.
 template <std::size_t piece>
 [[gnu::always_inline]] inline void copy_both_ends(char* to, const char* from, std::size_t size) {
   std::memcpy(to, from, piece);
   std::memcpy(to + size - piece, from + size - piece, piece);
 }
 
-/// Copies in pieces that may overlap: for names and ids, a call of memcpy costs more than its work.
+/// Copies text in fixed-size, overlapping pieces. For short names and ids, calling memcpy would
+/// cost more than the copy itself.
 [[gnu::always_inline]] inline char* copy_short(char* to, std::string_view text) {
   const char* from = text.data();
   std::size_t size = text.size();
@@ -88,7 +89,7 @@ template <std::size_t piece>
 
 }  // namespace
 
-/// Writes short parts, after a comma if one is due. Unless the string must grow, it calls nothing.
+/// Writes short parts, preceded by a comma if needed. Makes no calls unless the string must grow.
 template <class... Parts>
 [[gnu::always_inline]] inline Writer& Writer::put(bool comma_follows, Parts... parts) {
   const std::size_t begin = out_.size();

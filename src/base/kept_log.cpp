@@ -11,7 +11,7 @@
 namespace vcp {
 namespace {
 
-/// Room for the line at a cut, with the largest number and two line ends.
+/// Space for the "bytes omitted" line, including the largest possible count and two newlines.
 constexpr std::size_t kCutLineBytes = 48;
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kMaxLength = 64;
 
-/// How many letters have to be added, left out, replaced or swapped with the next (Damerau).
+/// Returns the Damerau edit distance: insertions, deletions, substitutions and adjacent swaps.
 std::size_t distance(std::string_view a, std::string_view b) {
   std::vector<std::vector<std::size_t>> table(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
   std::iota(table[0].begin(), table[0].end(), 0);

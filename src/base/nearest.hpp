@@ -8,8 +8,8 @@
 
 namespace vcp {
 
-/// The word that was probably meant by `typed`: one that begins so, or one that a few slips of the
-/// keyboard away. Nothing if none is near.
+/// Returns the word that `typed` was probably meant to be: a word that starts with it, or differs
+/// from it by a few typos. Returns nullopt if no word is close.
 [[nodiscard]] std::optional<std::string> nearest(std::string_view typed,
                                                  const std::vector<std::string>& words);
 

@@ -11,7 +11,7 @@ namespace vcp {
 Result<> finish_output(std::ostream& out) {
   errno = 0;
   if (out.flush()) return {};
-  // Of a write that failed before, the reason is known once the rest has failed as well.
+  // An earlier write may have failed. Flush again to recover the reason from errno.
   out.clear();
   out.flush();
   const std::string reason = errno == 0 ? "a write failed" : std::generic_category().message(errno);

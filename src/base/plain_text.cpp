@@ -10,7 +10,7 @@
 namespace vcp {
 namespace {
 
-/// What a well-formed sequence of two or three bytes stands for.
+/// Decodes a well-formed UTF-8 sequence of two or three bytes.
 std::uint32_t code_point(std::string_view sequence) {
   std::uint32_t value =
       static_cast<unsigned char>(sequence[0]) & (sequence.size() == 2 ? 0x1F : 0x0F);
@@ -20,7 +20,7 @@ std::uint32_t code_point(std::string_view sequence) {
   return value;
 }
 
-/// Controls above ASCII, separators of lines and paragraphs, and marks of direction.
+/// Returns true for C1 controls, line and paragraph separators, and bidirectional controls.
 bool is_mark(std::uint32_t code_point) {
   return (code_point >= 0x80 && code_point < 0xA0) || code_point == 0x061C ||
          (code_point >= 0x200E && code_point <= 0x200F) ||

@@ -17,7 +17,7 @@ std::uint64_t Random::next() {
 
 std::uint64_t Random::below(std::uint64_t bound) {
   VCP_CHECK(bound > 0);
-  // Of 2^64 values, the lowest 2^64 mod bound would make some remainders more frequent.
+  // Reject the lowest (2^64 mod bound) values, which would make some remainders more likely.
   const std::uint64_t biased = (0 - bound) % bound;
   std::uint64_t value = next();
   while (value < biased) value = next();

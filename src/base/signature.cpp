@@ -14,7 +14,7 @@ const unsigned char* data(std::string_view bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 
-/// The pair that a seed stands for; wipes its secret half.
+/// The key pair derived from a seed. The destructor wipes the secret key.
 struct KeyPair {
   explicit KeyPair(const Seed& seed) {
     require_sodium();

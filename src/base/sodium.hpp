@@ -7,8 +7,7 @@
 
 namespace vcp {
 
-/// libsodium may be called only after sodium_init(): every function here that uses it calls this
-/// first. Any thread.
+/// Initialises libsodium if necessary. Call it before any libsodium function. Thread-safe.
 inline void require_sodium() {
   static const int status = sodium_init();
   VCP_CHECK(status >= 0);

@@ -14,7 +14,7 @@ constexpr std::string_view kSealName = "backup.sha256";
 constexpr std::string_view kOfStandardInput = "  -\n";
 constexpr std::string_view kComment = "# ";
 
-/// Where a field stands in a header, and how long it is.
+/// The position and length of a header field.
 struct Field {
   std::size_t offset;
   std::size_t length;
@@ -30,16 +30,16 @@ constexpr Field kType{156, 1};
 constexpr Field kMagic{257, 8};
 
 constexpr std::string_view kUstar("ustar\00000", 8);
-constexpr std::string_view kEnds("\0 ", 2);                         // of octal digits
-constexpr std::uint64_t kMostOctal = (std::uint64_t{1} << 33) - 1;  // eleven digits
+constexpr std::string_view kEnds("\0 ", 2);  // terminators of an octal number
+constexpr std::uint64_t kMostOctal = (std::uint64_t{1} << 33) - 1;  // eleven octal digits
 
 void put(std::string& block, Field field, std::string_view bytes) {
   VCP_CHECK(bytes.size() <= field.length);
   std::ranges::copy(bytes, block.begin() + static_cast<std::ptrdiff_t>(field.offset));
 }
 
-/// Octal digits up to the last byte, which stays zero; a size that is too large for that stands
-/// after a byte 0x80, in binary.
+/// Writes a number as octal digits followed by NUL. A number that is too large for that is written
+/// in binary, after a 0x80 byte.
 void put_number(std::string& block, Field field, std::uint64_t number) {
   const std::span out = std::span(block).subspan(field.offset, field.length);
   if (number > kMostOctal) {
@@ -56,7 +56,7 @@ std::string_view get(std::string_view block, Field field) {
   return block.substr(field.offset, field.length);
 }
 
-/// As put_number writes it.
+/// Parses a number written by put_number().
 std::optional<std::uint64_t> get_number(std::string_view text) {
   const bool is_binary = text.starts_with('\x80');
   if (is_binary) text.remove_prefix(1);
@@ -73,7 +73,7 @@ std::optional<std::uint64_t> get_number(std::string_view text) {
 constexpr std::string_view kRegular = "0";
 constexpr std::string_view kExtended = "x";
 
-/// A record of an extended header, which begins with its own length.
+/// Returns a pax extended-header record, which starts with its own length.
 std::string record(std::string_view key, std::string_view value) {
   const std::string rest = " " + std::string(key) + "=" + std::string(value) + "\n";
   std::size_t size = rest.size();
@@ -93,7 +93,7 @@ std::string make_block(std::string_view name, std::uint64_t size, Time modified,
   put_number(block, kGroup, 0);
   put_number(block, kSize, size);
   put_number(block, kModified, static_cast<std::uint64_t>(seconds.count()));
-  put(block, kSum, "        ");  // as which the sum counts itself
+  put(block, kSum, "        ");  // the checksum field counts as spaces
   put(block, kType, type);
   put(block, kMagic, kUstar);
   std::uint64_t sum = 0;

@@ -18,7 +18,7 @@ constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 
 enum class Utf16 { no, little_endian, big_endian };
 
-/// By its mark, or by the zero beside the first character.
+/// Detects UTF-16 from its byte-order mark, or from the zero byte in its first character.
 Utf16 utf16_of(std::string_view bytes) {
   if (bytes.size() < 2 || bytes.size() % 2 != 0) return Utf16::no;
   if (bytes.starts_with("\xFF\xFE") || (bytes[0] != 0 && bytes[1] == 0))
@@ -58,7 +58,7 @@ Result<std::string> read_text_file(const std::string& path, std::size_t max_byte
   errno = 0;
   std::ifstream file(path, std::ios::binary);
   std::string bytes;
-  std::array<char, 16 << 10> part;  // a pipe does not say how much will come
+  std::array<char, 16 << 10> part;  // the size of a pipe is not known in advance
   do {
     file.read(part.data(), part.size());
     bytes.append(part.data(), static_cast<std::size_t>(file.gcount()));

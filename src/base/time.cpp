@@ -18,11 +18,11 @@ using std::chrono::year_month_day;
 
 using namespace std::chrono_literals;
 
-/// What four digits of year can say.
+/// The range of times that have a four-digit year.
 constexpr Time kFirst = sys_days(0000y / 1 / 1);
 constexpr Time kLast = sys_days(9999y / 12 / 31) + days(1) - Duration(1);
 
-/// Writes `value`, below 100, as two digits at `out`.
+/// Writes `value`, which must be below 100, as two digits at `out`.
 void put(char* out, unsigned value) {
   static constexpr auto kPairs = [] {
     std::array<std::array<char, 2>, 100> pairs{};
@@ -36,12 +36,12 @@ void put(char* out, unsigned value) {
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-/// Takes a text apart from its front; after the first thing that does not fit it is `failed()`.
+/// Consumes a text from left to right. After the first mismatch, `failed()` returns true.
 class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
 
-  /// A number of exactly `width` digits from `low` to `high`.
+  /// Reads a number of exactly `width` digits in the range [low, high].
   int number(std::size_t width, int low, int high) {
     int value = 0;
     for (std::size_t i = 0; i < width; ++i) value = value * 10 + digit();
@@ -59,7 +59,7 @@ class Scanner {
     return true;
   }
 
-  /// A fraction of a second after its point, cut to milliseconds.
+  /// Reads the digits after the decimal point of a second, truncating to milliseconds.
   Duration fraction() {
     int milliseconds = digit() * 100;
     for (int unit = 10; !rest_.empty() && is_digit(rest_.front()); unit /= 10) {
@@ -86,7 +86,7 @@ class Scanner {
   bool failed_ = false;
 };
 
-/// time-offset of RFC 3339: what the written time is ahead of UTC.
+/// Reads an RFC 3339 time-offset: the amount by which the written time is ahead of UTC.
 minutes scan_offset(Scanner& scanner) {
   if (scanner.accept('Z') || scanner.accept('z')) return minutes(0);
   const bool behind = scanner.accept('-');
@@ -146,7 +146,7 @@ std::optional<Time> parse_rfc3339(std::string_view text) {
   if (scanner.failed() || !scanner.at_end() || !date.ok()) return std::nullopt;
   const auto whole = sys_days(date) + hour + minute + second - offset;
   if (second == 60s) {
-    // A leap second ends a month of UTC. As in POSIX, it is the second after it.
+    // A leap second occurs only at the end of a UTC month. As in POSIX, it maps to the next second.
     const sys_days next = floor<days>(whole);
     if (whole != next || year_month_day(next).day() != std::chrono::day(1)) return std::nullopt;
   }

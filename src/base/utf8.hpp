@@ -8,15 +8,15 @@
 
 namespace vcp {
 
-/// Whether none of the 8 bytes at `p` is above 0x7F.
+/// Returns whether the 8 bytes at `p` are all ASCII.
 inline bool is_ascii8(const char* p) {
   std::uint64_t word = 0;
   std::memcpy(&word, p, sizeof word);
   return (word & 0x8080'8080'8080'8080) == 0;
 }
 
-/// The length of the well-formed UTF-8 sequence that begins `bytes`, by table 3-7 of The Unicode
-/// Standard; 0 if none does. `bytes` is not empty.
+/// Returns the length of the well-formed UTF-8 sequence at the start of `bytes` (The Unicode
+/// Standard, table 3-7), or 0 if there is none. `bytes` must not be empty.
 [[nodiscard]] std::size_t utf8_sequence(std::string_view bytes);
 
 }  // namespace vcp

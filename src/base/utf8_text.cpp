@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kMaxContinuationBytes = 3;
 
-/// The first character of some bytes.
+/// The first character of a byte string.
 struct FirstCharacter {
   explicit FirstCharacter(std::string_view bytes) {
     const std::size_t length = utf8_sequence(bytes);
@@ -19,7 +19,7 @@ struct FirstCharacter {
     text = length == 0 ? "\xEF\xBF\xBD" : bytes.substr(0, length);
   }
 
-  std::size_t size = 0;   ///< How many of the bytes it takes.
+  std::size_t size = 0;   ///< The number of input bytes it occupies.
   std::string_view text;  ///< The character, or U+FFFD if it is malformed.
 };
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxWords = 100;
 
-/// Everything that a success of the API may be. Text is in it for keys and checkpoints of the log.
+/// The media types of successful API responses. Log keys and checkpoints use text/plain.
 constexpr std::array<std::string_view, 8> kMediaTypes = {
     "application/json", "application/x-ndjson",        "application/octet-stream",
     "application/wasm", "application/vnd.safetensors", "text/event-stream",
@@ -66,7 +66,7 @@ std::string string_member(const json::Value& object, std::string_view name) {
   return member->as_string().value_or("");
 }
 
-/// What stands between `begin` and `end`, or all of it.
+/// Returns the text between `begin` and `end`, or the whole text if `begin` is not found.
 std::string_view between(std::string_view text, std::string_view begin, std::string_view end) {
   const std::size_t start = text.find(begin);
   if (start == std::string_view::npos) return text;
@@ -109,7 +109,7 @@ bool is_served(const Response& response) {
 }
 
 bool asks_for_tls(const Response& response) {
-  // The words of vcpd, nginx, Apache and Go.
+  // Phrases used by vcpd, nginx, Apache and Go.
   constexpr std::array<std::string_view, 2> kWords = {"plain HTTP", "HTTP request to an HTTPS"};
   const auto is_said = [&response](std::string_view words) {
     return response.body.contains(words);
@@ -123,7 +123,7 @@ std::string describe(const Response& response) {
   words = words.substr(0, std::min(words.find_first_of("\r\n"), kMaxWords));
   if (words.empty() || words.starts_with('<')) return text;
   text += ": ";
-  // It goes to terminals.
+  // Keep only printable ASCII, because the text is shown in terminals.
   std::ranges::copy_if(words, std::back_inserter(text),
                        [](char c) { return c >= ' ' && c < 0x7f; });
   return text;

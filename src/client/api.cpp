@@ -21,7 +21,7 @@ using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
 
 constexpr std::string_view kBasePath = "/api/v1";
 
-/// An answer that is not the coordinator's.
+/// Returns the error for a response that did not come from a coordinator.
 Error foreign_answer(const Url& server, const Response& response) {
   std::string message = server.origin() + " answered, but it is not a coordinator: ";
   if (response.status == 407) {
@@ -32,7 +32,7 @@ Error foreign_answer(const Url& server, const Response& response) {
   return {.code = Code::unavailable, .message = std::move(message)};
 }
 
-/// These codes are kept for what the coordinator itself says of a request.
+/// Maps `malformed` and `invalid`, which are reserved for coordinator errors, to `unavailable`.
 Error as_unreachable(Error error) {
   if (error.code == Code::malformed || error.code == Code::invalid) error.code = Code::unavailable;
   return error;
@@ -40,10 +40,10 @@ Error as_unreachable(Error error) {
 
 }  // namespace
 
-/// Why an attempt has failed.
+/// The reason why an attempt failed.
 struct Api::Failure {
   Error error;
-  bool is_refusal = false;  ///< the coordinator itself said so
+  bool is_refusal = false;  ///< whether the error came from the coordinator itself
   std::optional<std::chrono::seconds> retry_after = {};
 
   static Failure of(const Url& server, Result<Response> response) {
@@ -55,11 +55,11 @@ struct Api::Failure {
   }
 };
 
-/// What the attempts of one call have done so far.
+/// State that is shared by all attempts of one call.
 struct Api::Progress {
   bool sink_began = false;
   bool sink_refused = false;
-  bool unanswered = false;  ///< a server may have carried the request out without saying so
+  bool unanswered = false;  ///< a server may have executed the request without responding
 };
 
 bool may_pass(Code code) {
@@ -115,7 +115,7 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
     if (!again) {
       Error error = std::move(failure.error);
       if (request.verb == Verb::del && error.code == Code::not_found && progress.unanswered) {
-        error.message += "; an earlier attempt got no answer, and may have deleted it";
+        error.message += "; an earlier attempt got no response, and may have deleted it";
       }
       const bool is_final = failure.is_refusal || progress.sink_refused;
       co_return std::unexpected(is_final ? std::move(error) : as_unreachable(std::move(error)));
@@ -125,8 +125,8 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
   }
 }
 
-/// If none of several servers serves the request, the error has the reasons of all, and no
-/// Retry-After: what one server or its proxy asks for must not delay the others.
+/// Tries each server in turn. If none of several servers serves the request, the error lists all
+/// their failures and has no Retry-After: one server or its proxy must not delay the others.
 Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& request,
                                                               const Sink* sink,
                                                               Progress& progress) {
@@ -153,8 +153,8 @@ Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& req
   }
 }
 
-/// A second DELETE does no harm, but is answered with 404. That is the price of reaching the
-/// leader.
+/// With several servers, a DELETE must be retried in order to reach the leader. Repeating it is
+/// harmless, although the second attempt may get a 404.
 bool Api::is_repeatable(const Request& request) const {
   return may_repeat(request) || retries_.all_repeatable ||
          (request.verb == Verb::del && http_.server_count() > 1);

@@ -10,13 +10,13 @@
 namespace vcp::client {
 namespace {
 
-/// A request may wait for a minute on the server.
+/// The request timeout. It allows for a long poll of up to a minute.
 constexpr std::chrono::seconds kTimeout{90};
 
-/// As long as a task may take.
+/// The maximum time limit of a task.
 constexpr int kLongestRunSeconds = 3'600;
 
-/// Above this an input is uploaded by itself: it may be larger than a request.
+/// Larger inputs are uploaded separately, because they might exceed the request size limit.
 constexpr std::size_t kMaxInlineInputBytes = std::size_t{64} << 10;
 
 std::string text_of(const json::Value& object, std::string_view name) {
@@ -24,19 +24,19 @@ std::string text_of(const json::Value& object, std::string_view name) {
   return member ? member->as_string().value_or("") : "";
 }
 
-/// A member of an answer that is an object.
+/// Returns the string member `name` of a JSON response body.
 Result<std::string> text_in(std::string_view answer, std::string_view name) {
   json::Document document;
   const auto object = document.parse(answer, 2 * json::Document::kMaxDepth);
   if (!object) return std::unexpected(object.error());
   std::string text = text_of(*object, name);
   if (text.empty()) {
-    return fail(Code::malformed, "the server's answer has no " + std::string(name));
+    return fail(Code::malformed, "the server's response has no " + std::string(name));
   }
   return text;
 }
 
-/// Why a task has not completed.
+/// Fails with the task's status and failure reason unless the task has completed.
 Result<> check_completed(std::string_view task) {
   json::Document document;
   const auto object = document.parse(task, 2 * json::Document::kMaxDepth);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kStagger{250};
 
-/// The families by turns, beginning with the one that comes first.
+/// Reorders addresses to alternate between families, starting with that of the first address.
 std::vector<Connecting::Address> by_turns(const std::vector<Connecting::Address>& addresses) {
   const auto is_of_first = [family = addresses.front().protocol().family()](const auto& address) {
     return address.protocol().family() == family;
@@ -36,7 +36,7 @@ struct Connecting::State {
   explicit State(Executor executor) : timer(executor) {}
 
   Timer timer;
-  std::vector<Socket> sockets;  ///< in the order of their addresses; never moved while they connect
+  std::vector<Socket> sockets;  ///< in address order; must not be moved while connecting
   std::optional<std::size_t> connected;
   std::size_t refused = 0;
   boost::system::error_code reason;
@@ -66,7 +66,8 @@ Async<Result<int>> Connecting::run(std::vector<Address> addresses, Clock::time_p
   if (state->connected) descriptor = state->sockets[*state->connected].release();
   state->sockets.clear();
   if (descriptor) co_return *descriptor;
-  co_return fail(Code::io, state->broken_off ? "it was broken off" : state->reason.message());
+  co_return fail(Code::io, state->broken_off ? "the connection attempt was cancelled"
+                                             : state->reason.message());
 }
 
 void Connecting::start(const std::shared_ptr<State>& state, const Address& address) {

@@ -13,9 +13,9 @@
 
 namespace vcp::client {
 
-/// Connects to whichever address of a server answers first, after the "Happy Eyeballs" of RFC 8305:
-/// one more is tried each quarter of a second, and at once when one refuses. So an address that is
-/// dead costs that quarter, be it the only one of its family or not.
+/// Connects to whichever of a server's addresses responds first, following "Happy Eyeballs" (RFC
+/// 8305). Starts another attempt every 250 ms, or immediately when one is refused. A dead address
+/// therefore costs only 250 ms, even if others belong to the same family.
 class Connecting {
  public:
   using Clock = std::chrono::steady_clock;
@@ -23,11 +23,11 @@ class Connecting {
 
   explicit Connecting(Executor executor);
 
-  /// The descriptor of a connection, which is the caller's to close. `io` with the reason if all
-  /// refuse, `timed_out` if none answers until then. Once.
+  /// Returns a connected descriptor, which the caller must close. Fails with `io` and the reason if
+  /// all addresses refuse, or with `timed_out` if none responds by `until`. Call it only once.
   [[nodiscard]] Async<Result<int>> run(std::vector<Address> addresses, Clock::time_point until);
 
-  /// Lets run() return an error.
+  /// Makes run() return an error.
   void break_off();
 
  private:
@@ -37,7 +37,7 @@ class Connecting {
 
   static void start(const std::shared_ptr<State>& state, const Address& address);
 
-  std::shared_ptr<State> state_;  // kept by the handlers, which may run after this object is gone
+  std::shared_ptr<State> state_;  // shared with handlers, which may outlive this object
 };
 
 }  // namespace vcp::client

@@ -19,33 +19,33 @@ namespace {
 
 constexpr int kMaxRedirects = 5;
 
-/// Whether a token for the one may go to the other: the same server, at most secured meanwhile.
+/// Returns whether a token for `from` may go to `to`: the same server, possibly upgraded to TLS.
 bool is_same_server(const Url& from, const Url& to) {
   const bool same_port = from.tls == to.tls && from.port == to.port;
   const bool secured = !from.tls && from.port == 80 && to.tls && to.port == 443;
   return from.host == to.host && (same_port || secured);
 }
 
-/// 307 and 308 ask for the same request again; after the others only a GET surely stays one.
+/// Returns whether a redirect preserves the request. 307 and 308 always do, others only for a GET.
 bool keeps_request(unsigned status, Verb verb) {
   return verb == Verb::get || status == 307 || status == 308;
 }
 
-/// What follows the authority: path and query.
+/// Returns the part of a URL after the authority: the path and query.
 std::string target_of(std::string_view url) {
   const std::size_t start = url.find_first_of("/?", url.find("://") + 3);
   if (start == std::string_view::npos) return "/";
   return (url[start] == '?' ? "/" : "") + std::string(url.substr(start));
 }
 
-/// The coordinators of a mesh, and which of them to ask.
+/// The coordinators of a mesh, and the one that currently receives requests.
 struct Servers {
   std::vector<Url> urls;
   std::size_t current = 0;
   std::uint64_t failovers = 0;
 
-  /// Turns from a server that has failed to its successor, or else to the next one. Does nothing if
-  /// another request has turned away from it already.
+  /// Switches from a failed server to its successor if known, and otherwise to the next server.
+  /// Does nothing if another request has already switched away from it.
   void turn_from(std::size_t failed, std::optional<std::size_t> successor) {
     if (current != failed) return;
     current = successor.value_or((failed + 1) % urls.size());
@@ -67,7 +67,7 @@ class Http::Impl {
         ca_file_(std::move(ca_file)),
         multi_(std::make_shared<Multi>(executor)) {}
 
-  /// Trusts what `other` trusts.
+  /// Creates a client that trusts the same certificate authorities as `other`.
   Impl(const Impl& other, std::shared_ptr<Servers> servers, std::shared_ptr<Multi> multi)
       : executor_(other.executor_),
         servers_(std::move(servers)),
@@ -108,7 +108,7 @@ class Http::Impl {
     return std::unique_ptr<Http>(new Http(std::move(impl)));
   }
 
-  /// Sends to the current one of several servers, and turns to another if it does not serve.
+  /// Sends to the current server, and fails over to another if the request is not served.
   Async<Result<Response>> send_to_current(Request request, const Sink* sink) {
     const std::size_t asked = servers_->current;
     const std::uint64_t closed = closed_;
@@ -118,13 +118,13 @@ class Http::Impl {
     };
     Lookout lookout(open_probe, servers_->urls.size(), asked);
     auto response = co_await send_to_one(url(), std::move(request), sink, &lookout);
-    // An answer that is too large would be the same from every server.
+    // An oversized response would be the same from every server.
     const bool served = response ? is_served(*response) : response.error().code == Code::too_large;
     if (!served && closed == closed_) servers_->turn_from(asked, lookout.successor());
     co_return response;
   }
 
-  /// Follows redirects within the server.
+  /// Sends to one server, following redirects that stay on that server.
   Async<Result<Response>> send_to_one(const Url& server, Request request, const Sink* sink,
                                       Lookout* lookout) {
     Url to = server;
@@ -144,7 +144,8 @@ class Http::Impl {
     }
   }
 
-  /// `redirect` comes back as where the answer sends the request.
+  /// Performs one transfer. Sets `redirect` to the response's redirect URL, or to "" if it has
+  /// none.
   Async<Result<Response>> send_to(const Url& to, const Request& request, const Sink* sink,
                                   Lookout* lookout, std::string& redirect) {
     Transfer transfer(multi_, executor_, to, request, sink);
@@ -172,10 +173,10 @@ class Http::Impl {
   Executor executor_;
   std::shared_ptr<Servers> servers_;  // shared with siblings
   std::string ca_file_;
-  Authorities authorities_;  // once TLS needs them
+  Authorities authorities_;  // loaded on first use
   std::shared_ptr<Multi> multi_;
   std::vector<Transfer*> active_;
-  std::uint64_t closed_ = 0;  // how often
+  std::uint64_t closed_ = 0;  // number of calls to close()
 };
 
 Result<std::unique_ptr<Http>> Http::open(asio::io_context& io, Url server,

@@ -37,7 +37,7 @@ Async<bool> Lookout::is_ready(std::size_t server) {
       .target = "/readyz", .timeout = kProbeTimeout, .max_body_bytes = kMaxProbeBytes};
   probe_ = open_(server);
   const auto response = co_await probe_->send(request);
-  // A login page has the status 200 too.
+  // Check the body too, because a captive portal also responds with 200.
   co_return response && response->status == 200 && response->body.contains("\"ready\"");
 }
 

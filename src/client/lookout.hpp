@@ -12,27 +12,27 @@
 
 namespace vcp::client {
 
-/// Finds out whether a request is silent because its coordinator has lost the lead.
+/// Determines whether a request has stalled because its coordinator has lost leadership.
 ///
-/// Silence alone proves nothing: a long poll, a compilation and a backup are silent too. So a
-/// request is given up only if another coordinator is ready and its own is not. Both are asked,
-/// because two URLs may lead to the same coordinator.
+/// A stall alone proves nothing: long polls, compilations and backups also send no data for a
+/// while. A request is therefore abandoned only if another coordinator is ready and the original
+/// one is not. Both are probed, because two URLs may lead to the same coordinator.
 class Lookout {
  public:
-  /// Opens a client of the server with this index.
+  /// Opens a client for the server with the given index.
   using Open = std::function<std::unique_ptr<Http>(std::size_t)>;
 
-  /// The request went to the server with the index `asked`, one of `count`.
+  /// Creates a probe for a request that was sent to server `asked` out of `count`.
   Lookout(Open open, std::size_t count, std::size_t asked)
       : open_(std::move(open)), count_(count), asked_(asked) {}
 
-  /// Asks the servers' /readyz, and returns whether another one has taken over.
+  /// Queries /readyz on the servers, and returns whether another server has taken over.
   [[nodiscard]] Async<bool> look();
 
-  /// Makes a look() that is under way return false.
+  /// Makes a check() in progress return false.
   void break_off();
 
-  /// The server that the last look() found to have taken over.
+  /// Returns the server that has taken over, according to the last check().
   [[nodiscard]] std::optional<std::size_t> successor() const { return successor_; }
 
  private:

@@ -9,18 +9,18 @@ namespace vcp::client {
 
 namespace {
 
-/// Servers close what is idle for a minute; a connection kept for longer than this is not trusted.
+/// Servers close connections after a minute of idleness, so stop reusing them well before that.
 constexpr long kKeepIdleSeconds = 30;
 constexpr long kMaxIdleConnections = 8;
 
-/// libcurl wants this once in a process.
+/// Initialises libcurl, which must happen once per process.
 struct Library {
   Library() { curl_global_init(CURL_GLOBAL_DEFAULT); }
 };
 
 }  // namespace
 
-/// A socket of libcurl's, for as long as that waits for something on it.
+/// A socket owned by libcurl. The object exists while libcurl is waiting for events on the socket.
 class Multi::Socket : public std::enable_shared_from_this<Socket> {
  public:
   Socket(Multi& owner, curl_socket_t descriptor)
@@ -32,7 +32,7 @@ class Multi::Socket : public std::enable_shared_from_this<Socket> {
     if ((wanted_ & CURL_POLL_OUT) != 0) start(CURL_CSELECT_OUT, descriptor_.wait_write, writing_);
   }
 
-  /// libcurl closes it itself.
+  /// Stops watching the socket without closing it. libcurl closes it.
   void release() {
     owner_ = nullptr;
     descriptor_.release();
@@ -86,7 +86,7 @@ void Multi::add(CURL* easy, Done done) {
   curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, kKeepIdleSeconds);
   done_.emplace(easy, std::move(done));
   curl_multi_add_handle(multi_, easy);
-  act(CURL_SOCKET_TIMEOUT, 0);  // at once, not after a round through the timer that libcurl sets
+  act(CURL_SOCKET_TIMEOUT, 0);  // start now instead of waiting for libcurl's timer
 }
 
 void Multi::remove(CURL* easy) {
@@ -120,7 +120,7 @@ int Multi::set_timer(CURLM* /*multi*/, long wait_ms, void* self) {
   multi.timer_->expires_after(std::chrono::milliseconds(wait_ms));
   multi.timer_->async_wait(
       [&multi, timer = std::weak_ptr(multi.timer_)](const boost::system::error_code& ec) {
-        // The timer is gone if the object is. One that was set anew meanwhile is not due yet.
+        // The timer is destroyed along with the Multi. If it was rescheduled, it is not due yet.
         const auto alive = timer.lock();
         if (ec || !alive || alive->expiry() > Timer::clock_type::now()) return;
         multi.act(CURL_SOCKET_TIMEOUT, 0);

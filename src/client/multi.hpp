@@ -13,8 +13,8 @@
 
 namespace vcp::client {
 
-/// Runs libcurl's transfers in an io_context: waits for its sockets and keeps its time. What it
-/// has connected stays open for the next transfer. One thread: the one that runs the io_context.
+/// Runs libcurl transfers on an io_context by driving their sockets and timers. Connections stay
+/// open for later transfers. Use it only from the thread that runs the io_context.
 class Multi {
  public:
   using Done = std::function<void(CURLcode)>;
@@ -27,7 +27,7 @@ class Multi {
   /// Starts a transfer; `done` is called once it has ended, possibly from within add().
   void add(CURL* easy, Done done);
 
-  /// Every transfer that was added, ended or not.
+  /// Removes a transfer. Must be called for every added transfer, whether or not it has ended.
   void remove(CURL* easy);
 
  private:
@@ -41,7 +41,7 @@ class Multi {
 
   Executor executor_;
   CURLM* multi_;
-  std::shared_ptr<Timer> timer_;  // kept by its handler, which may run after this object is gone
+  std::shared_ptr<Timer> timer_;  // lets a pending handler detect that this object was destroyed
   std::unordered_map<curl_socket_t, std::shared_ptr<Socket>> sockets_;
   std::unordered_map<CURL*, Done> done_;
 };

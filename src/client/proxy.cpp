@@ -7,7 +7,7 @@ namespace vcp::client {
 
 namespace {
 
-/// The host of `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT][/]`.
+/// Returns the host in `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT][/]`.
 std::string_view host_of(std::string_view proxy) {
   if (auto scheme = proxy.find("://"); scheme != std::string_view::npos) {
     proxy.remove_prefix(scheme + 3);
@@ -29,7 +29,7 @@ Proxy find_proxy(const Url& server, const Environment& environment) {
   using Names = std::array<const char*, 4>;
   Names names = {"http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"};
   if (server.tls) names = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"};
-  // In a CGI program a request's header "Proxy" is HTTP_PROXY (CVE-2016-5385).
+  // Under CGI, a request's "Proxy" header sets HTTP_PROXY, so ignore it (CVE-2016-5385).
   if (environment("REQUEST_METHOD") != nullptr && !server.tls) names[1] = names[0];
   for (const char* name : names) {
     const char* value = environment(name);
@@ -42,7 +42,7 @@ Proxy find_proxy(const Url& server, const Environment& environment) {
 
 std::string proxy_refusal(std::string_view variable, unsigned status) {
   const std::string proxy = "the proxy set in " + std::string(variable) + " ";
-  if (status != 407) return proxy + "answered " + std::to_string(status);
+  if (status != 407) return proxy + "responded with " + std::to_string(status);
   return proxy + "requires a user name and password: http://USER:PASSWORD@HOST:PORT";
 }
 

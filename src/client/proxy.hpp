@@ -9,18 +9,18 @@
 
 namespace vcp::client {
 
-/// What stands between this machine and a server.
+/// The proxy to use for a server.
 struct Proxy {
-  std::string url = {};            ///< as the variable has it; empty if there is none
-  std::string_view variable = {};  ///< the name of that
+  std::string url = {};            ///< the variable's value; empty if there is no proxy
+  std::string_view variable = {};  ///< the name of the environment variable
 };
 
-/// The proxy that `http_proxy` (for http), `https_proxy` (for https) or else `all_proxy` names, in
-/// small letters or capitals. A server on this machine is asked through one only if that runs here
-/// too: a proxy elsewhere would look for it on its own machine. NO_PROXY is libcurl's to read.
+/// Returns the proxy set in `http_proxy` (for http) or `https_proxy` (for https), or failing that
+/// in `all_proxy`, in lower or upper case. A local server is reached only through a local proxy,
+/// because a remote proxy would look for the server on its own machine. libcurl handles NO_PROXY.
 [[nodiscard]] Proxy find_proxy(const Url& server, const Environment& environment);
 
-/// What to tell people when the proxy that `variable` names answers for itself.
+/// Returns the message for an error response from the proxy that is set in `variable`.
 [[nodiscard]] std::string proxy_refusal(std::string_view variable, unsigned status);
 
 }  // namespace vcp::client

@@ -8,9 +8,10 @@ namespace vcp::client {
 namespace {
 
 std::unexpected<Error> content_changed() {
-  return fail(Code::conflict,
-              "the download broke off and cannot be continued, because the coordinator now sends "
-              "other content; start it again");
+  return fail(
+      Code::conflict,
+      "the download was interrupted and cannot be resumed, because the coordinator now sends "
+      "different content; start it again");
 }
 
 }  // namespace

@@ -12,16 +12,16 @@
 
 namespace vcp::client {
 
-/// Joins several attempts at one download, so that the sink gets each byte once. Every attempt
-/// starts at the first byte, because not every route serves ranges. What the sink already has is
-/// skipped, and must be the same as before.
+/// Combines several attempts at one download, so that the sink receives each byte once. Every
+/// attempt starts at the first byte, because not every route supports ranges. Bytes that the sink
+/// has already received are skipped, and must match those of the earlier attempts.
 class Resumption {
  public:
-  /// The sink must outlive the object.
+  /// Wraps `sink`, which must outlive this object.
   explicit Resumption(const Sink& sink) : sink_(sink) {}
 
-  /// Takes the next part of the current attempt. Fails with the sink's error, or with `conflict` if
-  /// the content has changed.
+  /// Consumes the next part of the current attempt. Fails with the sink's error, or with `conflict`
+  /// if the content has changed.
   [[nodiscard]] Result<> take(std::string_view part);
 
   /// Starts another attempt.
@@ -31,7 +31,7 @@ class Resumption {
   [[nodiscard]] Result<> finish() const;
 
  private:
-  /// What one attempt gave to the sink.
+  /// The bytes that one attempt delivered to the sink.
   struct Stretch {
     std::uint64_t size = 0;
     Digest digest = {};
@@ -42,9 +42,9 @@ class Resumption {
 
   const Sink& sink_;
   std::vector<Stretch> delivered_;
-  std::size_t skipped_ = 0;  // stretches that the current attempt has repeated
-  Sha256 hash_;              // of the current stretch
-  std::uint64_t size_ = 0;   // of the current stretch
+  std::size_t skipped_ = 0;  // number of chunks that the current attempt has repeated
+  Sha256 hash_;              // hash of the current chunk
+  std::uint64_t size_ = 0;   // size of the current chunk
 };
 
 }  // namespace vcp::client

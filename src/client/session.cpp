@@ -17,7 +17,8 @@ namespace {
 constexpr std::size_t kLargestPage = 1000;
 constexpr int kMaxResumptions = 5;
 
-/// A takeover may take ten seconds, and a new leader should be found soon after it.
+/// Returns the retry policy. With several servers, retries are more numerous and more frequent: a
+/// failover may take ten seconds, and the new leader should be found soon afterwards.
 Retries retries_for(std::size_t servers, int attempts) {
   if (servers == 1) return {.attempts = attempts};
   return {.attempts = 4 * attempts, .longest_wait = std::chrono::seconds(2)};
@@ -114,7 +115,7 @@ Result<> Session::download_resuming(Request request, const Sink& sink) {
   Resumption resumption(sink);
   bool is_resumable = false;
   const Sink take = [&](std::string_view part) {
-    // An event stream is different each time. Its reader knows where to continue.
+    // An event stream differs on every request, so its reader must resume it instead.
     if (head.content_type.starts_with("text/event-stream")) return sink(part);
     Result<> taken = resumption.take(part);
     is_resumable = taken.has_value();
@@ -143,7 +144,7 @@ Result<std::vector<std::string>> Session::list(std::string target, std::size_t l
     auto page = document.parse(*body, 2 * json::Document::kMaxDepth);
     if (!page) return std::unexpected(std::move(page.error()));
     auto page_items = page->find("items");
-    if (!page_items) return fail(Code::malformed, "the server's answer is no list");
+    if (!page_items) return fail(Code::malformed, "the server's response is not a list");
     for (const auto& [name, item] : *page_items) items.emplace_back(item.source());
     auto next = page->find("next_cursor");
     auto text = next ? next->as_string() : std::nullopt;

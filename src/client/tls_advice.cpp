@@ -10,10 +10,10 @@ std::string certificate_problem(const Url& server, long verdict) {
   const std::string subject = "the certificate of " + server.origin() + " ";
   switch (verdict) {
     case X509_V_OK:
-    case X509_V_ERR_UNSPECIFIED:  // nothing that OpenSSL finds: libcurl compares the names itself
+    case X509_V_ERR_UNSPECIFIED:  // OpenSSL found no fault: libcurl checks host names itself
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return subject + "was issued for another name than " + server.host +
+      return subject + "was not issued for " + server.host +
              "; use one of its names in the URL (--server, --coordinator), or give the server a "
              "tls_certificate with this name";
     case X509_V_ERR_CERT_HAS_EXPIRED:
@@ -29,7 +29,7 @@ std::string certificate_problem(const Url& server, long verdict) {
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:  // a known authority's name with another key
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:  // a known authority's name with a different key
       return subject +
              "is from an unknown authority; if you trust it, pass its file with --ca-file";
     default:
@@ -39,7 +39,7 @@ std::string certificate_problem(const Url& server, long verdict) {
 }
 
 bool is_answer_without_tls(std::string_view message) {
-  // The words depend on the version of OpenSSL.
+  // The wording depends on the OpenSSL version.
   return message.contains("wrong version number") || message.contains("packet length too long") ||
          message.contains("record layer failure");
 }

@@ -6,16 +6,16 @@
 
 #include "vcp/client/url.hpp"
 
-/// Explains failures of TLS, and names the setting that helps.
+/// Explains TLS failures, and names the setting that would fix them.
 namespace vcp::client {
 
-/// Says what is wrong with the server's certificate. `verdict` is OpenSSL's, such as X509_V_OK.
+/// Describes the problem with the server's certificate. `verdict` is OpenSSL's X509_V_* result.
 [[nodiscard]] std::string certificate_problem(const Url& server, long verdict);
 
-/// Whether libcurl's message for a failed handshake means that the server speaks no TLS.
+/// Returns whether libcurl's handshake error means that the server does not speak TLS.
 [[nodiscard]] bool is_answer_without_tls(std::string_view message);
 
-/// Suggests the other one of http and https, as the end of a message.
+/// Returns a message suffix that suggests the other URL scheme (http or https).
 [[nodiscard]] std::string scheme_advice(const Url& server);
 
 }  // namespace vcp::client

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kMaxFileBytes = 64 << 10;
 
-/// Takes the next word from the text.
+/// Removes the next word from `text` and returns it.
 std::string_view next_word(std::string_view& text) {
   constexpr std::string_view kBetween = " \t\r\n\"'";
   text.remove_prefix(std::min(text.find_first_not_of(kBetween), text.size()));

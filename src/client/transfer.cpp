@@ -16,13 +16,13 @@ namespace vcp::client {
 
 namespace {
 
-/// For a name to be found, for an address to answer, and for TLS to begin.
+/// The timeout for name resolution, for connecting, and for the TLS handshake.
 constexpr std::chrono::milliseconds kConnectTimeout{15'000};
 
-/// For an address to answer if there are other servers to try. TCP tries three times within it.
+/// The connect timeout when there are other servers to try. It allows TCP three attempts.
 constexpr std::chrono::milliseconds kFailoverConnectTimeout{4'000};
 
-/// After so much silence the other servers are asked whether they lead, and then so often.
+/// How long a transfer may stall before the other servers are probed, and the probe interval.
 constexpr std::chrono::seconds kFirstLook{2};
 constexpr std::chrono::seconds kLookInterval{3};
 
@@ -61,7 +61,7 @@ Transfer::Transfer(std::shared_ptr<Multi> multi, Executor executor, const Url& t
   if (easy_ == nullptr) throw std::bad_alloc();
   curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, words_.data());
   curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(easy_, CURLOPT_QUICK_EXIT, 1L);  // wait for no look-up of a name
+  curl_easy_setopt(easy_, CURLOPT_QUICK_EXIT, 1L);  // do not wait for a pending DNS lookup
   curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
   curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
@@ -106,7 +106,7 @@ void Transfer::set_body(const Request& request) {
   const std::uint64_t size = request.body.size() + (request.rest ? request.rest->size : 0);
   curl_easy_setopt(easy_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(size));
   if (request.rest == nullptr) {
-    // Null would ask libcurl to call for the body.
+    // A null pointer would make libcurl use the read callback.
     curl_easy_setopt(easy_, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());
     return;
   }
@@ -117,7 +117,7 @@ void Transfer::set_body(const Request& request) {
   curl_easy_setopt(easy_, CURLOPT_SEEKDATA, this);
 }
 
-/// One without a value is not sent, also where libcurl would.
+/// Adds a header. An empty value suppresses the header, even one that libcurl sends by default.
 void Transfer::add_header(std::string_view name, std::string_view value) {
   std::string line(name);
   line.append(value.empty() ? ":" : ": ").append(value);
@@ -155,7 +155,7 @@ Async<Result<Response>> Transfer::run() {
   co_return std::move(response_);
 }
 
-/// Has libcurl do it, as far as it comes.
+/// Runs the transfer in libcurl until it completes, fails or times out.
 Async<void> Transfer::perform() {
   ended_.reset();
   words_.front() = '\0';
@@ -175,13 +175,14 @@ Transfer::Clock::time_point Transfer::next_look() const {
   return std::max(last_moved_ + kFirstLook, last_look_ + kLookInterval);
 }
 
-/// The transfer goes on meanwhile, and its end breaks the look off.
+/// Probes for a new leader. The transfer continues meanwhile, and cancels the probe if it ends.
 Async<void> Transfer::look_out() {
   last_look_ = Clock::now();
   const bool taken_over = co_await lookout_->look();
   if (!taken_over || ended_ || last_moved_ > last_look_) co_return;
-  error_ = Error{.code = Code::timed_out,
-                 .message = to_.origin() + " does not answer, and another coordinator leads"};
+  error_ = Error{
+      .code = Code::timed_out,
+      .message = to_.origin() + " is not responding, and another coordinator is now the leader"};
   end(CURLE_OPERATION_TIMEDOUT);
 }
 
@@ -209,7 +210,7 @@ void Transfer::end(CURLcode code) {
 }
 
 void Transfer::break_off() {
-  error_ = Error{.code = Code::io, .message = "the request was broken off"};
+  error_ = Error{.code = Code::io, .message = "the request was cancelled"};
   end(CURLE_ABORTED_BY_CALLBACK);
   if (connecting_) connecting_->break_off();
 }
@@ -232,8 +233,8 @@ void Transfer::read_head() {
   if (retry_after > 0) response_.retry_after = std::chrono::seconds(retry_after);
 }
 
-/// Gives libcurl the connection, if there is one. If not it moves on to the next address, and so
-/// tells all of them before it ends.
+/// Hands our connected socket to libcurl, if we have one. Otherwise records the address and fails,
+/// which makes libcurl try the next address and so reveal all of them.
 curl_socket_t Transfer::open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
   auto& transfer = *static_cast<Transfer*>(self);
   if (transfer.socket_ != CURL_SOCKET_BAD) return std::exchange(transfer.socket_, CURL_SOCKET_BAD);
@@ -245,8 +246,8 @@ int Transfer::skip_connecting(void* /*self*/, curl_socket_t /*socket*/, curlsock
   return CURL_SOCKOPT_ALREADY_CONNECTED;
 }
 
-/// libcurl sends a request again by itself if a kept connection turns out to be closed; that is
-/// right only for what may be repeated.
+/// Prevents libcurl from resending a request that is not idempotent. libcurl resends automatically
+/// when a reused connection turns out to be closed.
 int Transfer::before_sending(void* self, char* /*to*/, char* /*from*/, int /*port*/, int /*port*/) {
   auto& transfer = *static_cast<Transfer*>(self);
   transfer.last_moved_ = Clock::now();
@@ -267,18 +268,18 @@ std::size_t Transfer::give_body(char* out, std::size_t /*one*/, std::size_t size
   return *given;
 }
 
-/// The next part of the body.
+/// Copies the next part of the request body into `out`.
 Result<std::size_t> Transfer::give(std::span<char> out) {
   const std::string_view body = request_.body;
   if (given_ < body.size()) return body.copy(out.data(), out.size(), given_);
   const std::uint64_t offset = given_ - body.size();
   if (offset == request_.rest->size) return 0;
   auto count = request_.rest->read(offset, out);
-  if (count && *count == 0) return fail(Code::io, "what is to be sent has become shorter");
+  if (count && *count == 0) return fail(Code::io, "the data shrank while it was being sent");
   return count;
 }
 
-/// libcurl begins anew if a kept connection turns out to be closed.
+/// Rewinds the body. libcurl starts over when a reused connection turns out to be closed.
 int Transfer::seek_in_body(void* self, curl_off_t offset, int origin) {
   if (origin != SEEK_SET) return CURL_SEEKFUNC_CANTSEEK;
   static_cast<Transfer*>(self)->given_ = static_cast<std::uint64_t>(offset);
@@ -301,9 +302,9 @@ Result<> Transfer::take(std::string_view part) {
   }
   body_bytes_ += part.size();
   if (body_bytes_ > request_.max_body_bytes) {
-    // A long error page says nothing about the size of the real answer.
+    // A long error page says nothing about the size of the real response.
     const Code code = response_.status / 100 == 2 ? Code::too_large : Code::unavailable;
-    return fail(code, "the answer of " + to_.origin() + " has more than " +
+    return fail(code, "the response from " + to_.origin() + " has more than " +
                           std::to_string(request_.max_body_bytes) + " bytes");
   }
   if (sink_ != nullptr && is_success(response_)) return (*sink_)(part);
@@ -323,7 +324,7 @@ int Transfer::on_progress(void* self, curl_off_t /*expected*/, curl_off_t receiv
 Error Transfer::error_of(CURLcode code) const {
   const std::string words = words_.substr(0, words_.find('\0'));
   const std::string why = words.empty() ? curl_easy_strerror(code) : words;
-  long connect_status = 0;  // of a proxy, to CONNECT
+  long connect_status = 0;  // the proxy's response to CONNECT
   curl_easy_getinfo(easy_, CURLINFO_HTTP_CONNECTCODE, &connect_status);
   if (connect_status != 0 && connect_status / 100 != 2) {
     return {.code = connect_status == 407 ? Code::invalid : Code::unavailable,
@@ -342,7 +343,7 @@ Error Transfer::error_of(CURLcode code) const {
     case CURLE_WEIRD_SERVER_REPLY:
       return {.code = Code::malformed, .message = to_.origin() + " does not speak HTTP: " + why};
     default: {
-      // What each kind of server says to a client of the other kind.
+      // Detect the symptoms of using TLS with a plain HTTP server, or vice versa.
       const bool takes_other = to_.tls ? is_answer_without_tls(why) : code == CURLE_GOT_NOTHING;
       return {.code = Code::io,
               .message = "cannot reach " + to_.origin() + ": " + why +

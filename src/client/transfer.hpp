@@ -20,32 +20,32 @@
 
 namespace vcp::client {
 
-/// One request on its way, without what its answer may ask for next.
+/// A single HTTP request in flight. Does not follow redirects.
 class Transfer {
  public:
-  /// `to` is where `request` goes; what is given by reference must outlive this.
+  /// Creates a transfer of `request` to the server `to`. Both, and `sink`, must outlive it.
   Transfer(std::shared_ptr<Multi> multi, Executor executor, const Url& to, const Request& request,
            const Sink* sink);
   ~Transfer();
   Transfer(const Transfer&) = delete;
   Transfer& operator=(const Transfer&) = delete;
 
-  /// By way of `proxy`, unless NO_PROXY has the server.
+  /// Routes the request through `proxy`, unless NO_PROXY lists the server.
   void use_proxy(const Proxy& proxy);
 
-  /// TLS needs it.
+  /// Sets the trusted certificate authorities. Required for TLS.
   void trust(const Authorities& authorities);
 
-  /// Gives the request up once it is silent and `lookout` finds that another server has taken over.
+  /// Abandons the request if it stalls and `probe` finds that another server has taken over.
   void watch_with(Lookout& lookout) { lookout_ = &lookout; }
 
-  /// As Http::send(), but a redirect is a response.
+  /// Sends the request like Http::send(), but returns a redirect as a response.
   [[nodiscard]] Async<Result<Response>> run();
 
-  /// Lets run() return an error.
+  /// Makes run() return an error.
   void break_off();
 
-  /// Where the answer sends the request, as an absolute URL; empty if it does not.
+  /// Returns the absolute URL that the response redirects to, or "" if it is not a redirect.
   [[nodiscard]] std::string redirect() const;
 
  private:
@@ -81,22 +81,22 @@ class Transfer {
   Timer timer_;
   CURL* easy_;
   curl_slist* headers_ = nullptr;
-  std::string words_;  // libcurl's, on a failure
+  std::string words_;  // libcurl's error buffer
 
-  // A new connection is made by us: libcurl tries addresses of the same family one after the other.
-  std::vector<Connecting::Address> addresses_;  // that it found for the server, or its proxy
+  // We open new connections ourselves, because libcurl tries same-family addresses one at a time.
+  std::vector<Connecting::Address> addresses_;  // resolved by libcurl for the server or its proxy
   std::optional<Connecting> connecting_;
-  curl_socket_t socket_ = CURL_SOCKET_BAD;  // for libcurl to go on with
+  curl_socket_t socket_ = CURL_SOCKET_BAD;  // connected, and not yet handed to libcurl
 
   Lookout* lookout_ = nullptr;
   Clock::time_point last_look_;
   Clock::time_point last_moved_;
   curl_off_t moved_bytes_ = 0;
-  std::uint64_t given_ = 0;  // of a body that libcurl calls for
+  std::uint64_t given_ = 0;  // read position in a streamed request body
   int times_sent_ = 0;
   std::uint64_t body_bytes_ = 0;
   std::optional<CURLcode> ended_;
-  std::optional<Error> error_;  // ours, where it is not libcurl's
+  std::optional<Error> error_;  // our own error, which takes precedence over libcurl's
   Response response_;
 };
 

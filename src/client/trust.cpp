@@ -17,7 +17,7 @@ constexpr std::size_t kMaxAuthorityBytes = std::size_t{16} << 20;
 
 using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
-/// The certificates in the bytes of a file: PEM, or one alone as DER.
+/// Parses the contents of a certificate file: any number in PEM, or a single one in DER.
 std::vector<Certificate> read_certificates(const std::string& bytes) {
   std::vector<Certificate> found;
   const auto size = static_cast<int>(bytes.size());
@@ -34,12 +34,13 @@ std::vector<Certificate> read_certificates(const std::string& bytes) {
   return found;
 }
 
-/// Those in the file; an error if there are none.
+/// Adds the certificates in `file` to `authorities`. Fails if the file contains none.
 Result<> add_certificates(const std::string& file, X509_STORE& authorities) {
   const Result<std::string> bytes = read_text_file(file, kMaxAuthorityBytes);
   if (!bytes) return fail(Code::invalid, "cannot read certificates: " + bytes.error().message);
   const std::vector<Certificate> certificates = read_certificates(*bytes);
-  if (certificates.empty()) return fail(Code::invalid, file + ": contains no certificate in PEM");
+  if (certificates.empty())
+    return fail(Code::invalid, file + ": contains no certificate in PEM format");
   for (const Certificate& each : certificates) X509_STORE_add_cert(&authorities, each.get());
   return {};
 }
@@ -50,9 +51,9 @@ Result<Authorities> load_authorities(const std::string& ca_file) {
   Authorities authorities(X509_STORE_new(), &X509_STORE_free);
   if (authorities == nullptr)
     return fail(Code::no_space, "out of memory while loading certificates");
-  // A certificate that is named is believed, whoever signed it.
+  // Treat every certificate in the store as a trust anchor, regardless of its issuer.
   X509_STORE_set_flags(authorities.get(), X509_V_FLAG_PARTIAL_CHAIN);
-  X509_STORE_set_default_paths(authorities.get());  // SSL_CERT_FILE and SSL_CERT_DIR count
+  X509_STORE_set_default_paths(authorities.get());  // honours SSL_CERT_FILE and SSL_CERT_DIR
   const Result<> added = ca_file.empty() ? Result<>() : add_certificates(ca_file, *authorities);
   ERR_clear_error();
   if (!added) return std::unexpected(added.error());

@@ -10,10 +10,10 @@
 
 namespace vcp::client {
 
-/// The authorities whose certificates are believed.
+/// A set of trusted certificate authorities.
 using Authorities = std::shared_ptr<X509_STORE>;
 
-/// Those of the system, and those in `ca_file` (PEM) if one is named.
+/// Loads the system's certificate authorities, plus those in `ca_file` (PEM) if it is not empty.
 [[nodiscard]] Result<Authorities> load_authorities(const std::string& ca_file);
 
 }  // namespace vcp::client

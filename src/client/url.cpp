@@ -9,7 +9,7 @@ namespace vcp::client {
 
 namespace {
 
-/// The longest name of DNS; an address is shorter.
+/// The maximum length of a DNS name. IP addresses are shorter.
 constexpr std::size_t kMaxHostBytes = 253;
 
 bool is_alphanumeric(char c) {
@@ -37,7 +37,7 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
   return port;
 }
 
-/// Takes the host off the front of `rest`; empty if there is none.
+/// Removes the host from the start of `rest` and returns it, or "" if there is none.
 std::string take_host(std::string_view& rest) {
   if (rest.starts_with('[')) {
     std::size_t close = rest.find(']');

@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::int64_t kMaxInteger = (std::int64_t{1} << 53) - 1;
 
-/// UTF-8 sorts as code points do. UTF-16 does not: the surrogates of what is above U+FFFF (first
-/// bytes F0 to F4) come before U+E000 to U+FFFF (first bytes EE and EF).
+/// Ranks a UTF-8 byte so that names sort in UTF-16 order. UTF-8 sorts by code point, but in UTF-16
+/// the characters above U+FFFF (lead bytes F0 to F4) are surrogate pairs, and come before U+E000 to
+/// U+FFFF (lead bytes EE and EF).
 std::uint8_t utf16_rank(char c) {
   const auto byte = static_cast<std::uint8_t>(c);
   return byte == 0xEE || byte == 0xEF ? byte + 0x10 : byte;
@@ -23,7 +24,7 @@ bool before(const json::Item& a, const json::Item& b) {
   return std::ranges::lexicographical_compare(a.name, b.name, {}, utf16_rank, utf16_rank);
 }
 
-/// Where the number stands that cannot be written; nothing if all is well.
+/// The JSON pointer to a number that cannot be written, or nullopt on success.
 using Obstacle = std::optional<std::string>;
 
 Obstacle write(json::Writer& writer, json::Value value);

@@ -40,8 +40,8 @@ Result<Link> read_link(Member link) {
 
 std::string task_id_of(Member receipt) { return receipt["task_id"].text().value_or(""); }
 
-/// A later segment of release 0.2.0 names no predecessor, and its clock may still be at 0. But it
-/// always has files.
+/// Returns whether the receipt starts a run. In release 0.2.0, later segments name no predecessor
+/// and their clock may still be 0, but they always have files.
 bool is_first_segment(Member receipt) {
   if (!receipt["clock_ns"].exists()) return true;
   return receipt["clock_ns"].integer() == 0 &&
@@ -136,14 +136,14 @@ class ChainWalk {
       if (!link->receipt_id) {
         chain_.weaken(Assurance::unknown, link->task_id, "it has no receipt");
       } else if (seen_.size() <= policy_.max_links && seen_.insert(*link).second) {
-        // One source more than can be followed is enough to notice the bound.
+        // Queuing one source beyond the limit is enough to detect that the limit is exceeded.
         sources_.push_back(std::move(*link));
       }
     }
     return {};
   }
 
-  /// Returns the linked receipt, or null if it cannot be had.
+  /// Fetches and verifies the linked receipt. Returns null if it is unavailable.
   Result<ReceiptPtr> follow(const Link& link) {
     if (!link.receipt_id) return give_up(link, "it has no receipt");
     if (chain_.links == policy_.max_links) {

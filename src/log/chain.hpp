@@ -18,21 +18,21 @@ using ReceiptPtr = std::shared_ptr<const OwnedObject>;
 /// A task and the segments before it.
 struct Run {
   std::vector<std::string> task_ids = {};
-  ReceiptPtr first = {};  ///< of the first segment or the task itself; null if it was not reached
+  ReceiptPtr first = {};  ///< receipt of the first (or only) segment; null if not reached
 };
 
-/// What the links of a receipt lead to.
+/// The result of following a receipt's links.
 struct Chain {
   Run run = {};
   WeakestLink weakest = {.level = Assurance::proof};
   std::size_t links = 0;
   bool bounded = false;
 
-  /// Makes this task the weakest link, unless an earlier one is as weak.
+  /// Records this task as the weakest link, unless an earlier one is at least as weak.
   void weaken(Assurance level, std::string task_id, std::string_view reason = {});
 };
 
-/// Verifies every receipt that `head` rests on. Fails in the step "chain", or as `fetch` does.
+/// Verifies every receipt that `head` depends on. Fails in the "chain" step, or if `fetch` fails.
 [[nodiscard]] Result<Chain> follow_chain(ReceiptPtr head, const TrustPolicy& policy,
                                          const FetchReceipt& fetch);
 

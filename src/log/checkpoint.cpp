@@ -14,7 +14,7 @@
 namespace vcp::log {
 namespace {
 
-/// Takes a line with its newline off the front of `text`; nothing if none is whole.
+/// Removes the first line and its newline from `text`. Returns nullopt if no line is complete.
 std::optional<std::string_view> take_line(std::string_view& text) {
   const std::size_t end = text.find('\n');
   if (end == std::string_view::npos) return std::nullopt;
@@ -56,9 +56,9 @@ Result<Checkpoint> parse_checkpoint(std::string_view text) {
   }
   if (origin->empty()) return fail(Code::malformed, "the checkpoint names no origin");
   const auto leaves = parse_size(*size);
-  if (!leaves) return fail(Code::malformed, "the checkpoint's second line is no tree size");
+  if (!leaves) return fail(Code::malformed, "the checkpoint's second line is not a tree size");
   const auto digest = parse_root(*root);
-  if (!digest) return fail(Code::malformed, "the checkpoint's third line is no root hash");
+  if (!digest) return fail(Code::malformed, "the checkpoint's third line is not a root hash");
   while (!text.empty()) {
     const auto extension = take_line(text);
     if (!extension || extension->empty()) {
@@ -77,8 +77,8 @@ Result<SignedCheckpoint> open_checkpoint(std::string_view note, std::span<const 
   if (!checkpoint) return std::unexpected(std::move(checkpoint.error()));
   const auto is_origin = [&](const VerifierKey& key) { return key.name == checkpoint->origin; };
   if (std::ranges::none_of(*signers, is_origin)) {
-    return fail(Code::invalid, "the checkpoint is of the log " + checkpoint->origin +
-                                   ", which none of its signers is named after");
+    return fail(Code::invalid, "the checkpoint belongs to the log " + checkpoint->origin +
+                                   ", but none of its signers has that name");
   }
   return SignedCheckpoint{std::move(*checkpoint), std::move(*signers)};
 }

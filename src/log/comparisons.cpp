@@ -25,7 +25,7 @@ Comparison equals_or_both_none(Member value, Member own) {
   return matches_if(value.is_null() ? !own.exists() : value == own);
 }
 
-/// Applies a rule to a member that the receipt of a private call does not have.
+/// Applies a rule, unless the receipt omits the member because the call is private.
 template <auto Compare>
 Comparison unless_private(const Subject& subject) {
   const bool hidden =
@@ -37,7 +37,7 @@ bool is_whole_run(const Subject& subject) {
   return subject.given["segments"].is_true() && subject.receipt["clock_ns"].exists();
 }
 
-/// Applies a rule to the first segment if the request is that of a whole run.
+/// Applies a rule to the first segment if the request describes a whole run.
 template <auto Compare>
 Comparison at_start(const Subject& subject) {
   if (!is_whole_run(subject)) return Compare(subject);
@@ -47,7 +47,7 @@ Comparison at_start(const Subject& subject) {
   return Compare(start);
 }
 
-/// Returns a list of files in the order of their paths, or nothing if it is malformed.
+/// Parses a list of files and sorts it by path. Returns nullopt if it is malformed.
 std::optional<std::vector<ListedFile>> read_file_list(Member list) {
   if (!list.is(json::Kind::array)) return std::nullopt;
   std::vector<ListedFile> files;

@@ -9,12 +9,12 @@
 #include "member.hpp"
 #include "vcp/base/hash.hpp"
 
-/// The rules that compare a receipt with what was asked and what was received.
+/// The rules that compare a receipt with the user's request and the result they received.
 namespace vcp::log {
 
 enum class Comparison : std::uint8_t { matches, differs, impossible };
 
-/// What a rule may look at.
+/// The inputs to a rule.
 struct Subject {
   std::string_view name;
   Member given;  ///< the request or result that has the member `name`
@@ -28,7 +28,7 @@ struct Subject {
 struct Rule {
   std::string_view name;
   Comparison (*compare)(const Subject&) = nullptr;
-  bool expected = true;  ///< whether a check that was not given this name says so
+  bool expected = true;  ///< whether the name is reported as not compared if no value is given
 };
 
 [[nodiscard]] std::span<const Rule> request_rules();

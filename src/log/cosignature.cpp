@@ -38,7 +38,7 @@ bool names_witness(const Note::Signature& signature, const WitnessKey& key) {
   return signature.name == key.name && signature.key_id == key.id();
 }
 
-/// Verifies a timestamp of eight bytes followed by an Ed25519 signature.
+/// Verifies a cosignature: an eight-byte timestamp followed by an Ed25519 signature.
 Result<> check_cosignature(std::string_view bytes, const WitnessKey& key, const std::string& text) {
   ed25519::Signature signature;
   if (bytes.size() == sizeof(std::uint64_t) + signature.size()) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys of signed notes and their texts.
+// The keys of signed notes, and their text encodings.
 #include <algorithm>
 #include <cstring>
 #include <optional>
@@ -16,7 +16,7 @@ namespace {
 constexpr char kEd25519 = 1;  // the signature type
 constexpr std::string_view kPrivate = "PRIVATE+KEY+";
 
-/// White_Space of Unicode beyond ASCII, in UTF-8.
+/// The non-ASCII characters with the Unicode White_Space property, in UTF-8.
 constexpr std::string_view kSpaces[] = {
     "\xC2\x85",     "\xC2\xA0",     "\xE1\x9A\x80", "\xE2\x80\x80", "\xE2\x80\x81",
     "\xE2\x80\x82", "\xE2\x80\x83", "\xE2\x80\x84", "\xE2\x80\x85", "\xE2\x80\x86",
@@ -31,7 +31,7 @@ std::string typed(const KeyBytes& bytes) {
   return out;
 }
 
-/// "name+hash+base64"
+/// Formats a key as "name+hash+base64".
 std::string key_text(const std::string& name, const KeyId& id, const KeyBytes& bytes) {
   const std::string_view raw_id(reinterpret_cast<const char*>(id.data()), id.size());
   return name + '+' + to_hex(raw_id) + '+' + to_base64(typed(bytes));
@@ -51,29 +51,29 @@ Result<KeyText> parse_key_text(std::string_view text) {
     return fail(Code::malformed, "the key is not of the form name+hash+base64");
   }
   const std::string_view name = text.substr(0, first);
-  if (!is_key_name(name)) return fail(Code::malformed, "the key's name cannot be one");
+  if (!is_key_name(name)) return fail(Code::malformed, "the key's name is invalid");
   const auto id = from_hex(text.substr(first + 1, second - first - 1));
   if (!id || id->size() != sizeof(KeyId)) {
-    return fail(Code::malformed, "the key's hash is not of 8 hexadecimal digits");
+    return fail(Code::malformed, "the key's hash must be 8 hexadecimal digits");
   }
   const auto bytes = from_base64(text.substr(second + 1));
   if (!bytes) return fail(Code::malformed, "the key itself is not standard base64");
   KeyText key{.name = std::string(name), .id = *id};
   if (bytes->size() != 1 + key.bytes.size() || bytes->front() != kEd25519) {
-    return fail(Code::malformed, "the key is no Ed25519 key");
+    return fail(Code::malformed, "the key is not an Ed25519 key");
   }
   std::memcpy(key.bytes.data(), bytes->data() + 1, key.bytes.size());
   return key;
 }
 
 std::unexpected<Error> invalid_key_name(const std::string& name) {
-  return fail(Code::invalid, "no key can have the name \"" + name + '"');
+  return fail(Code::invalid, "invalid key name \"" + name + '"');
 }
 
 Result<> check_id(const VerifierKey& key, std::string_view id) {
   if (std::ranges::equal(key.id(), id, {}, {}, [](char c) { return static_cast<std::uint8_t>(c); }))
     return {};
-  return fail(Code::malformed, "the key's hash is of another key");
+  return fail(Code::malformed, "the key's hash does not match the key");
 }
 
 }  // namespace
@@ -125,7 +125,7 @@ Result<SignerKey> SignerKey::derive(std::string name) const {
 
 Result<SignerKey> SignerKey::parse(std::string_view text) {
   if (!text.starts_with(kPrivate)) {
-    return fail(Code::malformed, "a secret key begins with " + std::string(kPrivate));
+    return fail(Code::malformed, "a secret key must begin with " + std::string(kPrivate));
   }
   Result<KeyText> parts = parse_key_text(text.substr(kPrivate.size()));
   if (!parts) return std::unexpected(std::move(parts.error()));

@@ -12,8 +12,8 @@
 
 namespace vcp::log {
 
-/// Parses one key per line, ignoring blanks around it, empty lines and lines that begin with "#".
-/// `kind` names such a key in the error for a text without any.
+/// Parses one key per line, ignoring surrounding white space, empty lines and lines that begin with
+/// "#". `kind` names the type of key in the error for an empty list.
 template <class Key>
 Result<std::vector<Key>> parse_key_list(std::string_view text, std::string_view kind) {
   constexpr std::string_view kBlanks = " \t\r";

@@ -13,8 +13,8 @@
 
 namespace vcp::log {
 
-/// A JSON value that may be missing or of any kind. A signature says nothing about the form of a
-/// receipt, so every access has an answer.
+/// A JSON value that may be missing or of any kind. A valid signature does not guarantee that a
+/// receipt is well-formed, so every accessor is safe to call on any value.
 class Member {
  public:
   Member() = default;
@@ -31,10 +31,10 @@ class Member {
   [[nodiscard]] std::optional<std::string> text() const;
   [[nodiscard]] std::optional<std::int64_t> integer() const;
 
-  /// Returns the number, also if it is written in a string, as a receipt's fractions are.
+  /// Returns the number, even if it is written as a string, as fractions in receipts are.
   [[nodiscard]] std::optional<double> number() const;
 
-  /// Returns the elements of an array, or the names of an object. Other kinds have none.
+  /// Returns the elements of an array, or the member names of an object. Empty for other kinds.
   [[nodiscard]] std::vector<Member> elements() const;
   [[nodiscard]] std::vector<std::string> names() const;
 
@@ -51,7 +51,7 @@ class Member {
 /// A JSON object together with its text, which its members refer to.
 class OwnedObject {
  public:
-  /// Fails with `malformed` if the text is not a JSON object.
+  /// Parses `text`. Fails with `malformed` if it is not a JSON object.
   [[nodiscard]] static Result<std::shared_ptr<const OwnedObject>> parse(std::string text);
 
   [[nodiscard]] Member root() const { return root_; }
@@ -62,7 +62,7 @@ class OwnedObject {
   Member root_;
 };
 
-/// Returns the error of a check whose step `name` did not pass.
+/// Returns the error for a check that failed in step `name`.
 [[nodiscard]] std::unexpected<Error> fail_step(std::string_view name, std::string detail);
 
 }  // namespace vcp::log

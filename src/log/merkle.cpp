@@ -15,19 +15,19 @@ namespace {
 constexpr char kLeafPrefix = 0;
 constexpr char kNodePrefix = 1;
 
-/// Leaves from `begin` up to `end`.
+/// The leaves in [begin, end).
 struct Range {
   std::uint64_t begin;
   std::uint64_t end;
 
   [[nodiscard]] std::uint64_t size() const { return end - begin; }
 
-  /// Where the two subtrees of the root over the range meet: the largest power of two of leaves
-  /// that is smaller than all of them stands to the left.
+  /// Returns the boundary between the range's two subtrees. The size of the left subtree is the
+  /// largest power of two that is less than the size of the range.
   [[nodiscard]] std::uint64_t split() const { return begin + std::bit_floor(size() - 1); }
 };
 
-/// The root over a range that is a subtree of some tree.
+/// Returns the root hash of a range, which must be a subtree of some tree.
 Result<Digest> range_root(Range range, const ReadNode& read) {
   if (std::has_single_bit(range.size())) {
     const auto height = static_cast<std::uint32_t>(std::countr_zero(range.size()));
@@ -41,7 +41,7 @@ Result<Digest> range_root(Range range, const ReadNode& read) {
   return node_hash(*left, *right);
 }
 
-/// Reads the roots of the ranges, the last one first.
+/// Reads the roots of the ranges in reverse order.
 Result<Proof> roots_upwards(std::span<const Range> downwards, const ReadNode& read) {
   Proof proof;
   proof.reserve(downwards.size());
@@ -53,16 +53,16 @@ Result<Proof> roots_upwards(std::span<const Range> downwards, const ReadNode& re
   return proof;
 }
 
-/// The path from a leaf or an old tree's last node (`node`, counted at its own height) to the root,
-/// where `last` is the last node at that height: RFC 9162 calls the two fn and sn.
+/// Walks from a leaf, or from an old tree's last node, up to the root. `node` is the index at the
+/// current height, and `last` is the last index at that height. RFC 9162 calls them fn and sn.
 class Climb {
  public:
   Climb(std::uint64_t node, std::uint64_t last) : node_(node), last_(last) {}
 
   [[nodiscard]] bool at_root() const { return last_ == 0; }
 
-  /// Climbs one sibling up and says whether that sibling is to the left. Heights at which the last
-  /// node has no sibling are passed over.
+  /// Moves up past the next sibling, and returns whether that sibling is on the left. Skips heights
+  /// at which the last node has no sibling.
   bool step() {
     const bool left = is_right_child() || node_ == last_;
     if (left) {
@@ -72,7 +72,7 @@ class Climb {
     return left;
   }
 
-  /// To the root of the greatest complete subtree that ends with this leaf.
+  /// Moves up to the root of the largest complete subtree that ends with this leaf.
   void skip_right_children() {
     while (is_right_child()) up();
   }
@@ -90,15 +90,16 @@ class Climb {
 
 std::unexpected<Error> wrong_length(std::size_t hashes, std::string_view compared) {
   return fail(Code::invalid, "the proof has " + std::to_string(hashes) + " hashes, " +
-                                 std::string(compared) + " than it takes");
+                                 std::string(compared) + " than expected");
 }
 
 std::unexpected<Error> other_root(std::string_view what, std::uint64_t size) {
-  return fail(Code::invalid, "the proof leads to another root of the " + std::string(what) +
+  return fail(Code::invalid, "the proof does not lead to the root of the " + std::string(what) +
                                  " tree of " + std::to_string(size) + " leaves");
 }
 
-/// The proof with the old root before it where RFC 9162 leaves it out: the old tree is one subtree.
+/// Returns the proof with the old root prepended if RFC 9162 omits it, which happens when the old
+/// tree is a complete subtree.
 Proof complete_consistency_proof(const TreeHead& old, std::span<const Digest> proof) {
   Proof path;
   path.reserve(proof.size() + 1);
@@ -159,7 +160,7 @@ Result<Proof> prove_consistency(std::uint64_t old_size, std::uint64_t size, cons
     roots.push_back(left ? Range{split, range.end} : Range{range.begin, split});
     range = left ? Range{range.begin, split} : Range{split, range.end};
   }
-  if (range.begin != 0) roots.push_back(range);  // else the verifier has it: it is the old root
+  if (range.begin != 0) roots.push_back(range);  // else it is the old root, which the verifier has
   return roots_upwards(roots, read);
 }
 

@@ -29,7 +29,7 @@ Member method_of(Member receipt) {
   return verification["mode"].is_text("auto") ? verification["plan"] : verification;
 }
 
-/// Returns what all accepted answers of a rank must have in common.
+/// Returns the members on which all accepted results of a rank must agree.
 std::array<Member, 3> result_of_answer(Member answer) {
   return {answer["output_sha256"], answer["exit_code"], answer["files_sha256"]};
 }
@@ -50,7 +50,7 @@ bool answers_support_result(Member receipt) {
   return true;
 }
 
-/// Returns the smallest number of distinct nodes whose answers were accepted for a rank.
+/// Returns the minimum, over all ranks, of the number of distinct nodes with an accepted result.
 std::int64_t fewest_votes(Member receipt) {
   std::optional<std::int64_t> fewest;
   for (const auto& [rank, answers] : accepted_answers(receipt)) {

@@ -9,13 +9,13 @@
 #include "vcp/base/result.hpp"
 #include "vcp/log/receipt_check.hpp"
 
-/// What a receipt's answers and verification say about how its result was checked.
+/// Determines from a receipt's `answers` and `verification` members how its result was checked.
 namespace vcp::log {
 
-/// Returns the accepted answers of each rank that has any.
+/// Returns the accepted entries of `answers`, grouped by rank.
 [[nodiscard]] std::map<std::int64_t, std::vector<Member>> accepted_answers(Member receipt);
 
-/// Fails with `invalid` unless the version is known and the answers support the result.
+/// Checks that the version is known and that `answers` supports the result. Fails with `invalid`.
 [[nodiscard]] Result<> check_consistency(Member receipt);
 
 [[nodiscard]] Assurance level_of(Member receipt);

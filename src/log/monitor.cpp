@@ -9,7 +9,7 @@ namespace vcp::log {
 Result<> check_growth(const Checkpoint& seen, const Checkpoint& next, const ReadTile& read) {
   if (seen.origin != next.origin) {
     return fail(Code::corrupt,
-                "the checkpoints are of two logs, " + seen.origin + " and " + next.origin);
+                "the checkpoints belong to different logs, " + seen.origin + " and " + next.origin);
   }
   Proof proof;
   if (seen.tree.size < next.tree.size) {

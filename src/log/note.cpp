@@ -18,10 +18,10 @@ std::unexpected<Error> malformed(std::string_view what) {
   return fail(Code::malformed, "the note " + std::string(what));
 }
 
-/// Whether the text of a note may hold the character.
+/// Returns whether the character is allowed in the text of a note.
 bool is_note_character(char c) { return static_cast<unsigned char>(c) >= 0x20 || c == '\n'; }
 
-/// Reads "— name base64".
+/// Parses a signature line: "— name base64".
 std::optional<Note::Signature> parse_signature(std::string_view line) {
   if (!line.starts_with(kSignatureStart)) return std::nullopt;
   line.remove_prefix(kSignatureStart.size());
@@ -38,7 +38,7 @@ std::optional<Note::Signature> parse_signature(std::string_view line) {
   return signature;
 }
 
-/// Whether the key made the signature, which names it.
+/// Returns whether `signature` is a valid signature of `text` by `key`.
 bool holds(const Note::Signature& signature, const VerifierKey& key, std::string_view text) {
   ed25519::Signature bytes;
   if (signature.bytes.size() != bytes.size()) return false;
@@ -77,7 +77,8 @@ Result<Note> parse_note(std::string_view bytes) {
     const std::size_t end = lines.find('\n');
     if (end == std::string_view::npos) return malformed("does not end with a newline");
     auto signature = parse_signature(lines.substr(0, end));
-    if (!signature) return malformed("has a line that is no signature after its last blank line");
+    if (!signature)
+      return malformed("has a line that is not a signature after its last blank line");
     if (note.signatures.size() == kMaxNoteSignatures) {
       return fail(Code::too_large, "the note has more than 100 signatures");
     }
@@ -95,7 +96,7 @@ Result<std::vector<VerifierKey>> verify_note(const Note& note, std::span<const V
     });
     if (key == keys.end()) continue;
     if (!holds(signature, *key, note.text)) {
-      return fail(Code::invalid, "the signature by " + key->to_string() + " does not hold");
+      return fail(Code::invalid, "the signature by " + key->to_string() + " is invalid");
     }
     if (std::ranges::find(signers, *key) == signers.end()) signers.push_back(*key);
   }

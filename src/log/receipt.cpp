@@ -12,9 +12,9 @@
 namespace vcp::log {
 namespace {
 
-constexpr std::size_t kMaxProofHashes = 64;  // as a tree of 2^64 leaves would have
+constexpr std::size_t kMaxProofHashes = 64;  // enough for a tree of 2^64 leaves
 
-/// The error as one about a member.
+/// Converts an error into a field error for `member`.
 std::unexpected<Error> about(std::string_view member, const Error& error) {
   return fail_field(json::pointer("", member), error.message);
 }
@@ -35,14 +35,14 @@ std::optional<Digest> read_hash(json::Value value) {
 Result<std::uint64_t> read_count(json::Value object, std::string_view member) {
   const auto value = object.find(member);
   const auto count = value ? value->as_uint64() : std::nullopt;
-  if (!count) return not_a(member, "an integer from 0");
+  if (!count) return not_a(member, "a non-negative integer");
   return *count;
 }
 
 Result<Proof> read_proof(json::Value object, std::string_view member) {
   const auto array = object.find(member);
   if (!array || !array->is(json::Kind::array)) return not_a(member, "an array");
-  if (array->size() > kMaxProofHashes) return not_a(member, "of at most 64 hashes");
+  if (array->size() > kMaxProofHashes) return not_a(member, "an array of at most 64 hashes");
   Proof proof;
   for (const json::Item element : *array) {
     const auto hash = read_hash(element.value);
@@ -82,7 +82,7 @@ Result<std::string> read_receipt(json::Value object) {
   return canonical;
 }
 
-/// That the proof leads from the receipt's digest to the root of the checkpoint.
+/// Checks that the proof leads from the receipt's digest to the checkpoint's root.
 Result<> check_inclusion(const Digest& receipt, const Evidence& evidence, const TreeHead& tree) {
   if (evidence.tree_size != tree.size) {
     return fail_field("/tree_size", "is " + std::to_string(evidence.tree_size) +
@@ -95,9 +95,9 @@ Result<> check_inclusion(const Digest& receipt, const Evidence& evidence, const 
     return about(evidence.leaf_index < tree.size ? "inclusion_proof" : "leaf_index", root.error());
   }
   if (*root == tree.root) return {};
-  return fail_field("/inclusion_proof", "leads from the receipt, sha256 " + receipt.hex() +
-                                            ", as leaf " + std::to_string(evidence.leaf_index) +
-                                            " to another root than the checkpoint's");
+  return fail_field("/inclusion_proof", "does not lead from the receipt (sha256 " + receipt.hex() +
+                                            ", leaf " + std::to_string(evidence.leaf_index) +
+                                            ") to the checkpoint's root");
 }
 
 }  // namespace
@@ -115,7 +115,7 @@ std::string receipt_with_evidence(std::string_view receipt, const Evidence& evid
 
 Result<VerifiedReceipt> verify_receipt(std::string_view json, std::span<const VerifierKey> keys) {
   if (json.size() > kMaxReceiptBytes) {
-    return fail(Code::too_large, "a receipt with its evidence is at most 16 MiB");
+    return fail(Code::too_large, "a receipt with its evidence must be at most 16 MiB");
   }
   json::Document document;
   const Result<json::Value> value = document.parse(json);

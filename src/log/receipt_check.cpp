@@ -17,11 +17,11 @@ namespace {
 
 constexpr std::size_t kMaxQuotedBytes = 300;
 
-/// One of the objects of an expectation.
+/// One of the three JSON objects in an Expectation.
 struct Side {
   Member given;
   std::string_view description;
-  bool counts = true;  ///< whether a match counts as compared
+  bool counts = true;  ///< whether a match is reported as compared
 };
 
 Result<std::size_t> check_witnesses(std::string_view evidence, const TrustPolicy& policy) {

@@ -15,7 +15,7 @@ constexpr std::size_t kHashBytes = sizeof(Digest::bytes);
 constexpr std::uint32_t kUpperHeight = 4;
 constexpr std::uint32_t kUpperWidth = kTileWidth >> kUpperHeight;
 
-// Bytes of an entry of a bundle and of the length before it.
+// In a bundle, each entry is a two-byte length followed by a hash.
 constexpr std::size_t kLengthBytes = 2;
 constexpr std::string_view kEntryLength("\x00\x20", kLengthBytes);
 constexpr std::size_t kBundledBytes = kLengthBytes + kHashBytes;
@@ -31,7 +31,7 @@ void append_hashes(std::string& out, std::span<const Digest> hashes) {
   for (const Digest& hash : hashes) out.append(hash.view());
 }
 
-/// The root over 2^n hashes.
+/// Returns the Merkle root of `hashes`, whose count must be a power of two.
 Digest fold(std::span<const Digest> hashes) {
   if (hashes.size() == 1) return hashes.front();
   const std::size_t half = hashes.size() / 2;
@@ -52,7 +52,7 @@ Result<Tile> Tile::parse(std::string_view bytes) {
   const std::size_t hashes = bytes.size() / kHashBytes;
   const bool with_upper_row = hashes == kTileWidth + kUpperWidth;
   if (bytes.size() % kHashBytes != 0 || hashes == 0 || (hashes > kTileWidth && !with_upper_row)) {
-    return fail(Code::corrupt, std::to_string(bytes.size()) + " bytes are no tile");
+    return fail(Code::corrupt, std::to_string(bytes.size()) + " bytes is not a valid tile size");
   }
   Tile tile;
   tile.row_.reserve(hashes);
@@ -102,14 +102,14 @@ ReadNode nodes_in_tiles(std::uint64_t size, ReadTile read) {
     std::uint64_t index;
     Tile tile;
   };
-  // ReadNode must be copyable; a copy has a memory of its own.
+  // ReadNode must be copyable, and each copy has its own cache.
   std::array<std::optional<Last>, kTileLevels> memory;
   return [size, read = std::move(read),
           memory = std::move(memory)](NodeId node) mutable -> Result<Digest> {
-    // A node that is the root of a tile stands in the tile above too, as one of its hashes.
+    // The root of a tile is also stored as one of the hashes in the tile above.
     const std::uint32_t level = node.height / kTileHeight;
     const std::uint32_t height = node.height % kTileHeight;
-    const std::uint32_t rise = kTileHeight - height;  // from the node to the root of its tile
+    const std::uint32_t rise = kTileHeight - height;  // height from the node to the tile's root
     const TileId id{static_cast<std::uint8_t>(level), node.index >> rise};
     VCP_CHECK(level < kTileLevels);
 
@@ -136,13 +136,14 @@ std::string entry_bundle(std::span<const Digest> entries) {
 Result<std::vector<Digest>> parse_entry_bundle(std::string_view bytes) {
   const std::size_t count = bytes.size() / kBundledBytes;
   if (bytes.size() % kBundledBytes != 0 || count == 0 || count > kTileWidth) {
-    return fail(Code::malformed, std::to_string(bytes.size()) + " bytes are no bundle of entries");
+    return fail(Code::malformed,
+                std::to_string(bytes.size()) + " bytes is not a valid size for an entry bundle");
   }
   std::vector<Digest> entries;
   entries.reserve(count);
   for (; !bytes.empty(); bytes.remove_prefix(kBundledBytes)) {
     if (!bytes.starts_with(kEntryLength)) {
-      return fail(Code::malformed, "an entry that is not of 32 bytes");
+      return fail(Code::malformed, "an entry in the bundle is not 32 bytes long");
     }
     entries.push_back(digest_at(bytes, kLengthBytes));
   }

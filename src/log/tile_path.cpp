@@ -11,9 +11,9 @@ constexpr std::string_view kPrefix = "tile/";
 constexpr std::string_view kEntries = "entries";
 constexpr std::string_view kPartial = ".p/";
 constexpr std::uint64_t kMaxLevel = 63;
-constexpr std::uint64_t kGroup = 1000;  // of digits in a path element
+constexpr std::uint64_t kGroup = 1000;  // each path element holds three digits
 
-/// A decimal number as a path has it, of at most `max`, in any number of digits.
+/// Parses a decimal number that is at most `max`. Accepts any number of digits.
 std::optional<std::uint64_t> parse_number(std::string_view digits, std::uint64_t max) {
   std::uint64_t value = 0;
   const char* const last = digits.data() + digits.size();
@@ -27,7 +27,7 @@ void append_group(std::string& out, std::uint64_t group) {
   out.append(3 - digits.size(), '0').append(digits);
 }
 
-/// "x001/x234/067"
+/// Appends an index in groups of three digits, such as "x001/x234/067".
 void append_index(std::string& out, std::uint64_t index) {
   std::uint64_t unit = 1;
   while (index / unit >= kGroup) unit *= kGroup;
@@ -39,7 +39,7 @@ void append_index(std::string& out, std::uint64_t index) {
   append_group(out, index % kGroup);
 }
 
-/// Leading groups of zeros and numbers past 64 bits are found by writing the path again.
+/// Parses an index. The caller detects leading zero groups and overflow by reformatting the path.
 std::optional<std::uint64_t> parse_index(std::string_view text) {
   std::uint64_t index = 0;
   while (true) {
@@ -92,7 +92,7 @@ std::optional<TilePath> parse_tile_path(std::string_view text) {
   const auto index = parse_index(rest);
   if (!index) return std::nullopt;
   path.index = *index;
-  return to_string(path) == text ? std::optional(path) : std::nullopt;  // one tile, one path
+  return to_string(path) == text ? std::optional(path) : std::nullopt;  // only the canonical form
 }
 
 }  // namespace vcp::log

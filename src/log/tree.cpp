@@ -9,14 +9,14 @@
 namespace vcp::log {
 namespace {
 
-/// The tile at the right edge of a tree of `size` leaves.
+/// Returns the id of the rightmost tile at `level` in a tree of `size` leaves.
 TileId edge_id(std::size_t level, std::uint64_t size) {
   return {static_cast<std::uint8_t>(level), (size >> (kTileHeight * level)) / kTileWidth};
 }
 
 std::unexpected<Error> at_odds(std::string_view what, std::uint64_t size) {
-  return fail(Code::corrupt, "the log of " + std::to_string(size) + " leaves is at odds with its " +
-                                 std::string(what));
+  return fail(Code::corrupt, "the log of " + std::to_string(size) +
+                                 " leaves is inconsistent with its " + std::string(what));
 }
 
 }  // namespace
@@ -40,10 +40,10 @@ Result<Tree> Tree::restore(std::uint64_t size, std::span<const Digest> last_leav
 }
 
 TreeHead Tree::head() const {
-  const ReadNode read =
-      nodes_in_tiles(size_, tiles([](const TilePath&) -> Result<Tile> {
-                       return fail(Code::internal, "a root is made of the right edge alone");
-                     }));
+  const ReadNode read = nodes_in_tiles(
+      size_, tiles([](const TilePath&) -> Result<Tile> {
+        return fail(Code::internal, "computing the root must only read the right edge");
+      }));
   const Result<Digest> root = tree_root(size_, read);
   VCP_CHECK(root.has_value());
   return {.size = size_, .root = *root};

@@ -24,13 +24,13 @@ template <class Part>
   }
 }
 
-/// Doubles the capacity, or more. Out of line, so that `append` stays small.
+/// Grows the capacity, at least doubling it. Kept out of line so that `append` stays small.
 [[gnu::noinline]] inline void grow(std::string& out, std::size_t size) { out.reserve(size); }
 
 }  // namespace detail
 
-/// Appends characters, literals and strings with a single check of the capacity, where `+=` would
-/// make two calls for each. No part may be a view into `out`.
+/// Appends characters, literals and strings with a single capacity check, whereas `+=` would make
+/// two calls per part. No part may be a view into `out`.
 template <class... Parts>
 [[gnu::flatten]] inline void append(std::string& out, const Parts&... parts) {
   const std::size_t begin = out.size();
@@ -44,7 +44,7 @@ template <class... Parts>
   });
 }
 
-/// A number as a part for `append`: the shortest text that reads back equal.
+/// A number formatted for `append`, as the shortest text that round-trips.
 class Numeral {
  public:
   template <class Number>
@@ -61,7 +61,7 @@ class Numeral {
   std::size_t size_;
 };
 
-/// The bytes of a value in this machine's order.
+/// Returns the bytes of a value in native byte order.
 template <class T>
   requires std::has_unique_object_representations_v<T>
 [[nodiscard]] std::string_view object_bytes(const T& value) {

@@ -15,7 +15,7 @@ using Executor = asio::io_context::executor_type;
 template <class T = void>
 using Async = asio::awaitable<T, Executor>;
 
-/// The completion token for everything that is awaited.
+/// The completion token for all awaited operations.
 inline constexpr asio::use_awaitable_t<Executor> use_async{};
 
 }  // namespace vcp

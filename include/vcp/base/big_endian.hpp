@@ -9,7 +9,7 @@
 
 namespace vcp {
 
-/// Appends the number with the highest byte first, so that bytes sort like numbers.
+/// Appends the number in big-endian order, so that byte order matches numeric order.
 inline void append_u64(std::string& out, std::uint64_t number) {
   for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(number >> shift & 0xff);
 }

@@ -10,11 +10,12 @@
 
 namespace vcp {
 
-/// Bytes that are read where they are as they are needed, such as from a disk.
+/// A sequence of bytes that is read on demand, for example from disk.
 struct ByteSource {
   std::uint64_t size = 0;
 
-  /// Copies bytes from `offset` on into `out`, and returns how many: at least one if there are any.
+  /// Copies bytes starting at `offset` into `out`. Returns the number copied, which is at least one
+  /// if any bytes remain.
   std::function<Result<std::size_t>(std::uint64_t offset, std::span<char> out)> read = {};
 };
 

@@ -8,8 +8,8 @@ namespace vcp {
 
 }  // namespace vcp
 
-/// Aborts unless the condition holds. Unlike `assert`, it stays in every build type: a coordinator
-/// that continued after a broken invariant could store or sign a wrong result.
+/// Aborts unless the condition holds. Unlike `assert`, it is active in every build type: a
+/// coordinator that continued after a broken invariant could store or sign a wrong result.
 #define VCP_CHECK(...)                                    \
   (__builtin_expect(static_cast<bool>(__VA_ARGS__), true) \
        ? void()                                           \

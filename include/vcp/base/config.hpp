@@ -22,50 +22,51 @@ class App;
 //   app.add_option("--config", config.file, "TOML file");
 //   app.add_option("--lease-ttl-ms", config.lease_ttl_ms, "...")->check(CLI::Range(1000, 600000));
 //
-// From the same declaration each setting is also read from the environment and the TOML file.
+// The same declaration also lets each setting be read from the environment and the TOML file.
 namespace vcp {
 
-/// What a program does next.
+/// The program's next step after parsing its settings.
 enum class Outcome : std::uint8_t {
   run,
-  exit,  ///< help or version was asked for, and is printed; exit with 0
+  exit,  ///< help or the version was requested and has been printed; exit with status 0
 };
 
-/// Looks up a variable of the environment, null if there is none; `std::getenv` is one.
+/// Looks up an environment variable, like `std::getenv`. Returns null if it is not set.
 using Environment = std::function<const char*(const char* name)>;
 
-/// Sets every option of `app` from the first of these that has it; what none has keeps its value:
+/// Sets each option of `app` from the first source below that provides it. Options that no source
+/// provides keep their values.
 ///
-/// 1. the flag: `--lease-ttl-ms 5000` or `--lease-ttl-ms=5000`; `--region=` is an empty value.
-/// 2. the environment: `VCP_LEASE_TTL_MS=5000`. An empty variable counts as none; blanks and line
-///    ends behind a value are dropped, and quotes around it, as files of variables leave them.
-///    Values of an option that takes several are separated by commas.
-/// 3. the TOML file that the option `--config` names, if the program declares one, as flag or
-///    `VCP_CONFIG`: `lease_ttl_ms = 5000`. Words may be grouped by tables: `--tls-certificate` is
-///    `tls_certificate = "..."` or `certificate = "..."` under `[tls]`. An option that takes
-///    several values has an array. Keys that are no option are errors.
+/// 1. The flag: `--lease-ttl-ms 5000` or `--lease-ttl-ms=5000`. `--region=` gives an empty value.
+/// 2. The environment: `VCP_LEASE_TTL_MS=5000`. An empty variable counts as unset. Trailing white
+///    space and surrounding quotes, which env files often leave in, are removed. Multiple values
+///    are separated by commas.
+/// 3. The TOML file named by `--config` or `VCP_CONFIG`, if the program declares that option:
+///    `lease_ttl_ms = 5000`. A prefix may be written as a table: `--tls-certificate` is either
+///    `tls_certificate = "..."` or `certificate = "..."` under `[tls]`. Multiple values are written
+///    as an array. Unknown keys are errors.
 ///
-/// Only the options of `app` itself are settings, not those of its subcommands. `required()` may
-/// be met by any source, and binds only where no subcommand is called; `needs()` and `excludes()`
-/// are looked at among the flags only. Callbacks of apps run before environment and file are read:
-/// ask `parsed()` afterwards instead.
+/// Only the options of `app` itself are settings, not those of its subcommands. Any source can
+/// satisfy `required()`, which is enforced only if no subcommand is given. `needs()` and
+/// `excludes()` apply to flags only. App callbacks run before the environment and the file are
+/// read, so check `parsed()` afterwards instead of using them.
 ///
-/// The error, `invalid` or for the file also `io`, `too_large` and `malformed`, names what it is
-/// about: the flag, the variable, or `vcpd.toml:12: lease_ttl_ms`. Print it and exit with 2. Help
-/// and version that could not be written are errors as well.
+/// Fails with `invalid`, or for the file also with `io`, `too_large` or `malformed`. The message
+/// names the source: the flag, the variable, or `vcpd.toml:12: lease_ttl_ms`. The caller should
+/// print it and exit with status 2. Failing to write the help or version is also an error.
 [[nodiscard]] Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
                                              const Environment& environment, std::ostream& out);
 
-/// The keys of a TOML table that may have any, each with its values, in the order of the file.
+/// The keys and values of a TOML table that accepts arbitrary keys, in file order.
 using FreeTable = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
-/// Sets the options of `app` that no flag has set from a TOML file, as parse_settings() does with
-/// that of `--config`. Returns the table `free`, whose keys are no options.
+/// Reads a TOML file and sets the options of `app` that no flag has set, as parse_settings() does
+/// for `--config`. Returns the table named by `free`, whose keys are not treated as options.
 [[nodiscard]] Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
                                                    std::string_view free);
 
-/// What parse_settings() has set, as `lease_ttl_ms=5000 listen=0.0.0.0:8443`, for the log; several
-/// values are separated by commas.
+/// Formats the options that parse_settings() has set, for logging: `lease_ttl_ms=5000
+/// listen=0.0.0.0:8443`. Multiple values are separated by commas.
 [[nodiscard]] std::string describe_settings(CLI::App& app);
 
 }  // namespace vcp

@@ -11,7 +11,7 @@
 
 #include "vcp/base/json.hpp"
 
-/// A record names its members once, in a function beside its structure:
+/// A record lists its members once, in a function next to its struct:
 ///
 ///   template <class Visitor>
 ///   void describe(Visitor& visit, Is<Limits> auto& r) {
@@ -19,64 +19,64 @@
 ///     visit(r.output_bytes);
 ///   }
 ///
-/// Everything that needs all members is a visitor: the stored form, the reader of requests, the
-/// schema, random records for tests. Types and defaults are those of the structure. Visitors inline
-/// their call operator, so that the constants of a description cost nothing.
+/// Code that needs every member is written as a visitor: the storage codec, the request parser, the
+/// schema generator, and random records for tests. Types and defaults come from the struct.
+/// Visitors inline their call operator, so the constants in a description cost nothing at run time.
 namespace vcp {
 
-/// `T` or `const T`: some visitors fill the record in, others only look at it.
+/// `T` or `const T`: some visitors fill in the record, while others only read it.
 template <class T, class U>
 concept Is = std::same_as<std::remove_const_t<T>, U>;
 
-/// An enumeration with values from 0 up without gaps, whose names `names_of(E)` lists in order.
+/// An enumeration with consecutive values from 0, whose names `names_of(E)` lists in order.
 template <class E>
 concept Named = std::is_enum_v<E> && requires(E value) {
   { names_of(value) } -> std::same_as<std::span<const std::string_view>>;
 };
 
-/// What a text may contain.
+/// The content allowed in a string member.
 enum class Text : std::uint8_t {
   any,
-  no_nul,      ///< it becomes a C string
-  one_line,    ///< whatever a terminal only shows; see plain_text
-  base64,      ///< any bytes, in base64
+  no_nul,      ///< will be used as a C string
+  one_line,    ///< printable characters only; see plain_text
+  base64,      ///< arbitrary bytes, encoded in base64
   json,        ///< any JSON value, kept exactly as it was sent
-  json_array,  ///< likewise, but an array
+  json_array,  ///< a JSON array, kept exactly as it was sent
 };
 
-/// How a message has a member without content: an empty text or list, no value, or false. What has
-/// no value is written as null.
+/// How an empty member (an empty string or list, an absent value, or false) appears in a message.
+/// An absent value that is written becomes null.
 enum class Empty : std::uint8_t { left_out, written, null };
 
-/// What a description says about a member. Bounds are inclusive.
+/// The specification of one member of a record. Bounds are inclusive.
 struct About {
   static constexpr double kAny = std::numeric_limits<double>::max();
   static constexpr std::uint32_t kAnyCount = std::numeric_limits<std::uint32_t>::max();
 
-  json::Name name = "";             ///< in JSON; without one the member is only stored
-  std::string_view help = {};       ///< for the API reference, which adds the default
-  double least = 0;                 ///< of a number, or the bytes of a text or of each in a list
-  double greatest = kAny;           ///< likewise
-  std::uint32_t count = kAnyCount;  ///< elements of a list
-  std::uint32_t key = kAnyCount;    ///< bytes of an element's name
-  Text text = Text::any;            ///< of a text, or of each in a list
-  std::span<const std::string_view> names = {};  ///< of which a text must be one
-  std::uint8_t since = 1;           ///< the first version of stored records that has it
-  bool required = false;            ///< in requests
-  std::optional<Empty> empty = {};  ///< unless it is required; by default as its message has most
+  json::Name name = "";             ///< JSON name; if empty, the member is only stored
+  std::string_view help = {};       ///< API reference text; the default is appended to it
+  double least = 0;                 ///< minimum of a number, or of each string's size in bytes
+  double greatest = kAny;           ///< the corresponding maximum
+  std::uint32_t count = kAnyCount;  ///< maximum number of elements in a list
+  std::uint32_t key = kAnyCount;    ///< maximum size of a map key, in bytes
+  Text text = Text::any;            ///< allowed content of a string, or of each one in a list
+  std::span<const std::string_view> names = {};  ///< allowed values of a string
+  std::uint8_t since = 1;           ///< first stored-record version that has the member
+  bool required = false;            ///< whether requests must include the member
+  std::optional<Empty> empty = {};  ///< overrides the message's default; ignored if required
   bool stored = true;
-  bool shown = false;             ///< the answer about the record has it too, unless it is empty
-  bool above = false;             ///< `least` itself is not allowed
-  bool below = false;             ///< nor is `greatest`
-  bool when = true;               ///< whether it applies, given the members before it
-  std::string_view schema = {};   ///< the named schema of its type, or of each in a list
-  std::string_view example = {};  ///< JSON
+  bool shown = false;             ///< whether responses include the member when it is not empty
+  bool above = false;             ///< makes `least` an exclusive bound
+  bool below = false;             ///< makes `greatest` an exclusive bound
+  bool when = true;               ///< whether the member applies, given the earlier members
+  std::string_view schema = {};   ///< schema name of the member's type, or of its elements
+  std::string_view example = {};  ///< an example value, as JSON
 };
 
-/// Said of a record, or of numbers by their names, in place of About: in JSON its members stand
-/// among these.
+/// Used instead of a FieldSpec to flatten a nested record, or a map from names to numbers: in JSON,
+/// its members appear directly in the enclosing object.
 struct Flat {
-  bool when = true;  ///< as in About
+  bool when = true;  ///< see FieldSpec::when
 };
 
 }  // namespace vcp

@@ -19,7 +19,7 @@ namespace vcp {
 /// is `no_space`. Different parts of a file can be read and written at the same time.
 class File {
  public:
-  /// `flags` as for open(2). Only the owner can access a new file.
+  /// Opens a file with the `flags` of open(2). A new file is accessible only to its owner.
   [[nodiscard]] static Result<File> open(const std::filesystem::path& path, int flags);
 
   File(File&& other) noexcept;
@@ -32,10 +32,10 @@ class File {
   /// Writes all bytes at `offset`.
   [[nodiscard]] Result<> write_at(std::uint64_t offset, std::string_view bytes);
 
-  /// The same for bytes that are in several parts, with one system call if possible.
+  /// Writes all parts consecutively at `offset`, with a single system call if possible.
   [[nodiscard]] Result<> write_at(std::uint64_t offset, std::span<const std::string_view> parts);
 
-  /// Reads up to `length` bytes from `offset`, fewer at the end of the file.
+  /// Reads `length` bytes at `offset`, or fewer if the file ends first.
   [[nodiscard]] Result<std::string> read_at(std::uint64_t offset, std::size_t length) const;
 
   /// Fills `out` from `offset`. Fails with `corrupt` if the file ends first.
@@ -46,7 +46,7 @@ class File {
   /// Returns once the contents are on disk.
   [[nodiscard]] Result<> sync();
 
-  /// Tries to take the file's advisory lock. Returns false if another object has it.
+  /// Tries to acquire the file's advisory lock. Returns false if the lock is held elsewhere.
   [[nodiscard]] Result<bool> lock();
 
  private:
@@ -61,20 +61,20 @@ class File {
 /// Creates the directory and its missing parents, accessible only to their owner.
 [[nodiscard]] Result<> make_directory(const std::filesystem::path& path);
 
-/// Syncs the directory's list of names to disk.
+/// Syncs the directory's entries to disk.
 [[nodiscard]] Result<> sync_directory(const std::filesystem::path& path);
 
 /// Renames a file or directory durably, replacing an existing file.
 [[nodiscard]] Result<> rename_durably(const std::filesystem::path& from,
                                       const std::filesystem::path& to);
 
-/// The first line of a small file, such as a token. Empty if there is no such file.
+/// Returns the first line of a small file, such as a token file, or "" if the file does not exist.
 [[nodiscard]] Result<std::string> first_line(const std::filesystem::path& path);
 
 /// Replaces the file's content atomically and durably. Only the owner can access the file.
 [[nodiscard]] Result<> replace_file(const std::filesystem::path& path, std::string_view bytes);
 
-/// Removes a file or a directory with everything in it. Does nothing if it does not exist.
+/// Removes a file, or a directory and its contents. Does nothing if the path does not exist.
 [[nodiscard]] Result<> remove_path(const std::filesystem::path& path);
 
 }  // namespace vcp

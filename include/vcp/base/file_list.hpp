@@ -11,50 +11,50 @@
 
 #include "vcp/base/hash.hpp"
 
-/// The files that a program is given and those that it leaves.
+/// Lists of a program's input and output files.
 namespace vcp {
 
-/// More than that a program neither gets nor leaves.
+/// The maximum number of input files, and of output files, that a program can have.
 inline constexpr std::size_t kMaxTaskFiles = 10'000;
 
 struct ListedFile {
-  std::string path;  ///< relative, with `/` between names
+  std::string path;  ///< relative, with `/` as the separator
   std::uint64_t size = 0;
   Digest sha256;
 
   friend bool operator==(const ListedFile&, const ListedFile&) = default;
 };
 
-/// Why a path cannot be that of a file, such as "leaves its folder"; empty if it can. It is
-/// relative, with `/` between names.
+/// Returns the reason why `path` is invalid, such as "leaves its folder", or "" if it is valid. A
+/// valid path is relative and uses `/` as the separator.
 [[nodiscard]] std::string_view path_flaw(std::string_view path);
 
-/// Finds out the hashes of files whose bytes come one after another.
+/// Computes the hash of each file from the files' concatenated contents.
 class FileHasher {
  public:
-  /// Paths and sizes are known.
+  /// Creates a hasher for `files`, whose paths and sizes must be set.
   explicit FileHasher(std::vector<ListedFile> files) : files_(std::move(files)) { end_files(); }
 
-  /// What comes after the last file does not count.
+  /// Consumes the next bytes. Any bytes after the last file are ignored.
   void update(std::string_view bytes);
 
-  /// Whether all bytes have come.
+  /// Returns whether all files have been hashed.
   [[nodiscard]] bool done() const { return next_ == files_.size(); }
 
-  /// The files with their hashes, once it is done.
+  /// Returns the files with their hashes. Requires done().
   [[nodiscard]] std::vector<ListedFile> take() { return std::move(files_); }
 
  private:
   void end_files();
 
   std::vector<ListedFile> files_;
-  std::size_t next_ = 0;      // the file whose bytes come now
-  std::uint64_t hashed_ = 0;  // of them
+  std::size_t next_ = 0;      // index of the file being hashed
+  std::uint64_t hashed_ = 0;  // bytes of that file hashed so far
   Sha256 hash_;
 };
 
-/// `[{"path", "sha256", "size"}]` in the order of the paths: the SHA-256 of this text stands for
-/// the files. RFC 8785 gives it the same form.
+/// Renders files, which must be sorted by path, as `[{"path", "sha256", "size"}]`. The SHA-256 of
+/// this text identifies the set of files. The text is canonical JSON (RFC 8785).
 [[nodiscard]] std::string to_json(std::span<const ListedFile> files);
 
 }  // namespace vcp

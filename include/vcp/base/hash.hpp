@@ -25,7 +25,7 @@ struct Digest {
   [[nodiscard]] static std::optional<Digest> parse(std::string_view text);
   [[nodiscard]] std::string hex() const;
 
-  /// The 32 bytes, for use in keys and signatures.
+  /// Returns the 32 raw bytes, for use in keys and signatures.
   [[nodiscard]] std::string_view view() const {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
   }
@@ -43,7 +43,7 @@ class Sha256 {
 
   void update(std::string_view bytes);
 
-  /// The digest of everything added so far. Do not use the object afterwards.
+  /// Returns the digest of all data added so far. Do not use the object afterwards.
   [[nodiscard]] Digest finish();
 
  private:

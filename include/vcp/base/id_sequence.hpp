@@ -9,15 +9,15 @@
 
 namespace vcp {
 
-/// A sorted set of ids that are mostly added in increasing
-/// order. Stores them in blocks, with little overhead in memory.
+/// A sorted set of ids, optimised for insertion in increasing order. The ids are stored in blocks
+/// to keep the memory overhead low.
 template <class Id>
 class IdSequence {
  public:
   [[nodiscard]] bool empty() const { return blocks_.empty(); }
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// The smallest id. The set must not be empty.
+  /// Returns the smallest id. The set must not be empty.
   [[nodiscard]] const Id& front() const { return blocks_.front().front(); }
 
   void insert(const Id& id) {
@@ -47,7 +47,7 @@ class IdSequence {
     }
   }
 
-  /// How many ids are smaller than this one.
+  /// Returns the number of ids that are smaller than `id`.
   [[nodiscard]] std::size_t count_before(const Id& id) const {
     std::size_t before = 0;
     for (const Block& block : blocks_) {
@@ -60,8 +60,8 @@ class IdSequence {
     return before;
   }
 
-  /// Calls `visit(id)` in decreasing order, starting below
-  /// `*before` if it is given, until it returns false.
+  /// Calls `visit(id)` in decreasing order until it returns false. If `before` is not null, starts
+  /// below `*before`.
   template <class Visit>
   void descend(const Id* before, Visit visit) const {
     auto block = blocks_.end();
@@ -82,7 +82,7 @@ class IdSequence {
 
   static const Id& first_of(const Block& block) { return block.front(); }
 
-  /// The last block that does not begin after the id, or the first block.
+  /// Returns the last block that starts at or before `id`, or the first block if there is none.
   Place block_of(const Id& id) {
     const auto after = std::ranges::upper_bound(blocks_, id, {}, first_of);
     return after == blocks_.begin() ? after : std::prev(after);
@@ -101,8 +101,8 @@ class IdSequence {
     blocks_.insert(std::next(block), std::move(upper));
   }
 
-  /// Merges this block with the next one if both fit into half a block, so
-  /// that the few ids that remain after many were removed do not waste memory.
+  /// Merges `block` with the next block if together they fit in half a block. This avoids wasting
+  /// memory on nearly empty blocks after many removals.
   bool join(Place block) {
     const auto next = std::next(block);
     if (next == blocks_.end() || block->size() + next->size() > kBlock / 2) return false;
@@ -111,7 +111,7 @@ class IdSequence {
     return true;
   }
 
-  std::vector<Block> blocks_;  // none is empty
+  std::vector<Block> blocks_;  // no block is empty
   std::size_t size_ = 0;
 };
 

@@ -18,8 +18,8 @@
 
 namespace vcp {
 
-/// A UUID of version 7 (RFC 9562, section 5.7), which sorts by creation time. `Tag`
-/// makes each kind of id its own type. The text form is the usual 36 characters.
+/// A version 7 UUID (RFC 9562, section 5.7), which sorts by creation time. `Tag` makes each kind of
+/// id a distinct type. The text form is the usual 36 characters.
 template <class Tag>
 struct Uuid {
   std::array<std::uint8_t, 16> bytes{};
@@ -33,7 +33,7 @@ struct Uuid {
     return high != other ? high <=> other : a.half(1) <=> b.half(1);
   }
 
-  /// Eight bytes as a big-endian number. Half 0 increases with each new id; half 1 is random.
+  /// Returns eight bytes as a big-endian number. Half 0 increases with each id; half 1 is random.
   [[nodiscard]] std::uint64_t half(std::size_t which) const {
     std::uint64_t value = 0;
     std::memcpy(&value, bytes.data() + 8 * which, sizeof value);
@@ -44,7 +44,7 @@ struct Uuid {
   [[nodiscard]] std::string to_string() const;
   [[nodiscard]] static std::optional<Uuid> parse(std::string_view text);
 
-  /// The 16 bytes, which sort by creation time, for use in keys.
+  /// Returns the 16 raw bytes, which sort by creation time, for use in keys.
   [[nodiscard]] std::string_view view() const {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
   }
@@ -77,8 +77,8 @@ using TaskId = Uuid<struct TaskTag>;
 using TokenId = Uuid<struct TokenTag>;
 using FlJobId = Uuid<struct FlJobTag>;
 
-/// Creates strictly increasing UUIDs: a 12-bit counter orders those of one millisecond, and
-/// continues into the next when it is full (RFC 9562, section 6.2, method 1). Not thread-safe.
+/// Creates strictly increasing UUIDs. A 12-bit counter orders the ids within one millisecond, and
+/// overflows into the next millisecond (RFC 9562, section 6.2, method 1). Not thread-safe.
 class UuidSource {
  public:
   explicit UuidSource(Random& random) : random_(random) {}
@@ -90,7 +90,7 @@ class UuidSource {
     return id;
   }
 
-  /// The next id, greater than all earlier ones of any kind.
+  /// Ensures that all future ids, of any kind, are greater than `made`.
   template <class Tag>
   void go_on_after(const Uuid<Tag>& made) {
     constexpr std::uint64_t kCounter = 0xfff;
@@ -111,18 +111,17 @@ struct NodeId {
   friend auto operator<=>(const NodeId&, const NodeId&) = default;
 };
 
-/// The fencing number of a lease, from a single counter on the server. Never reused.
+/// The fencing token of a lease, drawn from a single counter on the server. Never reused.
 enum class Epoch : std::uint64_t {};
 
 }  // namespace vcp
 
-/// Puts consecutive ids into neighbouring buckets, so that a table that
-/// grows by new ids is filled in memory order. Nobody can choose ids that
-/// collide, because tables contain only ids that the server created.
+/// Maps consecutive ids to neighbouring buckets, so that new ids fill a table in memory order. An
+/// attacker cannot force collisions, because tables contain only ids that the server created.
 template <class Tag>
 struct std::hash<vcp::Uuid<Tag>> {
   std::size_t operator()(const vcp::Uuid<Tag>& id) const noexcept {
-    constexpr std::uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;  // over 1, times 2^64
+    constexpr std::uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;  // 2^64 / golden ratio
     const std::uint64_t made = id.half(0);
     return (made >> 16) * kGoldenRatio + (made & 0xfff);
   }

@@ -15,43 +15,42 @@
 
 /// A strict RFC 8259 parser and a small writer.
 ///
-/// We have our own because no packaged library combines access to the
-/// original bytes, exact integers, rejection of duplicate members,
-/// and no allocation per value. docs/json.md has the details.
+/// We use our own because no packaged library combines access to the original bytes, exact
+/// integers, rejection of duplicate members, and no allocation per value. See docs/json.md.
 namespace vcp::json {
 
 enum class Kind : std::uint8_t { null, boolean, number, string, array, object };
 
 class Document;
 
-/// A value in a Document, which must outlive it. Cheap to copy.
+/// A value in a Document. The document must outlive the value. Cheap to copy.
 class Value {
  public:
   [[nodiscard]] Kind kind() const;
   [[nodiscard]] bool is(Kind kind) const { return this->kind() == kind; }
 
-  /// The original bytes of the value.
+  /// Returns the original bytes of the value.
   [[nodiscard]] std::string_view source() const;
 
-  /// These return nothing if the value is of another kind or
-  /// does not fit exactly: 1.0 and 1e2 are integers, 1.5 is not.
+  /// These accessors return nullopt if the value has a different kind or does not fit exactly: 1.0
+  /// and 1e2 are integers, but 1.5 is not.
   [[nodiscard]] std::optional<bool> as_bool() const;
   [[nodiscard]] std::optional<std::int64_t> as_int64() const;
   [[nodiscard]] std::optional<std::uint64_t> as_uint64() const;
 
-  /// The nearest double. Nothing if this is not a number, or out of range.
+  /// Returns the nearest double, or nullopt if the value is not a number or is out of range.
   [[nodiscard]] std::optional<double> as_double() const;
 
-  /// The string, with escapes resolved.
+  /// Returns the string with its escapes resolved.
   [[nodiscard]] std::optional<std::string> as_string() const;
 
-  /// The string without copying it, if it contains no escapes.
+  /// Returns the string without copying it, or nullopt if it contains escapes.
   [[nodiscard]] std::optional<std::string_view> as_plain_string() const;
 
-  /// The number of members or elements; 0 for other kinds.
+  /// Returns the number of members or elements, or 0 for other kinds.
   [[nodiscard]] std::size_t size() const;
 
-  /// The member with this name. Nothing if there is none, or if this is not an object.
+  /// Returns the member called `name`, or nullopt if it is missing or this is not an object.
   [[nodiscard]] std::optional<Value> find(std::string_view name) const;
 
   /// Iterates over elements or members in source order.
@@ -67,8 +66,8 @@ class Value {
   std::uint32_t node_;
 };
 
-/// A parsed text, which must outlive the document, because the
-/// document keeps views into it. Reusing a document reuses its memory.
+/// A parsed JSON text. The document keeps views into the text, which must outlive it. Reusing a
+/// document reuses its memory.
 class Document {
  public:
   Document();
@@ -76,11 +75,12 @@ class Document {
   Document(Document&&) noexcept;
   Document& operator=(Document&&) noexcept;
 
-  /// The default limit on nesting.
+  /// The default limit on nesting depth.
   static constexpr int kMaxDepth = 32;
 
-  /// Also rejects malformed UTF-8, lone surrogates, duplicate members, nesting deeper than
-  /// `max_depth`, and texts of 4 GiB or more. Fails with `malformed` and the byte offset.
+  /// Parses `text`. Besides syntax errors, rejects malformed UTF-8, lone surrogates, duplicate
+  /// members, nesting deeper than `max_depth`, and texts of 4 GiB or more. Fails with `malformed`
+  /// and the byte offset.
   [[nodiscard]] Result<Value> parse(std::string_view text, int max_depth = kMaxDepth);
 
  private:
@@ -90,10 +90,10 @@ class Document {
 
   std::string_view text_;
   std::vector<Node> nodes_;
-  std::string resolved_names_;  // of members whose names are spelled with escapes, end to end
+  std::string resolved_names_;  // member names that contain escapes, resolved and concatenated
 };
 
-/// An element or a member.
+/// An array element or an object member.
 struct Item {
   std::string_view name;  ///< a member's name, with escapes resolved; empty for an element
   Value value;
@@ -117,8 +117,8 @@ class Value::Iterator {
   bool members_ = false;
 };
 
-/// One of 64 bits, chosen by the name. If the bits of two names differ, so
-/// do the names, which lets a set of names rule out most others at once.
+/// Hashes a name to one of 64 bits. Names with different bits are different, so the combined bits
+/// of a set of names can rule out most other names in a single test.
 [[nodiscard, gnu::always_inline]] constexpr std::uint64_t name_bit(std::string_view name) {
   const std::size_t sum = name.empty() ? 0
                                        : name.size() + 5 * static_cast<std::uint8_t>(name.front()) +
@@ -126,7 +126,7 @@ class Value::Iterator {
   return std::uint64_t{1} << (sum % 64);
 }
 
-/// A member name that is a literal. It needs no escapes; otherwise it does not compile.
+/// A member name given as a literal. A name that would need escaping fails to compile.
 class Name {
  public:
   template <std::size_t size>
@@ -142,7 +142,7 @@ class Name {
   std::string_view text_;
 };
 
-/// Any text except a literal.
+/// Any string type except a literal.
 template <class T>
 concept Text = std::convertible_to<const T&, std::string_view> && !std::is_array_v<T>;
 
@@ -162,20 +162,20 @@ class Writer {
   }
 
   Writer& string(std::string_view text);  ///< malformed UTF-8 becomes U+FFFD
-  template <std::size_t size>             ///< an id, a digest, a time: nothing to escape
+  template <std::size_t size>             ///< for ids, digests and times, which need no escaping
   Writer& string(const std::array<char, size>& text) {
     return verbatim({text.data(), size});
   }
-  Writer& verbatim(std::string_view text);  ///< as a string; it has nothing to escape
+  Writer& verbatim(std::string_view text);  ///< writes a string that needs no escaping
   Writer& number(std::int64_t value);
   Writer& number(std::uint64_t value);
-  Writer& number(double value);  ///< shortest text that reads back equal; null if not finite
+  Writer& number(double value);  ///< shortest text that round-trips; null if not finite
   Writer& boolean(bool value);
   Writer& null();
-  Writer& base64(std::string_view bytes);  ///< as a string
-  Writer& raw(std::string_view json);      ///< a value that is already JSON
+  Writer& base64(std::string_view bytes);  ///< writes the bytes as a base64 string
+  Writer& raw(std::string_view json);      ///< writes a value that is already JSON
 
-  /// Writes any of the above, chosen by type. An empty optional is null.
+  /// Calls one of the functions above, chosen by type. An empty optional is written as null.
   template <class T>
   Writer& value(const T& value);
 
@@ -200,28 +200,28 @@ class Writer {
   bool comma_ = false;
 };
 
-/// The text as a JSON string, including the quotes.
+/// Returns the text as a JSON string, including the quotes.
 [[nodiscard]] std::string quote(std::string_view text);
 
 /// Appends a reference token to a JSON pointer: `pointer("/a", "b/c")` is "/a/b~1c".
 [[nodiscard]] std::string pointer(std::string_view base, std::string_view token);
 [[nodiscard]] std::string pointer(std::string_view base, std::size_t index);
 
-/// One value or one member's name. The nodes of a text stand in its order: after an array its
-/// elements, after an object a name and its value in turn, each followed by what it contains.
+/// A value or a member name. Nodes are stored in source order: an array is followed by its
+/// elements, an object by alternating names and values, and each of those by its own descendants.
 struct Document::Node {
-  std::uint32_t begin = 0;  ///< of the source
+  std::uint32_t begin = 0;  ///< byte offset in the source
   std::uint32_t end = 0;
-  std::uint32_t size = 0;  ///< elements or members; of a name with escapes, its resolved length
-  std::uint32_t next = 0;  ///< the node after all that this one contains; of a name with escapes,
-                           ///< where it stands in resolved_names_
+  std::uint32_t size = 0;  ///< number of children; for an escaped name, its resolved length
+  std::uint32_t next = 0;  ///< index of the node after this one's descendants; for an escaped
+  ///< name, its offset in resolved_names_
   Kind kind = Kind::null;
-  bool escaped = false;  ///< a string that holds an escape
+  bool escaped = false;  ///< whether this is a string that contains an escape
 
   [[nodiscard]] std::string_view source(std::string_view text) const {
     return {text.data() + begin, end - begin};
   }
-  /// What is between the quotes of a string.
+  /// Returns the text between the quotes of a string.
   [[nodiscard]] std::string_view content(std::string_view text) const {
     return {text.data() + begin + 1, end - begin - 2};
   }

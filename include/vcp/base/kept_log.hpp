@@ -7,32 +7,32 @@
 #include <string>
 #include <string_view>
 
-// A log that is too long loses its middle: the start says what a program set out to do, and the
-// end says why it failed.
+// A log that is too long is truncated in the middle: the start shows what a program set out to do,
+// and the end shows why it failed.
 
 namespace vcp {
 
-/// The size of a task's log, start and end together.
+/// The maximum size of a task's log, counting both the start and the end.
 inline constexpr std::size_t kKeptLogBytes = std::size_t{64} << 10;
 
-/// The start and the end of a log, or all of it.
+/// A complete log, or the start and end of a truncated one.
 struct KeptLog {
-  std::string text = {};      ///< Only what the program wrote.
-  std::size_t cut_at = 0;     ///< The bytes of `text` before the cut; 0 if nothing is omitted.
-  std::uint64_t omitted = 0;  ///< The bytes that are missing there.
+  std::string text = {};      ///< The program's output, without a truncation marker.
+  std::size_t cut_at = 0;     ///< The offset of the cut in `text`; 0 if nothing is omitted.
+  std::uint64_t omitted = 0;  ///< The number of bytes omitted at the cut.
 };
 
 /// Collects a log of any length, in linear time and in memory proportional to the limit.
 class LogBuffer {
  public:
-  /// Gives half of `limit` to the start and half to the end.
+  /// Reserves half of `limit` for the start and half for the end.
   explicit LogBuffer(std::size_t limit) : start_limit_(limit / 2), end_limit_(limit - limit / 2) {}
 
-  /// Returns the part of `bytes` that belongs to the start, which no later write displaces.
+  /// Appends `bytes`, and returns the part added to the start, which later writes never displace.
   std::string_view append(std::string_view bytes);
 
-  /// Returns at most `limit` bytes, cut between characters. The result does not depend on how the
-  /// log was divided into writes.
+  /// Returns at most `limit` bytes, cut at character boundaries. The result does not depend on how
+  /// the log was divided into writes.
   [[nodiscard]] KeptLog take() &&;
 
  private:
@@ -45,9 +45,9 @@ class LogBuffer {
   std::uint64_t omitted_ = 0;
 };
 
-/// Makes a log valid UTF-8 of at most `limit` bytes, by widening its cut or making one. JSON has
-/// three bytes for each malformed one, which would otherwise move the cut and break the limit.
-/// `cut_at` must lie within the text. A start of up to half the limit is kept whole.
+/// Converts a log to valid UTF-8 of at most `limit` bytes, widening or adding a cut if necessary.
+/// Otherwise, JSON encoding would expand each malformed byte to three, moving the cut and exceeding
+/// the limit. `cut_at` must lie within the text. A start of up to half the limit is kept intact.
 [[nodiscard]] KeptLog as_text(KeptLog log, std::size_t limit = kKeptLogBytes);
 
 /// Returns the text with the line "[... N bytes omitted ...]" at its cut. If the line does not fit

@@ -7,8 +7,8 @@
 
 namespace vcp {
 
-/// Flushes standard output. Fails with `io` and the reason if any output
-/// was lost, so that nobody mistakes incomplete output for all of it.
+/// Flushes standard output. Fails with `io` and the reason if any output was lost, so that
+/// truncated output is not mistaken for complete output.
 [[nodiscard]] Result<> finish_output(std::ostream& out);
 
 }  // namespace vcp

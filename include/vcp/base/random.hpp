@@ -8,19 +8,19 @@
 
 namespace vcp {
 
-/// A source of random bytes. Tests and the simulation pass their own.
+/// A source of random bytes. Tests and the simulation supply their own implementations.
 class Random {
  public:
   virtual ~Random() = default;
   virtual void fill(std::span<std::byte> out) = 0;
 
-  /// 64 uniform bits.
+  /// Returns 64 uniformly random bits.
   [[nodiscard]] std::uint64_t next();
 
-  /// Uniform in [0, bound), without bias; `bound` is at least 1.
+  /// Returns a uniform integer in [0, bound), without bias. `bound` must be at least 1.
   [[nodiscard]] std::uint64_t below(std::uint64_t bound);
 
-  /// Uniform in [0, 1), with 53 bits of precision.
+  /// Returns a uniform number in [0, 1), with 53 bits of precision.
   [[nodiscard]] double uniform();
 };
 
@@ -30,7 +30,7 @@ class SystemRandom final : public Random {
   void fill(std::span<std::byte> out) override;
 };
 
-/// Reads another source in large blocks, for callers that often need a few bytes. One thread.
+/// Reads another source in large blocks, for callers that often need a few bytes. Not thread-safe.
 class BufferedRandom final : public Random {
  public:
   explicit BufferedRandom(Random& source) : source_(source) {}
@@ -42,7 +42,7 @@ class BufferedRandom final : public Random {
   std::size_t used_ = 512;
 };
 
-/// Deterministic: ChaCha20 under a key derived from the seed. For tests and simulations only.
+/// A deterministic generator: ChaCha20 keyed by the seed. For tests and simulations only.
 class SeededRandom final : public Random {
  public:
   explicit SeededRandom(std::uint64_t seed) : seed_(seed) {}

@@ -7,8 +7,8 @@
 
 namespace vcp {
 
-/// An optional value for records that exist in millions and
-/// rarely have it. Without a value, it takes only a pointer.
+/// A heap-allocated optional value that occupies only a pointer when empty. Use it for rarely set
+/// members of records that exist by the million.
 template <class T>
 class Rare {
  public:
@@ -37,8 +37,8 @@ class Rare {
   std::unique_ptr<const T> value_;
 };
 
-/// A value that is almost always T{}, for records that exist
-/// in millions. As long as it is, it takes only a pointer.
+/// A value that occupies only a pointer while it equals T{}, and is heap-allocated otherwise. Use
+/// it for members that rarely differ from the default, in records that exist by the million.
 template <class T>
 class Usual {
  public:
@@ -53,7 +53,7 @@ class Usual {
   }
   const T* operator->() const { return &**this; }
 
-  /// Whether the value is T{}.
+  /// Returns whether the value equals T{}.
   [[nodiscard]] bool is_usual() const { return !other_; }
 
   friend bool operator==(const Usual&, const Usual&) = default;

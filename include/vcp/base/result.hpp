@@ -20,9 +20,9 @@ enum class Code : std::uint8_t {
   conflict,          ///< conflicts with the current state
   too_large,         ///< exceeds a size limit
   unsupported_type,  ///< unsupported media type or content coding
-  timed_out,         ///< the other side took too long
-  rate_limited,      ///< over a rate limit or quota; may work later
-  unavailable,       ///< not possible at the moment; may work later
+  timed_out,         ///< the peer took too long
+  rate_limited,      ///< over a rate limit or quota; a retry may succeed
+  unavailable,       ///< temporarily unavailable; a retry may succeed
   no_space,          ///< the disk is full, or a memory limit is reached
   corrupt,           ///< stored data is damaged
   io,                ///< the operating system reported an error
@@ -37,7 +37,7 @@ struct FieldError {
   friend bool operator==(const FieldError&, const FieldError&) = default;
 };
 
-/// An error: its kind, a message for people, and the fields concerned, if any.
+/// An error: its kind, a human-readable message, and the affected fields, if any.
 struct Error {
   Code code = Code::internal;
   std::string message;
@@ -47,13 +47,13 @@ struct Error {
 template <class T = void>
 using Result = std::expected<T, Error>;
 
-/// `return fail(Code::not_found, "no such task");`
+/// Creates an error result: `return fail(Code::not_found, "no such task");`
 [[nodiscard, gnu::cold]] std::unexpected<Error> fail(Code code, std::string message);
 
-/// An `invalid` error about the field at `pointer`.
+/// Creates an `invalid` error for the field at `pointer`.
 [[nodiscard, gnu::cold]] std::unexpected<Error> fail_field(std::string pointer, std::string detail);
 
-/// The code's name as in the `error` member of API responses, such as "not_found".
+/// Returns the code's name as used in the `error` member of API responses, such as "not_found".
 [[nodiscard]] std::string_view to_string(Code code);
 
 }  // namespace vcp

@@ -8,7 +8,7 @@
 
 namespace vcp {
 
-/// Sixteen bytes that are worked on at once. Those beyond ASCII are negative.
+/// A SIMD vector of 16 bytes. Non-ASCII bytes are negative.
 using ByteBlock [[gnu::vector_size(16)]] = signed char;
 
 [[nodiscard, gnu::always_inline]] inline ByteBlock load_block(const void* at) {
@@ -17,7 +17,7 @@ using ByteBlock [[gnu::vector_size(16)]] = signed char;
   return block;
 }
 
-/// The first position at which a comparison of blocks holds; 16 if there is none.
+/// Returns the first position at which a block comparison is true, or 16 if there is none.
 [[nodiscard, gnu::always_inline]] inline unsigned first_match(ByteBlock matches) {
 #ifdef __SSE2__
   using Chars [[gnu::vector_size(16)]] = char;
@@ -33,8 +33,8 @@ using ByteBlock [[gnu::vector_size(16)]] = signed char;
 #endif
 }
 
-/// The first byte from `at` on that is below the space, beyond ASCII or one of `stops`; `end` if
-/// there is none. Looks at 16 bytes at a time.
+/// Returns the first byte in [at, end) that is below 0x20, is not ASCII or is one of `stops`, or
+/// `end` if there is none. Examines 16 bytes at a time.
 template <char... stops>
 [[nodiscard, gnu::always_inline]] inline const char* skip_ascii_except(const char* at,
                                                                        const char* end) {

@@ -16,7 +16,7 @@ class Signal {
  public:
   void set();
 
-  /// Unsets the signal, so that it can be used again. Nobody may be waiting.
+  /// Clears the signal so that it can be reused. No coroutine may be waiting on it.
   void reset();
 
   /// Completes once the signal is set. The object may be destroyed during the wait.
@@ -28,7 +28,7 @@ class Signal {
   std::move_only_function<void()> waiter_;
 };
 
-/// Waits for the signal, and sets it itself at that time.
+/// Waits for the signal, and sets it at `time` if it has not been set by then.
 [[nodiscard]] Async<void> wait_until(std::shared_ptr<Signal> signal,
                                      std::chrono::steady_clock::time_point time);
 

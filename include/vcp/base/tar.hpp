@@ -10,44 +10,45 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/time.hpp"
 
-/// Archives in the format `ustar` (POSIX.1-1988), part by part. A seal at the end tells whoever
-/// receives one that it is whole. Sizes from 8 GiB on are written as GNU tar
-/// does, which every tar reads.
+/// Streaming support for `ustar` archives (POSIX.1-1988). A seal at the end lets the receiver
+/// verify that an archive is complete. Sizes of 8 GiB or more use the GNU encoding, which every tar
+/// implementation can read.
 namespace vcp::tar {
 
 inline constexpr std::size_t kBlockBytes = 512;
 
-/// What stands before the bytes of a file, which is for its owner alone unless `mode` says else. A
-/// name of more than 100 bytes has a header of its own (pax, POSIX.1-2001).
+/// Returns the header that precedes a file's contents. By default, only the owner can access the
+/// file. A name longer than 100 bytes gets an additional pax header (POSIX.1-2001).
 [[nodiscard]] std::string header(std::string_view name, std::uint64_t size, Time modified,
                                  std::uint32_t mode = 0600);
 
-/// What follows a header.
+/// The entry that a header describes.
 struct Entry {
-  bool is_file = false;  ///< else it tells something of the next file
+  bool is_file = false;  ///< if false, the entry is metadata for the next file
   std::uint64_t size = 0;
 };
 
-/// Nothing if the block is no header, such as one of the zeros at the end.
+/// Parses a header. Returns nullopt for any other block, such as the zero blocks at the end.
 [[nodiscard]] std::optional<Entry> read_header(std::string_view block);
 
-/// Ends an archive without a seal.
+/// The number of zero bytes that end an unsealed archive.
 inline constexpr std::size_t kEndBytes = 2 * kBlockBytes;
 
-/// So many zeros follow a file of `size` bytes.
+/// Returns the number of zero bytes that follow a file of `size` bytes.
 [[nodiscard]] constexpr std::size_t padding(std::uint64_t size) {
   return (kBlockBytes - size % kBlockBytes) % kBlockBytes;
 }
 
-/// The last bytes of a sealed archive: a small file, and the zeros that end every archive.
+/// The size of a seal: a small file, followed by the zeros that end every archive.
 inline constexpr std::size_t kSealBytes = 4 * kBlockBytes;
 
-/// Ends an archive with a file called `backup.sha256`: the SHA-256 of all bytes before that file,
-/// as `sha256sum --check` takes it, then the remark as a comment, of at most 400 bytes.
+/// Returns the seal that ends an archive: a file called `backup.sha256`. It contains the SHA-256 of
+/// all preceding bytes in the format of `sha256sum --check`, followed by `remark` (at most 400
+/// bytes) as a comment.
 [[nodiscard]] std::string seal(const Digest& before, std::string_view remark, Time modified);
 
-/// The remark in the last kSealBytes of an archive; nothing if they are not the seal of what stands
-/// before them.
+/// Returns the remark from the last kSealBytes of an archive, or nullopt if those bytes are not a
+/// seal that matches `before`, the digest of the preceding bytes.
 [[nodiscard]] std::optional<std::string> open_seal(std::string_view end, const Digest& before);
 
 }  // namespace vcp::tar

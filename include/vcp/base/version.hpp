@@ -7,7 +7,7 @@
 
 namespace vcp {
 
-/// The release, such as "0.2.0". The build sets it.
+/// The release version, such as "0.2.0". Set by the build.
 inline constexpr std::string_view kVersion = VCP_RELEASE;
 
 }  // namespace vcp

@@ -7,23 +7,23 @@
 #include "vcp/base/result.hpp"
 #include "vcp/client/http.hpp"
 
-/// Finds out whose response it is. Proxies, load balancers and hotel
-/// login pages respond in place of an unreachable coordinator, with any
-/// status. Such a response must never stop a node or lose a result.
+/// Determines whether a response came from the coordinator. Proxies, load balancers and captive
+/// portals may respond, with any status, in place of an unreachable coordinator. Such a response
+/// must never stop a node or cause a result to be lost.
 namespace vcp::client {
 
-/// Whether a response is a success of a type that the API uses. Its body may not have arrived yet.
+/// Returns whether the response is a success with one of the API's media types. Needs no body.
 [[nodiscard]] bool is_success(const Response& head);
 
-/// The coordinator's error: a problem (RFC 9457) with the members that
-/// only our API adds. Nothing if the response comes from something else.
+/// Parses the coordinator's error: a problem document (RFC 9457) with the extra members of our API.
+/// Returns nullopt for any other response.
 [[nodiscard]] std::optional<Error> refusal_of(const Response& response);
 
-/// Whether the coordinator has dealt with the request, by a success or by a refusal that another
-/// coordinator of the mesh would give too. If not, the next one should be asked.
+/// Returns whether the coordinator handled the request, either successfully or with an error that
+/// any other coordinator of the mesh would also return. If not, the caller should try the next one.
 [[nodiscard]] bool is_served(const Response& response);
 
-/// Whether this is what a TLS port says to plain HTTP.
+/// Returns whether this is the response of a TLS port to a plain HTTP request.
 [[nodiscard]] bool asks_for_tls(const Response& response);
 
 /// Describes an unknown response in one short line: its status and its visible text.

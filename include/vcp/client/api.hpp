@@ -13,38 +13,39 @@
 
 namespace vcp::client {
 
-/// Whether the same request may succeed later: no connection, no
-/// response in time, or a status of 408, 429, 502, 503 or 504.
+/// Returns whether retrying the request may succeed. This covers connection failures, timeouts, and
+/// the statuses 408, 429, 502, 503 and 504.
 [[nodiscard]] bool may_pass(Code code);
 
-/// When to retry. Only repeatable requests are retried, after temporary
-/// failures (see may_pass), with back-off, jitter and the server's Retry-After.
-/// With several servers, one attempt asks each in turn, and a DELETE counts as repeatable.
+/// The retry policy. Only idempotent requests are retried, and only after transient failures (see
+/// is_transient), using back-off, jitter and the server's Retry-After. With several servers, each
+/// attempt tries them in turn, and a DELETE counts as idempotent.
 struct Retries {
   int attempts = 1;  ///< including the first
   std::chrono::milliseconds first_wait{200};
   std::chrono::milliseconds longest_wait{5'000};
   std::chrono::seconds longest_retry_after{60};  ///< give up if the server asks for a longer wait
-  bool all_repeatable = false;  ///< the caller sends only requests that can safely be repeated
+  bool all_repeatable = false;  ///< whether all of the caller's requests are safe to retry
 };
 
 /// Calls the Ambient VCP API, under /api/v1, with a token.
 class Api {
  public:
-  /// The arguments must outlive the object.
+  /// Creates an API client. The reference arguments must outlive it.
   Api(asio::io_context& io, Http& http, std::string token, Random& random, Retries retries = {});
 
-  /// Sends `request`, whose target is relative to /api/v1, and returns the coordinator's
-  /// response if it is a success. Anything else is an error. The codes `unauthenticated`,
-  /// `forbidden`, `not_found`, `conflict`, `invalid`, `too_large` and `malformed` always
-  /// come from the coordinator itself; a response from anything in between is `unavailable`.
-  /// A successful response over `max_body_bytes` is `too_large` too, and is not retried.
+  /// Sends `request`, whose target is relative to /api/v1, and returns the coordinator's response
+  /// if it is a success. Anything else is an error. The codes `unauthenticated`, `forbidden`,
+  /// `not_found`, `conflict`, `invalid`, `too_large` and `malformed` always come from the
+  /// coordinator itself; a response from an intermediary yields `unavailable`. A successful
+  /// response larger than `max_body_bytes` also yields `too_large`, and is not retried.
   [[nodiscard]] Async<Result<Response>> call(Request request);
 
-  /// As above, but the body goes to `sink`. Not retried once the sink has received data.
+  /// Sends `request` and streams the body to `sink`. Does not retry once the sink has received
+  /// data.
   [[nodiscard]] Async<Result<Response>> call(Request request, const Sink& sink);
 
-  /// How much longer the last `Retry-After` asks clients to wait.
+  /// Returns the time remaining from the most recent `Retry-After`.
   [[nodiscard]] std::chrono::milliseconds asked_pause() const;
 
   void set_token(std::string token) { token_ = std::move(token); }
@@ -65,10 +66,10 @@ class Api {
   std::string token_;
   Random& random_;
   Retries retries_;
-  std::chrono::steady_clock::time_point alone_until_;  ///< from the last Retry-After
+  std::chrono::steady_clock::time_point alone_until_;  ///< end of the last Retry-After period
 };
 
-/// A new Idempotency-Key: 128 random bits in hexadecimal.
+/// Returns a new Idempotency-Key: 128 random bits in hexadecimal.
 [[nodiscard]] std::string make_idempotency_key(Random& random);
 
 }  // namespace vcp::client

@@ -8,8 +8,8 @@
 
 namespace vcp::client {
 
-/// Exponential back-off: the wait doubles from `first` to `longest`, and is shortened
-/// by a random amount, up to half, so that many clients do not return at the same time.
+/// Exponential back-off with jitter. The delay doubles from `first` up to `longest`, and is
+/// randomly shortened by up to half so that clients do not all retry at the same time.
 class Backoff {
  public:
   using Milliseconds = std::chrono::milliseconds;
@@ -17,10 +17,10 @@ class Backoff {
   Backoff(Random& random, Milliseconds first, Milliseconds longest)
       : random_(random), first_(first), longest_(longest), next_(first) {}
 
-  /// The next wait, at least as long as the server asked for.
+  /// Returns the next delay, which is at least `retry_after`.
   [[nodiscard]] Milliseconds next(std::optional<std::chrono::seconds> retry_after = {});
 
-  /// Starts again at the shortest wait, after a success.
+  /// Returns to the shortest delay. Call it after a success.
   void reset() { next_ = first_; }
 
  private:

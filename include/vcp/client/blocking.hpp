@@ -11,7 +11,7 @@
 
 namespace vcp::client {
 
-/// Runs `io` on this thread until `call` has its result. For programs that do one thing at a time.
+/// Runs `io` on this thread until `call` completes. For programs that do one thing at a time.
 template <class T>
 [[nodiscard]] Result<T> wait_for(asio::io_context& io, Async<Result<T>> call) {
   Result<T> result = fail(Code::internal, "the call was abandoned");

@@ -14,20 +14,21 @@ namespace vcp::client {
 class Client {
  public:
   struct Options {
-    std::string token = {};    ///< with a role that may call the routes you use
-    std::string ca_file = {};  ///< PEM file of additional authorities to trust
+    std::string token = {};    ///< must have a role that permits the routes you call
+    std::string ca_file = {};  ///< PEM file of additional certificate authorities to trust
   };
 
-  /// `url` is the coordinator's, such as "https://vcp.example.org". Does not connect yet.
+  /// Creates a client for the coordinator at `url`, such as "https://vcp.example.org". Does not
+  /// connect yet.
   [[nodiscard]] static Result<Client> open(std::string_view url, const Options& options);
 
   Client(Client&&) noexcept;
   Client& operator=(Client&&) noexcept;
   ~Client();
 
-  /// Returns the body of a 2xx response. `path` is relative to /api/v1 and includes
-  /// the query: "/tasks?limit=10". Any other response is an error with the server's
-  /// message. Temporary failures are retried, without doing anything twice.
+  /// Sends a request and returns the body of a 2xx response. `path` is relative to /api/v1 and
+  /// includes the query: "/tasks?limit=10". Any other response is an error with the server's
+  /// message. Transient failures are retried in a way that never applies a request twice.
   [[nodiscard]] Result<std::string> get(std::string_view path);
   [[nodiscard]] Result<std::string> post(std::string_view path, std::string_view body,
                                          std::string_view content_type = "application/json");

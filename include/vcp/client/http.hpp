@@ -22,23 +22,23 @@ enum class Verb : std::uint8_t { get, put, post, del };
 
 struct Response;
 
-/// One request. The views must live until it is answered.
+/// An HTTP request. The data that it refers to must remain valid until the response arrives.
 struct Request {
   Verb verb = Verb::get;
-  std::string target = {};  ///< path and query, encoded
-  bool at_root = false;     ///< for Api: the target is the server's own, not the API's
+  std::string target = {};  ///< percent-encoded path and query
+  bool at_root = false;     ///< for Api: `target` is relative to the root, not to /api/v1
   std::string_view body = {};
-  const ByteSource* rest = nullptr;  ///< what comes behind `body`, read as it is sent; may be null
+  const ByteSource* rest = nullptr;  ///< optional data that is streamed after `body`
   std::string_view content_type = {};
-  std::string_view bearer = {};           ///< a token, or none
-  std::string_view idempotency_key = {};  ///< or none
-  /// How long the answer may take to begin, and later the longest pause in it.
+  std::string_view bearer = {};           ///< bearer token; omitted if empty
+  std::string_view idempotency_key = {};  ///< omitted if empty
+  /// The maximum wait for the response to start, and the maximum pause while receiving it.
   std::chrono::milliseconds timeout{30'000};
   std::uint64_t max_body_bytes = std::uint64_t{128} << 20;
-  Response* head = nullptr;  ///< if not null, gets the response's head once its body begins
+  Response* head = nullptr;  ///< if not null, receives the response head when the body starts
 };
 
-/// Whether sending it twice does no more than sending it once: GET, PUT, and whatever carries an
+/// Returns whether the request is safe to send twice: a GET, a PUT, or any request with an
 /// idempotency key.
 [[nodiscard]] bool may_repeat(const Request& request);
 
@@ -47,21 +47,22 @@ struct Response {
   std::string content_type = {};
   std::string body = {};
   std::optional<std::chrono::seconds> retry_after = {};
-  std::string_view proxy = {};  ///< the variable that names one for the server, if any does
+  std::string_view proxy = {};  ///< name of the variable that configured the proxy, if any
 };
 
-/// Takes the next part of a body; an error ends the transfer and is what send() returns.
+/// Receives the next part of a body. An error aborts the transfer and is returned by send().
 using Sink = std::function<Result<>(std::string_view)>;
 
-/// An HTTP/1.1 client of one server, or of several that stand in for one another, with TLS where
-/// its URL says https, and by way of the proxy that the environment names. Keeps connections open
-/// between requests; any number of requests may be under way, each on a connection of its own. One
-/// thread: the one that runs the io_context.
+/// An HTTP/1.1 client for one server, or for several interchangeable ones. Uses TLS for https URLs,
+/// and the proxy configured in the environment. Keeps connections open between requests. Any number
+/// of requests may be in flight, each on a separate connection. Use it only from the thread that
+/// runs the io_context.
 class Http {
  public:
-  /// Trusts the system's authorities, and those in `ca_file` (PEM) if one is named. Does not
-  /// connect yet. Once a server does not serve a request (see is_served), later requests go to the
-  /// next one. A request that is silent fails early if another server has taken over.
+  /// Creates a client that trusts the system's certificate authorities, plus those in `ca_file`
+  /// (PEM) if given. Does not connect yet. When a server fails to serve a request (see is_served),
+  /// later requests go to the next server. A stalled request fails early if another server has
+  /// taken over.
   [[nodiscard]] static Result<std::unique_ptr<Http>> open(asio::io_context& io,
                                                           std::vector<Url> servers,
                                                           const std::string& ca_file = {});
@@ -69,33 +70,35 @@ class Http {
                                                           const std::string& ca_file = {});
   ~Http();
 
-  /// Opens a client of the same servers that has connections of its own, for close() to break off.
-  /// When either client turns to another server, so does the other.
+  /// Creates a client for the same servers with separate connections, so that it can be closed
+  /// independently. When either client fails over to another server, so does the other.
   [[nodiscard]] std::unique_ptr<Http> sibling() const;
 
-  /// Errors: `io` if the server cannot be reached or breaks off, `timed_out`, `too_large`;
-  /// `malformed` if what it sends is no HTTP, and `invalid` for its certificate and for a redirect
-  /// that is not followed. Any other status is a response. A redirect is followed to the same
-  /// server only, as the token may go nowhere else, and only with the same request. Nothing is sent
-  /// twice, but for what may be repeated (see may_repeat) and meets a kept connection that the
-  /// server has closed meanwhile.
+  /// Sends a request. Fails with `io` if the server is unreachable or drops the connection, with
+  /// `timed_out` or `too_large`, with `malformed` if the response is not HTTP, and with `invalid`
+  /// for a bad certificate or a redirect that is not followed. Any other status is returned as a
+  /// response.
+  ///
+  /// Follows a redirect only if it leaves the request unchanged and stays on the same server,
+  /// because the token must not be sent elsewhere. Resends a request only if it is idempotent (see
+  /// is_idempotent) and the server had already closed the reused connection.
   [[nodiscard]] Async<Result<Response>> send(const Request& request);
 
-  /// As above; the body of a success (see is_success) goes to `sink` instead of into the response.
+  /// Sends a request, and streams the body of a successful response (see is_success) to `sink`.
   [[nodiscard]] Async<Result<Response>> send(const Request& request, const Sink& sink);
 
-  /// Breaks off every request that is under way; each returns an error.
+  /// Cancels all requests in flight. Each of them returns an error.
   void close();
 
-  /// The server that is asked next.
+  /// Returns the server that the next request will go to.
   [[nodiscard]] const Url& url() const;
 
   [[nodiscard]] std::size_t server_count() const;
 
-  /// How often this client and its siblings have turned to another server.
+  /// Returns the number of times this client and its siblings have switched servers.
   [[nodiscard]] std::uint64_t failovers() const;
 
-  /// How often close() was called.
+  /// Returns the number of times close() has been called.
   [[nodiscard]] std::uint64_t times_closed() const;
 
  private:

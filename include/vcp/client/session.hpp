@@ -17,49 +17,47 @@ namespace vcp::client {
 
 /// The server's address and the caller's token.
 struct SessionOptions {
-  std::string server = "http://127.0.0.1:8080";  ///< one or several: see parse_urls
+  std::string server = "http://127.0.0.1:8080";  ///< one or more URLs; see parse_urls
   std::string ca_file;
   std::string token;
-  int attempts = 5;  ///< for repeatable requests
+  int attempts = 5;  ///< applies to idempotent requests
 };
 
-/// Calls the server, one request at a time. Repeatable requests are retried for a while.
+/// Calls the server, one request at a time. Idempotent requests are retried for a limited time.
 class Session {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Session>> open(const SessionOptions& options);
 
-  /// From now on, waits for a coordinator that cannot be reached. `tell` is
-  /// called with the error when such a wait begins, and with null when it ends.
+  /// Makes later calls wait for an unreachable coordinator instead of failing. `on_wait` is called
+  /// with the error when such a wait begins, and with null when it ends.
   void outlast_silence(std::function<void(const Error*)> tell) { tell_ = std::move(tell); }
 
-  /// Returns the body of the response. `timeout` is the time for the response to begin.
+  /// Sends a GET and returns the body. `timeout` limits the wait for the response to start.
   [[nodiscard]] Result<std::string> get(std::string target,
                                         std::chrono::seconds timeout = kTimeout);
 
-  /// Like `get`, but for a target outside the API.
+  /// Sends a GET for a target outside the API prefix.
   [[nodiscard]] Result<std::string> get_at_root(std::string target);
 
-  /// A POST with an Idempotency-Key.
+  /// Sends a POST with an Idempotency-Key.
   [[nodiscard]] Result<std::string> post(std::string target, std::string_view body,
                                          std::string_view content_type,
                                          std::chrono::seconds timeout = kTimeout);
 
-  /// A PUT.
   [[nodiscard]] Result<std::string> put(std::string target, std::string_view body,
                                         std::string_view content_type);
 
-  /// A DELETE.
   [[nodiscard]] Result<> remove(std::string target, std::chrono::seconds timeout = kTimeout);
 
-  /// Passes the body to `sink` in parts. `timeout` is the time
-  /// for the response to begin, and the longest pause in it. With several
-  /// servers, a download that breaks off is continued, unless it is an event stream.
+  /// Streams the response body to `sink`. `timeout` limits both the wait for the response to start
+  /// and any pause in it. With several servers, an interrupted download is resumed, unless it is an
+  /// event stream.
   [[nodiscard]] Result<> download(std::string target, const Sink& sink,
                                   std::chrono::seconds timeout = kTimeout,
                                   std::uint64_t max_bytes = kMaxBodyBytes);
 
-  /// Returns the first `limit` items of a list, each as JSON,
-  /// from as many pages as necessary. `target` may have a query.
+  /// Returns the first `limit` items of a list as JSON texts, fetching as many pages as necessary.
+  /// `target` may have a query.
   [[nodiscard]] Result<std::vector<std::string>> list(std::string target, std::size_t limit);
 
  private:
@@ -75,7 +73,7 @@ class Session {
   SystemRandom random_;
   std::unique_ptr<Http> http_;
   std::unique_ptr<Api> api_;
-  std::function<void(const Error*)> tell_;  // none: nothing is waited for
+  std::function<void(const Error*)> tell_;  // if empty, calls fail instead of waiting
 };
 
 }  // namespace vcp::client

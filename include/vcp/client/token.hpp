@@ -8,9 +8,9 @@
 
 namespace vcp::client {
 
-/// Finds the token in the text of a file, secret or variable. Ignores
-/// line ends, byte-order marks, quotes and a leading "Bearer", and
-/// accepts UTF-16, as PowerShell writes it. Empty if there is no token.
+/// Extracts the token from the contents of a file, secret or variable. Ignores line endings,
+/// byte-order marks, quotes and a leading "Bearer", and accepts the UTF-16 that PowerShell writes.
+/// Returns "" if there is no token.
 [[nodiscard]] std::string find_token(std::string_view text);
 
 /// Reads the token from a file. The error names the file.

@@ -19,15 +19,15 @@ struct Url {
 
   friend bool operator==(const Url&, const Url&) = default;
 
-  /// For the Host header: without the port if it is the default one.
+  /// Returns the value of the Host header, which omits a default port.
   [[nodiscard]] std::string authority() const;
 
-  /// Scheme and authority, such as `https://vcp.example.org`.
+  /// Returns the scheme and authority, such as `https://vcp.example.org`.
   [[nodiscard]] std::string origin() const;
 };
 
-/// Parses `http://HOST[:PORT][/PATH]` or `https://…`. Fails with
-/// `invalid`, also for user information, queries and fragments.
+/// Parses `http://HOST[:PORT][/PATH]` or `https://…`. Fails with `invalid` for anything else,
+/// including URLs with user information, a query or a fragment.
 [[nodiscard]] Result<Url> parse_url(std::string_view text);
 
 /// Parses one URL, or several separated by commas, for coordinators that share a mesh.

@@ -9,13 +9,13 @@
 
 namespace vcp::log {
 
-/// Converts JSON to the canonical form of RFC 8785: no white space,
-/// members sorted by their names in UTF-16, minimal escaping. Numbers
-/// must be integers below 2^53, as in receipts; others are `invalid`,
-/// with a pointer. A text is canonical if this returns it unchanged.
+/// Converts JSON to the canonical form of RFC 8785: no white space, members sorted by their UTF-16
+/// names, and minimal escaping. Numbers must be integers below 2^53, as in receipts; any other
+/// number fails with `invalid` and its JSON pointer. A text is canonical if this returns it
+/// unchanged.
 [[nodiscard]] Result<std::string> canonical_json(json::Value value);
 
-/// The same for a text. Fails with `malformed` if it is not JSON.
+/// Parses `text` and converts it to canonical form. Fails with `malformed` if it is not JSON.
 [[nodiscard]] Result<std::string> canonical_json(std::string_view text);
 
 }  // namespace vcp::log

@@ -20,10 +20,10 @@ struct Checkpoint {
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
 };
 
-/// The signed text: origin, size, and root in base64, one per line.
+/// Returns the text to be signed: the origin, the size and the base64 root, one per line.
 [[nodiscard]] std::string to_text(const Checkpoint& checkpoint);
 
-/// Parses that text, ignoring extension lines after it. Fails with `malformed`.
+/// Parses a checkpoint's text, ignoring any extension lines. Fails with `malformed`.
 [[nodiscard]] Result<Checkpoint> parse_checkpoint(std::string_view text);
 
 /// A checkpoint with a valid signature.
@@ -32,9 +32,8 @@ struct SignedCheckpoint {
   std::vector<VerifierKey> signers;
 };
 
-/// Parses a signed note as a checkpoint, and verifies it: at least one of
-/// `keys` whose name is the origin must have signed it. Fails with `malformed`,
-/// `too_large` or `invalid`, and a message that says what is wrong.
+/// Parses a signed note as a checkpoint and verifies it. It must be signed by at least one of
+/// `keys` whose name equals the origin. Fails with `malformed`, `too_large` or `invalid`.
 [[nodiscard]] Result<SignedCheckpoint> open_checkpoint(std::string_view note,
                                                        std::span<const VerifierKey> keys);
 

@@ -11,9 +11,9 @@
 #include "vcp/base/signature.hpp"
 #include "vcp/log/note.hpp"
 
-/// Cosignatures as in C2SP tlog-cosignature: further signature lines of a checkpoint, by which
-/// witnesses state that it extends every checkpoint of the log that they have signed before.
-/// Only Ed25519 keys (signature type 4, "cosignature/v1") are supported.
+/// Cosignatures as in C2SP tlog-cosignature: additional signature lines on a checkpoint. With each,
+/// a witness attests that the checkpoint extends all those that it has previously signed for the
+/// log. Only Ed25519 keys (signature type 4, "cosignature/v1") are supported.
 namespace vcp::log {
 
 /// The name and the public key of a witness.
@@ -27,24 +27,24 @@ struct WitnessKey {
   /// Returns "name+hash+base64", the verifier key that a witness publishes.
   [[nodiscard]] std::string to_string() const;
 
-  /// Parses that form. Fails with `malformed`, also for the key of a log (signature type 1).
+  /// Parses the output of `to_string`. Fails with `malformed`, including for a log key (type 1).
   [[nodiscard]] static Result<WitnessKey> parse(std::string_view text);
 
   friend bool operator==(const WitnessKey&, const WitnessKey&) = default;
 };
 
-/// Parses witness keys, one per line, ignoring blanks around them, empty lines and lines that
-/// begin with "#". Fails with `malformed` and the line, or if there is no key at all.
+/// Parses witness keys, one per line, ignoring surrounding white space, empty lines and lines that
+/// begin with "#". Fails with `malformed` if a line is invalid or there are no keys.
 [[nodiscard]] Result<std::vector<WitnessKey>> parse_witness_keys(std::string_view text);
 
 /// Counts the distinct witnesses among `keys`. Keys with the same name belong to one witness. So
 /// do equal public keys, because a cosignature does not cover the name and could be relabelled.
 [[nodiscard]] std::size_t count_witnesses(std::span<const WitnessKey> keys);
 
-/// Returns those of `keys` that cosigned the note, one key for each distinct witness, so the size
-/// of the result is the k of "k of n". The result may be empty. Signatures by other keys are
-/// ignored. Fails with `invalid` if a signature that names one of `keys` is invalid.
-/// This does not check the log's own signature; `open_checkpoint` does.
+/// Returns the keys in `keys` that cosigned the note, one per distinct witness, so the size of the
+/// result is the k in "k of n". The result may be empty. Signatures by other keys are ignored.
+/// Fails with `invalid` if a signature that names one of `keys` is invalid. Does not check the
+/// log's own signature; use `open_checkpoint` for that.
 [[nodiscard]] Result<std::vector<WitnessKey>> verify_cosignatures(const Note& note,
                                                                   std::span<const WitnessKey> keys);
 

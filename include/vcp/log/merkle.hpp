@@ -14,10 +14,10 @@
 /// section 2.1. Nothing here stores a tree: the caller supplies the nodes for proofs.
 namespace vcp::log {
 
-/// SHA-256(0x00 || entry).
+/// Returns SHA-256(0x00 || entry).
 [[nodiscard]] Digest leaf_hash(std::string_view entry);
 
-/// SHA-256(0x01 || left || right).
+/// Returns SHA-256(0x01 || left || right).
 [[nodiscard]] Digest node_hash(const Digest& left, const Digest& right);
 
 /// Identifies a tree.
@@ -40,10 +40,10 @@ struct NodeId {
 /// Returns the hash of a complete subtree. Only called for subtrees inside the tree.
 using ReadNode = std::function<Result<Digest>(NodeId)>;
 
-/// Hashes from the leaf upwards, in the order of RFC 9162.
+/// The hashes of a proof, from the leaf upwards, in the order of RFC 9162.
 using Proof = std::vector<Digest>;
 
-/// The root of the tree over the first `size` leaves. Fails only if `read` does.
+/// Returns the root of the tree over the first `size` leaves. Fails only if `read` does.
 [[nodiscard]] Result<Digest> tree_root(std::uint64_t size, const ReadNode& read);
 
 /// Proves that leaf `index` < `size` is in the tree of `size` leaves. Fails only if `read` does.
@@ -60,7 +60,7 @@ using Proof = std::vector<Digest>;
 [[nodiscard]] Result<Digest> root_from_inclusion(std::uint64_t index, std::uint64_t size,
                                                  const Digest& leaf, std::span<const Digest> proof);
 
-/// Fails with `invalid` unless the proof shows that `next` begins with all of `old`.
+/// Verifies that `old` is a prefix of `next`. Fails with `invalid` unless the proof shows this.
 [[nodiscard]] Result<> verify_consistency(const TreeHead& old, const TreeHead& next,
                                           std::span<const Digest> proof);
 

@@ -7,9 +7,9 @@
 
 namespace vcp::log {
 
-/// Checks that the log of `next` is that of `seen`, with nothing but leaves added. Both signatures
-/// must have been verified. `read` fetches tiles of the log, which need not be trusted. Fails like
-/// `read`, or with `corrupt` and the evidence if the log did anything but grow.
+/// Checks that the log at `next` is an append-only extension of the log at `seen`. Both signatures
+/// must already have been verified. `read` fetches the log's tiles, which need not be trusted.
+/// Fails with the error of `read`, or with `corrupt` and a description of the inconsistency.
 [[nodiscard]] Result<> check_growth(const Checkpoint& seen, const Checkpoint& next,
                                     const ReadTile& read);
 

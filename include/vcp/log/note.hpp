@@ -21,7 +21,8 @@ namespace vcp::log {
 /// key). Together with the name, it identifies the key that signed.
 using KeyId = std::array<std::uint8_t, 4>;
 
-/// Whether this is a valid key name: not empty, UTF-8, without "+", spaces and control characters.
+/// Returns whether `name` is a valid key name: non-empty UTF-8 without "+", spaces or control
+/// characters.
 [[nodiscard]] bool is_key_name(std::string_view name);
 
 /// A public key and its name.
@@ -31,33 +32,33 @@ struct VerifierKey {
 
   [[nodiscard]] KeyId id() const;
 
-  /// "name+hash+base64": the id in hexadecimal, then the type and the public key in base64.
+  /// Returns "name+hash+base64": the name, the id in hex, and the type and public key in base64.
   [[nodiscard]] std::string to_string() const;
 
-  /// Parses that form. Fails with `malformed`.
+  /// Parses the output of `to_string`. Fails with `malformed`.
   [[nodiscard]] static Result<VerifierKey> parse(std::string_view text);
 
   friend bool operator==(const VerifierKey&, const VerifierKey&) = default;
 };
 
-/// Parses verifier keys, one per line, ignoring empty lines and those that begin
-/// with "#". Fails with `malformed` and the line, or if there is no key at all.
+/// Parses verifier keys, one per line, ignoring empty lines and lines that begin with "#". Fails
+/// with `malformed` if a line is invalid or there are no keys.
 [[nodiscard]] Result<std::vector<VerifierKey>> parse_verifier_keys(std::string_view text);
 
 /// A signing key. Keep it secret.
 class SignerKey {
  public:
-  /// Fails with `invalid` if this is not a valid key name.
+  /// Generates a random key. Fails with `invalid` if `name` is not a valid key name.
   [[nodiscard]] static Result<SignerKey> generate(std::string name, Random& random);
 
   /// Parses the result of `to_string`. Fails with `malformed`.
   [[nodiscard]] static Result<SignerKey> parse(std::string_view text);
 
-  /// "PRIVATE+KEY+name+hash+base64", as in Go's sumdb/note.
+  /// Returns "PRIVATE+KEY+name+hash+base64", as in Go's sumdb/note.
   [[nodiscard]] std::string to_string() const;
 
-  /// Returns the key of another name that follows from this one. It reveals nothing about this key.
-  /// Fails with `invalid` if this is not a valid key name.
+  /// Deterministically derives a key with another name. The new key reveals nothing about this one.
+  /// Fails with `invalid` if `name` is not a valid key name.
   [[nodiscard]] Result<SignerKey> derive(std::string name) const;
 
   [[nodiscard]] const VerifierKey& verifier() const { return verifier_; }
@@ -77,24 +78,24 @@ class SignerKey {
 inline constexpr std::size_t kMaxNoteBytes = 1024 * 1024;
 inline constexpr std::size_t kMaxNoteSignatures = 100;
 
-/// A parsed note. Do not trust its text before `verify_note`.
+/// A parsed note. Do not trust its text until `verify_note` has succeeded.
 struct Note {
-  /// A signature line. For signatures of another type, `bytes` can have any length.
+  /// A signature line. For signature types other than Ed25519, `bytes` can have any length.
   struct Signature {
     std::string name;
     KeyId key_id{};
     std::string bytes = {};
   };
 
-  std::string text;  ///< including its last newline
+  std::string text;  ///< including the final newline
   std::vector<Signature> signatures = {};
 };
 
-/// Parses a note. Fails with `malformed`, or `too_large` above the limits.
+/// Parses a note. Fails with `malformed`, or with `too_large` if it exceeds the limits above.
 [[nodiscard]] Result<Note> parse_note(std::string_view bytes);
 
-/// Returns those of `keys` that signed the note. Fails with `invalid` if one of their
-/// signatures is invalid, or if none of them signed. Signatures by other keys are ignored.
+/// Returns the keys in `keys` that signed the note. Fails with `invalid` if one of their signatures
+/// is invalid, or if none of them signed. Signatures by other keys are ignored.
 [[nodiscard]] Result<std::vector<VerifierKey>> verify_note(const Note& note,
                                                            std::span<const VerifierKey> keys);
 

@@ -18,11 +18,11 @@
 ///     {"receipt": {…}, "leaf_index": 7, "tree_size": 9, "inclusion_proof": ["base64", …],
 ///      "checkpoint": "a signed note"}
 ///
-/// The log's entry is the SHA-256 of the receipt in canonical
-/// JSON. This header does not interpret the receipt; receipt_check.hpp does.
+/// The log entry is the SHA-256 of the receipt in canonical JSON. These functions do not interpret
+/// the receipt's contents; `check_receipt` does.
 namespace vcp::log {
 
-/// A receipt's position in the tree of a checkpoint, with proof.
+/// A receipt's position in a checkpoint's tree, with its inclusion proof.
 struct Evidence {
   std::uint64_t leaf_index = 0;
   std::uint64_t tree_size = 0;
@@ -30,13 +30,13 @@ struct Evidence {
   std::string checkpoint;  ///< the signed note
 };
 
-/// The JSON above; `receipt` is JSON, best in canonical form.
+/// Returns the JSON shown above. `receipt` must be JSON, preferably in canonical form.
 [[nodiscard]] std::string receipt_with_evidence(std::string_view receipt, const Evidence& evidence);
 
-/// What a successful verification has established.
+/// The result of a successful verification.
 struct VerifiedReceipt {
   std::string receipt;  ///< in canonical form
-  Digest digest;        ///< its SHA-256: the log's entry
+  Digest digest;        ///< the receipt's SHA-256, which is the log entry
   std::uint64_t leaf_index = 0;
   SignedCheckpoint checkpoint;
 };

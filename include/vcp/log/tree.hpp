@@ -14,27 +14,27 @@
 
 namespace vcp::log {
 
-/// A tile to store, for `Tile::parse`. Replaces an earlier tile with the same id.
+/// A tile to be stored, in the form that `Tile::parse` reads. Replaces any tile with the same id.
 struct StoredTile {
   TileId id;
   std::string bytes;
 };
 
-/// A growing tree. Only its right edge is in memory: the incomplete tile of
-/// each level, less than 9 KB each, four of them for four billion leaves.
+/// An append-only Merkle tree. Only its right edge is in memory: one incomplete tile of less than 9
+/// KB per level, and four levels suffice for four billion leaves.
 ///
-/// Hands out tiles to store: a tile of leaf hashes once it is complete, and
-/// higher tiles whenever they grow, once in 256 leaves. An incomplete tile of
-/// leaf hashes is not stored, because it can be computed from the entries.
+/// Appending yields tiles to store: a leaf tile once it is complete, and higher tiles whenever they
+/// grow, which is every 256 leaves. An incomplete leaf tile is not stored, because it can be
+/// recomputed from the entries.
 ///
 /// A value type: a copy is a snapshot from which any thread can create proofs.
 class Tree {
  public:
-  /// An empty tree.
+  /// Creates an empty tree.
   Tree() = default;
 
-  /// Restores the tree of `size` leaves. `last_leaves` are the hashes of its last `size`
-  /// % 256 leaves; `read` returns stored tiles. Fails like `read`, or with `corrupt`.
+  /// Restores a tree of `size` leaves. `last_leaves` holds the hashes of the last `size % 256`
+  /// leaves, and `read` returns stored tiles. Fails with the error of `read`, or with `corrupt`.
   [[nodiscard]] static Result<Tree> restore(std::uint64_t size, std::span<const Digest> last_leaves,
                                             const ReadTile& read);
 
@@ -42,19 +42,19 @@ class Tree {
 
   [[nodiscard]] TreeHead head() const;
 
-  /// Appends leaves by their hashes, and returns the tiles to
-  /// store together with the entries. Costs two hashes per leaf.
+  /// Appends leaf hashes, and returns the tiles that must be stored together with the entries.
+  /// Costs two hashes per leaf.
   [[nodiscard]] std::vector<StoredTile> append(std::span<const Digest> leaves);
 
-  /// Reads any tile of the tree: the right edge from memory,
-  /// others through `stored`. The tree must outlive the result.
+  /// Returns a function that reads any tile of the tree: the right edge from memory, and the rest
+  /// through `stored`. The tree must outlive the function.
   [[nodiscard]] ReadTile tiles(ReadTile stored) const;
 
  private:
   void push(const Digest& leaf, std::vector<StoredTile>& written);
 
   std::uint64_t size_ = 0;
-  std::array<Tile, kTileLevels> edge_;  // by level; never complete
+  std::array<Tile, kTileLevels> edge_;  // the incomplete tile of each level
 };
 
 }  // namespace vcp::log
