@@ -15,16 +15,16 @@ using zk::Fr;
 constexpr std::int64_t kMaxExact = std::int64_t{1} << 53;
 constexpr std::size_t kMaxDigits = 1024;
 
-/// Of one member. A signal's name has those of all buses around it, so they must not be long.
+/// Limit on one member name. A signal's full name repeats the names of all enclosing buses.
 constexpr std::size_t kMaxNameBytes = 1024;
 
-/// A value's place in the parsed text and its number, in vectors that double as they grow.
+/// Memory per value: its JSON node and its field element, both in vectors that grow by doubling.
 constexpr std::uint64_t kValueBytes = 136;
 
-/// Names and strings that have escapes are copied, to where there may be room for as much again.
+/// Memory per input byte: strings with escapes are copied, into a buffer up to twice their size.
 constexpr std::uint64_t kCopies = 3;
 
-/// The digits of a number to a base up to 16, reduced; nothing if there are none, or others.
+/// Parses digits in a base up to 16, modulo r. Returns nullopt if empty, too long or invalid.
 std::optional<Fr> digits(std::string_view text, unsigned base) {
   if (text.empty() || text.size() > kMaxDigits) return std::nullopt;
   const Fr factor(base);
@@ -51,7 +51,7 @@ class InputReader {
  public:
   InputReader(const SignalSink& sink, const std::stop_token& stop) : sink_(sink), stop_(stop) {}
 
-  /// What stands at `pointer` under the name `name`.
+  /// Reads the signal or bus called `name`, which is at `pointer` in the JSON.
   Result<> read(const json::Value& value, const std::string& name, const std::string& pointer) {
     if (value.is(Kind::object)) return read_bus(value, name, pointer);
     if (value.is(Kind::array) && begins_with_object(value)) {
@@ -71,7 +71,7 @@ class InputReader {
   Result<> read_bus(const json::Value& value, const std::string& name, const std::string& pointer) {
     for (const json::Item& item : value) {
       if (item.name.size() > kMaxNameBytes) {
-        return fail_field(pointer, "has a member whose name is longer than any signal's");
+        return fail_field(pointer, "has a member whose name is too long for a signal");
       }
       const std::string member(item.name);
       const std::string at = json::pointer(pointer, member);
@@ -91,9 +91,9 @@ class InputReader {
     return false;
   }
 
-  /// Adds the values of an array, or the one of a number.
+  /// Appends a single value, or all values of a possibly nested array.
   Result<> append(const json::Value& value, const std::string& pointer, std::vector<Fr>& values) {
-    if (stop_.stop_requested()) return fail(Code::unavailable, "the reading was stopped");
+    if (stop_.stop_requested()) return fail(Code::unavailable, "reading the inputs was stopped");
     if (value.is(Kind::array)) {
       std::size_t index = 0;
       for (const json::Item& item : value) {
@@ -104,8 +104,7 @@ class InputReader {
     }
     const auto read = one(value);
     if (!read) {
-      return fail_field(pointer,
-                        "must be an integer, those beyond 2^53 as a string of decimal digits");
+      return fail_field(pointer, "must be an integer; beyond 2^53, use a string of decimal digits");
     }
     values.push_back(*read);
     return {};
@@ -126,7 +125,7 @@ class InputReader {
 
 }  // namespace
 
-/// Before each value and each name stands one of these, but for the first.
+/// Counts separators, because one precedes every name and every value except the root.
 std::uint64_t reading_bytes(std::string_view json) {
   const auto begins_value = [](char c) { return c == ',' || c == ':' || c == '[' || c == '{'; };
   const auto values = static_cast<std::uint64_t>(std::ranges::count_if(json, begins_value)) + 1;

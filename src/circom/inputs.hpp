@@ -13,23 +13,23 @@
 
 namespace vcp::circom {
 
-/// An input signal and its values, those of an array in the order of their indices.
+/// An input signal and its values. Array elements are in index order.
 struct InputSignal {
-  std::string name;     ///< as circom has it: that of a bus's member is "bus.member"
-  std::string pointer;  ///< where it stands in the JSON
+  std::string name;     ///< circom's name for it; "bus.member" for a member of a bus
+  std::string pointer;  ///< its JSON pointer
   std::vector<zk::Fr> values;
 };
 
-/// Takes the next signal; an error ends the reading.
+/// A callback that receives each signal. Returning an error stops the reading.
 using SignalSink = std::function<Result<>(const InputSignal&)>;
 
-/// The memory that read_inputs takes at most. Counts characters and parses nothing.
+/// Returns an upper bound on the memory that read_inputs uses, without parsing the JSON.
 [[nodiscard]] std::uint64_t reading_bytes(std::string_view json);
 
-/// Reads an object of signals as snarkjs and circom's own runner do: a value is a decimal or 0x
-/// string, an integer or a boolean, reduced modulo r, negative or not; arrays are flattened; an
-/// object is a bus. Integers beyond ±2^53 must be strings: JavaScript would round them.
-/// `unavailable` once stopped.
+/// Reads a JSON object of signals the way snarkjs and circom's runner do. A value is a decimal or
+/// 0x string, an integer or a boolean; it may be negative and is reduced modulo r. Arrays are
+/// flattened, and an object is a bus. Integers beyond ±2^53 must be strings, because JavaScript
+/// would round them. Fails with `unavailable` if a stop is requested.
 [[nodiscard]] Result<> read_inputs(std::string_view json, const SignalSink& sink,
                                    const std::stop_token& stop = {});
 

@@ -12,10 +12,11 @@
 namespace vcp::circom {
 namespace {
 
-constexpr std::uint32_t kTableOffset = 40;  // from the shared memory: a number with its head
+/// Relative to the shared memory, which holds one number and its header.
+constexpr std::uint32_t kTableOffset = 40;
 constexpr std::size_t kEntries = 256;
 constexpr std::size_t kEntryBytes = 12;
-constexpr std::uint32_t kCounterOffset = kTableOffset + 5120;  // values that are not set yet
+constexpr std::uint32_t kCounterOffset = kTableOffset + 5120;  // count of values not yet set
 
 template <class Integer>
 Integer read_integer(const char* from) {

@@ -9,22 +9,23 @@
 
 namespace vcp::circom {
 
-/// What calculators of circom 2.0.0 to 2.0.3 have no functions to tell: the sizes of their input
-/// signals. Without them a value too many would silently become one of the next signal.
+/// The sizes of the input signals, for calculators from circom 2.0.0 to 2.0.3, which export no
+/// function that reports them. Without the sizes, an extra value would silently spill into the next
+/// signal.
 ///
-/// They follow from the table by which `setInputSignal` finds a signal, of which these versions
-/// keep 256 entries (u64 hash of the name, u32 position, 0 where there is none) at a fixed distance
-/// from the memory that is shared with the host. Inputs stand one after the other.
+/// The sizes are derived from the table that `setInputSignal` uses to look up a signal. In these
+/// versions it has 256 entries (u64 hash of the name, u32 position or 0 if unused), at a fixed
+/// offset from the memory shared with the host. Input signals are stored consecutively.
 class SignalTable {
  public:
-  /// After `init`; nothing if the session has ended.
+  /// Reads the table. Call this after `init`. Returns nullopt if the session has ended.
   [[nodiscard]] static std::optional<SignalTable> read(wasm::Session& session,
                                                        std::uint32_t shared_memory);
 
-  /// Values of the signal with that hash; -1 if there is none.
+  /// Returns the number of values in the signal with this hash, or -1 if there is no such signal.
   [[nodiscard]] std::int32_t size(std::uint64_t name_hash) const;
 
-  /// Values of all signals together.
+  /// Returns the total number of values in all signals.
   [[nodiscard]] std::int32_t values() const { return values_; }
 
  private:

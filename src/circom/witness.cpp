@@ -21,12 +21,12 @@ namespace {
 constexpr std::size_t kWord = 32;
 constexpr std::size_t kMaxMessageBytes = 4096;
 
-/// r, the lowest byte first.
+/// The modulus r of BN254's scalar field, little-endian.
 constexpr std::array<unsigned char, kWord> kPrime = {
     0x01, 0x00, 0x00, 0xf0, 0x93, 0xf5, 0xe1, 0x43, 0x91, 0x70, 0xb9, 0x79, 0x48, 0xe8, 0x33, 0x28,
     0x5d, 0x58, 0x81, 0x81, 0xb6, 0x45, 0x50, 0xb8, 0x29, 0xa0, 0x31, 0xe1, 0x72, 0x4e, 0x64, 0x30};
 
-/// How calculators know their input signals: FNV-1a of the name, in two halves.
+/// The key by which calculators look up an input signal: the FNV-1a hash of its name.
 struct NameHash {
   explicit NameHash(std::string_view name) {
     std::uint64_t hash = 0xcbf29ce484222325;
@@ -46,7 +46,7 @@ std::string_view describe_exception(std::int32_t code) {
                                                       "there is no such signal",
                                                       "too many signals are set",
                                                       "a signal is set twice",
-                                                      "an assertion fails",
+                                                      "an assertion failed",
                                                       "there is not enough memory",
                                                       "a signal's array is accessed past its end",
                                                       "an array is accessed past its end"};
@@ -71,7 +71,7 @@ Code code_of(wasm::Status status) {
   }
 }
 
-/// One calculation: the calls that circom's runner makes, in its order.
+/// One witness calculation. Makes the same calls as circom's runner, in the same order.
 class Calculation {
  public:
   Calculation(const wasm::CompiledModule& module, const wasm::CallLimits& limits,
@@ -91,7 +91,7 @@ class Calculation {
     if (!wanted) return failure();
     if (set_ < static_cast<std::uint32_t>(*wanted)) {
       return fail(Code::invalid, "input signals are missing: " + std::to_string(set_) + " of " +
-                                     std::to_string(*wanted) + " values are there");
+                                     std::to_string(*wanted) + " values were given");
     }
     return collect();
   }
@@ -116,7 +116,7 @@ class Calculation {
     return session_.call(name, arguments);
   }
 
-  /// Makes sure that the calculator counts modulo r, and finds where it exchanges numbers.
+  /// Checks that the calculator works modulo r, locates its shared memory and initializes it.
   bool start() {
     const auto words = call("getFieldNumLen32");
     const auto shared = call("getSharedRWMemoryStart");
@@ -126,7 +126,7 @@ class Calculation {
     if (!session_.read(shared_, prime)) return false;
     if (*words != 8 || !std::ranges::equal(prime, kPrime, {},
                                            [](char c) { return static_cast<unsigned char>(c); })) {
-      session_.stop("its circuit is over another field than BN254's scalars");
+      session_.stop("the circuit uses a field other than BN254's scalar field");
       return false;
     }
     if (!call("init", {0})) return false;
@@ -145,7 +145,7 @@ class Calculation {
     }
     if (input.values.size() != static_cast<std::size_t>(*size)) {
       return fail_field(input.pointer, "has " + std::to_string(input.values.size()) +
-                                           " values; the circuit takes " + std::to_string(*size));
+                                           " values; the circuit expects " + std::to_string(*size));
     }
     for (std::size_t i = 0; i < input.values.size(); ++i) {
       if (!session_.write(shared_, input.values[i].to_le()) ||
@@ -163,9 +163,10 @@ class Calculation {
     const std::size_t head = zk::to_wtns({}).size();
     const std::size_t most = (witness_bytes_ - std::min(head, witness_bytes_)) / kWord;
     if (*size < 0 || static_cast<std::size_t>(*size) > most) {
-      return fail(Code::invalid, "the witness has " + std::to_string(*size) +
-                                     " values, and at most " + std::to_string(most) +
-                                     " are taken: it is of another circuit, or of too large a one");
+      return fail(Code::invalid,
+                  "the witness has " + std::to_string(*size) + " values, but at most " +
+                      std::to_string(most) +
+                      " are allowed: it belongs to another circuit, or the circuit is too large");
     }
     std::string values;
     std::array<char, kWord> value{};
@@ -190,10 +191,10 @@ class Calculation {
     return fail(code_of(outcome.status), std::move(outcome.detail));
   }
 
-  // What the calculator calls.
+  // Host functions that the calculator calls.
 
   void stop(std::int32_t exception) {
-    std::string reason = "the circuit refuses these inputs: ";
+    std::string reason = "the circuit rejects these inputs: ";
     reason += describe_exception(exception);
     if (!imports_function("printErrorMessage")) error_ = message();  // circom before 2.0.7
     while (error_.ends_with('\n')) error_.pop_back();
@@ -202,7 +203,7 @@ class Calculation {
     session_.stop(std::move(reason));
   }
 
-  /// The text that the calculator has for its host, a character a call.
+  /// Reads the calculator's pending message, one character per call.
   std::string message() {
     std::string text;
     for (auto c = call("getMessageChar"); c.value_or(0) != 0; c = call("getMessageChar")) {
@@ -211,7 +212,7 @@ class Calculation {
     return text;
   }
 
-  /// A part of what `log` prints: each ends with "\n" alone.
+  /// Logs one argument of `log`. A message that is just "\n" ends the line.
   void log_message() {
     const std::string text = message();
     log_part(text, text == "\n");
@@ -251,7 +252,7 @@ class Calculation {
   std::string error_;
   bool stopped_ = false;
   std::uint32_t shared_ = 0;
-  std::optional<SignalTable> table_;  ///< of a calculator that cannot tell the sizes of signals
+  std::optional<SignalTable> table_;  ///< set if the calculator cannot report signal sizes
   std::uint32_t set_ = 0;
   wasm::Session session_;
 };
@@ -266,7 +267,7 @@ std::vector<wasm::Import> imports() {
   };
   return {runtime("exceptionHandler", {wasm::ValueType::i32}), runtime("printErrorMessage", {}),
           runtime("writeBufferMessage", {}), runtime("showSharedRWMemory", {}),
-          runtime("printDebug", {wasm::ValueType::i32})};  // only circom 2.2.0 imports the last
+          runtime("printDebug", {wasm::ValueType::i32})};  // imported only by circom 2.2.0
 }
 
 Result<wasm::ModuleInfo> inspect_calculator(std::string_view binary,
@@ -283,7 +284,7 @@ Result<wasm::ModuleInfo> inspect_calculator(std::string_view binary,
     if (info->function(function) != nullptr) continue;
     return fail(Code::invalid, "it is not a witness generator from circom 2: it does not export " +
                                    std::string(function) +
-                                   ". That of a compiled function is NAME.witness.wasm");
+                                   ". For a compiled function, use NAME.witness.wasm");
   }
   return info;
 }

@@ -32,15 +32,15 @@ constexpr std::size_t kSizeBytes = sizeof(std::uint64_t);
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
-/// Whether nobody else can write, or read, what `status` is about.
+/// Returns true if the file belongs to this user and no other user has access to it.
 bool is_ours_alone(const struct stat& status) {
   return status.st_uid == geteuid() && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
-/// Whether root works in another user's data directory, under that user's file system id.
+/// Returns true if root is working in another user's data directory, under that user's fsuid.
 bool acts_for_another_user() { return geteuid() == 0 && setfsuid(static_cast<uid_t>(-1)) > 0; }
 
-/// A whole file of this user's alone. Not a link: its target could be anybody's.
+/// Reads a file that is private to this user. Rejects symlinks, whose target could be anyone's.
 std::optional<std::string> read_private_file(const fs::path& path) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
   struct stat status{};
@@ -57,7 +57,8 @@ std::optional<std::string> read_private_file(const fs::path& path) {
   return bytes;
 }
 
-/// Writes a new file under a name that nobody else uses. Nothing if the system refuses.
+/// Writes a new file under a random name and returns its path. Returns nullopt and sets errno on
+/// failure.
 std::optional<fs::path> write_temporary(const fs::path& directory,
                                         std::initializer_list<std::string_view> parts) {
   std::array<std::byte, 12> random;
@@ -87,21 +88,22 @@ Result<> prepare_directory(const fs::path& directory) {
   std::error_code error;
   fs::create_directories(directory.parent_path(), error);
   if (::mkdir(directory.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    return fail(Code::io, "cannot make " + directory.string() + ": " + reason(errno));
+    return fail(Code::io, "cannot create " + directory.string() + ": " + reason(errno));
   }
   struct stat status{};
   if (::lstat(directory.c_str(), &status) != 0 || !S_ISDIR(status.st_mode)) {
     return fail(Code::io, directory.string() + " is not a directory");
   }
   if (!is_ours_alone(status)) {
-    return fail(Code::io, directory.string() +
-                              " must belong to this user and be closed to all others (mode 0700): "
-                              "it holds machine code that is run");
+    return fail(Code::io,
+                directory.string() +
+                    " must belong to this user and be inaccessible to others (mode 0700), "
+                    "because it holds executable machine code");
   }
   return {};
 }
 
-/// The key, made by whichever process comes first.
+/// Returns the MAC key, creating it if necessary. If processes race, the first one wins.
 Result<std::string> prepare_key(const fs::path& directory) {
   const fs::path path = directory / kKeyName;
   if (auto key = read_private_file(path)) return std::move(*key);
@@ -109,12 +111,12 @@ Result<std::string> prepare_key(const fs::path& directory) {
   SystemRandom().fill(std::as_writable_bytes(std::span(fresh)));
   const auto temporary = write_temporary(directory, {fresh});
   if (!temporary)
-    return fail(Code::io, "cannot write in " + directory.string() + ": " + reason(errno));
+    return fail(Code::io, "cannot write to " + directory.string() + ": " + reason(errno));
   const bool linked = ::link(temporary->c_str(), path.c_str()) == 0;
   ::unlink(temporary->c_str());
   if (linked) return fresh;
   if (auto key = read_private_file(path)) return std::move(*key);
-  return fail(Code::io, path.string() + " cannot be read, or not by this user alone");
+  return fail(Code::io, path.string() + " is unreadable or not private to this user");
 }
 
 struct FileUse {
@@ -127,7 +129,7 @@ std::vector<FileUse> list_files(const fs::path& directory) {
   std::vector<FileUse> files;
   std::error_code error;
   for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
-    std::error_code gone;  // another process may delete what we see
+    std::error_code gone;  // another process may delete the file while we iterate
     FileUse use{it->path(), it->last_write_time(gone), it->file_size(gone)};
     if (!gone && use.path.filename() != kKeyName) files.push_back(std::move(use));
   }
@@ -138,8 +140,8 @@ std::vector<FileUse> list_files(const fs::path& directory) {
 
 Result<ArtifactStore> ArtifactStore::open(fs::path directory, std::uint64_t budget_bytes) {
   if (acts_for_another_user()) {
-    // Root must not run machine code that the user can write. No file matches a random key, and
-    // nothing is saved without a budget.
+    // Root must not run machine code that the user can write. A random key matches no file, and a
+    // budget of zero prevents saving.
     Key unknown;
     SystemRandom().fill(std::as_writable_bytes(std::span(unknown)));
     return ArtifactStore(std::move(directory), 0, unknown);
@@ -167,13 +169,13 @@ std::optional<ArtifactStore::Entry> ArtifactStore::load(const std::string& name)
       bytes.size() >= kMacBytes + kSizeBytes &&
       equal_constant_time(bytes.substr(0, kMacBytes), mac(name, bytes.substr(kMacBytes)));
   if (!whole) {
-    spdlog::warn("compiled module {} was changed since it was written; it is compiled anew",
+    spdlog::warn("compiled module {} was modified after it was written; recompiling it",
                  path.string());
     ::unlink(path.c_str());
     return std::nullopt;
   }
   std::memcpy(&binary_size, bytes.data() + kMacBytes, kSizeBytes);
-  ::utimensat(AT_FDCWD, path.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);  // its last use
+  ::utimensat(AT_FDCWD, path.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);  // marks it as recently used
   const std::string_view content = bytes.substr(kMacBytes + kSizeBytes);
   return Entry{std::string(content.substr(0, binary_size)),
                std::string(content.substr(binary_size))};
@@ -188,17 +190,17 @@ void ArtifactStore::save(const std::string& name, std::string_view binary,
   if (content.size() > budget_bytes_) return;
   const auto temporary = write_temporary(directory_, {mac(name, content), content});
   if (!temporary) {
-    spdlog::warn("compiled module {} cannot be kept: {}", name, reason(errno));
+    spdlog::warn("compiled module {} cannot be saved: {}", name, reason(errno));
     return;
   }
   if (::rename(temporary->c_str(), (directory_ / name).c_str()) != 0) {
-    spdlog::warn("compiled module {} cannot be kept: {}", name, reason(errno));
+    spdlog::warn("compiled module {} cannot be saved: {}", name, reason(errno));
     ::unlink(temporary->c_str());
   }
   evict();
 }
 
-/// Over the name too, or one file could stand in for another.
+/// Covers the name as well as the content, so that one file cannot be substituted for another.
 std::string ArtifactStore::mac(const std::string& name, std::string_view content) const {
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());

@@ -12,26 +12,27 @@
 
 namespace vcp::wasm {
 
-/// Files of machine code in a directory of this user's alone, each under a MAC with a key that lies
-/// beside them. Any thread, several processes: files appear whole, by renaming, and are read whole.
+/// A private directory of machine code files, each authenticated by a MAC whose key is stored in
+/// the same directory. Safe across threads and processes, because files are created by an atomic
+/// rename and read in full.
 class ArtifactStore {
  public:
-  /// What a file holds.
+  /// The contents of one file.
   struct Entry {
     std::string binary;
     std::string artifact;
   };
 
-  /// Makes the directory and the key if they are missing. `io` if it is open to other users.
+  /// Creates the directory and the key if missing. Fails with `io` if other users have access.
   [[nodiscard]] static Result<ArtifactStore> open(std::filesystem::path directory,
                                                   std::uint64_t budget_bytes);
 
-  /// The entry of that name; nothing if there is none or it is not what was stored, which is
-  /// logged, and then it is deleted.
+  /// Returns the named entry, or nullopt if it is missing or fails authentication. An entry that
+  /// fails authentication is logged and deleted.
   [[nodiscard]] std::optional<Entry> load(const std::string& name) const;
 
-  /// Stores an entry and deletes the least recently used ones over the budget. Failures are logged:
-  /// the cache then misses.
+  /// Stores an entry, then evicts the least recently used entries to stay within the budget. A
+  /// failure is only logged, and causes a cache miss later.
   void save(const std::string& name, std::string_view binary, std::string_view artifact) const;
 
  private:

@@ -19,7 +19,7 @@ constexpr std::string_view kModule = "env";
 constexpr std::string_view kName = "abort";
 constexpr std::size_t kParameters = 4;
 
-/// A longer text is shown up to here, followed by an ellipsis.
+/// Longer strings are truncated to this length and end in an ellipsis.
 constexpr std::uint32_t kMostCharacters = 1'000;
 
 void append_utf8(std::string& out, char32_t c) {
@@ -40,7 +40,8 @@ void append_utf8(std::string& out, char32_t c) {
 
 bool is_high_surrogate(char32_t unit) { return unit >= 0xd800 && unit < 0xdc00; }
 
-/// A string of the program: UTF-16, its length in bytes before it. Empty if it is not in memory.
+/// Reads an AssemblyScript string: UTF-16, preceded by its length in bytes. Returns an empty string
+/// if it is out of bounds.
 std::string read_string(const Call& call, std::uint32_t pointer) {
   constexpr std::uint32_t kLengthBytes = 4;
   if (pointer < kLengthBytes) return {};

@@ -6,11 +6,11 @@
 
 namespace vcp::wasm {
 
-/// Whether this is the function that AssemblyScript's compiler has programs call where they fail:
-/// it is given a message, a file, a line and a column.
+/// Returns true if `import` is `env.abort`, which AssemblyScript programs call on failure with a
+/// message, a file name, a line and a column.
 [[nodiscard]] bool is_abort(const Import& import);
 
-/// Defines it, for stores whose data is a Call: the program traps, and the message is the reason.
+/// Defines `env.abort` for stores whose data is a Call. It traps, with the message as the reason.
 void define_abort(wasmtime_linker_t& linker);
 
 }  // namespace vcp::wasm

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // openat2 is missing before Linux 5.6, in some containers, and under systemd's RestrictSUIDSGID,
-// which DynamicUser implies. The walk that replaces it never lets the kernel follow a link or a
-// `..`, so each step leads to an entry of a directory that was itself reached in that way.
+// which DynamicUser implies. The fallback never lets the kernel follow a link or a `..`, so each
+// step moves to a direct entry of a directory that was reached the same way.
 #include "beneath.hpp"
 
 #include <fcntl.h>
@@ -21,7 +21,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// The kernel's limit for one lookup (MAXSYMLINKS).
+/// The kernel's limit on symlinks followed in one lookup (MAXSYMLINKS).
 constexpr int kMaxLinksInLookup = 40;
 constexpr int kMaxLookupAttempts = 100;
 
@@ -32,7 +32,7 @@ Located locate_entry(const Descriptor& directory, const std::string& name, int f
   return Descriptor(found);
 }
 
-/// One lookup. Its steps return 0 or an errno.
+/// A single path lookup. Each step returns 0 or an errno.
 class WalkBeneath {
  public:
   WalkBeneath(const Descriptor& top, bool follow) : top_(top), follow_(follow) {}
@@ -53,7 +53,7 @@ class WalkBeneath {
  private:
   [[nodiscard]] const Descriptor& here() const { return here_.get() >= 0 ? here_ : top_; }
 
-  /// Puts a path, or the target of a link, before what is left to look up.
+  /// Prepends a path, or the target of a link, to the part that is still unresolved.
   int prepend(std::string_view path) {
     if (path.empty()) return ENOENT;
     if (path.size() >= PATH_MAX) return ENAMETOOLONG;
@@ -68,10 +68,10 @@ class WalkBeneath {
     return 0;
   }
 
-  /// Ascends by descending from the top again, because the real parent is somewhere else if the
-  /// directory has been moved meanwhile.
+  /// Handles `.` and `..`. Ascends by walking down from the top again, because the real parent may
+  /// be outside the top if the directory has been moved in the meantime.
   int stay_or_ascend(std::string_view name) {
-    int error = move_to(locate_entry(here(), "."));  // both need the permission to search
+    int error = move_to(locate_entry(here(), "."));  // both require search permission
     if (error != 0 || name == ".") return error;
     if (names_.empty()) return EXDEV;
     names_.pop_back();
@@ -83,8 +83,8 @@ class WalkBeneath {
   }
 
   int descend(const std::string& name) {
-    const bool needs_directory = !rest_.empty();  // a final slash counts
-    // O_DIRECTORY makes the kernel mount what is mounted on demand.
+    const bool needs_directory = !rest_.empty();  // true for a trailing slash too
+    // O_DIRECTORY triggers automounts.
     Located entry = locate_entry(here(), name, needs_directory ? O_DIRECTORY : 0);
     if (!entry && entry.error() == ENOTDIR) entry = locate_entry(here(), name);
     if (!entry) return entry.error();
@@ -107,8 +107,8 @@ class WalkBeneath {
 
   const Descriptor& top_;
   bool follow_;
-  Descriptor here_{-1};             ///< none before the first step
-  std::vector<std::string> names_;  ///< the way from the top to here
+  Descriptor here_{-1};             ///< -1 before the first step
+  std::vector<std::string> names_;  ///< the path components from `top_` to `here_`
   std::string rest_;
   int links_ = 0;
 };
@@ -119,7 +119,7 @@ Located find_beneath(const Descriptor& directory, const std::string& path, bool 
   open_how how{
       .flags = O_PATH | O_CLOEXEC, .mode = 0, .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
   if (!follow) how.flags |= O_NOFOLLOW;
-  // The kernel asks for another attempt if something was renamed while it followed a `..`.
+  // The kernel returns EAGAIN if a rename raced with the resolution of a `..`.
   int error = EAGAIN;
   for (int attempt = 0; attempt < kMaxLookupAttempts && error == EAGAIN; ++attempt) {
     const long found = ::syscall(SYS_openat2, directory.get(), path.c_str(), &how, sizeof how);

@@ -18,13 +18,13 @@ namespace {
 
 using CompiledPtr = std::shared_ptr<const CompiledModule>;
 
-/// So many modules are known at a time to be beyond this machine's limits.
+/// Maximum number of modules remembered as exceeding this machine's limits.
 constexpr std::size_t kMostRefused = 1'000;
 
-/// How often a caller that waits for another's compilation looks whether it is to stop.
+/// How often a caller that is waiting for a compilation checks for a stop request.
 constexpr std::chrono::milliseconds kLook{50};
 
-/// The most recently used modules, by how much memory their code takes. One thread at a time.
+/// An LRU cache of modules, bounded by the total size of their machine code. Not thread-safe.
 class RecentModules {
  public:
   explicit RecentModules(std::size_t budget_bytes) : budget_bytes_(budget_bytes) {}
@@ -81,7 +81,7 @@ struct ModuleCache::State {
     recent.insert(digest, module);
   }
 
-  /// Another engine's code has another name.
+  /// Returns the module's file name, which differs between engines.
   [[nodiscard]] std::string file_name(const Digest& digest) const {
     return sha256(std::string(digest.view()) + engine.name()).hex();
   }
@@ -96,7 +96,8 @@ struct ModuleCache::State {
 
   Loaded compile(const Digest& digest, std::string_view binary, const std::stop_token& stop) {
     if (sha256(binary) != digest) {
-      return fail(Code::invalid, "the module's bytes are not those of " + digest.to_string());
+      return fail(Code::invalid,
+                  "the module's bytes do not match the digest " + digest.to_string());
     }
     auto info = inspect(binary, options.shape, options.host);
     if (!info) return std::unexpected(std::move(info.error()));
@@ -137,10 +138,10 @@ struct ModuleCache::State {
 
   static std::unexpected<Error> stopped() { return fail(Code::unavailable, "stopped"); }
 
-  /// What one caller compiles, and others may wait for.
+  /// A compilation in progress, which other callers can wait for.
   struct Work {
     std::shared_future<Loaded> result;
-    std::stop_token stop;  ///< that caller's
+    std::stop_token stop;  ///< the stop token of the caller that is compiling
   };
 
   Engine& engine;
@@ -149,10 +150,10 @@ struct ModuleCache::State {
   ArtifactStore disk;
   std::counting_semaphore<> compilations;
 
-  std::mutex mutex;  // of what follows
+  std::mutex mutex;  // guards the members below
   RecentModules recent;
   std::unordered_map<Digest, Work> under_way;
-  std::unordered_map<Digest, Error> refused;  ///< beyond this machine's limits
+  std::unordered_map<Digest, Error> refused;  ///< modules that exceeded this machine's limits
 };
 
 ModuleCache::ModuleCache(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -196,7 +197,7 @@ Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view bina
     while (work.result.wait_for(kLook) != std::future_status::ready) {
       if (stop.stop_requested()) return State::stopped();
     }
-    // Who compiled it may have been stopped; then it is this caller's turn.
+    // If the compiling caller was stopped, loop and take over the compilation.
     if (work.result.get() || !work.stop.stop_requested()) return work.result.get();
   }
   return State::stopped();

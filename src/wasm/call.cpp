@@ -9,7 +9,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// One more still fits Wasmtime's counter.
+/// Low enough that the limit plus one still fits in Wasmtime's fuel counter.
 constexpr std::uint64_t kMaxGas = std::uint64_t{1} << 62;
 
 wasmtime_error_t* on_epoch(wasmtime_context_t*, void* data, std::uint64_t* ticks,
@@ -35,7 +35,7 @@ Call::Call(const Invocation& call)
 }
 
 void Call::arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t tables) {
-  // The memory's limit is kept by MemoryPool, which notices when it is hit.
+  // MemoryPool enforces the real memory limit, because it can detect when the limit is hit.
   constexpr std::int64_t kMemoryBytes = std::int64_t{4} << 30;
   wasmtime_store_limiter(&store, kMemoryBytes, static_cast<std::int64_t>(table_elements), 1,
                          static_cast<std::int64_t>(tables), 1);
@@ -59,7 +59,7 @@ void Call::check_time() {
   } else if (invocation.stop.stop_requested()) {
     stop(Status::cancelled, "cancelled while running");
   } else if (Clock::now() >= deadline_) {
-    stop(Status::timeout, fmt::format("not done after {} ms", invocation.limits.time.count()));
+    stop(Status::timeout, fmt::format("not finished after {} ms", invocation.limits.time.count()));
   }
 }
 

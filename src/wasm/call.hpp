@@ -16,36 +16,36 @@
 
 namespace vcp::wasm {
 
-/// One running call: its limits and what has become of it. Wasmtime's callbacks find it as the
-/// store's data. One thread.
+/// The limits and state of one running call. Wasmtime's callbacks reach it through the store's data
+/// pointer. Not thread-safe.
 class Call {
  public:
   using Clock = std::chrono::steady_clock;
 
   explicit Call(const Invocation& invocation);
 
-  /// Arms every limit on a fresh store; nothing of the module may run before.
+  /// Applies all limits to a fresh store. Must be called before any of the module's code runs.
   void arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t tables);
 
-  /// Ends the call as soon as the engine looks: the first reason given counts.
+  /// Ends the call at the engine's next check. Only the first reason is kept.
   void stop(Status status, std::string detail);
   [[nodiscard]] bool stopped() const { return stop_status_.has_value(); }
 
-  /// Stops the call if it is out of time, was cancelled, or the system failed it. For the engine's
-  /// epochs and for host functions that work long.
+  /// Stops the call if it has timed out, was cancelled, holds too many exceptions or ran out of
+  /// host memory. Called at each epoch, and periodically by long-running host functions.
   void check_time();
 
-  /// The gas that the call may use.
+  /// Returns the maximum gas that the call may use.
   [[nodiscard]] std::uint64_t gas_limit() const { return gas_limit_; }
 
-  /// Pays for work that the host does for the program; false, and stopped, if the gas is used up.
+  /// Charges gas for work done by the host. If the gas runs out, stops the call and returns false.
   [[nodiscard]] bool charge(std::uint64_t gas);
 
-  /// What is left of the gas and one more, so that nothing left means out of gas.
+  /// Returns the remaining gas plus one, so that 0 means out of gas.
   [[nodiscard]] std::uint64_t fuel_left() const;
 
-  /// The `size` bytes of the program's memory from `pointer`; null if not all are there. Good until
-  /// the program runs on: its memory may grow.
+  /// Returns the `size` bytes at `pointer` in the program's memory, or null if any are out of
+  /// bounds. The result is valid only until the program resumes, because its memory may grow.
   [[nodiscard]] std::uint8_t* memory_at(std::uint32_t pointer, std::uint64_t size) const;
 
   const Invocation& invocation;

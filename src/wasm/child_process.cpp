@@ -49,7 +49,7 @@ class SpawnSetup {
     posix_spawnattr_init(&attributes_);
     sigset_t signals;
     sigemptyset(&signals);
-    // Blocked from the start, so that there is no moment at which they could end the child.
+    // Block these from the start, so that there is no window in which they could kill the child.
     for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) sigaddset(&signals, signal);
     posix_spawnattr_setsigmask(&attributes_, &signals);
     sigfillset(&signals);
@@ -73,7 +73,7 @@ class SpawnSetup {
   posix_spawnattr_t attributes_;
 };
 
-/// A running child and this side of its standard descriptors. Destroying it kills the child.
+/// A running child and the parent's ends of its standard streams. The destructor kills the child.
 class Child {
  public:
   explicit Child(const ChildCommand& command)
@@ -125,7 +125,7 @@ class Child {
     return {};
   }
 
-  /// Waits for the exit status, which follows the closing of the outputs within moments.
+  /// Waits for the exit status, which normally arrives right after the outputs are closed.
   Result<ChildResult> finish(const std::stop_token& stop) {
     while (!over_limit() && !stop.stop_requested()) {
       int status = 0;
@@ -139,7 +139,7 @@ class Child {
       }
       std::this_thread::sleep_for(std::chrono::microseconds(200));
     }
-    if (pid_ != 0) result_.signal = SIGKILL;  // The destructor sends it.
+    if (pid_ != 0) result_.signal = SIGKILL;  // The destructor sends the signal.
     result_.message = with_cut_shown(std::move(kept_message_).take());
     return std::move(result_);
   }
@@ -159,7 +159,7 @@ class Child {
     if (sent < 0 || unsent_.empty()) input_ = Descriptor(-1);
   }
 
-  /// Returns what has arrived, and closes the socket at its end.
+  /// Returns the bytes that have arrived. Closes the socket at end of stream.
   std::string_view receive(Descriptor& socket) {
     const ssize_t count = recv(socket.get(), buffer_.data(), buffer_.size(), MSG_DONTWAIT);
     if (count > 0) return {buffer_.data(), static_cast<std::size_t>(count)};

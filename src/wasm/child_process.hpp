@@ -12,33 +12,33 @@
 
 namespace vcp::wasm {
 
-/// A program to run, and when to kill it.
+/// A program to run, and the limits at which it is killed.
 struct ChildCommand {
   std::string program;
   std::vector<std::string> arguments;
   std::vector<std::string> environment;
   std::string_view input;  ///< its standard input
   std::chrono::milliseconds timeout;
-  std::size_t output_bytes;  ///< the most that it may write to its standard output
+  std::size_t output_bytes;  ///< maximum size of its standard output
 };
 
 /// How a child process ended, and what it wrote.
 struct ChildResult {
   bool timed_out = false;       ///< killed at the timeout
-  bool wrote_too_much = false;  ///< killed for its output
+  bool wrote_too_much = false;  ///< killed for exceeding `output_bytes`
   int signal = 0;               ///< the signal that ended it, or 0
   int exit_code = 0;
   std::string output;   ///< its standard output
   std::string message;  ///< the beginning and the end of its standard error
 };
 
-/// Runs a program to its end, or kills it on a request to `stop`. Fails with `unavailable` if it
+/// Runs a program to completion, or kills it if a stop is requested. Fails with `unavailable` if it
 /// cannot be started.
 ///
-/// The child inherits only its three standard descriptors. They are sockets, which need no recent
-/// kernel and are not subject to `ulimit -f`. It does not react to SIGTERM, SIGINT, SIGHUP or
-/// SIGQUIT: terminals and service managers send these to all processes of a group, and it is for
-/// the parent to decide what becomes of the work.
+/// The child inherits only its three standard descriptors. They are sockets, which work on old
+/// kernels and are not subject to `ulimit -f`. SIGTERM, SIGINT, SIGHUP and SIGQUIT are blocked in
+/// the child: terminals and service managers send them to the whole process group, but the parent
+/// should decide what happens to the work.
 [[nodiscard]] Result<ChildResult> run_child(const ChildCommand& command,
                                             const std::stop_token& stop = {});
 

@@ -19,8 +19,8 @@
 namespace vcp::wasm {
 namespace {
 
-/// For a module without code, and for each MiB, on a machine as fast as the one that kUsualSeconds
-/// are from: far more than what toolchains write takes there.
+/// The CPU time allowed on the reference machine (see kReferenceSeconds): a base amount plus an
+/// amount per MiB. Modules from ordinary toolchains need far less.
 constexpr double kLeastSeconds = 60;
 constexpr double kSecondsPerMiB = 20;
 
@@ -29,40 +29,40 @@ constexpr std::chrono::seconds kLeastDeadline{180};
 constexpr std::uint64_t kLeastMemory = std::uint64_t{4} << 30;
 constexpr std::uint64_t kMemoryPerByte = 64;
 
-/// An input of this size is compiled in less time than it takes to measure the machine.
+/// Inputs up to this size compile in less time than it takes to benchmark the machine.
 constexpr std::size_t kTinyBytes = 256;
 
 constexpr std::chrono::milliseconds kRetryDelay{100};
 
-/// Steps of arithmetic that a machine is measured by, and what they take that one.
+/// The number of iterations in the benchmark, and how long they take on the reference machine.
 constexpr int kSteps = 10'000'000;
 constexpr double kUsualSeconds = 0.02;
 
-/// Processor time of this thread.
+/// Returns the CPU time that this thread has used.
 double thread_seconds() {
   timespec time{};
   clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
-/// How many times as long this machine takes; never below 1.
+/// Returns how many times slower this machine is than the reference machine; at least 1.
 double slowness() {
   static const double kMeasured = [] {
     const double start = thread_seconds();
     std::uint64_t x = 1;
-    for (int i = 0; i < kSteps; ++i) {  // xorshift: each step needs the one before
+    for (int i = 0; i < kSteps; ++i) {  // xorshift: each step depends on the previous one
       x ^= x << 13;
       x ^= x >> 7;
       x ^= x << 17;
     }
     const double seconds = thread_seconds() - start;
-    return x == 0 ? 1
-                  : std::max(1.0, seconds / kUsualSeconds);  // it never is 0, but has to be found
+    // x is never 0, but using it keeps the loop from being optimized away.
+    return x == 0 ? 1 : std::max(1.0, seconds / kUsualSeconds);
   }();
   return kMeasured;
 }
 
-/// The limits for an input of that size.
+/// Replaces the limits that are 0 with the defaults for an input of this size.
 CompileLimits settle(CompileLimits limits, std::size_t bytes) {
   if (limits.cpu.count() == 0) limits.cpu = compile_time(bytes);
   if (limits.wall.count() == 0) limits.wall = std::max(kLeastDeadline, 3 * limits.cpu);
@@ -80,22 +80,23 @@ bool failed_to_allocate(const ChildResult& result) {
          (result.message.contains("memory allocation of") || result.message.contains("bad_alloc"));
 }
 
-/// Whether the child inherits a lower limit on memory than the one that it sets itself.
+/// Returns true if the child inherits a lower memory limit than the one it sets for itself.
 bool inherits_less_memory(const CompileLimits& limits) {
   return std::min(limit_on(Resource::address_space).value_or(UINT64_MAX),
                   limit_on(Resource::data).value_or(UINT64_MAX)) < limits.memory_bytes;
 }
 
-/// Whether a second attempt would end in the same way: the child has answered, or has exceeded one
-/// of its own limits.
+/// Returns true if a retry would end the same way, because the child either reached a result or
+/// exceeded one of its own limits.
 bool is_final(const ChildResult& result, const CompileLimits& limits) {
   if (result.timed_out || result.wrote_too_much || result.signal == SIGXCPU) return true;
   if (failed_to_allocate(result)) return !inherits_less_memory(limits);
   return result.signal == 0 && (result.exit_code == 0 || result.exit_code == kRefusedExitCode);
 }
 
-/// The code for an exceeded limit. Another machine may be able to compile the module. Merely
-/// reading it takes so little that the module is to blame, unless `this_machine` is.
+/// Returns the error code for an exceeded limit. If compilation hit it, another machine may
+/// succeed. Parsing and validation are so cheap that the module is at fault, unless `this_machine`
+/// indicates that an inherited limit was hit.
 Code code_for_limit(CompilerTask task, bool this_machine) {
   if (task == CompilerTask::compile) return Code::too_large;
   return this_machine ? Code::unavailable : Code::invalid;
@@ -119,7 +120,7 @@ std::unexpected<Error> explain_crash(const ChildResult& result, CompilerTask tas
                   limits.memory_bytes, result.message));
 }
 
-/// Says why a compiler process did not succeed.
+/// Returns the error for a compiler process that failed.
 std::unexpected<Error> explain(const ChildResult& result, CompilerTask task,
                                const CompileLimits& limits) {
   if (result.exit_code == kRefusedExitCode) return fail(Code::invalid, result.message);
@@ -129,13 +130,13 @@ std::unexpected<Error> explain(const ChildResult& result, CompilerTask task,
   }
   if (result.wrote_too_much) {
     return fail(code_for_limit(task, false),
-                fmt::format("the machine code has more than {} bytes", limits.artifact_bytes));
+                fmt::format("the machine code is larger than {} bytes", limits.artifact_bytes));
   }
   if (result.signal == SIGXCPU) {
     const auto own = static_cast<std::uint64_t>(limits.cpu.count());
     const std::uint64_t seconds = std::min(own, limit_on(Resource::processor_time).value_or(own));
     return fail(code_for_limit(task, seconds < own),
-                fmt::format("compilation takes more than {} s of processor time{}", seconds,
+                fmt::format("compilation needs more than {} s of processor time{}", seconds,
                             describe_limits({Resource::processor_time})));
   }
   if (is_crash(result.signal)) return explain_crash(result, task, limits);
@@ -164,7 +165,8 @@ Result<std::string> run(const CompilerProgram& program, const CompileLimits& ask
   };
   auto result = attempt();
   if (!stop.stop_requested() && !(result && is_final(*result, limits))) {
-    // The child was killed from outside, or lacked threads or memory. One thread needs the least.
+    // The child was killed externally, or ran short of threads or memory. Retry with one thread,
+    // which needs the fewest resources.
     std::this_thread::sleep_for(kRetryDelay);
     limits.threads = 1;
     result = attempt();

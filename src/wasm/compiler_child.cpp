@@ -30,7 +30,7 @@ constexpr const char* kChildVariable = "VCP_COMPILER_PROCESS";
 // Sanitizers reserve terabytes of address space for themselves.
 constexpr bool kSanitized = VCP_SANITIZED;
 
-/// The numbers on the command line, in the order of child_arguments.
+/// The child's command-line arguments, in the order in which child_arguments writes them.
 struct Order {
   CompilerTask task;
   std::uint64_t cpu_seconds;
@@ -50,7 +50,7 @@ void write_or_exit(int fd, std::string_view bytes) {
   }
 }
 
-/// Ends the process without destructors: nothing here outlives it.
+/// Writes `reason` to standard error and exits. Skips destructors, since nothing needs cleanup.
 [[noreturn]] void exit_with(int code, std::string_view reason) {
   write_or_exit(STDERR_FILENO, reason);
   _exit(code);
@@ -60,7 +60,7 @@ void check(wasmtime_error_t* error) {
   if (error != nullptr) exit_with(kRefusedExitCode, message(*error));
 }
 
-/// Never raises a limit that was inherited, which only a privileged process could do.
+/// Lowers a resource limit. Never raises an inherited one, which could require privileges.
 void lower_limit(decltype(RLIMIT_AS) resource, rlim_t soft, rlim_t hard) {
   rlimit limit{RLIM_INFINITY, RLIM_INFINITY};
   getrlimit(resource, &limit);
@@ -70,10 +70,11 @@ void lower_limit(decltype(RLIMIT_AS) resource, rlim_t soft, rlim_t hard) {
   }
 }
 
-/// The kernel keeps these however busy the compiler is. The process dies with its parent.
+/// Sets limits that the kernel enforces even while the compiler is busy, and makes the process die
+/// with its parent.
 void confine(const Order& order) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != order.parent) _exit(EXIT_FAILURE);  // It died before the line above.
+  if (getppid() != order.parent) _exit(EXIT_FAILURE);  // The parent died before the prctl call.
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   lower_limit(RLIMIT_CPU, order.cpu_seconds, order.cpu_seconds + 1);
   lower_limit(RLIMIT_CORE, 0, 0);
@@ -81,7 +82,7 @@ void confine(const Order& order) {
   if (!kSanitized) lower_limit(RLIMIT_AS, order.memory_bytes, order.memory_bytes);
 }
 
-/// Reads exactly that much, so that input that was cut short is not taken for an invalid module.
+/// Reads exactly `size` bytes, so that truncated input is not mistaken for an invalid module.
 std::string read_exactly(std::size_t size) {
   std::string bytes(size, '\0');
   for (std::size_t done = 0; done < size;) {
@@ -94,7 +95,7 @@ std::string read_exactly(std::size_t size) {
 }
 
 /// Wasmtime reports a failed system call or allocation in the same way as an invalid module. An
-/// error can quote names from the module, so its words count only if the module is valid.
+/// error can quote names from the module, so its text is trusted only if the module validates.
 void check_compiled(wasmtime_error_t* error, wasm_engine_t* engine, std::string_view binary) {
   if (error == nullptr) return;
   const std::string reason = message(*error);
@@ -161,7 +162,7 @@ std::vector<std::string> child_environment(const CompileLimits& limits) {
   std::vector<std::string> environment{
       fmt::format("{}=1", kChildVariable),
       fmt::format("RAYON_NUM_THREADS={}", std::min(cores, limits.threads)),
-      "MALLOC_ARENA_MAX=2",  // an arena takes address space, which is limited
+      "MALLOC_ARENA_MAX=2",  // each arena uses address space, which is limited
       // The only threads here are Wasmtime's, whose locks ThreadSanitizer does not see.
       "TSAN_OPTIONS=report_bugs=0",
   };

@@ -9,22 +9,22 @@
 
 namespace vcp::wasm {
 
-/// What a compiler process is asked to do with its standard input.
+/// The operation that a compiler process performs on its standard input.
 enum class CompilerTask : unsigned char { compile, validate, wat_to_wasm };
 
-/// The exit code that says: not the machine's fault, the reason is on standard error.
+/// The exit code for invalid input, as opposed to a host failure. The reason is on standard error.
 inline constexpr int kRefusedExitCode = 10;
 
-/// The command line and the environment that make a program a compiler process.
+/// These return the command line and environment that start a program as a compiler process.
 [[nodiscard]] std::vector<std::string> child_arguments(CompilerTask task,
                                                        const CompileLimits& limits,
                                                        std::size_t input_bytes);
 [[nodiscard]] std::vector<std::string> child_environment(const CompileLimits& limits);
 
-/// Whether this process was started with that environment.
+/// Returns true if this process was started as a compiler process.
 [[nodiscard]] bool is_compiler_child();
 
-/// Does the work that the command line asks for and exits.
+/// Performs the task given on the command line, then exits.
 [[noreturn]] void run_compiler_child(int argc, char** argv);
 
 }  // namespace vcp::wasm

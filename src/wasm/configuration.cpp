@@ -20,7 +20,7 @@ struct Setting {
   void (*set)(wasm_config_t*, bool);
 };
 
-/// Every switch, set in so many words: defaults change between versions.
+/// All boolean settings. Each is set explicitly, because defaults change between versions.
 constexpr std::array kSettings{
     Setting{"fuel", true, wasmtime_config_consume_fuel_set},
     Setting{"epochs", true, wasmtime_config_epoch_interruption_set},
@@ -40,7 +40,7 @@ constexpr std::array kSettings{
     Setting{"branch-hinting", false, wasmtime_config_wasm_branch_hinting_set},
     Setting{"stack-switching", false, wasmtime_config_wasm_stack_switching_set},
     Setting{"gc-support", true, wasmtime_config_gc_support_set},
-// An installed Wasmtime may have been built with more than ours.
+// A system-installed Wasmtime may have been built with more features than our build.
 #ifdef WASMTIME_FEATURE_THREADS
     Setting{"threads", false, wasmtime_config_wasm_threads_set},
 #endif
@@ -55,7 +55,7 @@ constexpr std::array kSettings{
     Setting{"memory-may-move", false, wasmtime_config_memory_may_move_set},
 };
 
-/// Counts up when the host functions change in a way that a program or its gas can tell.
+/// Increment this when a change to the host functions affects a program's behaviour or gas.
 constexpr int kHostRevision = 2;
 
 struct CpuFeature {
@@ -63,7 +63,7 @@ struct CpuFeature {
   bool present;
 };
 
-/// What Cranelift looks for on the machine that it compiles on.
+/// Returns the architecture and the CPU features of this machine that Cranelift can use.
 std::string instruction_set() {
 #if defined(__x86_64__)
   const std::array features{
@@ -97,7 +97,7 @@ std::string instruction_set() {
   return text;
 }
 
-/// Some kernels and emulators have a small address space without a limit that says so.
+/// Probes the address space, which some kernels and emulators keep small without reporting a limit.
 bool can_reserve_memory() {
   constexpr std::size_t kBytes = 2 * (kMemoryReservationBytes + kMemoryGuardBytes);
   void* range = mmap(nullptr, kBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -109,7 +109,7 @@ bool can_reserve_memory() {
 }  // namespace
 
 MemoryLayout memory_layout() {
-  // Any limit counts, because the reservations that are needed grow with the number of threads.
+  // Any limit selects the compact layout, because the reserved space grows with the thread count.
   static const MemoryLayout kLayout = !limit_on(Resource::address_space) && can_reserve_memory()
                                           ? MemoryLayout::reserved
                                           : MemoryLayout::compact;

@@ -11,24 +11,24 @@ namespace vcp::wasm {
 
 inline constexpr std::size_t kWasmStackBytes = 512 * 1024;
 
-/// Address space kept for one memory, and after it what an offset can reach beyond it: with these,
-/// an access out of bounds faults, and the code needs no check of its own.
+/// The address space reserved for one memory, and the guard region after it that static offsets can
+/// reach. Together they make out-of-bounds accesses fault, so the code needs no bounds checks.
 inline constexpr std::uint64_t kMemoryReservationBytes = std::uint64_t{4} << 30;
 inline constexpr std::uint64_t kMemoryGuardBytes = std::uint64_t{32} << 20;
 
-/// How linear memories are laid out. Results and gas are the same in both, the machine code is not.
+/// The layout of linear memories. It affects the machine code, but not results or gas.
 enum class MemoryLayout : std::uint8_t {
-  reserved,  ///< each in a range of kMemoryReservationBytes and kMemoryGuardBytes
-  compact,   ///< each takes only its size and moves when it grows; the code checks every access
+  reserved,  ///< each memory reserves kMemoryReservationBytes plus kMemoryGuardBytes
+  compact,   ///< each memory maps only its size and may move as it grows; accesses are checked
 };
 
 /// Returns the layout of this process: `compact` if its address space is limited.
 [[nodiscard]] MemoryLayout memory_layout();
 
-/// The configuration that both sides share: the one that compiles and the one that runs.
+/// Creates the Wasmtime configuration, which the compiler process and the engine share.
 [[nodiscard]] ConfigPtr make_configuration(MemoryLayout layout);
 
-/// See Engine::name. It differs between layouts, which keeps their machine code apart in the cache.
+/// Returns the value of Engine::name. Layouts have different names, so they are cached separately.
 [[nodiscard]] std::string engine_name(MemoryLayout layout);
 
 }  // namespace vcp::wasm

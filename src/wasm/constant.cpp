@@ -6,7 +6,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// The index of the exported function of that name.
+/// Returns the index of the exported function called `name`.
 std::optional<std::uint32_t> find_export(std::string_view binary, std::string_view name) {
   constexpr std::uint8_t kFunction = 0;
   std::optional<Reader> exports = find_section(binary, Section::exports);
@@ -28,7 +28,7 @@ std::optional<std::int32_t> constant_of(std::string_view binary, std::string_vie
   const auto index = find_export(binary, function);
   std::optional<Reader> code = find_section(binary, Section::code);
   std::optional<Reader> imports = find_section(binary, Section::imports);
-  const std::uint32_t imported = imports ? imports->u32() : 0;  // of functions alone
+  const std::uint32_t imported = imports ? imports->u32() : 0;  // all imports are functions
   if (!index || !code || *index < imported) return std::nullopt;
   code->u32();
   for (std::uint32_t before = *index - imported; before > 0; --before) code->take(code->u32());

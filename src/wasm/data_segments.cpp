@@ -11,29 +11,29 @@
 namespace vcp::wasm {
 namespace {
 
-/// So few cost nothing that is worth the work.
+/// Up to this many segments are cheap enough that merging them is not worthwhile.
 constexpr std::size_t kFewSegments = 100;
 
-/// Zeros that all joints together may add to a module.
+/// Limit on the total zero padding that merging may add to a module.
 constexpr std::size_t kMostFillerBytes = std::size_t{32} << 20;
 
 struct Segment {
-  std::string_view source;   ///< as it stands in the module
-  std::string_view bytes;    ///< what it writes
-  std::uint32_t offset = 0;  ///< in memory, if active
+  std::string_view source;   ///< its encoding in the module
+  std::string_view bytes;    ///< its data
+  std::uint32_t offset = 0;  ///< its address in memory, if active
   bool active = false;
-  std::size_t joined = 0;  ///< the image that it went into, if active
+  std::size_t joined = 0;  ///< index of the image it was merged into, if active
 };
 
-/// Memory between two addresses, as segments leave it.
+/// A contiguous range of memory, as initialized by one or more segments.
 struct Image {
   std::uint32_t begin = 0;
   std::string bytes;
   bool written = false;
 };
 
-/// A segment of constant place within the memory, or a passive one; nothing if it is of another
-/// kind: what it writes, or whether it traps, is known only when it runs.
+/// Reads a passive segment, or an active one with a constant, in-bounds offset. Returns nullopt for
+/// any other segment, since where it writes or whether it traps is known only at run time.
 std::optional<Segment> read_segment(std::string_view section, Reader& in,
                                     std::uint64_t memory_bytes) {
   const std::size_t begin = section.size() - in.remaining();
@@ -52,7 +52,7 @@ std::optional<Segment> read_segment(std::string_view section, Reader& in,
   return segment;
 }
 
-/// The memory that the active segments write, without gaps longer than `most_gap`.
+/// Merges the active segments into images, bridging gaps of up to `most_gap` bytes.
 std::vector<Image> join(std::vector<Segment>& segments, std::size_t most_gap) {
   std::vector<Segment*> by_place;
   for (Segment& segment : segments) {
@@ -70,7 +70,8 @@ std::vector<Image> join(std::vector<Segment>& segments, std::size_t most_gap) {
     image.bytes.resize(std::max(image.bytes.size(), size));
     segment->joined = images.size() - 1;
   }
-  for (const Segment& segment : segments) {  // in their order: a later one may write over others
+  for (const Segment& segment :
+       segments) {  // in module order: later segments overwrite earlier ones
     if (!segment.active) continue;
     Image& image = images[segment.joined];
     segment.bytes.copy(image.bytes.data() + (segment.offset - image.begin), segment.bytes.size());
@@ -78,8 +79,9 @@ std::vector<Image> join(std::vector<Segment>& segments, std::size_t most_gap) {
   return images;
 }
 
-/// The section's content anew. Where code may name segments each keeps its number: of those that
-/// are no more an empty passive one stays, which is what an active one is once it has been written.
+/// Encodes the new data section. If code can refer to segments by index (`keep_numbers`), each
+/// segment that was merged away becomes an empty passive one, which is how an active segment
+/// behaves after instantiation.
 std::string rewrite(const std::vector<Segment>& segments, std::vector<Image> images,
                     bool keep_numbers) {
   std::string body;
@@ -127,7 +129,7 @@ std::optional<std::string> join_data_segments(std::string_view binary) {
   auto data = find_section(binary, Section::data);
   auto memories = find_section(binary, Section::memories);
   if (!data || !memories || memories->u32() == 0) return std::nullopt;
-  memories->byte();  // whether it has a greatest size
+  memories->byte();  // the flag for a maximum size
   const std::uint64_t memory_bytes = memories->u32() * kPageBytes;
   const bool keep_numbers = find_section(binary, Section::data_count).has_value();
   const auto joined = join_section(data->take(data->remaining()), memory_bytes, keep_numbers);

@@ -7,10 +7,10 @@
 
 namespace vcp::wasm {
 
-/// The module with data segments that lie near each other as one, where it has many: some linkers
-/// write one for each run of bytes that are not zero, and Wasmtime compiles code for each. Nothing
-/// if it is good as it is. The module must have passed `inspect`; it means the same afterwards, and
-/// its functions keep their places.
+/// Returns the module with nearby data segments merged, or nullopt if it has few segments or they
+/// cannot be merged. Some linkers emit a segment for each run of non-zero bytes, and Wasmtime
+/// generates code for each segment. The module must have passed `inspect`. Its behaviour and the
+/// offsets of its functions do not change.
 [[nodiscard]] std::optional<std::string> join_data_segments(std::string_view binary);
 
 }  // namespace vcp::wasm

@@ -7,7 +7,7 @@
 
 namespace vcp::wasm {
 
-/// Owns a file descriptor of this process; a negative one is none.
+/// Owns a host file descriptor. A negative value means no descriptor.
 class Descriptor {
  public:
   explicit Descriptor(int fd) : fd_(fd) {}

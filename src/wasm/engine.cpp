@@ -61,7 +61,7 @@ Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
   state->info = std::move(info);
   state->module.reset(module);
 
-  if (state->info.abi == Abi::hosted) {  // linked by its session
+  if (state->info.abi == Abi::hosted) {  // a Session links it later
     return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));
   }
   wasmtime_instance_pre_t* instance_pre = nullptr;

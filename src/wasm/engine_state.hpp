@@ -14,7 +14,7 @@ namespace vcp::wasm {
 struct Engine::State {
   State();
 
-  MemoryPool memories;  // outlives the engine, which outlives the rest
+  MemoryPool memories;  // must outlive `engine`, which must outlive the members below
   EnginePtr engine;
   LinkerPtr linker;
   Ticker ticker;
@@ -25,7 +25,7 @@ struct CompiledModule::State {
   std::shared_ptr<Engine::State> engine;
   ModuleInfo info;
   ModulePtr module;
-  InstancePrePtr instance_pre;  // none of a hosted module
+  InstancePrePtr instance_pre;  // null for a hosted module
 };
 
 }  // namespace vcp::wasm

@@ -16,7 +16,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// One call from the empty store to its outcome.
+/// Runs one invocation according to the module's ABI.
 class Execution {
  public:
   Execution(wasm_engine_t& engine, const ModuleInfo& info, wasmtime_instance_pre_t& instance_pre,
@@ -55,7 +55,7 @@ class Execution {
     }
   }
 
-  /// The arguments have passed check_call.
+  /// Calls a scalar function. The arguments must have passed check_call.
   void call_scalar(std::string_view name) {
     const FunctionType& type = *info_.function(name);
     const auto arguments = parse_arguments(type, call_.invocation.args).value();
@@ -74,7 +74,7 @@ class Execution {
   void call_reactor() {
     const std::string_view input = call_.invocation.input;
     if (input.size() > UINT32_MAX) {
-      return call_.stop(Status::out_of_memory, "the input has more than 4 GiB");
+      return call_.stop(Status::out_of_memory, "the input is larger than 4 GiB");
     }
     const auto size = static_cast<std::uint32_t>(input.size());
     const auto pointer = allocate(size);
@@ -87,7 +87,7 @@ class Execution {
     take_result(static_cast<std::uint32_t>(packed >> 32), static_cast<std::uint32_t>(packed));
   }
 
-  /// Where the module wants its input, after it has been copied there.
+  /// Calls the module's `alloc`, copies the input to the new buffer, and returns its address.
   std::optional<std::uint32_t> allocate(std::uint32_t size) {
     Values values(1);
     values[0].i32 = static_cast<std::int32_t>(size);
@@ -95,7 +95,7 @@ class Execution {
     const auto pointer = static_cast<std::uint32_t>(values[0].i32);
     std::uint8_t* target = call_.memory_at(pointer, size);
     if (target == nullptr) {
-      trap("alloc returned bytes that are not in memory");
+      trap("alloc returned a buffer that is out of bounds");
       return std::nullopt;
     }
     if (!call_.charge(size)) return std::nullopt;
@@ -105,7 +105,7 @@ class Execution {
 
   void take_result(std::uint32_t pointer, std::uint32_t size) {
     const std::uint8_t* source = call_.memory_at(pointer, size);
-    if (source == nullptr) return trap("run returned bytes that are not in memory");
+    if (source == nullptr) return trap("run returned a buffer that is out of bounds");
     if (!call_.charge(size)) return;
     set_output({reinterpret_cast<const char*>(source), size});
   }
@@ -115,7 +115,7 @@ class Execution {
     if (bytes.size() > limit) {
       return call_.stop(
           Status::output_too_large,
-          fmt::format("the output has {} bytes; {} are allowed", bytes.size(), limit));
+          fmt::format("the output is {} bytes long; at most {} are allowed", bytes.size(), limit));
     }
     call_.output = bytes;
   }
@@ -128,7 +128,7 @@ class Execution {
   Call& call_;
 };
 
-/// Why the call cannot even begin.
+/// Returns a failed outcome if the call cannot start, or nullopt if it can.
 std::optional<Outcome> refusal_of(const ModuleInfo& info, const Invocation& invocation) {
   Outcome outcome;
   if (const auto checked = check_call(info, invocation.function, invocation.args); !checked) {
@@ -136,7 +136,7 @@ std::optional<Outcome> refusal_of(const ModuleInfo& info, const Invocation& invo
     outcome.detail = checked.error().message;
   } else if (info.memory_min_bytes > invocation.limits.memory_bytes) {
     outcome.status = Status::out_of_memory;
-    outcome.detail = fmt::format("the module's memory begins with {} bytes; the limit is {}",
+    outcome.detail = fmt::format("the module's initial memory is {} bytes; the limit is {}",
                                  info.memory_min_bytes, invocation.limits.memory_bytes);
   } else {
     return std::nullopt;

@@ -21,20 +21,20 @@ namespace {
 
 constexpr std::size_t kMaxName = 255;
 constexpr std::size_t kMaxPath = 4'096;
-constexpr int kMaxLinks = 40;  // on the way of one path
+constexpr int kMaxLinks = 40;  // symlinks followed while resolving one path
 
-/// Files, directories and links that a program may add.
+/// Maximum number of files, directories and links that a program may add.
 constexpr std::size_t kMaxNewNames = 2 * kMaxTaskFiles;
 
-/// Why a name cannot be looked up.
+/// Checks the length and encoding of a path component.
 Errno check_name(std::string_view name) {
   if (name.size() > kMaxName) return Errno::name_too_long;
   return is_utf8(name) ? Errno::success : Errno::illegal_name;
 }
 
-/// Whether the name may be given, taken or replaced there.
+/// Checks whether the entry at `place` may be created, removed or replaced.
 Errno may_change(const FileTree::Place& place) {
-  if (place.directory == nullptr) return Errno::invalid;  // `.`, `..` or a slash alone
+  if (place.directory == nullptr) return Errno::invalid;  // the path ends in `.` or `..`
   if (!place.directory->writable) return Errno::read_only;
   return place.directory->links == 0 ? Errno::no_such_file : Errno::success;
 }
@@ -46,12 +46,12 @@ bool is_within(const TreeNodePtr& node, const TreeNodePtr& directory) {
   return false;
 }
 
-/// Calls `visit` with each regular file below a directory and its path from there. A program can
+/// Calls `visit` with each regular file under a directory and its relative path. A program can
 /// nest directories 20,000 deep, so this neither recurses nor copies paths.
 template <class Visit>
 void for_each_file(const TreeNode& from, const Visit& visit) {
   struct Pending {
-    std::size_t offset;  ///< of its name in the path
+    std::size_t offset;  ///< where its name starts in the path
     std::string_view name;
     const TreeNodePtr* node;
   };
@@ -78,7 +78,7 @@ void for_each_file(const TreeNode& from, const Visit& visit) {
   }
 }
 
-/// Returns whether another of the sorted files needs a directory where this one is.
+/// Returns true if another file in `sorted` needs this file's path to be a directory.
 bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
   const std::string prefix = std::string(file.path) + '/';
   const auto next =
@@ -109,8 +109,8 @@ FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputD
   most_names_ = names_ + kMaxNewNames;
 }
 
-/// Numbers files and their directories in the order of paths, so that the numbers do not depend on
-/// how the files were listed. Programs see them, so they must be the same in every release.
+/// Assigns inode numbers to the input files and their directories in path order, regardless of how
+/// the files were listed. Programs see these numbers, so they must not change between releases.
 void FileTree::number_given(std::vector<InputFile> files) {
   std::ranges::sort(files, {}, &InputFile::path);
   std::string_view previous;
@@ -250,12 +250,12 @@ Errno FileTree::remove(const Place& place, bool directory) {
   return Errno::success;
 }
 
-/// Whether the files may have as many bytes as they would if this one had that size.
+/// Checks that resizing `file` to `size` keeps the total size of all files within the limit.
 Result<> FileTree::may_grow(const TreeNode& file, std::uint64_t size) const {
   const std::uint64_t others = storage_->bytes() - file.size();
   if (size <= file.size() || (size <= most_bytes_ && others <= most_bytes_ - size)) return {};
   return fail(Code::too_large,
-              fmt::format("with {}, the files that it writes have more than {} bytes",
+              fmt::format("writing {} would bring the output files to more than {} bytes",
                           path_of(file), most_bytes_));
 }
 
@@ -277,7 +277,7 @@ std::string FileTree::path_of(const TreeNode& node) const {
   for_each_file(*root_, [&](const std::string& path, const TreeNodePtr& each) {
     if (each.get() == &node && found.empty()) found = path;
   });
-  return found.empty() ? "a file that it removed" : "/" + found;
+  return found.empty() ? "a deleted file" : "/" + found;
 }
 
 Result<> FileTree::take_over() {
@@ -301,16 +301,16 @@ Result<OutputFiles> FileTree::written() const {
   for_each_file(*output_, [&](const std::string& path, const TreeNodePtr& node) {
     if (!node->stored) return;
     ++count;
-    // A path that is too long can have megabytes, so it is not copied.
+    // An overlong path can be megabytes long, so do not copy it.
     if (flaw.empty()) flaw = path_flaw(path);
     if (flaw.empty()) files.push_back({path, node->stored});
   });
   if (count > kMaxTaskFiles) {
-    return fail(Code::too_large,
-                fmt::format("it left {} files, which is more than {}", count, kMaxTaskFiles));
+    return fail(Code::too_large, fmt::format("the program left {} files; at most {} are allowed",
+                                             count, kMaxTaskFiles));
   }
   if (!flaw.empty())
-    return fail(Code::too_large, fmt::format("it left a file whose path {}", flaw));
+    return fail(Code::too_large, fmt::format("the program left a file whose path {}", flaw));
   std::ranges::sort(files, {}, &OutputFiles::File::path);
   return OutputFiles(std::move(files));
 }

@@ -18,12 +18,13 @@
 
 namespace vcp::wasm {
 
-/// The files of a command: those that it was given, and one directory that it may change. Only
-/// contents are on this machine's disk; names, numbers, order and times are ours, so that they are
-/// the same everywhere. One thread.
+/// A command's virtual file system: its input files and one writable directory. Only file contents
+/// are stored on the host's disk. Names, inode numbers, ordering and timestamps are kept here, so
+/// that they are the same on every machine. Not thread-safe.
 class FileTree {
  public:
-  /// What `files` refer to must outlive it. An `output` needs its `storage`.
+  /// The data that `files` refer to must outlive the tree. `storage` is required if `output` is
+  /// set.
   FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
            std::shared_ptr<Storage> storage);
   ~FileTree();
@@ -32,56 +33,56 @@ class FileTree {
 
   [[nodiscard]] const TreeNodePtr& root() const { return root_; }
 
-  /// The time that changes get, in nanoseconds since 1970.
+  /// Sets the timestamp for subsequent changes, in nanoseconds since 1970.
   void set_time(std::uint64_t now) { now_ = now; }
   [[nodiscard]] std::uint64_t time() const { return now_; }
 
-  /// Where a path leads.
+  /// The result of resolving a path.
   struct Place {
-    TreeNodePtr directory = {};  ///< in which the name stands; null if the path ends without one
+    TreeNodePtr directory = {};  ///< the parent directory; null if the path ends in `.` or `..`
     std::string name = {};
-    TreeNodePtr node = {};  ///< null if there is nothing of that name
-    bool slash = false;     ///< it ends with one, so only a directory will do
+    TreeNodePtr node = {};  ///< null if the entry does not exist
+    bool slash = false;     ///< the path has a trailing slash, so it must name a directory
   };
 
-  /// What becomes of a link at the end of a path.
+  /// How to treat a symlink at the end of a path.
   enum class LastLink : std::uint8_t {
     follow,
-    keep,    ///< unless a slash follows it: for whoever looks at what is there
-    change,  ///< always: for whoever changes names
+    keep,    ///< follow it only if there is a trailing slash; for lookups
+    change,  ///< never follow it; for creating, renaming and removing entries
   };
 
   template <class T>
   using Found = std::expected<T, wasi::Errno>;
 
-  /// Follows `path` from a directory and never above it. The directories on the way exist; whether
-  /// the last name does is for the caller.
+  /// Resolves `path` relative to the directory `from`, without going above it. All intermediate
+  /// directories must exist, but the last component need not.
   [[nodiscard]] static Found<Place> find(const TreeNodePtr& from, std::string_view path,
                                          LastLink last_link);
 
-  // Changes of names; each needs a directory that the program may write to.
+  // Operations on directory entries. Each requires a writable directory.
 
-  /// Whether it has as many names as it may.
+  /// Returns true if the tree has reached its limit on entries.
   [[nodiscard]] bool is_full() const { return output_ != nullptr && names_ >= most_names_; }
 
-  /// A new file, directory or link, where there is nothing yet.
+  /// Creates a file, directory or link. Fails if the entry already exists.
   [[nodiscard]] Found<TreeNodePtr> make(const Place& place, wasi::FileType type);
   [[nodiscard]] wasi::Errno link(const TreeNodePtr& node, const Place& place);
   [[nodiscard]] wasi::Errno rename(const Place& from, const Place& to);
   [[nodiscard]] wasi::Errno remove(const Place& place, bool directory);
 
-  // Changes of a writable file's content: `too_large` if its directory would have more bytes than
-  // it may; other errors are the disk's.
+  // Operations on the contents of a writable file. They fail with `too_large` if the output
+  // directory would exceed its size limit. Any other error comes from the disk.
 
   [[nodiscard]] Result<> write(TreeNode& file, std::uint64_t offset, std::string_view bytes);
   [[nodiscard]] Result<> resize(TreeNode& file, std::uint64_t size);
 
-  /// Makes the files that were given in its directory the program's own, which it may change.
-  /// Errors as for `write`.
+  /// Copies the input files in the output directory to storage, so that the program can modify
+  /// them. Fails like `write`.
   [[nodiscard]] Result<> take_over();
 
-  /// The regular files that the program made and left in its directory; `too_large` if a path is
-  /// too long for a result.
+  /// Returns the writable regular files that remain in the output directory. Fails with `too_large`
+  /// if there are too many, or if a path is too long for a result.
   [[nodiscard]] Result<OutputFiles> written() const;
 
  private:
@@ -93,7 +94,7 @@ class FileTree {
 
   std::shared_ptr<Storage> storage_;
   std::uint64_t most_bytes_;
-  std::vector<GivenLeaf> given_;  // sorted by path; directories refer to parts of it
+  std::vector<GivenLeaf> given_;  // sorted by path; directories hold spans into it
   TreeNodePtr root_;
   TreeNodePtr output_;  // null if nothing may be written
   std::uint64_t now_;

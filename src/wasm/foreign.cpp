@@ -16,7 +16,7 @@ struct Format {
 
 constexpr std::string_view kCompressed = "the file is compressed: unpack it first";
 constexpr std::string_view kNative =
-    "this is a program for another machine, not WebAssembly: compile it for wasm32-wasip1";
+    "this is a native executable, not WebAssembly: compile the program for wasm32-wasip1";
 constexpr std::string_view kScript =
     "this is a script, not WebAssembly: submit its interpreter, compiled for wasm32-wasip1, with "
     "the script as a file, as in `vcp submit python fit.py`";
@@ -33,11 +33,11 @@ constexpr std::array kFormats{
     Format{"\x7f\x45LF", kNative},            // ELF
     Format{"MZ", kNative},                    // Windows
     Format{"\xcf\xfa\xed\xfe", kNative},      // macOS
-    Format{"\xca\xfe\xba\xbe", kNative},      // macOS for several processors, and Java
+    Format{"\xca\xfe\xba\xbe", kNative},      // macOS universal binary, or Java class
     Format{"!<arch>\n", "this is a library, not a program: link it for wasm32-wasip1"},
     Format{"BC\xc0\xde", "this is LLVM bitcode, not a program: link it for wasm32-wasip1"},
-    Format{"\xff\xfe", "this is text in UTF-16: save it in UTF-8"},
-    Format{"\xfe\xff", "this is text in UTF-16: save it in UTF-8"},
+    Format{"\xff\xfe", "this is UTF-16 text: save it as UTF-8"},
+    Format{"\xfe\xff", "this is UTF-16 text: save it as UTF-8"},
     Format{"#!", kScript},
 };
 
@@ -50,7 +50,7 @@ std::string describe_foreign(std::string_view bytes) {
     if (bytes.starts_with(format.magic)) return std::string(format.advice);
   }
   if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);  // a byte-order mark
-  // WebAssembly's text begins with a parenthesis or a comment.
+  // The WebAssembly text format begins with a parenthesis or a comment.
   const std::size_t start = std::min(bytes.find_first_not_of(" \t\r\n"), bytes.size());
   if (bytes.substr(start, 1) == "(" || bytes.substr(start, 2) == ";;") return {};
   const bool text = std::ranges::all_of(bytes.substr(0, 512), [](char c) {

@@ -6,8 +6,8 @@
 
 namespace vcp::wasm {
 
-/// What a file is that somebody took for a module, and what to do instead, as a sentence; empty if
-/// it is a WebAssembly binary or may be text in WebAssembly's format.
+/// Identifies a file that was mistaken for a module, and returns a message saying what to do
+/// instead. Returns an empty string if the file is a WebAssembly binary or may be WebAssembly text.
 [[nodiscard]] std::string describe_foreign(std::string_view bytes);
 
 }  // namespace vcp::wasm

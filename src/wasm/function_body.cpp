@@ -12,7 +12,7 @@ namespace {
 /// The value type of a caught exception.
 constexpr std::uint8_t kExnref = 0x69;
 
-/// Walks the instructions of one body (Core 2.0, section 5.4, and the proposals that are on).
+/// Scans the instructions of a function body (Core 2.0, section 5.4, plus the enabled proposals).
 class BodyScanner {
  public:
   BodyScanner(Reader body, const FunctionType& type, const ModuleTypes& module,
@@ -26,7 +26,7 @@ class BodyScanner {
   void run() {
     read_locals();
     while (!blocks_.empty()) read_instruction();
-    if (!reader_.at_end()) reader_.malformed("bytes after a function's end");
+    if (!reader_.at_end()) reader_.malformed("extra bytes after a function body");
     check_product("blocks", deepest_, limits_.nesting_locals);
     check_product("loops", deepest_loop_, limits_.loop_locals);
   }
@@ -37,7 +37,7 @@ class BodyScanner {
     for (std::uint32_t i = 0; i < groups; ++i) {
       locals_ += reader_.u32();
       if (locals_ > limits_.locals) {
-        refuse(fmt::format("a function of {} locals or more; at most {} are allowed", locals_,
+        refuse(fmt::format("a function has {} or more locals; at most {} are allowed", locals_,
                            limits_.locals));
       }
       (void)read_value_type(reader_);
@@ -125,10 +125,10 @@ class BodyScanner {
     }
   }
 
-  /// Handlers of exceptions are in force from here to the end of the block.
+  /// Enters a `try_table`, whose exception handlers stay in scope until the end of the block.
   void enter_try_table() {
     enter_block(false);
-    const std::uint32_t count = reader_.count("handlers of a try_table", limits_.nesting, 2);
+    const std::uint32_t count = reader_.count("handlers in a try_table", limits_.nesting, 2);
     for (std::uint32_t i = 0; i < count; ++i) {
       const std::uint8_t kind = reader_.byte();
       if (kind > 3) reader_.malformed("an unknown kind of handler");
@@ -147,7 +147,7 @@ class BodyScanner {
       (void)read_value_type(reader_);
     } else {
       const std::int64_t index = reader_.s33();
-      if (index < 0) refuse("typed references in a block's type are off here");
+      if (index < 0) refuse("typed references are not supported in block types");
       (void)type(static_cast<std::uint64_t>(index));
     }
     blocks_.push_back({.loop = loop});
@@ -170,21 +170,20 @@ class BodyScanner {
     const std::uint32_t targets = reader_.u32();
     targets_ += targets;
     if (targets_ > limits_.br_table_targets) {
-      refuse(
-          fmt::format("a function whose br_tables have {} targets or more before byte {}; at "
-                      "most {} are allowed",
-                      targets_, reader_.offset(), limits_.br_table_targets));
+      refuse(fmt::format(
+          "the br_tables have {} or more targets before byte {}; at most {} are allowed", targets_,
+          reader_.offset(), limits_.br_table_targets));
     }
     for (std::uint64_t i = 0; i <= targets; ++i) reader_.u32();
   }
 
-  /// What may throw here is compiled with a way to each handler.
+  /// Counts the handlers in scope: an instruction that can throw is compiled with an edge to each.
   void note_handlers() {
     call_handlers_ += handlers_;
     if (call_handlers_ > limits_.call_handlers) {
       refuse(
-          fmt::format("a function whose calls have {} handlers of exceptions or more before byte "
-                      "{}; at most {} are allowed",
+          fmt::format("the calls have {} or more exception handlers before byte {}; at most {} are "
+                      "allowed",
                       call_handlers_, reader_.offset(), limits_.call_handlers));
     }
   }
@@ -193,26 +192,24 @@ class BodyScanner {
     note_handlers();
     call_values_ += callee.params.size() + callee.results.size();
     if (call_values_ > limits_.call_values) {
-      refuse(
-          fmt::format("a function whose calls pass {} values or more before byte {}; at most {} "
-                      "are allowed",
-                      call_values_, reader_.offset(), limits_.call_values));
+      refuse(fmt::format("the calls pass {} or more values before byte {}; at most {} are allowed",
+                         call_values_, reader_.offset(), limits_.call_values));
     }
   }
 
   void typed_select() {
-    const std::uint32_t count = reader_.count("types of a select", 1);
+    const std::uint32_t count = reader_.count("types in a select", 1);
     for (std::uint32_t i = 0; i < count; ++i) (void)read_value_type(reader_);
   }
 
   void memory_argument() {
     const std::uint32_t alignment = reader_.u32();
-    if ((alignment & 0x40U) != 0) refuse("several memories are off here");
+    if ((alignment & 0x40U) != 0) refuse("multiple memories are not supported");
     reader_.u64();
   }
 
   void memory_index() {
-    if (reader_.byte() != 0) refuse("several memories are off here");
+    if (reader_.byte() != 0) refuse("multiple memories are not supported");
   }
 
   void prefixed_fc() {
@@ -243,7 +240,7 @@ class BodyScanner {
       case 20:
       case 21:
       case 22:
-        refuse("wide arithmetic is off here");
+        refuse("wide arithmetic is not supported");
       default:
         reader_.malformed(fmt::format("unknown instruction 0xfc {:#x}", opcode));
     }
@@ -254,12 +251,12 @@ class BodyScanner {
     if (opcode <= 0x0b || opcode == 0x5c || opcode == 0x5d) return memory_argument();
     if (opcode == 0x0c || opcode == 0x0d) {  // v128.const, i8x16.shuffle
       reader_.take(16);
-    } else if (opcode >= 0x15 && opcode <= 0x22) {  // lanes
+    } else if (opcode >= 0x15 && opcode <= 0x22) {  // lane extraction and replacement
       reader_.byte();
-    } else if (opcode >= 0x54 && opcode <= 0x5b) {  // loads and stores of lanes
+    } else if (opcode >= 0x54 && opcode <= 0x5b) {  // lane loads and stores
       memory_argument();
       reader_.byte();
-    } else if (opcode > 0x113) {  // the last of relaxed SIMD
+    } else if (opcode > 0x113) {  // the highest relaxed SIMD opcode
       reader_.malformed(fmt::format("unknown instruction 0xfd {:#x}", opcode));
     }
   }
@@ -272,53 +269,53 @@ class BodyScanner {
       case 0x18:  // delegate
       case 0x19:  // catch_all
         refuse(
-            fmt::format("exceptions in their legacy form are off here, used before byte {}: "
+            fmt::format("legacy exceptions are not supported (used before byte {}): "
                         "compile with -mllvm -wasm-use-legacy-eh=false, or with -fno-exceptions",
                         reader_.offset()));
       case 0xfe:
-        refuse(
-            fmt::format("shared memory and atomics are off here, used before byte {}: compile "
-                        "without threads",
-                        reader_.offset()));
+        refuse(fmt::format(
+            "shared memory and atomics are not supported (used before byte {}): compile "
+            "without threads",
+            reader_.offset()));
       case 0xfb:
       case 0xd3:  // ref.eq
-        refuse(fmt::format("GC is off here; used before byte {}", reader_.offset()));
+        refuse(fmt::format("GC is not supported (used before byte {})", reader_.offset()));
       case 0x14:  // call_ref
       case 0x15:  // return_call_ref
       case 0xd4:  // ref.as_non_null
       case 0xd5:  // br_on_null
       case 0xd6:  // br_on_non_null
-        refuse(
-            fmt::format("typed function references (part of GC) are off here; used before byte {}",
-                        reader_.offset()));
+        refuse(fmt::format(
+            "typed function references, part of GC, are not supported (used before byte {})",
+            reader_.offset()));
       case 0xe0:
       case 0xe1:
       case 0xe2:
       case 0xe3:
       case 0xe4:
       case 0xe5:
-        refuse(fmt::format("stack switching is off here; used before byte {}", reader_.offset()));
+        refuse(fmt::format("stack switching is not supported (used before byte {})",
+                           reader_.offset()));
       default:
         reader_.malformed(fmt::format("unknown instruction {:#x}", opcode));
     }
   }
 
   const FunctionType& type(std::uint64_t index) const {
-    if (index >= module_.types.size()) reader_.malformed("a type that is not there");
+    if (index >= module_.types.size()) reader_.malformed("an undefined type");
     return module_.types[index];
   }
 
   const FunctionType& function_type(std::uint32_t function) const {
-    if (function >= module_.functions.size()) reader_.malformed("a function that is not there");
+    if (function >= module_.functions.size()) reader_.malformed("an undefined function");
     return type(module_.functions[function]);
   }
 
   void check_product(std::string_view what, std::uint64_t depth, std::size_t limit) const {
     if (depth * locals_ > limit) {
-      refuse(
-          fmt::format("a function of {} locals with {} nested {} deep; the product may be {} at "
-                      "most",
-                      locals_, what, depth, limit));
+      refuse(fmt::format(
+          "a function has {} locals and {} nested {} deep; the product must not exceed {}", locals_,
+          what, depth, limit));
     }
   }
 
@@ -332,13 +329,13 @@ class BodyScanner {
     std::uint32_t handlers = 0;
   };
 
-  std::vector<Block> blocks_{Block{}};  // the open ones
+  std::vector<Block> blocks_{Block{}};  // the currently open blocks
   std::size_t deepest_ = 1;
   std::size_t loop_depth_ = 0;
   std::size_t deepest_loop_ = 0;
   std::uint64_t targets_ = 0;
   std::uint64_t call_values_ = 0;
-  std::uint64_t handlers_ = 0;  // in force
+  std::uint64_t handlers_ = 0;  // number of handlers currently in scope
   std::uint64_t call_handlers_ = 0;
 };
 
@@ -361,7 +358,7 @@ ValueType read_value_type(Reader& reader) {
     case kExnref:
       return ValueType::exnref;
     case 0x6f:
-      refuse("externref is off here, as GC is");
+      refuse("externref is not supported, because GC is not");
     case 0x63:
     case 0x64:
     case 0x65:  // shared
@@ -374,7 +371,7 @@ ValueType read_value_type(Reader& reader) {
     case 0x72:
     case 0x73:
     case 0x74:
-      refuse("GC and typed references are off here; a value has such a type");
+      refuse("GC and typed references are not supported; a value has such a type");
     default:
       reader.malformed("an unknown value type");
   }
@@ -382,11 +379,11 @@ ValueType read_value_type(Reader& reader) {
 
 void read_reference_type(Reader& reader) {
   const std::uint8_t first = reader.peek();
-  if (first < 0x40 || first > 0x7f) {  // the index of a type, in place of a type
-    refuse("GC and typed references are off here; a reference has such a type");
+  if (first < 0x40 || first > 0x7f) {  // a type index rather than a built-in type
+    refuse("GC and typed references are not supported; a reference has such a type");
   }
   if (read_value_type(reader) != ValueType::funcref) {
-    reader.malformed("a reference type that is none");
+    reader.malformed("an invalid reference type");
   }
 }
 
@@ -420,9 +417,9 @@ void skip_constant_expression(Reader& reader) {
         read_reference_type(reader);
         break;
       case 0xfb:
-        refuse("GC is off here; used in a constant expression");
+        refuse("GC is not supported (used in a constant expression)");
       case 0xfd:
-        if (reader.u32() != 0x0c) reader.malformed("a constant expression that is none");
+        if (reader.u32() != 0x0c) reader.malformed("an invalid constant expression");
         reader.take(16);
         break;
       case 0x6a:  // i32.add, sub, mul
@@ -433,7 +430,7 @@ void skip_constant_expression(Reader& reader) {
       case 0x7e:
         break;
       default:
-        reader.malformed("a constant expression that is none");
+        reader.malformed("an invalid constant expression");
     }
   }
 }

@@ -12,27 +12,28 @@
 
 namespace vcp::wasm {
 
-/// A value type of those that are on here; refuses the others by the name of their feature.
+/// Reads a value type. Rejects a disabled type, naming the feature that it belongs to.
 [[nodiscard]] ValueType read_value_type(Reader& reader);
 
-/// The funcref that is the only reference type here.
+/// Reads a reference type, and rejects anything but funcref.
 void read_reference_type(Reader& reader);
 
-/// What a function body may refer to.
+/// The types and functions that a function body can refer to.
 struct ModuleTypes {
   std::span<const FunctionType> types;
-  std::span<const std::uint32_t> functions;  ///< the type of each function, imported ones first
+  std::span<const std::uint32_t> functions;  ///< each function's type index, imports first
 };
 
-/// Reads one body from its locals to its last `end`, refusing instructions that are off and shapes
-/// that are expensive to compile. Does not type-check. Adds to `throws` where it throws exceptions.
+/// Scans a function body from its locals to its final `end`, rejecting disabled instructions and
+/// shapes that are expensive to compile. Does not type-check. Appends the offsets of the throw
+/// instructions to `throws`.
 void check_function_body(Reader body, const FunctionType& type, const ModuleTypes& module,
                          const ShapeLimits& limits, std::vector<std::size_t>& throws);
 
-/// Where a module that has passed `inspect` throws exceptions: the offsets of those instructions.
+/// Returns the offsets of all throw instructions in a module that has passed `inspect`.
 [[nodiscard]] std::vector<std::size_t> find_throws(std::string_view binary);
 
-/// Reads a constant expression to its `end`.
+/// Skips a constant expression, including its `end`.
 void skip_constant_expression(Reader& reader);
 
 }  // namespace vcp::wasm

@@ -32,7 +32,7 @@ class Inspector {
       reader_.malformed("functions without bodies");
     }
     if (!throws_.empty() && info_.memory_min_bytes == 0) {
-      refuse("a module that throws exceptions needs a memory, of one page at least at the start");
+      refuse("a module that throws exceptions needs an initial memory of at least one page");
     }
     if (host_.empty()) {
       check_imports();
@@ -55,8 +55,8 @@ class Inspector {
     if (version == std::string_view("\x01\0\0\0", 4)) return;
     if (version.substr(2) == std::string_view("\x01\0", 2)) {
       refuse(
-          "this is a component, and components are off here: build the program for wasm32-wasip1 "
-          "instead of wasm32-wasip2");
+          "this is a component, and components are not supported: build the program for "
+          "wasm32-wasip1 instead of wasm32-wasip2");
     }
     reader_.malformed("a version other than 1");
   }
@@ -109,10 +109,10 @@ class Inspector {
       default:
         section.malformed("an unknown section");
     }
-    if (!section.at_end()) section.malformed("bytes after a section's end");
+    if (!section.at_end()) section.malformed("extra bytes at the end of a section");
   }
 
-  /// Sections come once, in a fixed order that is not quite that of their numbers.
+  /// Checks that each section appears once and in order. The order differs from that of the ids.
   void check_order(std::uint8_t id) {
     constexpr std::array<std::uint8_t, 14> kRank{0, 1, 2, 3, 4, 5, 7, 8, 9, 10, 12, 13, 11, 6};
     if (id >= kRank.size()) reader_.malformed("an unknown section");
@@ -126,12 +126,12 @@ class Inspector {
     for (std::uint32_t i = 0; i < count; ++i) {
       const std::uint8_t form = in.byte();
       if (form == 0x4e || form == 0x4f || form == 0x50 || form == 0x5e || form == 0x5f) {
-        refuse(fmt::format("GC is off here; type {} is a struct, an array or a subtype", i));
+        refuse(fmt::format("GC is not supported; type {} is a struct, an array or a subtype", i));
       }
-      if (form != 0x60) in.malformed("an unknown form of type");
+      if (form != 0x60) in.malformed("an unknown kind of type");
       FunctionType& type = types_.emplace_back();
-      type.params = read_values(in, "parameters of one type", limits_.params);
-      type.results = read_values(in, "results of one type", limits_.results);
+      type.params = read_values(in, "parameters in one type", limits_.params);
+      type.results = read_values(in, "results in one type", limits_.results);
     }
   }
 
@@ -191,7 +191,7 @@ class Inspector {
   void read_tables(Reader& in) {
     const std::uint32_t count = in.count("tables", limits_.tables, 3);
     for (std::uint32_t i = 0; i < count; ++i) {
-      if (in.peek() == 0x40) refuse("GC is off here; a table has an initial value");
+      if (in.peek() == 0x40) refuse("GC is not supported; a table has an initial value");
       const std::uint64_t elements = read_table_type(in);
       if (elements > limits_.table_elements) {
         refuse(fmt::format("table {} has {} elements; at most {} are allowed", i, elements,
@@ -202,7 +202,8 @@ class Inspector {
 
   void read_memories(Reader& in) {
     const std::uint32_t count = in.u32();
-    if (count > 1) refuse(fmt::format("several memories are off here; the module has {}", count));
+    if (count > 1)
+      refuse(fmt::format("multiple memories are not supported; the module has {}", count));
     if (count == 1) info_.memory_min_bytes = read_memory_type(in);
     info_.has_memory = count == 1;
   }
@@ -235,7 +236,7 @@ class Inspector {
       if (kind > 4) in.malformed("an unknown kind of export");
       item.kind = static_cast<ExternKind>(kind);
       if (item.kind == ExternKind::function) {
-        if (index >= functions_.size()) in.malformed("an export of a function that is not there");
+        if (index >= functions_.size()) in.malformed("an export of an undefined function");
         item.type = types_[functions_[index]];
       }
       info_.exports.push_back(std::move(item));
@@ -247,7 +248,8 @@ class Inspector {
     for (std::uint32_t i = 0; i < count; ++i) read_element_segment(in);
   }
 
-  /// Bit 0: passive or declarative; bit 1: a table index, or declarative; bit 2: expressions.
+  /// Reads one segment. Flag bit 0 means passive or declarative, bit 1 an explicit table index or
+  /// declarative, and bit 2 that the elements are expressions.
   void read_element_segment(Reader& in) {
     const std::uint32_t flags = in.u32();
     if (flags > 7) in.malformed("an unknown kind of element segment");
@@ -263,7 +265,7 @@ class Inspector {
       }
     }
     const std::uint32_t elements =
-        in.count("elements of the segments", limits_.segment_elements - elements_);
+        in.count("segment elements", limits_.segment_elements - elements_);
     elements_ += elements;
     for (std::uint32_t i = 0; i < elements; ++i) {
       if (expressions) {
@@ -277,7 +279,7 @@ class Inspector {
   void read_code(Reader& in) {
     const std::uint32_t count = in.count("functions", limits_.functions);
     if (count != functions_.size() - imported_functions_) {
-      in.malformed("as many bodies as functions are expected");
+      in.malformed("different numbers of functions and bodies");
     }
     const ModuleTypes module{types_, functions_};
     for (bodies_ = 0; bodies_ < count; ++bodies_) {
@@ -305,38 +307,38 @@ class Inspector {
     for (std::uint32_t i = 0; i < count; ++i) {
       const std::uint32_t flags = in.u32();
       if (flags > 2) in.malformed("an unknown kind of data segment");
-      if (flags == 2 && in.u32() != 0) refuse("several memories are off here");
+      if (flags == 2 && in.u32() != 0) refuse("multiple memories are not supported");
       if (flags != 1) skip_constant_expression(in);
       in.take(in.u32());
     }
   }
 
-  /// The table's initial number of elements.
+  /// Reads a table type and returns its initial number of elements.
   static std::uint64_t read_table_type(Reader& in) {
     read_reference_type(in);
     const std::uint8_t flags = in.byte();
-    if ((flags & 4U) != 0) refuse("memory64 is off here; a table has 64-bit indices");
-    if ((flags & 2U) != 0) refuse("shared memory and atomics are off here; a table is shared");
+    if ((flags & 4U) != 0) refuse("memory64 is not supported; a table has 64-bit indices");
+    if ((flags & 2U) != 0) refuse("shared tables are not supported");
     return read_limits(in, flags);
   }
 
-  /// The memory's initial size in bytes.
+  /// Reads a memory type and returns its initial size in bytes.
   std::uint64_t read_memory_type(Reader& in) const {
     const std::uint8_t flags = in.byte();
-    if ((flags & 2U) != 0) refuse("shared memory and atomics are off here; the memory is shared");
-    if ((flags & 4U) != 0) refuse("memory64 is off here; the memory has 64-bit addresses");
-    if ((flags & 8U) != 0) refuse("custom page sizes are off here; the memory has one");
+    if ((flags & 2U) != 0) refuse("shared memory is not supported");
+    if ((flags & 4U) != 0) refuse("memory64 is not supported; the memory has 64-bit addresses");
+    if ((flags & 8U) != 0) refuse("custom page sizes are not supported");
     const std::uint64_t pages = read_limits(in, flags);
     if (pages > 65'536) in.malformed("a memory of more than 4 GiB");
     if (pages * kPageBytes > limits_.memory_bytes) {
-      refuse(fmt::format("the memory begins with {} bytes; at most {} are allowed",
+      refuse(fmt::format("the initial memory is {} bytes; at most {} are allowed",
                          pages * kPageBytes, limits_.memory_bytes));
     }
     return pages * kPageBytes;
   }
 
   static std::uint64_t read_limits(Reader& in, std::uint8_t flags) {
-    if ((flags & ~1U) != 0) in.malformed("unknown flags of limits");
+    if ((flags & ~1U) != 0) in.malformed("unknown limit flags");
     const std::uint64_t minimum = in.u32();
     if ((flags & 1U) != 0) in.u32();
     return minimum;
@@ -345,23 +347,23 @@ class Inspector {
   static void read_global_type(Reader& in) {
     (void)read_value_type(in);
     const std::uint8_t flags = in.byte();
-    if ((flags & 2U) != 0) refuse("shared memory and atomics are off here; a global is shared");
-    if (flags > 1) in.malformed("unknown flags of a global");
+    if ((flags & 2U) != 0) refuse("shared globals are not supported");
+    if (flags > 1) in.malformed("unknown flags on a global");
   }
 
   std::string read_name(Reader& in) const {
-    const std::uint32_t size = in.count("bytes of a name", limits_.name_bytes);
+    const std::uint32_t size = in.count("bytes in a name", limits_.name_bytes);
     const std::string_view name = in.take(size);
     if (!is_utf8(name)) in.malformed("a name that is not UTF-8");
     return std::string(name);
   }
 
   const FunctionType& type(const Reader& in, std::uint32_t index) const {
-    if (index >= types_.size()) in.malformed("a type that is not there");
+    if (index >= types_.size()) in.malformed("an undefined type");
     return types_[index];
   }
 
-  /// Lists everything that is missing at once, so that a submitter sees it in one answer.
+  /// Checks the imports. Reports all missing ones together, so that one attempt reveals them all.
   void check_imports() {
     std::vector<std::string> wrong;
     for (const Import& item : info_.imports) {
@@ -371,20 +373,20 @@ class Inspector {
       if (known == nullptr) {
         missing_.push_back(fmt::format("{}.{}", item.module, item.name));
       } else if (const FunctionType expected = function_type(*known); item.type != expected) {
-        wrong.push_back(fmt::format("{} as {}, which is {}", item.name, to_string(item.type),
+        wrong.push_back(fmt::format("{} as {} instead of {}", item.name, to_string(item.type),
                                     to_string(expected)));
       }
     }
     if (!missing_.empty()) {
       refuse(fmt::format("imports that are not there: {}{}", list(missing_), way_out()));
     }
-    if (!wrong.empty()) refuse("WASI functions imported with a wrong type: " + list(wrong));
+    if (!wrong.empty()) refuse("WASI functions imported with the wrong type: " + list(wrong));
   }
 
-  /// What to do instead, where the imports tell which toolchain made the module.
+  /// Returns advice on how to rebuild the module, if its missing imports identify the toolchain.
   [[nodiscard]] std::string_view way_out() const {
     struct Hint {
-      std::string_view import;  ///< how one begins that only this toolchain makes
+      std::string_view import;  ///< an import prefix that is specific to the toolchain
       std::string_view advice;
     };
     constexpr std::array kHints{
@@ -396,9 +398,9 @@ class Inspector {
         Hint{"wasi.", "; build it for wasm32-wasip1, without threads"},
         Hint{"env.emscripten", "; link it with -sSTANDALONE_WASM"},
         Hint{"a.", "; link it with -sSTANDALONE_WASM"},
-        Hint{"env.__linear_memory", "; this is an object file: link it to a program"},
-        Hint{"env.__memory_base", "; this is a shared library: link it to a program"},
-        Hint{"env.", "; build it for wasm32-wasip1, with all that it calls linked in"},
+        Hint{"env.__linear_memory", "; this is an object file: link it into a program"},
+        Hint{"env.__memory_base", "; this is a shared library: link it into a program"},
+        Hint{"env.", "; build it for wasm32-wasip1, with all its dependencies linked in"},
     };
     for (const Hint& hint : kHints) {
       const auto begins = [&hint](const std::string& name) {
@@ -413,7 +415,7 @@ class Inspector {
     for (const Import& item : info_.imports) {
       if (std::ranges::find(host_, item) == host_.end()) {
         missing_.push_back(
-            fmt::format("{}.{} of {}", item.module, item.name, to_string(item.type)));
+            fmt::format("{}.{} of type {}", item.module, item.name, to_string(item.type)));
       }
     }
     if (!missing_.empty()) refuse("imports that are not there: " + list(missing_));
@@ -434,13 +436,13 @@ class Inspector {
   Abi find_abi() {
     info_.has_initialize = has_function("_initialize", {});
     if (info_.function("_start") != nullptr) {
-      if (!has_function("_start", {})) refuse("_start must take nothing and return nothing");
+      if (!has_function("_start", {})) refuse("_start must have no parameters and no results");
       return Abi::wasi_command;
     }
     if (imports_wasi(info_)) {
       refuse(
-          fmt::format("the module imports {} but exports no _start: only a WASI command may "
-                      "import, a reactor or scalar module must do without",
+          fmt::format("the module imports {} but exports no _start: only a WASI command may have "
+                      "imports, not a reactor or scalar module",
                       info_.imports.front().name));
     }
     if (is_reactor()) return Abi::reactor;
@@ -469,9 +471,9 @@ class Inspector {
   std::span<const Import> host_;
   ModuleInfo info_;
   std::vector<FunctionType> types_;
-  std::vector<std::uint32_t> functions_;  // the type of each
+  std::vector<std::uint32_t> functions_;  // each function's type index
   std::vector<std::string> missing_;
-  std::vector<std::size_t> throws_;  // where instructions are that throw
+  std::vector<std::size_t> throws_;  // offsets of the throw instructions
   std::size_t imported_functions_ = 0;
   std::size_t bodies_ = 0;
   std::size_t elements_ = 0;
@@ -503,7 +505,7 @@ std::vector<std::size_t> find_throws(std::string_view binary) {
   try {
     inspector.run();
   } catch (const Refusal&) {  // NOLINT(bugprone-empty-catch)
-    // Refused for its imports, which come last: it may be a hosted module.
+    // A hosted module fails the import check, but that runs after all bodies have been scanned.
   }
   return inspector.throws();
 }

@@ -17,17 +17,17 @@ namespace {
 constexpr std::size_t kSlotBytes = kMemoryReservationBytes + kMemoryGuardBytes;
 constexpr std::size_t kMaxFreeSlots = 64;
 
-/// A free slot stays accessible that far, for the next call of a small module; what is accessible
-/// counts where the system does not promise more memory than it has.
+/// The part of a free slot that stays accessible, to speed up the next call of a small module. Kept
+/// small because accessible pages count against the commit limit when overcommit is disabled.
 constexpr std::size_t kKeptBytes = std::size_t{1} << 20;
 
-/// What memories leave to the rest of a limited process, which could not survive a failed
+/// Memory left free for the rest of a memory-limited process, which could not survive a failed
 /// allocation.
 constexpr std::size_t kHeadroomBytes = std::size_t{32} << 20;
 
 thread_local MemoryUse* current_use = nullptr;
 
-/// Changes how much of a reserved slot is accessible. Returns whether the system agreed.
+/// Changes the accessible size of a reserved slot. Returns false on failure.
 bool resize_reserved(MemoryPool::Slot& slot, std::size_t bytes) {
   VCP_CHECK(bytes <= kMemoryReservationBytes);
   const std::size_t from = std::min(slot.accessible, bytes);
@@ -38,10 +38,10 @@ bool resize_reserved(MemoryPool::Slot& slot, std::size_t bytes) {
   return true;
 }
 
-/// An empty memory needs an address too.
+/// Returns the size to map. Even an empty memory needs an address.
 std::size_t mapped_bytes(std::size_t accessible) { return std::max<std::size_t>(accessible, 1); }
 
-/// Maps a compact slot or enlarges it. Returns whether the system agreed.
+/// Maps or enlarges a compact slot. Returns false on failure.
 bool grow_compact(MemoryPool::Slot& slot, std::size_t bytes) {
   constexpr int kAnonymous = MAP_PRIVATE | MAP_ANONYMOUS;
   void* base =
@@ -53,7 +53,7 @@ bool grow_compact(MemoryPool::Slot& slot, std::size_t bytes) {
   return true;
 }
 
-/// What Wasmtime knows as one linear memory: the program's, or the heap of its exceptions.
+/// A linear memory as Wasmtime sees it: either the program's memory or the exception heap.
 struct LinearMemory {
   MemoryPool* pool;
   MemoryUse* use;
@@ -72,7 +72,7 @@ struct LinearMemory {
     use->size = slot.accessible;
   }
 
-  /// Whether it may have so much; notes it if not.
+  /// Returns true if `bytes` is within this memory's limit. Otherwise records the violation.
   [[nodiscard]] bool may_have(std::size_t bytes) const {
     const bool within = bytes <= (is_programs() ? use->limit_bytes : kMostExceptionBytes);
     if (!within) (is_programs() ? use->over_limit : use->over_exceptions) = true;
@@ -89,10 +89,10 @@ std::uint8_t* get_memory(void* env, std::size_t* size, std::size_t* capacity) {
 
 wasmtime_error_t* grow_memory(void* env, std::size_t new_size) {
   auto* memory = static_cast<LinearMemory*>(env);
-  if (!memory->may_have(new_size)) return wasmtime_error_new("beyond the task's memory limit");
+  if (!memory->may_have(new_size)) return wasmtime_error_new("the task's memory limit is exceeded");
   if (!memory->pool->grow(memory->slot, new_size)) {
     memory->use->host_failed = true;
-    return wasmtime_error_new("the system gives no more memory");
+    return wasmtime_error_new("the system cannot provide more memory");
   }
   memory->publish();
   return nullptr;
@@ -109,10 +109,10 @@ wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t mi
   const MemoryPool::Slot slot = pool->acquire(minimum);
   if (slot.base == nullptr) {
     current_use->host_failed = true;
-    return wasmtime_error_new("the system gives no memory");
+    return wasmtime_error_new("the system cannot provide memory");
   }
   auto memory = std::make_unique<LinearMemory>(pool, current_use, slot);
-  // Of the two, the engine makes the program's last, and before any code runs.
+  // The engine creates the program's memory after the exception heap, and before any code runs.
   if (current_use->has_memory) current_use->programs = memory.get();
   memory->publish();
   *out = {memory.release(), get_memory, grow_memory, delete_memory};

@@ -11,23 +11,23 @@
 
 namespace vcp::wasm {
 
-/// Exceptions are objects in a heap of Wasmtime's; so much of them a call may hold.
+/// Limit on the Wasmtime heap that holds a call's exception objects.
 inline constexpr std::size_t kMostExceptionBytes = std::size_t{1} << 20;
 
-/// The one memory of a running call: where it is, how far it may grow, and whether it was refused.
-/// `base` and `size` change when it grows.
+/// The memory of a running call: its location, its limit, and any allocation failures. `base` and
+/// `size` change when it grows.
 struct MemoryUse {
-  bool has_memory = true;  ///< the program does; what else Wasmtime asks for is for exceptions
+  bool has_memory = true;  ///< false if the program has none, leaving only the exception heap
   std::uint64_t limit_bytes = 0;
   std::uint8_t* base = nullptr;
   std::size_t size = 0;
   bool over_limit = false;         ///< the program asked for more than its limit
-  bool host_failed = false;        ///< the system did not give what is within the limit
-  bool over_exceptions = false;    ///< exceptions took more than they may
-  const void* programs = nullptr;  ///< which of Wasmtime's memories is the program's
+  bool host_failed = false;        ///< the system refused an allocation within the limit
+  bool over_exceptions = false;    ///< the exception heap exceeded its limit
+  const void* programs = nullptr;  ///< identifies which of Wasmtime's memories is the program's
 
-  /// Makes memories that this thread creates report to `use` until the end of the scope: the C API
-  /// does not tell a memory creator for which store it works.
+  /// Attributes the memories that this thread creates to `use` until the end of the scope. This is
+  /// needed because the C API does not tell a memory creator which store it is allocating for.
   class Scope {
    public:
     explicit Scope(MemoryUse& use);
@@ -37,9 +37,9 @@ struct MemoryUse {
   };
 };
 
-/// Gives Wasmtime its linear memories, in place of its own allocator, because a host learns of a
-/// `memory.grow` that failed only here. In the reserved layout it keeps address ranges for the next
-/// call: a reservation costs more than clearing what was touched. Any thread.
+/// Allocates linear memories in place of Wasmtime's allocator, which is the only way for the host
+/// to detect a failed `memory.grow`. In the reserved layout, address ranges are reused between
+/// calls, because reserving one costs more than clearing the touched pages. Thread-safe.
 class MemoryPool {
  public:
   explicit MemoryPool(MemoryLayout layout) : layout_(layout) {}
@@ -47,7 +47,7 @@ class MemoryPool {
   MemoryPool(const MemoryPool&) = delete;
   MemoryPool& operator=(const MemoryPool&) = delete;
 
-  /// Makes `config` take its memories from here; the pool must outlive the engine.
+  /// Makes `config` allocate its memories from this pool. The pool must outlive the engine.
   void install(wasm_config_t& config);
 
   /// A range of reserved addresses; the first `accessible` bytes can be used.
@@ -56,11 +56,11 @@ class MemoryPool {
     std::size_t accessible = 0;
   };
 
-  /// A slot of which exactly `bytes` are accessible, all zero; null if the system has none.
+  /// Returns a slot with exactly `bytes` accessible, all zero. On failure its `base` is null.
   [[nodiscard]] Slot acquire(std::size_t bytes);
   void release(Slot slot);
 
-  /// Makes `bytes` accessible, which moves a compact slot. Returns whether the system agreed.
+  /// Makes `bytes` accessible, which may move a compact slot. Returns false on failure.
   [[nodiscard]] bool grow(Slot& slot, std::size_t bytes) const;
 
   [[nodiscard]] MemoryLayout layout() const { return layout_; }

@@ -24,7 +24,7 @@ struct ResourceName {
   std::string_view settings;
 };
 
-/// In the order of Resource.
+/// Indexed by Resource.
 constexpr std::array kResourceNames{
     ResourceName{RLIMIT_AS, "address space", 1'024, " KiB", "ulimit -v, LimitAS="},
     ResourceName{RLIMIT_DATA, "data", 1'024, " KiB", "ulimit -d, LimitDATA="},
@@ -68,7 +68,7 @@ std::string with_limits_named(std::string message) {
   if (quotes(ENOMEM) || message.contains("bad_alloc")) {
     return message + describe_limits({Resource::address_space, Resource::data});
   }
-  if (quotes(EAGAIN)) {  // A thread without room for its stack fails in this way too.
+  if (quotes(EAGAIN)) {  // Thread creation also fails this way if the stack does not fit.
     return message +
            describe_limits({Resource::processes, Resource::address_space, Resource::data}) +
            "; a control group can limit threads too (TasksMax=, --pids-limit)";
@@ -78,7 +78,7 @@ std::string with_limits_named(std::string message) {
 
 std::optional<std::uint64_t> spare_memory_bytes() {
   if (!limit_on(Resource::address_space) && !limit_on(Resource::data)) return std::nullopt;
-  // In pages: size, resident, shared, text, 0, data. They stay 0 where /proc is hidden.
+  // The fields, in pages: size, resident, shared, text, 0, data. They stay 0 if /proc is hidden.
   std::array<std::uint64_t, 6> pages{};
   std::ifstream statm("/proc/self/statm");
   for (std::uint64_t& count : pages) statm >> count;

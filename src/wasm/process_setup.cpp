@@ -24,7 +24,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// Keeps the next files from getting the numbers 0 to 2, and the log from being written into them.
+/// Fills any closed descriptors 0 to 2, so that no file gets one of them and receives log output.
 /// The placeholders are opened in the wrong direction, so using them still fails with EBADF.
 void occupy_standard_descriptors() {
   for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
@@ -42,9 +42,9 @@ void reset_signals() {
   pthread_sigmask(SIG_SETMASK, &none, nullptr);
 }
 
-/// Older container runtimes answer system calls that they do not know with EPERM. glibc falls back
-/// from clone3 to clone only after ENOSYS, so it could start neither threads nor processes there.
-/// A second filter changes the error; it permits nothing that was forbidden.
+/// Older container runtimes fail unknown system calls with EPERM. glibc falls back
+/// from clone3 to clone only on ENOSYS, so it could start neither threads nor processes there.
+/// This adds a seccomp filter that changes the error, without allowing anything new.
 void report_clone3_as_missing() {
   if (syscall(SYS_clone3, nullptr, 0) == 0 || errno != EPERM) return;
   std::array<sock_filter, 4> rules{{
@@ -58,8 +58,8 @@ void report_clone3_as_missing() {
   prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter);
 }
 
-/// Exits with a message that names the limit if the uncaught exception comes from one, such as a
-/// thread that cannot be started. Returns otherwise.
+/// If a resource limit caused the uncaught exception, as when a thread cannot be started, exits
+/// with a message that names the limit. Otherwise returns.
 void exit_if_limit_was_hit() {
   try {
     if (const auto thrown = std::current_exception()) std::rethrow_exception(thrown);
@@ -77,7 +77,7 @@ void exit_if_limit_was_hit() {
 void name_limits_on_termination() {
   static const std::terminate_handler kPrevious = std::get_terminate();
   std::set_terminate([] {
-    std::set_terminate(kPrevious);  // The message itself may find no memory.
+    std::set_terminate(kPrevious);  // Building the message may itself run out of memory.
     exit_if_limit_was_hit();
     kPrevious();
   });

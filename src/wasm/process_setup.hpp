@@ -3,9 +3,8 @@
 
 namespace vcp::wasm {
 
-/// Undoes what this process may have inherited that would break the sandbox: ignored and blocked
-/// signals, closed standard descriptors, a small stack for threads. Call it before any thread
-/// starts.
+/// Resets inherited process state that would break the sandbox: ignored or blocked signals, closed
+/// standard descriptors and a small thread stack size. Call this before starting any thread.
 void prepare_process();
 
 }  // namespace vcp::wasm

@@ -13,7 +13,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// How programs end that cannot go on without the memory they asked for.
+/// Returns true for the traps that programs typically hit after a failed allocation.
 bool is_failed_allocation(wasmtime_trap_code_t code) {
   return code == WASMTIME_TRAP_CODE_UNREACHABLE_CODE_REACHED ||
          code == WASMTIME_TRAP_CODE_MEMORY_OUT_OF_BOUNDS;
@@ -42,7 +42,7 @@ bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
   const bool found =
       wasmtime_instance_export_get(context_, &instance_, name.data(), name.size(), &item);
   if (!found || item.kind != WASMTIME_EXTERN_FUNC) {
-    call_.stop(Status::host_failure, fmt::format("the engine does not find {}", name));
+    call_.stop(Status::host_failure, fmt::format("the engine cannot find the function {}", name));
     return false;
   }
   wasm_trap_t* trap = nullptr;
@@ -51,7 +51,8 @@ bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
   return succeeded(error.get(), TrapPtr(trap));
 }
 
-/// Keeps the reason of a failure. What stopped the call itself comes back as a trap too.
+/// Returns true on success, and otherwise records the reason. Stopping the call also produces a
+/// trap, in which case the original reason is kept.
 bool Run::succeeded(const wasmtime_error_t* error, const TrapPtr& failure) {
   if (error == nullptr && failure == nullptr) return !call_.stopped();
   if (call_.stopped()) return false;
@@ -65,7 +66,7 @@ bool Run::succeeded(const wasmtime_error_t* error, const TrapPtr& failure) {
 
 void Run::classify(const wasm_trap_t& failure) {
   wasmtime_trap_code_t code = 0;
-  const bool known = wasmtime_trap_code(&failure, &code);  // else an exception that nothing caught
+  const bool known = wasmtime_trap_code(&failure, &code);  // false for an uncaught exception
   gas_exact_ = !known || gas_is_exact(code);
   if (known && code == WASMTIME_TRAP_CODE_OUT_OF_FUEL) {
     call_.stop(Status::out_of_gas, {});
@@ -73,7 +74,7 @@ void Run::classify(const wasm_trap_t& failure) {
     call_.stop(Status::stack_overflow, describe(failure));
   } else if (call_.memory.over_limit && (!known || is_failed_allocation(code))) {
     call_.stop(Status::out_of_memory,
-               fmt::format("{}, after memory beyond the limit of {} bytes was refused",
+               fmt::format("{}, after the program hit its memory limit of {} bytes",
                            describe(failure), call_.memory.limit_bytes));
   } else {
     call_.stop(Status::trap, describe(failure));
@@ -84,16 +85,16 @@ Outcome Run::finish() {
   Outcome outcome;
   outcome.status = call_.stop_status().value_or(Status::ok);
   outcome.detail = std::move(call_.stop_detail());
-  if (call_.memory.over_exceptions) {  // whatever it did after that, before it was noticed
+  if (call_.memory.over_exceptions) {  // overrides whatever happened before it was detected
     outcome.status = Status::out_of_memory;
     outcome.detail =
-        fmt::format("the exceptions that it holds take more than {} bytes", kMostExceptionBytes);
+        fmt::format("the program's live exceptions use more than {} bytes", kMostExceptionBytes);
     gas_exact_ = false;
   }
   settle_gas(outcome);
   if (call_.memory.host_failed) {
     outcome.status = Status::host_failure;
-    outcome.detail = "this machine has no memory to give, though the task's limit allows it" +
+    outcome.detail = "this machine is out of memory, although the task is within its limit" +
                      describe_limits({Resource::address_space, Resource::data});
   } else if (outcome.status == Status::host_failure) {
     outcome.detail = with_limits_named(std::move(outcome.detail));
@@ -115,7 +116,7 @@ Outcome Run::finish() {
   return outcome;
 }
 
-/// What the program left in its output directory, if it has one and ended by itself.
+/// Collects the files in the output directory, if there is one and the program exited normally.
 void Run::take_files(Outcome& outcome) {
   const bool ended = outcome.status == Status::ok || outcome.status == Status::exit_code;
   if (!ended || !call_.invocation.output_directory || !call_.wasi.files) return;
@@ -128,9 +129,9 @@ void Run::take_files(Outcome& outcome) {
   }
 }
 
-/// The engine was given one more than the limit, so nothing left means out of gas; that also
-/// takes precedence over how the program ended with its last unit. Where the engine's count is
-/// too low, the whole limit is charged.
+/// Computes the gas used. The engine was given the limit plus one, so no fuel left means out of
+/// gas, regardless of how the program ended. If the engine undercounted, the whole limit is
+/// charged.
 void Run::settle_gas(Outcome& outcome) {
   const std::uint64_t limit = call_.gas_limit();
   const std::uint64_t left = call_.fuel_left();

@@ -9,24 +9,24 @@
 
 namespace vcp::wasm {
 
-/// One instance under its limits, from the empty store to its outcome. One thread.
+/// One instance running under its limits, from store creation to outcome. Not thread-safe.
 class Run {
  public:
-  /// Of the module that `info` is about. The invocation must outlive it.
+  /// Creates a run of the module described by `info`. `invocation` must outlive the run.
   Run(wasm_engine_t& engine, const ModuleInfo& info, const Invocation& invocation);
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
 
   [[nodiscard]] Call& state() { return call_; }
 
-  /// Whether it succeeded; within a MemoryUse::Scope.
+  /// Instantiates the module, and returns true on success. Requires an active MemoryUse::Scope.
   bool instantiate(wasmtime_instance_pre_t& instance_pre);
 
-  /// Calls an exported function whose arguments and results `values` has room for; whether it
-  /// returned.
+  /// Calls an exported function, and returns true if it returned normally. `values` holds the
+  /// arguments and receives the results, so it must be large enough for both.
   bool call(std::string_view name, std::span<wasmtime_val_raw_t> values);
 
-  /// What came of it all. Nothing may run after.
+  /// Returns the outcome. Nothing may run afterwards.
   Outcome finish();
 
  private:

@@ -35,13 +35,13 @@ std::optional<Float> read_named_float(std::string_view name) {
   return std::nullopt;
 }
 
-/// Rounds the decimal once: by way of a double, a float can come out one unit wrong.
+/// Parses a decimal with a single rounding. Going through a double can put a float off by one ulp.
 template <class Float>
 std::optional<Float> read_number(std::string_view text) {
   Float number{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc{}) return number;
-  // Too small to tell from zero is fine, too large is not.
+  // Underflow rounds to zero, but overflow is an error.
   const long double wide = std::strtold(std::string(text).c_str(), nullptr);
   if (std::fabs(wide) >= 1) return std::nullopt;
   return std::signbit(wide) ? -Float{0} : Float{0};
@@ -127,8 +127,8 @@ Result<> check_no_arguments(const ModuleInfo& info, std::string_view args) {
   const auto value = document.parse(args);
   if (value && value->is(json::Kind::array) && value->size() == 0) return {};
   return fail_field("/args", info.abi == Abi::wasi_command
-                                 ? "a WASI command takes argv and its input, not args"
-                                 : "a reactor takes its input, not args");
+                                 ? "a WASI command accepts argv and input, not args"
+                                 : "a reactor accepts input, not args");
 }
 
 std::string list_scalar_functions(const ModuleInfo& info) {
@@ -190,22 +190,23 @@ bool is_scalar_call(const ModuleInfo& info, std::string_view function) {
 }
 
 Result<> check_call(const ModuleInfo& info, std::string_view function, std::string_view args) {
-  if (info.abi == Abi::hosted) return fail(Code::invalid, "the module runs in its host only");
+  if (info.abi == Abi::hosted)
+    return fail(Code::invalid, "the module can only be run by its host program");
   if (!is_scalar_call(info, function)) return check_no_arguments(info, args);
   if (function.empty()) {
     return fail_field("/function", "name the function to call: " + list_scalar_functions(info));
   }
   if (imports_wasi(info)) {
-    return fail_field("/function", "a WASI command is called by its _start only");
+    return fail_field("/function", "a WASI command can only be called through _start");
   }
   const FunctionType* type = info.function(function);
   if (type == nullptr) {
-    return fail_field("/function",
-                      "the module exports no such function, but " + list_scalar_functions(info));
+    return fail_field("/function", "the module exports no such function; it exports " +
+                                       list_scalar_functions(info));
   }
   if (!is_scalar(*type)) {
     return fail_field("/function",
-                      fmt::format("its type {} has values that are no numbers", to_string(*type)));
+                      fmt::format("its type {} has values that are not numbers", to_string(*type)));
   }
   auto parsed = parse_arguments(*type, args);
   if (!parsed) return std::unexpected(std::move(parsed.error()));

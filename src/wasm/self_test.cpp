@@ -22,11 +22,12 @@
 namespace vcp::wasm {
 namespace {
 
-/// Threads besides the workers (name lookups, the log of activity, deadlines, a second compiler),
-/// and descriptors besides those of one compiler (event loop, connections, files).
+/// The threads that a node needs besides its workers (DNS, activity log, deadlines, a second
+/// compiler), and the descriptors besides one compiler's (event loop, connections, files).
 constexpr std::uint32_t kOtherThreads = 4;
 constexpr int kOtherDescriptors = 20;
 
+/// Returns the binary form of:
 /// (module (memory 1)
 ///   (func (export "f") (param $address i32) (result i32)
 ///     (drop (memory.grow (i32.const 1)))
@@ -67,7 +68,7 @@ Result<std::vector<Descriptor>> hold_descriptors(int count) {
   for (int i = 0; i < count; ++i) {
     if (descriptors.emplace_back(::open("/", O_PATH | O_CLOEXEC)).get() < 0) {
       return fail(Code::unavailable,
-                  "too few files can be opened: " + std::generic_category().message(errno));
+                  "cannot open enough files: " + std::generic_category().message(errno));
     }
   }
   return descriptors;
@@ -76,7 +77,7 @@ Result<std::vector<Descriptor>> hold_descriptors(int count) {
 std::unexpected<Error> wrong_outcome(const Outcome& outcome) {
   if (outcome.status == Status::host_failure) return fail(Code::unavailable, outcome.detail);
   return fail(Code::unavailable,
-              fmt::format("a test program ended as {}: {}{}", to_string(outcome.status),
+              fmt::format("a test program ended with {}: {}{}", to_string(outcome.status),
                           outcome.detail, outcome.output));
 }
 
@@ -97,12 +98,13 @@ Result<> compile_and_run(const Engine& engine, const Compiler& compiler, const S
   const Outcome outside = engine.execute(**module, {.function = "f", .args = "[131072]"});
   if (outside.status != Status::trap) return wrong_outcome(outside);
 
-  // Other tasks do not need the directories, and each training opens them anew.
+  // Failures are only logged: only training needs the directories, and each run reopens them.
   for (const Directory& directory : use.directories) {
     const Outcome given =
         engine.execute(**module, {.function = "f", .args = "[0]", .directories = {directory}});
     if (given.status == Status::ok) continue;
-    spdlog::error("training fails while {} is unusable: {}", directory.path.string(), given.detail);
+    spdlog::error("training will fail while {} is unusable: {}", directory.path.string(),
+                  given.detail);
   }
   return {};
 }
@@ -123,7 +125,7 @@ std::uint64_t memory_for_tasks_mb(std::uint64_t wanted_mb, std::uint32_t threads
   // A quarter is left for machine code, inputs and outputs.
   const std::uint64_t room_mb = ((*spare - std::min(*spare, stacks)) >> 20) * 3 / 4;
   if (room_mb >= wanted_mb) return wanted_mb;
-  // With less than the default limit the node would get no task, although most use far less.
+  // Below the default limit, the node would get no tasks, even though most use far less.
   const std::uint64_t least_mb = std::min(wanted_mb, CallLimits{}.memory_bytes >> 20);
   const std::uint64_t offered_mb = std::max(room_mb, least_mb);
   spdlog::warn("there is room for {} MB of tasks, not {} MB, so this node offers {} MB{}", room_mb,

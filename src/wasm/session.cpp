@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kMaxParameters = 16;
 
-/// What a session's functions are made of: i32 only.
+/// Returns true if a session can call a function of this type: i32 only, with at most one result.
 bool is_plain(const FunctionType& type) {
   const auto i32_only = [](const std::vector<ValueType>& types) {
     return std::ranges::all_of(types, [](ValueType t) { return t == ValueType::i32; });
@@ -36,21 +36,21 @@ FunctionTypePtr make_type(const FunctionType& type) {
   return FunctionTypePtr(wasm_functype_new(&params_vector, &no_results));
 }
 
-/// A host function, and whether its session can take calls yet: a module may call its host while it
-/// is instantiated.
+/// A host function, and a flag that is set once its session can accept calls. The flag is needed
+/// because a module can call its host during instantiation.
 struct Binding {
   HostFunction function;
   const bool* ready;
 };
 
-/// Nothing may be thrown through Wasmtime's frames; once the call is stopped, the module does not
-/// get control back.
+/// Calls a host function. Catches exceptions, which must not unwind through Wasmtime's frames, and
+/// traps if the call was stopped, so that the module does not resume.
 wasm_trap_t* run_host_function(void* environment, wasmtime_caller_t* caller,
                                wasmtime_val_raw_t* values, std::size_t /*size*/) noexcept {
   const auto& [function, ready] = *static_cast<const Binding*>(environment);
   auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
   try {
-    if (!*ready) call->stop(Status::trap, "it called its host before it was instantiated");
+    if (!*ready) call->stop(Status::trap, "the module called its host during instantiation");
     std::array<std::int32_t, kMaxParameters> arguments{};
     const std::size_t count = function.import.type.params.size();
     for (std::size_t i = 0; i < count; ++i) arguments[i] = values[i].i32;
@@ -78,7 +78,7 @@ struct Session::State {
     }
     if (info.memory_min_bytes > limits.memory_bytes) {
       run.state().stop(Status::out_of_memory,
-                       fmt::format("the module's memory begins with {} bytes; the limit is {}",
+                       fmt::format("the module's initial memory is {} bytes; the limit is {}",
                                    info.memory_min_bytes, limits.memory_bytes));
     } else {
       define();
@@ -107,12 +107,14 @@ struct Session::State {
     ready = !run.state().stopped() && run.instantiate(*instance_pre);
   }
 
-  /// The bytes there, paid for; null, and ended, if they are not there.
+  /// Returns a range of the module's memory and charges gas for it. If it is out of bounds or the
+  /// gas runs out, ends the session and returns null.
   std::uint8_t* memory_at(std::uint32_t pointer, std::size_t size) {
     Call& call = run.state();
     if (call.stopped()) return nullptr;
     std::uint8_t* memory = call.memory_at(pointer, size);
-    if (memory == nullptr) call.stop(Status::trap, "it pointed to bytes that are not in memory");
+    if (memory == nullptr)
+      call.stop(Status::trap, "the module gave a pointer that is out of bounds");
     return memory != nullptr && call.charge(size) ? memory : nullptr;
   }
 
@@ -138,8 +140,9 @@ std::optional<std::int32_t> Session::call(std::string_view function,
   if (run.state().stopped()) return std::nullopt;
   const FunctionType* type = state_->info.function(function);
   if (type == nullptr || !is_plain(*type) || type->params.size() != arguments.size()) {
-    run.state().stop(Status::module_invalid, fmt::format("it exports no {} of {} i32 parameters",
-                                                         function, arguments.size()));
+    run.state().stop(Status::module_invalid,
+                     fmt::format("the module exports no function {} with {} i32 parameters",
+                                 function, arguments.size()));
     return std::nullopt;
   }
   std::array<wasmtime_val_raw_t, kMaxParameters> values{};

@@ -33,7 +33,7 @@ Result<std::shared_ptr<Storage>> Storage::create(const std::filesystem::path& di
 Result<std::uint32_t> Storage::take_block() {
   const bool used = !free_.empty();
   const std::uint32_t block = used ? free_.back() : blocks_;
-  // Of a new one the last byte will do: what was never written before it reads as zeros.
+  // For a new block, writing the last byte is enough: the hole before it reads as zeros.
   const std::size_t size = used ? kBlockBytes : 1;
   const Result<> cleared = file_.write_at((block + std::uint64_t{1}) * kBlockBytes - size,
                                           std::string_view(kZeros.data(), size));
@@ -91,7 +91,7 @@ Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
 Result<> StoredFile::resize(std::uint64_t size) {
   const std::uint64_t kept = (size + Storage::kBlockBytes - 1) / Storage::kBlockBytes;
   free_blocks_from(kept);
-  // Were it to grow again, what is cut off would be there.
+  // Zero the truncated part of the last block, or it would reappear if the file grew again.
   const std::uint64_t within = size % Storage::kBlockBytes;
   if (size < size_ && within != 0 && blocks_.size() == kept && blocks_.back() != kHole) {
     const std::string_view zeros(kZeros.data(), Storage::kBlockBytes - within);

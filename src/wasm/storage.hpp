@@ -15,25 +15,24 @@
 
 namespace vcp::wasm {
 
-/// Room on this machine's disk for the contents of many files: one file without a name, which is
-/// gone with the process however that ends. It is given out in blocks. One thread while they
-/// change.
+/// Disk space for the contents of many files, allocated in blocks from one unlinked host file,
+/// which disappears however the process ends. Not thread-safe while any file is being modified.
 class Storage {
  public:
   static constexpr std::uint64_t kBlockBytes = std::uint64_t{64} << 10;
 
-  /// A new one in that directory.
+  /// Creates a storage whose backing file is in `directory`.
   [[nodiscard]] static Result<std::shared_ptr<Storage>> create(
       const std::filesystem::path& directory);
 
-  /// The sizes of all files in it.
+  /// Returns the total size of all stored files.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:
   friend class StoredFile;
   explicit Storage(File file) : file_(std::move(file)) {}
 
-  /// A block of zeros.
+  /// Allocates a zero-filled block and returns its index.
   [[nodiscard]] Result<std::uint32_t> take_block();
 
   File file_;
@@ -42,8 +41,8 @@ class Storage {
   std::vector<std::uint32_t> free_;
 };
 
-/// The content of one file in a Storage. What was never written reads as zeros and takes no room.
-/// Errors are those of this machine's disk.
+/// The contents of one file in a Storage. Unwritten blocks read as zeros and use no space. All
+/// errors come from the host's disk.
 class StoredFile {
  public:
   explicit StoredFile(std::shared_ptr<Storage> storage) : storage_(std::move(storage)) {}
@@ -53,10 +52,10 @@ class StoredFile {
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
-  /// Fills `out` from `offset`; fewer bytes at the end of the file.
+  /// Reads from `offset` into `out`. Returns the number of bytes read, which is short at EOF.
   [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<char> out) const;
 
-  /// Writes all of it, and makes the file longer if need be.
+  /// Writes all of `bytes` at `offset`, extending the file if necessary.
   [[nodiscard]] Result<> write(std::uint64_t offset, std::string_view bytes);
 
   [[nodiscard]] Result<> resize(std::uint64_t size);
@@ -69,7 +68,7 @@ class StoredFile {
 
   std::shared_ptr<Storage> storage_;
   std::uint64_t size_ = 0;
-  std::vector<std::uint32_t> blocks_;  // those at the end that are not there are holes
+  std::vector<std::uint32_t> blocks_;  // blocks beyond the end of the vector are holes
 };
 
 }  // namespace vcp::wasm

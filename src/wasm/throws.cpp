@@ -13,11 +13,11 @@
 namespace vcp::wasm {
 namespace {
 
-/// `memory.copy` of the first 4,096 bytes onto themselves, at a unit of gas each: nothing changes,
-/// and it takes no time to speak of.
+/// A `memory.copy` of the first 4,096 bytes onto themselves. It costs one unit of gas per byte, but
+/// changes nothing and takes negligible time.
 constexpr std::string_view kCharge{"\x41\0\x41\0\x41\x80\x20\xfc\x0a\0\0", 11};
 
-/// A function body with the charge before each of the instructions at these offsets.
+/// Returns a function body with kCharge inserted before each offset in `throws`.
 std::string charge(std::string_view binary, std::size_t begin, std::size_t end,
                    std::span<const std::size_t> throws) {
   std::string body;
@@ -29,7 +29,7 @@ std::string charge(std::string_view binary, std::size_t begin, std::size_t end,
   return body.append(binary.substr(begin, end - begin));
 }
 
-/// The code section's content anew.
+/// Returns the new content of the code section.
 std::string charge_bodies(std::string_view binary, Reader code,
                           std::span<const std::size_t> throws) {
   std::string content;

@@ -7,9 +7,9 @@
 
 namespace vcp::wasm {
 
-/// The module with gas charged for each exception that it throws: Wasmtime counts an instruction
-/// for what takes it microseconds. Nothing if it throws none. The module must have passed
-/// `inspect`; it means the same afterwards, but what follows a throw lies further back.
+/// Returns the module with extra gas charged for each throw, or nullopt if it has no throws.
+/// Wasmtime counts a throw as one instruction, although it takes microseconds. The module must have
+/// passed `inspect`. Its behaviour does not change, but code after a throw moves to higher offsets.
 [[nodiscard]] std::optional<std::string> charge_for_throws(std::string_view binary);
 
 }  // namespace vcp::wasm

@@ -10,7 +10,7 @@
 
 namespace vcp::wasm {
 
-/// Advances an engine's epoch while calls are running, so that they look at their deadlines. Sleeps
+/// Advances an engine's epoch while calls are running, so that they check their deadlines. Sleeps
 /// otherwise.
 class Ticker {
  public:
@@ -22,7 +22,7 @@ class Ticker {
   Ticker(const Ticker&) = delete;
   Ticker& operator=(const Ticker&) = delete;
 
-  /// The ticker ticks while at least one of these lives.
+  /// A guard that keeps the ticker running for its lifetime.
   class Running {
    public:
     explicit Running(Ticker& ticker);
@@ -41,7 +41,7 @@ class Ticker {
   std::mutex mutex_;
   std::condition_variable_any changed_;
   int running_ = 0;
-  bool ticking_ = false;  ///< until a period ends with no call, so that short calls wake no thread
+  bool ticking_ = false;  ///< cleared only at a tick, so that short calls need not wake the thread
   std::jthread thread_;
 };
 

@@ -11,7 +11,7 @@ namespace {
 std::string_view describe(wasmtime_trap_code_t code) {
   switch (code) {
     case WASMTIME_TRAP_CODE_STACK_OVERFLOW:
-      return "the stack is used up";
+      return "call stack exhausted";
     case WASMTIME_TRAP_CODE_MEMORY_OUT_OF_BOUNDS:
       return "memory access out of bounds";
     case WASMTIME_TRAP_CODE_TABLE_OUT_OF_BOUNDS:
@@ -19,13 +19,13 @@ std::string_view describe(wasmtime_trap_code_t code) {
     case WASMTIME_TRAP_CODE_INDIRECT_CALL_TO_NULL:
       return "indirect call to null";
     case WASMTIME_TRAP_CODE_BAD_SIGNATURE:
-      return "indirect call of a function of another type";
+      return "indirect call to a function of the wrong type";
     case WASMTIME_TRAP_CODE_INTEGER_OVERFLOW:
       return "integer overflow";
     case WASMTIME_TRAP_CODE_INTEGER_DIVISION_BY_ZERO:
       return "integer division by zero";
     case WASMTIME_TRAP_CODE_BAD_CONVERSION_TO_INTEGER:
-      return "conversion of a float that no integer can hold";
+      return "invalid conversion of a float to an integer";
     case WASMTIME_TRAP_CODE_UNREACHABLE_CODE_REACHED:
       return "unreachable executed";
     default:
@@ -37,8 +37,7 @@ std::string_view describe(wasmtime_trap_code_t code) {
 
 std::string describe(const wasm_trap_t& trap) {
   wasmtime_trap_code_t code = 0;
-  std::string text(wasmtime_trap_code(&trap, &code) ? describe(code)
-                                                    : "an exception that nothing caught");
+  std::string text(wasmtime_trap_code(&trap, &code) ? describe(code) : "uncaught exception");
   const FramePtr frame(wasm_trap_origin(&trap));
   if (frame == nullptr) return text;
   text += fmt::format(" in function {}", wasm_frame_func_index(frame.get()));

@@ -7,11 +7,11 @@
 
 namespace vcp::wasm {
 
-/// What a trap was and in which function, as a sentence without a full stop.
+/// Returns a message that describes a trap and the function in which it occurred.
 [[nodiscard]] std::string describe(const wasm_trap_t& trap);
 
-/// Whether the engine wrote down the gas before the trap. After those that come from the machine
-/// (an access out of bounds, a division by zero) what it recorded is too low.
+/// Returns true if the engine saves its gas count before this kind of trap. After a hardware trap,
+/// such as an out-of-bounds access or a division by zero, the saved count is too low.
 [[nodiscard]] bool gas_is_exact(wasmtime_trap_code_t code);
 
 }  // namespace vcp::wasm

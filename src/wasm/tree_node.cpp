@@ -12,13 +12,13 @@ using wasi::FileType;
 
 namespace {
 
-/// Returns the name in the directory that leads to the file.
+/// Returns the first component of the file's path relative to the directory.
 std::string_view name_towards(const GivenLeaf& file, const GivenBelow& below) {
   const std::string_view rest = file.path.substr(below.offset);
   return rest.substr(0, rest.find('/'));
 }
 
-/// Returns the files whose paths below the directory begin with `prefix`.
+/// Returns the files whose paths relative to the directory begin with `prefix`.
 std::span<GivenLeaf> files_beginning(const GivenBelow& below, std::string_view prefix) {
   const auto beginning = [&](const GivenLeaf& file) {
     return file.path.substr(below.offset, prefix.size());
@@ -26,7 +26,7 @@ std::span<GivenLeaf> files_beginning(const GivenBelow& below, std::string_view p
   return std::ranges::equal_range(below.files, prefix, {}, beginning);
 }
 
-/// Creates the node of the subdirectory that has these files.
+/// Creates the node for the subdirectory that contains `files`.
 TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
                               std::span<GivenLeaf> files) {
   const std::uint64_t depth = directory.below.depth + 1;
@@ -38,7 +38,7 @@ TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
   return node;
 }
 
-/// Calls `visit` with the name of each entry in `below`, and a reference to its node.
+/// Calls `visit` with the name and node of each entry in `directory.below`.
 template <class Visit>
 void for_each_given_entry(const TreeNode& directory, const Visit& visit) {
   for (GivenBelow rest = directory.below; !rest.files.empty();) {
@@ -65,7 +65,7 @@ std::uint64_t TreeNode::size() const {
 }
 
 wasi::FileState TreeNode::state() const {
-  constexpr std::uint64_t kDevice = 2;  // files of the machine are on 1, the streams on 0
+  constexpr std::uint64_t kDevice = 2;  // host files are on device 1, the standard streams on 0
   return {.device = kDevice,
           .inode = inode,
           .type = std::to_underlying(type),
@@ -101,7 +101,7 @@ void expand(const TreeNodePtr& directory) {
       node->parent = directory;
       node->parent_inode = 0;
     }
-    // No other reference may remain, because a removed file frees its bytes with its node.
+    // Move the node: a deleted file's space is freed only when its last reference is dropped.
     directory->entries.emplace(name, std::move(node));
   });
   directory->below = {};

@@ -14,7 +14,8 @@
 #include "wasi_functions.hpp"
 #include "wasi_signatures.hpp"
 
-static_assert(std::endian::native == std::endian::little, "values are copied as they lie");
+static_assert(std::endian::native == std::endian::little,
+              "values are copied without byte swapping");
 
 namespace vcp::wasm {
 namespace {
@@ -37,8 +38,8 @@ struct WasiFunction {
   std::string params;
 };
 
-/// Runs `body` on the call that `caller` belongs to. Nothing may be thrown through Wasmtime's
-/// frames; once the call is stopped, the program does not get control back.
+/// Runs `body` on the call that `caller` belongs to. Catches exceptions, which must not unwind
+/// through Wasmtime's frames, and traps if the call was stopped, so the program does not resume.
 template <class Body>
 wasm_trap_t* enter(wasmtime_caller_t* caller, const Body& body) noexcept {
   auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));

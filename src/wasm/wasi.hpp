@@ -6,12 +6,12 @@
 
 namespace vcp::wasm {
 
-/// Defines all 46 functions of WASI preview 1 for stores whose data is a Call. They are ours
-/// because determinism needs it: docs/wasm.md says what each does.
+/// Defines all 46 functions of WASI preview 1 for stores whose data is a Call. We implement them
+/// ourselves to make them deterministic; docs/wasm.md describes their behaviour.
 void define_wasi(wasmtime_linker_t& linker);
 
-/// Gives the program the directories of its invocation, as descriptors from 3 on, then its files as
-/// `/`. Stops the call if one cannot be opened, or if there is nowhere to write.
+/// Preopens the invocation's host directories, starting at descriptor 3, followed by its file tree
+/// as `/`. Stops the call if a directory cannot be opened or the output storage cannot be created.
 void open_directories(Call& call);
 
 }  // namespace vcp::wasm

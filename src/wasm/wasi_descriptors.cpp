@@ -9,8 +9,8 @@
 namespace vcp::wasm::wasi {
 namespace {
 
-/// `fdstat` of preview 1. The streams are of no particular type: no terminal, so that libc buffers;
-/// no regular file, so that nobody seeks.
+/// Preview 1's `fdstat`. The standard streams report an unknown type. They are not terminals, so
+/// libc buffers them, and not regular files, so programs do not seek in them.
 struct DescriptorState {
   uint64_t type_and_flags = 0;
   uint64_t rights = 0;
@@ -23,7 +23,7 @@ bool is_open(const Call& call, uint32_t fd) {
   return fd < descriptors.size() && !std::holds_alternative<std::monostate>(descriptors[fd]);
 }
 
-/// Keeps what is wanted of the rights; more than there were it cannot be.
+/// Narrows `rights` to `wanted`. Fails if that would add a right.
 Errno reduce(uint64_t& rights, uint64_t wanted) {
   if ((wanted & ~rights) != 0) return Errno::not_capable;
   rights = wanted;
@@ -94,7 +94,8 @@ Errno fd_renumber(Call& call, uint32_t from, uint32_t to) {
 Errno fd_fdstat_set_flags(Call& call, uint32_t fd, uint32_t flags) {
   auto* file = open_as<OpenFile>(call, fd);
   if (file != nullptr && in_tree(file->location)) file->flags = static_cast<uint16_t>(flags);
-  return refuse_descriptor(call, fd, Errno::success);  // nothing here blocks
+  return refuse_descriptor(call, fd,
+                           Errno::success);  // I/O never blocks here
 }
 
 Errno fd_fdstat_set_rights(Call& call, uint32_t fd, uint64_t rights, uint64_t rights_below) {

@@ -18,44 +18,43 @@ namespace vcp::wasm {
 
 struct TreeNode;
 
-/// Standard input is 0, standard output 1, the log 2.
+/// A standard stream: 0 for input, 1 for output, 2 for the log.
 struct Stream {
   int number;
 };
 
-/// What a descriptor leads to: a file or directory of this machine, or one of the program's own
-/// tree.
+/// The file or directory behind a descriptor: either on the host or in the program's FileTree.
 using Location = std::variant<Descriptor, std::shared_ptr<TreeNode>>;
 
-/// A regular file.
+/// An open regular file.
 struct OpenFile {
   Location location;
   std::uint64_t rights = wasi::kRightsToReadFile;
-  std::uint64_t position = 0;  ///< where fd_read and fd_write go on
+  std::uint64_t position = 0;  ///< the file offset for fd_read and fd_write
   std::uint16_t flags = 0;     ///< `fdflags`
 };
 
-/// A directory, below which the program may look. One of this machine is open for finding what is
-/// below, and nothing else (O_PATH).
+/// An open directory, under which the program may resolve paths. A host directory is opened with
+/// O_PATH, so it can be used only for lookups.
 struct OpenDirectory {
   Location location;
-  std::string name = {};  ///< in the program, if it was given this directory; else empty
+  std::string name = {};  ///< the path that the program sees, if preopened; otherwise empty
   std::uint64_t rights = wasi::kRightsToLookBelow;
-  /// wasi-libc asks for a right only if the directory passes it on. So writing is among them, and
-  /// opening a file to write fails, not each write after it.
+  /// The inheritable rights. wasi-libc requests only these, so they include writing: opening a file
+  /// for writing then fails immediately, rather than at each write.
   std::uint64_t rights_below =
       wasi::kRightsToLookBelow | wasi::kRightsToReadFile | wasi::kRightWrite;
-  std::string listing = {};  ///< the entries as fd_readdir hands them out
+  std::string listing = {};  ///< the entries, encoded as fd_readdir returns them
 };
 
-/// What a program's descriptor stands for; std::monostate if it is closed.
+/// An entry in the program's descriptor table; std::monostate if the descriptor is closed.
 using ProgramDescriptor = std::variant<std::monostate, Stream, OpenFile, OpenDirectory>;
 
-/// What the program gets for inodes of this machine: numbers in the order in which it meets the
-/// files, so that equal files have equal ones and nothing of the machine shows.
+/// Maps host inodes to numbers assigned in the order in which the program encounters the files. The
+/// same file always gets the same number, and the numbers reveal nothing about the host.
 class FileNumbers {
  public:
-  /// 0, which means unknown, once there are too many.
+  /// Returns the file's number, or 0 (unknown) for a new file once the table is full.
   std::uint64_t of(dev_t device, ino_t inode);
 
  private:

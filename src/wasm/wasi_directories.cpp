@@ -45,7 +45,7 @@ void open_directories(Call& call) {
     const int host = ::open(directory.path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (host < 0) {
       return call.stop(Status::host_failure,
-                       fmt::format("this machine cannot open its directory for {}: {}",
+                       fmt::format("this machine cannot open the directory for {}: {}",
                                    directory.name, std::generic_category().message(errno)));
     }
     call.wasi.descriptors.emplace_back(
@@ -57,7 +57,7 @@ void open_directories(Call& call) {
 namespace wasi {
 namespace {
 
-/// The most that the listings of all open directories may take: about a million names.
+/// Limit on the total size of the listings of all open directories: about a million names.
 constexpr std::size_t kMaxListingBytes = std::size_t{64} << 20;
 
 struct Entry {
@@ -66,8 +66,8 @@ struct Entry {
   FileType type;
 };
 
-/// `dirent` of preview 1, which the name follows. The cookie is where the next one is in the
-/// listing.
+/// Preview 1's `dirent`, which is followed by the name. The cookie is the offset of the next entry
+/// in the listing.
 struct EntryHead {
   uint64_t next_cookie;
   uint64_t inode;
@@ -85,7 +85,7 @@ std::size_t listing_bytes(const Call& call) {
   return total;
 }
 
-/// Not every file system tells the type along with the name.
+/// Returns the entry's type. Falls back to fstatat on file systems that do not fill in `d_type`.
 FileType type_of(DIR& stream, const dirent& entry) {
   struct stat status{};
   if (entry.d_type == DT_UNKNOWN &&
@@ -95,7 +95,7 @@ FileType type_of(DIR& stream, const dirent& entry) {
   return file_type(DTTOIF(entry.d_type));
 }
 
-/// The entries of a directory while it is read, within the room that there is, and paid for.
+/// Collects a directory's entries, enforcing the listing size limit and charging gas for each.
 class Entries {
  public:
   explicit Entries(Call& call) : call_(call), room_(kMaxListingBytes - listing_bytes(call)) {}
@@ -116,7 +116,7 @@ class Entries {
   std::size_t room_;
 };
 
-/// By name: the order of the file system differs among machines.
+/// Reads a host directory and sorts it by name, because the native order differs between machines.
 Errno read_entries(Call& call, const Descriptor& directory, Entries& entries) {
   struct stat status{};
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(opendir(path_of(directory).c_str()), closedir);
@@ -148,7 +148,7 @@ Errno read_entries(Call& call, const TreeNodePtr& directory, Entries& entries) {
   return error;
 }
 
-/// Lists the directory as it is now.
+/// Takes a new snapshot of the directory's entries.
 Errno list(Call& call, OpenDirectory& directory) {
   directory.listing.clear();
   Entries entries(call);
@@ -175,7 +175,8 @@ Errno fd_prestat_get(Call& call, uint32_t fd, uint32_t result) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
   if (directory == nullptr || directory->name.empty()) return Errno::bad_descriptor;
   const uint64_t name_bytes = directory->name.size();
-  return store_result(call, result, name_bytes << 32);  // after the tag for a directory, 0
+  return store_result(call, result,
+                      name_bytes << 32);  // the low byte is 0: a directory
 }
 
 Errno fd_prestat_dir_name(Call& call, uint32_t fd, uint32_t pointer, uint32_t size) {

@@ -18,13 +18,13 @@ namespace {
 
 constexpr uint64_t kMaxPosition = std::numeric_limits<off_t>::max();
 
-/// The answer to what only a regular file can do.
+/// Returns the error for an operation that requires a regular file, when `fd` is not one.
 Errno refuse_no_file(const Call& call, uint32_t fd, Errno of_a_stream) {
   if (open_as<OpenDirectory>(call, fd) != nullptr) return Errno::is_a_directory;
   return refuse_descriptor(call, fd, of_a_stream);
 }
 
-/// Reads a part, fewer bytes at the end of the file.
+/// Reads one chunk and returns the number of bytes read, which is short at EOF.
 std::expected<uint32_t, Errno> read_part(Call& call, const Location& file, uint64_t offset,
                                          std::span<char> out) {
   if (const auto* node = std::get_if<TreeNodePtr>(&file)) {
@@ -38,7 +38,7 @@ std::expected<uint32_t, Errno> read_part(Call& call, const Location& file, uint6
   return static_cast<uint32_t>(count);
 }
 
-/// Reads from `offset` straight into the program's memory, until it is full there or the file ends.
+/// Reads from `offset` directly into the program's buffer, until it is full or the file ends.
 std::expected<uint32_t, Errno> fill(Call& call, const OpenFile& file, uint64_t offset,
                                     const IoVector& vector) {
   char* target = reinterpret_cast<char*>(call.memory_at(vector.pointer, vector.size));
@@ -69,7 +69,7 @@ std::expected<uint32_t, Errno> read_at(Call& call, const OpenFile& file, uint64_
   return done;
 }
 
-/// Writes what the vectors point to; the call ends if that is more than it may.
+/// Writes the program's buffers at `offset`. Stops the call if that exceeds the size limit.
 std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64_t offset,
                                         uint32_t pointer, uint32_t count) {
   std::vector<IoVector> vectors;
@@ -92,7 +92,7 @@ std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64
   return done;
 }
 
-/// The file that the descriptor may change, or why it may not.
+/// Returns the open file if `fd` is writable, or else the error to report.
 std::expected<OpenFile*, Errno> file_to_change(Call& call, uint32_t fd, Errno of_a_stream) {
   const Location* location = location_of(call, fd);
   if (location != nullptr && !in_tree(*location)) return std::unexpected(Errno::read_only);
@@ -141,7 +141,7 @@ Errno fd_seek(Call& call, uint32_t fd, uint64_t offset, uint32_t whence, uint32_
   uint64_t origin = 0;
   if (whence == kFromCurrent) origin = file->position;
   if (whence == kFromEnd) origin = size_of(*file);
-  // The offset is signed: modulo 2^64, a sum below 0 or above the limit is above the limit.
+  // The offset is signed. A negative sum wraps around modulo 2^64, so one check covers both ends.
   const uint64_t position = origin + offset;
   if (position > kMaxPosition) return Errno::invalid;
   file->position = position;
@@ -155,7 +155,7 @@ Errno fd_tell(Call& call, uint32_t fd, uint32_t result) {
 }
 
 Errno fd_advise(Call& call, uint32_t fd, uint64_t, uint64_t, uint32_t) {
-  if (open_as<OpenFile>(call, fd) != nullptr) return Errno::success;  // advice need not be taken
+  if (open_as<OpenFile>(call, fd) != nullptr) return Errno::success;  // advice may be ignored
   return refuse_no_file(call, fd, Errno::not_seekable);
 }
 

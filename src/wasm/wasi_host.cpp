@@ -24,7 +24,7 @@ FileType file_type(mode_t mode) {
 }
 
 FileState file_state(Call& call, const struct stat& status) {
-  constexpr uint64_t kDevice = 1;  // the standard streams are on 0
+  constexpr uint64_t kDevice = 1;  // the standard streams are on device 0
   return {.device = kDevice,
           .inode = call.wasi.file_numbers.of(status.st_dev, status.st_ino),
           .type = std::to_underlying(file_type(status.st_mode)),
@@ -53,7 +53,7 @@ Errno host_error(Call& call, int error) {
       return Errno::no_such_file;
     case ENOTDIR:
       return Errno::not_a_directory;
-    case EXDEV:  // it leads out of the directory
+    case EXDEV:  // the path escapes the directory
       return Errno::not_capable;
     case EIO:
     case EMFILE:

@@ -7,22 +7,22 @@
 
 #include "wasi_functions.hpp"
 
-/// What programs are told of this machine's files.
+/// Translation of host file metadata and errors into the form that programs see.
 namespace vcp::wasm::wasi {
 
-/// As a program sees it; unknown for what none can open.
+/// Returns the WASI type for `mode`; `unknown` for types that programs cannot open.
 [[nodiscard]] FileType file_type(mode_t mode);
 
-/// The type of a file, its size and a number for its inode: nothing that tells of the machine.
+/// Returns a file's type, size and virtual inode number. Reveals nothing else about the host.
 [[nodiscard]] FileState file_state(Call& call, const struct stat& status);
 
-/// The bytes of a file now.
+/// Returns the current size of the file in bytes.
 [[nodiscard]] uint64_t size_of(const OpenFile& file);
 
-/// The code for an `errno` of this machine. Stops the call if it is the machine that failed.
+/// Translates a host `errno` to a WASI error. Also stops the call if it indicates a host failure.
 [[nodiscard]] Errno host_error(Call& call, int error);
 
-/// A path that opens anew what `host` stands for.
+/// Returns a path through which `host` can be reopened.
 [[nodiscard]] std::string path_of(const Descriptor& host);
 
 }  // namespace vcp::wasm::wasi

@@ -16,13 +16,13 @@
 namespace vcp::wasm::wasi {
 namespace {
 
-/// What a program may have open at once, the standard streams included. Files of this machine take
-/// descriptors of this process.
+/// Limits on a program's open descriptors, including the standard streams. The limit is lower
+/// without a FileTree, because each open host file uses one of this process's descriptors.
 constexpr std::size_t kMaxDescriptors = 64;
 constexpr std::size_t kMaxDescriptorsOfTree = 1'024;
 
-/// What a path leads to. The descriptor only says where that is (O_PATH): a device or a pipe does
-/// not notice.
+/// A resolved host path. The descriptor is opened with O_PATH, which has no side effects on a
+/// device or a pipe.
 struct Found {
   Descriptor host;
   struct stat status{};
@@ -44,7 +44,7 @@ std::expected<Found, Errno> find(Call& call, uint32_t fd, uint32_t lookup, uint3
   return found;
 }
 
-/// Opens a regular file or a directory; nothing else can be.
+/// Opens a regular file or a directory. Fails for any other type.
 std::expected<ProgramDescriptor, Errno> open_found(Call& call, Found found) {
   switch (file_type(found.status.st_mode)) {
     case FileType::directory:
@@ -56,13 +56,13 @@ std::expected<ProgramDescriptor, Errno> open_found(Call& call, Found found) {
     case FileType::unknown:
       return std::unexpected(Errno::not_capable);
   }
-  // Without O_NONBLOCK it would wait for whoever has a lease on the file.
+  // Without O_NONBLOCK, open would block while another process holds a lease on the file.
   Descriptor host(::open(path_of(found.host).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (host.get() < 0) return std::unexpected(host_error(call, errno));
   return OpenFile{.location = std::move(host)};
 }
 
-/// Keeps it under the lowest free number, as POSIX does, and stores that.
+/// Assigns `opened` the lowest free descriptor, as POSIX does, and stores the number at `result`.
 Errno add(Call& call, ProgramDescriptor opened, uint32_t result) {
   auto& descriptors = call.wasi.descriptors;
   const auto free = std::ranges::find_if(descriptors, [](const ProgramDescriptor& descriptor) {
@@ -77,7 +77,7 @@ Errno add(Call& call, ProgramDescriptor opened, uint32_t result) {
   return Errno::success;
 }
 
-/// Whether the descriptor is a directory of the program's own tree.
+/// Returns true if `fd` is a directory in the program's FileTree.
 bool is_of_tree(const Call& call, uint32_t fd) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
   return directory != nullptr && in_tree(directory->location);
@@ -128,7 +128,8 @@ Errno path_filestat_get(Call& call, uint32_t fd, uint32_t lookup, uint32_t point
   return found ? store_result(call, result, file_state(call, found->status)) : found.error();
 }
 
-/// Tells where a link leads only if that is inside: the rest would tell of the machine.
+/// Reads a host link only if its target is inside the directory. Other targets would leak
+/// information about the host.
 Errno path_readlink(Call& call, uint32_t fd, uint32_t pointer, uint32_t size, uint32_t buffer,
                     uint32_t room, uint32_t result) {
   if (is_of_tree(call, fd)) return read_link_in_tree(call, fd, pointer, size, buffer, room, result);

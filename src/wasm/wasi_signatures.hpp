@@ -10,14 +10,14 @@ namespace vcp::wasm {
 
 inline constexpr std::string_view kWasiModule = "wasi_snapshot_preview1";
 
-/// One function of WASI preview 1 with its type: a letter a value, 'i' for i32 and 'I' for i64.
+/// The signature of a WASI preview 1 function, with one letter per value: 'i' is i32, 'I' is i64.
 struct WasiSignature {
   std::string_view name;
   std::string_view params;
   std::string_view results;
 };
 
-/// All of preview 1, in alphabetical order (WebAssembly/WASI, legacy/preview1/docs.md).
+/// All preview 1 functions, sorted by name (WebAssembly/WASI, legacy/preview1/docs.md).
 inline constexpr std::array<WasiSignature, 46> kWasiSignatures{{
     {"args_get", "ii", "i"},
     {"args_sizes_get", "ii", "i"},
@@ -67,12 +67,12 @@ inline constexpr std::array<WasiSignature, 46> kWasiSignatures{{
     {"sock_shutdown", "ii", "i"},
 }};
 
-/// The signature of that name; null if preview 1 has no such function.
+/// Returns the signature of the named function, or null if preview 1 has no such function.
 [[nodiscard]] const WasiSignature* find_wasi_signature(std::string_view name);
 
 [[nodiscard]] FunctionType function_type(const WasiSignature& signature);
 
-/// Whether the module has to be run as a WASI program.
+/// Returns true if the module imports any WASI function.
 [[nodiscard]] bool imports_wasi(const ModuleInfo& info);
 
 }  // namespace vcp::wasm

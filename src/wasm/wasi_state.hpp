@@ -14,16 +14,16 @@ namespace vcp::wasm {
 
 class FileTree;
 
-/// The time that a program sees: it starts at the same moment for everyone and advances only when
-/// looked at or waited for, so that equal runs see equal times.
+/// The virtual clock that a program sees. It has a fixed start, and advances only when the program
+/// reads it or sleeps, so identical runs see identical times.
 class ProgramClock {
  public:
   /// 2000-01-01T00:00:00Z.
   static constexpr std::uint64_t kRealtimeStartNs = 946'684'800'000'000'000;
-  /// What looking at the clock takes.
+  /// How far each read advances the clock.
   static constexpr std::uint64_t kStepNs = 1'000;
 
-  /// Nanoseconds since the call began, after one more step.
+  /// Advances the clock by one step and returns the elapsed nanoseconds.
   std::uint64_t tick() {
     advance_to(elapsed_ns_ + kStepNs);
     return elapsed_ns_;
@@ -31,7 +31,7 @@ class ProgramClock {
 
   [[nodiscard]] std::uint64_t elapsed_ns() const { return elapsed_ns_; }
 
-  /// Waits until then, in no time of the host's.
+  /// Advances the clock to the given time, without actually sleeping.
   void advance_to(std::uint64_t elapsed_ns) {
     if (elapsed_ns > elapsed_ns_) elapsed_ns_ = elapsed_ns < kEndNs ? elapsed_ns : kEndNs;
   }
@@ -42,15 +42,15 @@ class ProgramClock {
   std::uint64_t elapsed_ns_ = 0;
 };
 
-/// Random bytes that only depend on the seed: the ChaCha20 key stream under it (RFC 8439, nonce and
-/// first counter 0).
+/// Random bytes that depend only on the seed: the ChaCha20 key stream with the seed as its key
+/// (RFC 8439, with a nonce and initial counter of 0).
 class ProgramRandom {
  public:
   using Seed = std::array<std::uint8_t, 32>;
 
   explicit ProgramRandom(const Seed& seed) : seed_(seed) {}
 
-  /// The next bytes of the stream. At most 256 GiB in all.
+  /// Fills `out` with the next bytes of the stream, which is 256 GiB long.
   void fill(std::span<std::uint8_t> out);
 
  private:
@@ -60,7 +60,7 @@ class ProgramRandom {
   std::uint64_t position_ = 0;
 };
 
-/// What the preview 1 functions remember between calls.
+/// The state that the preview 1 functions keep between calls.
 struct WasiState {
   explicit WasiState(const ProgramRandom::Seed& seed) : random(seed) {
     for (const int number : {0, 1, 2}) descriptors.emplace_back(Stream{number});
@@ -69,8 +69,8 @@ struct WasiState {
   ProgramClock clock;
   ProgramRandom random;
   std::size_t input_position = 0;
-  std::vector<ProgramDescriptor> descriptors;  ///< by their numbers
-  std::shared_ptr<FileTree> files;             ///< null if it has none of its own
+  std::vector<ProgramDescriptor> descriptors;  ///< indexed by descriptor number
+  std::shared_ptr<FileTree> files;             ///< null without input files or an output directory
   FileNumbers file_numbers;
   std::int32_t exit_code = 0;
 };

@@ -11,17 +11,17 @@
 namespace vcp::wasm::wasi {
 namespace {
 
-/// Vectors longer than this are worked on in part, as readv and writev may.
+/// Buffers beyond this number are ignored, which the program sees as a short read or write.
 constexpr uint32_t kMaxVectors = 1'024;
 
-/// Standard output beyond its limit ends the call; a log beyond its limit loses its middle.
+/// Appends to standard output or the log. Exceeding the limit stops the call in the case of
+/// standard output, but only drops the middle of the log.
 void append(Call& call, int stream, std::string_view bytes) {
   const CallLimits& limits = call.invocation.limits;
   if (stream == 1) {
     if (bytes.size() > limits.output_bytes - call.output.size()) {
-      return call.stop(
-          Status::output_too_large,
-          "standard output has more than " + std::to_string(limits.output_bytes) + " bytes");
+      return call.stop(Status::output_too_large,
+                       "standard output exceeds " + std::to_string(limits.output_bytes) + " bytes");
     }
     call.output += bytes;
   } else {

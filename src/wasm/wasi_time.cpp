@@ -18,12 +18,12 @@ uint64_t clock_origin(uint32_t clock) {
   return clock == kRealtime ? ProgramClock::kRealtimeStartNs : 0;
 }
 
-/// `subscription` and `event` of preview 1, as they lie in memory.
+/// The memory layouts of preview 1's `subscription` and `event`.
 struct Subscription {
   uint64_t userdata;
   uint8_t tag;
   std::array<uint8_t, 7> unused;
-  uint32_t id;  // of the clock, or the descriptor
+  uint32_t id;  // the clock id or the descriptor
   uint32_t unused_too;
   uint64_t timeout;
   uint64_t precision;
@@ -47,7 +47,7 @@ constexpr uint8_t kEventRead = 1;
 constexpr uint8_t kEventWrite = 2;
 constexpr uint16_t kAbsoluteTime = 1;
 
-/// When a clock subscription is due, in nanoseconds since the call began.
+/// Returns the time at which a clock subscription is due, on the program's monotonic clock.
 uint64_t due_ns(const Call& call, const Subscription& subscription) {
   if ((subscription.flags & kAbsoluteTime) != 0) {
     const uint64_t origin = clock_origin(subscription.id);
@@ -58,7 +58,7 @@ uint64_t due_ns(const Call& call, const Subscription& subscription) {
   return now + std::min(subscription.timeout, most);
 }
 
-/// The event of a descriptor, which is always ready.
+/// Returns the event for a descriptor subscription. Descriptors are always ready.
 Event descriptor_event(const Call& call, const Subscription& subscription) {
   Event event{.userdata = subscription.userdata, .type = subscription.tag};
   const int stream = stream_of(call, subscription.id);
@@ -79,8 +79,8 @@ Event descriptor_event(const Call& call, const Subscription& subscription) {
   return event;
 }
 
-/// The events that are ready now; if there are none, those of the earliest time, after the
-/// program's clock has been moved to it.
+/// Collects the events that are ready now. If there are none, advances the program's clock to the
+/// earliest timeout and collects the events due then.
 Errno find_events(Call& call, const std::vector<Subscription>& subscriptions,
                   std::vector<Event>& events) {
   constexpr uint64_t kNever = std::numeric_limits<uint64_t>::max();

@@ -7,7 +7,7 @@
 namespace vcp::wasm::wasi {
 namespace {
 
-/// `fstflags`
+/// The bits of `fstflags`.
 constexpr uint32_t kAccessed = 1;
 constexpr uint32_t kAccessedNow = 2;
 constexpr uint32_t kModified = 4;
@@ -15,10 +15,10 @@ constexpr uint32_t kModifiedNow = 8;
 
 constexpr auto kChange = FileTree::LastLink::change;
 
-/// Whether the tree takes one name more; else the call is stopped.
+/// Returns true if the tree has room for another entry. Otherwise stops the call.
 bool may_add(Call& call) {
   if (call.wasi.files->is_full()) {
-    call.stop(Status::output_too_large, "it made too many files and directories");
+    call.stop(Status::output_too_large, "the program created too many files and directories");
   }
   return !call.stopped();
 }
@@ -36,7 +36,7 @@ Errno set_times(Call& call, TreeNode& node, uint64_t accessed, uint64_t modified
   return Errno::success;
 }
 
-/// Makes a directory or a link.
+/// Creates a directory or a symlink.
 Errno make(Call& call, const std::expected<FileTree::Place, Errno>& place, FileType type,
            std::string target = {}) {
   if (!place) return place.error();
@@ -80,7 +80,8 @@ FileTree& changing(Call& call) {
 
 void stop_for(Call& call, const Error& error) {
   if (error.code == Code::too_large) return call.stop(Status::output_too_large, error.message);
-  call.stop(Status::host_failure, "this machine cannot keep its files: " + error.message);
+  call.stop(Status::host_failure,
+            "this machine cannot store the program's files: " + error.message);
 }
 
 OpenDirectory open_directory(TreeNodePtr node, std::string name) {
@@ -170,7 +171,7 @@ Errno path_symlink(Call& call, uint32_t target, uint32_t target_size, uint32_t f
   const auto leads = load_path(call, target, target_size);
   if (!leads) return leads.error();
   if (leads->empty()) return Errno::no_such_file;
-  if (leads->front() == '/') return Errno::not_permitted;  // it would lead nowhere
+  if (leads->front() == '/') return Errno::not_permitted;  // absolute links never resolve
   return make(call, place, FileType::link, *leads);
 }
 

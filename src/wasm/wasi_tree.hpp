@@ -7,36 +7,37 @@
 #include "file_tree.hpp"
 #include "wasi_functions.hpp"
 
-/// The program's own tree, as the functions of preview 1 use it.
+/// Access to the program's FileTree from the preview 1 functions.
 namespace vcp::wasm::wasi {
 
-/// `oflags`
+/// The bits of `oflags`.
 inline constexpr uint32_t kCreate = 1;
 inline constexpr uint32_t kDirectory = 2;
 inline constexpr uint32_t kExclusive = 4;
 inline constexpr uint32_t kTruncate = 8;
 
-/// A directory of the tree, with all rights that there are; `name` as in OpenDirectory.
+/// Opens a directory in the tree with full rights. `name` is set only for a preopened directory.
 [[nodiscard]] OpenDirectory open_directory(TreeNodePtr node, std::string name = {});
 
-/// Where the program's path leads from `fd`; `read_only` if that is a directory of this machine.
+/// Resolves the program's path relative to `fd`. Fails with `read_only` if `fd` is a host
+/// directory.
 [[nodiscard]] std::expected<FileTree::Place, Errno> find_in_tree(Call& call, uint32_t fd,
                                                                  FileTree::LastLink last_link,
                                                                  uint32_t pointer, uint32_t size);
 
-/// What `lookupflags` say of a link at the end of a path.
+/// Converts `lookupflags` to the rule for a symlink at the end of a path.
 [[nodiscard]] constexpr FileTree::LastLink last_link(uint32_t lookup) {
   return (lookup & kFollowLinks) != 0 ? FileTree::LastLink::follow : FileTree::LastLink::keep;
 }
 
-/// How path_open is asked to open something.
+/// The options passed to path_open.
 struct Opening {
   uint32_t flags;
   uint64_t rights;
   uint32_t state;  ///< `fdflags`
 };
 
-/// Opens what is there, or makes a file, which was looked up from `fd`.
+/// Opens the entry at `place`, which was resolved relative to `fd`. Creates a file if requested.
 [[nodiscard]] std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
                                                                    const FileTree::Place& place,
                                                                    const Opening& how);
@@ -44,11 +45,11 @@ struct Opening {
 [[nodiscard]] Errno read_link_in_tree(Call& call, uint32_t fd, uint32_t pointer, uint32_t size,
                                       uint32_t buffer, uint32_t room, uint32_t result);
 
-/// The tree, which is to be changed now.
+/// Returns the tree for modification, after setting its time to the program's clock.
 [[nodiscard]] FileTree& changing(Call& call);
 
-/// Ends the call because a file in its tree cannot be written: there is too much, or this machine's
-/// disk failed.
+/// Stops the call after a file operation in the tree has failed, because either the size limit was
+/// exceeded or the host's disk failed.
 void stop_for(Call& call, const Error& error);
 
 }  // namespace vcp::wasm::wasi

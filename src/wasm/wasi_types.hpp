@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-/// Values of WASI preview 1, as in its witx files.
+/// The types and constants of WASI preview 1, as defined in its witx files.
 namespace vcp::wasm::wasi {
 
 using std::uint16_t;
@@ -37,10 +37,10 @@ enum class Errno : uint16_t {
   not_capable = 76,
 };
 
-/// What a file is (`filetype`); unknown for what no program can open.
+/// The type of a file (`filetype`); `unknown` for types that programs cannot open.
 enum class FileType : uint8_t { unknown = 0, directory = 3, regular = 4, link = 7 };
 
-/// `filestat`; times are nanoseconds since 1970.
+/// File metadata (`filestat`). Times are in nanoseconds since 1970.
 struct FileState {
   uint64_t device = 0;
   uint64_t inode = 0;
@@ -53,7 +53,7 @@ struct FileState {
 };
 static_assert(sizeof(FileState) == 64);
 
-/// What a descriptor may be used for (`rights`), a bit each.
+/// Returns the mask for one bit of `rights`, the set of operations that a descriptor allows.
 constexpr uint64_t right(int bit) { return uint64_t{1} << bit; }
 
 inline constexpr uint64_t kRightRead = right(1);
@@ -61,21 +61,21 @@ inline constexpr uint64_t kRightWrite = right(6);
 inline constexpr uint64_t kRightTruncateBelow = right(19);
 inline constexpr uint64_t kRightPoll = right(27);
 
-/// Of a file: to read, seek, tell, advise, get the state and poll.
+/// File rights: read, seek, tell, advise, stat and poll.
 inline constexpr uint64_t kRightsToReadFile =
     kRightRead | right(2) | right(5) | right(7) | right(21) | kRightPoll;
-/// Of a file: to write, sync, set flags, size and times, and allocate.
+/// File rights: write, sync, allocate, and set the flags, size and times.
 inline constexpr uint64_t kRightsToChangeFile =
     kRightWrite | right(0) | right(3) | right(4) | right(8) | right(22) | right(23);
-/// Of a directory: to open, list, read links and get the state of what is below, and of itself.
+/// Directory rights: open entries, list them, read links, and stat entries or the directory itself.
 inline constexpr uint64_t kRightsToLookBelow =
     right(13) | right(14) | right(15) | right(18) | right(21);
-/// Of a directory: to make, link, rename, truncate and remove what is below, and set times.
+/// Directory rights: create, link, rename, truncate and remove entries, and set times.
 inline constexpr uint64_t kRightsToChangeBelow =
     right(9) | right(10) | right(11) | right(12) | right(16) | right(17) | kRightTruncateBelow |
     right(20) | right(23) | right(24) | right(25) | right(26);
 
-/// `fdflags`: each write goes to the end of the file.
+/// The `fdflags` bit that makes each write append to the file.
 inline constexpr uint16_t kFlagAppend = 1;
 
 }  // namespace vcp::wasm::wasi

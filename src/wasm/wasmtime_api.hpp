@@ -10,7 +10,7 @@
 
 namespace vcp::wasm {
 
-/// Owning pointers to what Wasmtime's C API hands out.
+/// The deleter for owning pointers to objects from Wasmtime's C API.
 template <auto Delete>
 struct Deleter {
   template <class T>
@@ -31,7 +31,7 @@ using TrapPtr = std::unique_ptr<wasm_trap_t, Deleter<wasm_trap_delete>>;
 using ErrorPtr = std::unique_ptr<wasmtime_error_t, Deleter<wasmtime_error_delete>>;
 using FramePtr = std::unique_ptr<wasm_frame_t, Deleter<wasm_frame_delete>>;
 
-/// A byte vector of the C API, freed at the end.
+/// Owns a byte vector from the C API.
 class ByteVector {
  public:
   ByteVector() { wasm_byte_vec_new_empty(&bytes_); }

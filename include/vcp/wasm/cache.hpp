@@ -17,19 +17,19 @@
 namespace vcp::wasm {
 
 struct CacheOptions {
-  std::filesystem::path directory = {};  ///< created if missing; must belong to this user alone
+  std::filesystem::path directory = {};  ///< created if missing; must be private to this user
   std::uint64_t disk_bytes = std::uint64_t{2} << 30;
   std::size_t memory_bytes = std::size_t{512} << 20;
-  int compilations = 2;  ///< at a time; others wait
+  int compilations = 2;  ///< maximum concurrent compilations; others wait
   ShapeLimits shape = {};
-  std::vector<Import> host = {};  ///< imports of all modules, if for a Session
+  std::vector<Import> host = {};  ///< allowed imports, if the modules run in a Session
 };
 
-/// Compiled modules by the digest of their binaries, in memory and on disk. Thread-safe,
-/// and several processes can share the directory. docs/wasm.md describes the files.
+/// A cache of compiled modules, in memory and on disk, keyed by the digest of their binaries.
+/// Thread-safe, and several processes can share the directory. docs/wasm.md describes the files.
 ///
-/// Each file of machine code has a MAC, under a key that only this user can read. A file
-/// that was modified is never run: the module is compiled again, with a warning in the log.
+/// Each machine code file carries a MAC under a key that only this user can read. A modified file
+/// is never run: a warning is logged and the module is recompiled.
 class ModuleCache {
  public:
   /// Fails with `io` if the directory cannot be created, or if other users can access it.
@@ -42,10 +42,10 @@ class ModuleCache {
   /// Returns the module from memory or disk, or null if it has to be compiled.
   [[nodiscard]] std::shared_ptr<const CompiledModule> find(const Digest& digest);
 
-  /// Returns the module, compiling it if necessary. Concurrent calls for the same
-  /// module compile it once, and modules beyond this machine's limits are not tried
-  /// again. Blocks, but returns soon after a request to `stop`. Fails like `inspect`
-  /// and `Compiler::compile`, or with `invalid` if `binary` does not match `digest`.
+  /// Returns the module, compiling it if necessary. Concurrent calls for the same module compile it
+  /// once, and modules that exceeded this machine's limits are not retried. Blocks, but returns
+  /// promptly if a stop is requested. Fails like `inspect` and `Compiler::compile`, or with
+  /// `invalid` if `binary` does not match `digest`.
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> get(const Digest& digest,
                                                                   std::string_view binary,
                                                                   const std::stop_token& stop = {});

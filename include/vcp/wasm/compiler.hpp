@@ -16,27 +16,27 @@ namespace vcp::wasm {
 /// Limits for one compilation. Cranelift cannot be interrupted, so
 /// it runs in a child process, which is killed when it exceeds them.
 struct CompileLimits {
-  std::chrono::seconds cpu{0};     ///< processor time of all the child's threads; 0: compile_time()
-  std::chrono::seconds wall{0};    ///< wall-clock time; 0: depends on cpu
-  std::uint64_t memory_bytes = 0;  ///< the child's address space; 0: depends on the module's size
-  std::size_t artifact_bytes = std::size_t{1} << 30;  ///< largest output
-  std::size_t wat_bytes = std::size_t{16} << 20;      ///< largest text input
-  int threads = 4;  ///< at most; never more than the number of cores
+  std::chrono::seconds cpu{0};     ///< CPU time across all threads; 0 uses compile_time()
+  std::chrono::seconds wall{0};    ///< wall-clock time; 0 derives it from `cpu`
+  std::uint64_t memory_bytes = 0;  ///< the child's address space; 0 derives it from the module size
+  std::size_t artifact_bytes = std::size_t{1} << 30;  ///< maximum size of the output
+  std::size_t wat_bytes = std::size_t{16} << 20;      ///< maximum size of a text-format input
+  int threads = 4;  ///< maximum number of threads, capped at the number of cores
 };
 
-/// The processor time allowed for a module of this size on
-/// this machine. Far more than any compiler's output needs.
+/// Returns the CPU time allowed for compiling a module of this size on this machine. This is far
+/// more than the output of any ordinary toolchain needs.
 [[nodiscard]] std::chrono::seconds compile_time(std::size_t module_bytes);
 
-/// The program that is started again to compile. Its `main` must begin with `enter`.
+/// The executable that is spawned as the compiler process. Its `main` must begin with `enter`.
 class CompilerProgram {
  public:
-  /// The first statement of `main`. In a process that was started to compile,
-  /// it does so and never returns. Otherwise it resets the inherited signal state, closed standard
-  /// descriptors and thread stack size that would break the sandbox, and returns this program.
+  /// Must be the first call in `main`. In a compiler process, does the requested work and never
+  /// returns. Otherwise resets inherited state that would break the sandbox (signals, closed
+  /// standard descriptors, thread stack size) and returns the current executable.
   [[nodiscard]] static CompilerProgram enter(int argc, char** argv);
 
-  /// Another program whose `main` begins with `enter`.
+  /// Returns the executable at `path`, whose `main` must begin with `enter`.
   [[nodiscard]] static CompilerProgram at(std::string path);
 
   [[nodiscard]] const std::string& path() const { return path_; }
@@ -50,15 +50,15 @@ class CompilerProgram {
 /// Runs Wasmtime's parsers and compiler on untrusted code, each call in a new child process.
 /// Thread-safe. Blocks until the child has exited, so do not call it on an I/O thread.
 ///
-/// Fails with `invalid` if the module is, with `too_large` if it exceeds the
-/// limits of this machine, though another one may be able to compile it, and with
-/// `unavailable` if the compiler could not run, or after a request to `stop`.
+/// Calls fail with `invalid` if the module is invalid, with `too_large` if it exceeds this
+/// machine's limits (another machine may be able to compile it), and with `unavailable` if the
+/// compiler could not run or a stop was requested.
 class Compiler {
  public:
   explicit Compiler(CompilerProgram program, CompileLimits limits = {});
 
-  /// Compiles a module that has passed `inspect` to machine code
-  /// for Engine::load. Returns soon after a request to `stop`.
+  /// Compiles a module that has passed `inspect` to machine code for Engine::load. Returns promptly
+  /// if a stop is requested.
   [[nodiscard]] Result<std::string> compile(std::string_view binary,
                                             const std::stop_token& stop = {}) const;
 

@@ -7,8 +7,8 @@
 
 namespace vcp::wasm {
 
-/// The value of an exported function that does nothing except return an i32 constant,
-/// or nothing if there is no such function. The binary must have passed `inspect`.
+/// Returns the value of an exported function whose body is a single i32 constant, or nullopt if
+/// there is no such function. The binary must have passed `inspect`.
 [[nodiscard]] std::optional<std::int32_t> constant_of(std::string_view binary,
                                                       std::string_view function);
 

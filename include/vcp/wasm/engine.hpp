@@ -25,18 +25,19 @@ class Engine {
   Engine& operator=(Engine&&) noexcept;
   ~Engine();
 
-  /// Names the version, the configuration and the instruction set, as in
-  /// "wasmtime-48.0.11/1f2e3d4c5b6a7988/x86_64+avx2+bmi2". Equal strings run the same machine code.
+  /// Returns a name that identifies the version, configuration and instruction set, such as
+  /// "wasmtime-48.0.11/1f2e3d4c5b6a7988/x86_64+avx2+bmi2". Engines with the same name run the same
+  /// machine code.
   [[nodiscard]] const std::string& name() const;
 
-  /// Loads the result of Compiler::compile, with that of `inspect` for the same
-  /// binary. The artifact is machine code: never load one that someone else
-  /// could have written. Fails with `internal` if it is from another engine.
+  /// Loads an artifact from Compiler::compile. `info` is the result of `inspect` for the same
+  /// binary. The artifact is machine code, so never load one that an untrusted party could have
+  /// written. Fails with `internal` if it was compiled for a different engine.
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load(ModuleInfo info,
                                                                    std::string_view artifact) const;
 
-  /// Runs one call in a new instance, on the calling thread,
-  /// which needs 1 MiB of stack. Every failure is an outcome.
+  /// Runs one call in a new instance on the calling thread, which needs 1 MiB of stack. All
+  /// failures are reported in the outcome.
   [[nodiscard]] Outcome execute(const CompiledModule& module, const Invocation& invocation) const;
 
  private:
@@ -57,7 +58,7 @@ class CompiledModule {
 
   [[nodiscard]] const ModuleInfo& info() const;
 
-  /// The size of the machine code in memory.
+  /// Returns the size of the machine code in memory.
   [[nodiscard]] std::size_t image_bytes() const;
 
  private:

@@ -15,18 +15,18 @@
 
 namespace vcp::wasm {
 
-/// A file below `/` that a command can read. Large content should be a mapped file.
+/// A file under `/` that a command can read. Large contents should be memory-mapped.
 struct InputFile {
-  std::string_view path;  ///< a valid path: see path_flaw()
+  std::string_view path;  ///< must be valid according to path_flaw()
   std::string_view bytes;
 };
 
 /// A directory that a command can write to. The files stay on disk as long as the outcome exists.
 struct OutputDirectory {
-  std::string path = "out";       ///< below `/`; empty: everything except the given files
-  std::filesystem::path storage;  ///< a directory on this machine for the files' content
-  std::uint64_t bytes = 0;        ///< limit for all files together
-  bool keeps_given = false;       ///< the program can change the given files in it
+  std::string path = "out";       ///< relative to `/`; if empty, the root itself is writable
+  std::filesystem::path storage;  ///< host directory that holds the files' contents
+  std::uint64_t bytes = 0;        ///< limit on the total size of all files
+  bool keeps_given = false;       ///< whether the program can modify input files under `path`
 };
 
 class StoredFile;
@@ -45,7 +45,7 @@ class OutputFiles {
   [[nodiscard]] const std::string& path(std::size_t index) const { return files_[index].path; }
   [[nodiscard]] std::uint64_t size(std::size_t index) const;
 
-  /// Fills `out` from `offset`, and returns fewer bytes at the end of the file.
+  /// Reads from `offset` into `out`. Returns the number of bytes read, which is short at EOF.
   [[nodiscard]] Result<std::size_t> read(std::size_t index, std::uint64_t offset,
                                          std::span<char> out) const;
 

@@ -20,24 +20,24 @@
 
 namespace vcp::wasm {
 
-/// The limits of a call. All are in force before the module's first instruction.
+/// The limits of a call. All take effect before the module's first instruction.
 struct CallLimits {
   std::uint64_t gas = 10'000'000'000;  ///< at most 2^62
   std::uint64_t memory_bytes = std::uint64_t{256} << 20;
   std::size_t output_bytes = std::size_t{1} << 20;  ///< output of exactly this size is allowed
-  std::size_t log_bytes = std::size_t{64} << 10;    ///< standard error keeps half of it at each end
+  std::size_t log_bytes = std::size_t{64} << 10;    ///< a longer log loses its middle
   std::chrono::milliseconds time{60'000};           ///< wall-clock time
 };
 
-/// A directory on this machine that a command can read, with everything in it.
+/// A host directory that a command can read, including everything under it.
 struct Directory {
-  std::string name;            ///< as the program sees it, such as "/data"; not empty
-  std::filesystem::path path;  ///< on this machine
+  std::string name;            ///< the path that the program sees, such as "/data"; not empty
+  std::filesystem::path path;  ///< the path on the host
 };
 
-/// A call of a module. Views must outlive the call.
+/// A call to a module. The data that its views refer to must outlive the call.
 struct Invocation {
-  std::string_view function = {};      ///< empty: the ABI's entry point
+  std::string_view function = {};      ///< if empty, the ABI's entry point
   std::string_view args = {};          ///< for scalar calls: a JSON array
   std::vector<std::string> argv = {};  ///< for commands, without the program name
   std::vector<std::pair<std::string, std::string>> env = {};  ///< for commands
@@ -46,10 +46,10 @@ struct Invocation {
   std::optional<OutputDirectory> output_directory = {};       ///< for commands
   std::string_view input = {};             ///< standard input, or the bytes for `run`
   std::array<std::uint8_t, 32> seed = {};  ///< determines all of the program's randomness
-  std::uint64_t clock_ns = 0;              ///< where the program's clock starts
+  std::uint64_t clock_ns = 0;              ///< initial value of the program's clock
   CallLimits limits = {};
   std::stop_token stop = {};  ///< cancels the call within about a tenth of a second
-  /// Called with the first half of `log_bytes` as the program writes it. May be empty.
+  /// Optional callback that receives the log as it is written, up to half of `log_bytes`.
   std::function<void(std::string_view)> on_log = {};
 };
 
@@ -68,21 +68,22 @@ enum class Status : std::uint8_t {
   cancelled,
 };
 
-/// The name in the API, such as "out_of_gas".
+/// Returns the name used in the API, such as "out_of_gas".
 [[nodiscard]] std::string_view to_string(Status status);
 
 struct Outcome {
   Status status = Status::ok;
-  std::string detail;                        ///< a message for people; empty after success
-  std::string output;                        ///< empty unless the status is `ok` or `exit_code`
-  std::shared_ptr<const OutputFiles> files;  ///< set if `output` is, with an output directory
-  std::string log;                           ///< standard error
+  std::string detail;  ///< a human-readable message; empty on success
+  std::string output;  ///< empty unless the status is `ok` or `exit_code`
+  /// Set if the status is `ok` or `exit_code` and the call had an output directory.
+  std::shared_ptr<const OutputFiles> files;
+  std::string log;  ///< standard error
   bool log_truncated = false;
-  std::size_t log_cut_at = 0;     ///< If truncated, the bytes of `log` before the missing middle.
-  std::uint64_t log_omitted = 0;  ///< The size of that middle.
+  std::size_t log_cut_at = 0;     ///< if truncated, the offset in `log` at which the middle was cut
+  std::uint64_t log_omitted = 0;  ///< number of bytes cut
   std::int32_t exit_code = 0;
   std::uint64_t gas_used = 0;  ///< never more than the limit
-  std::uint64_t clock_ns = 0;  ///< where the program's clock ended
+  std::uint64_t clock_ns = 0;  ///< final value of the program's clock
   std::chrono::microseconds execution_time{0};
 };
 

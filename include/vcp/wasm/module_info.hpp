@@ -11,7 +11,7 @@
 
 #include "vcp/base/result.hpp"
 
-/// Determines what a WebAssembly binary is and whether it can run here, without the engine.
+/// Inspection of WebAssembly binaries: their ABI and whether they can run. Does not use the engine.
 namespace vcp::wasm {
 
 enum class ValueType : std::uint8_t { i32, i64, f32, f64, v128, funcref, exnref };
@@ -23,23 +23,23 @@ struct FunctionType {
   friend bool operator==(const FunctionType&, const FunctionType&) = default;
 };
 
-/// The signature, such as "(i32, i64) -> f64".
+/// Returns the signature as text, such as "(i32, i64) -> f64".
 [[nodiscard]] std::string to_string(const FunctionType& type);
 
 /// How a task calls the module. docs/wasm.md describes each ABI.
 enum class Abi : std::uint8_t {
   wasi_command,  ///< `_start`, WASI preview 1: standard input, argv, standard output
   reactor,       ///< exports `memory`, `alloc(u32) -> u32`, `run(ptr, len) -> u64`; no imports
-  scalar,        ///< an exported function of numbers; no imports
-  hosted,        ///< has imports that one of our programs provides: see Session
+  scalar,        ///< an exported function with numeric parameters and results; no imports
+  hosted,        ///< imports functions that the embedding program provides; see Session
 };
 
-/// The name in the API: "wasi-command", "reactor", "scalar" or "hosted".
+/// Returns the name used in the API: "wasi-command", "reactor", "scalar" or "hosted".
 [[nodiscard]] std::string_view to_string(Abi abi);
 
 enum class ExternKind : std::uint8_t { function, table, memory, global, tag };
 
-/// "function", "table", "memory", "global" or "tag".
+/// Returns "function", "table", "memory", "global" or "tag".
 [[nodiscard]] std::string_view to_string(ExternKind kind);
 
 struct Import {
@@ -53,7 +53,7 @@ struct Import {
 struct Export {
   std::string name;
   ExternKind kind = ExternKind::function;
-  std::optional<FunctionType> type;  ///< of a function
+  std::optional<FunctionType> type;  ///< set only for functions
 };
 
 struct ModuleInfo {
@@ -62,14 +62,14 @@ struct ModuleInfo {
   std::vector<Export> exports;
   bool has_memory = false;
   std::uint64_t memory_min_bytes = 0;
-  bool has_initialize = false;  ///< exports `_initialize`, to be called first
+  bool has_initialize = false;  ///< exports `_initialize`, which must be called first
 
-  /// An exported function's type, or null if there is no such function.
+  /// Returns the type of an exported function, or null if there is no such function.
   [[nodiscard]] const FunctionType* function(std::string_view name) const;
 };
 
 /// Limits on the shape of a module. Exceeding any of these can make even a small module
-/// very expensive to compile. The defaults are far above the output of compilers.
+/// very expensive to compile. The defaults are far above what compilers generate.
 struct ShapeLimits {
   std::size_t module_bytes = std::size_t{64} << 20;
   std::size_t types = 10'000;
@@ -77,42 +77,42 @@ struct ShapeLimits {
   std::size_t results = 32;  ///< results of a function or block
   std::size_t functions = 100'000;
   std::size_t function_bytes = std::size_t{4} << 20;
-  std::size_t locals = 10'000;            ///< of a function, including parameters
-  std::size_t br_table_targets = 20'000;  ///< of all br_tables in a function together
-  std::size_t call_values = 250'000;      ///< passed and returned by all calls in a function
-  std::size_t call_handlers = 250'000;  ///< exception handlers in force at all calls in a function
-  std::size_t nesting = 10'000;         ///< nested blocks
-  std::size_t nesting_locals = 1'000'000;  ///< of a function: deepest nesting times locals
-  std::size_t loop_locals = 100'000;       ///< the same for loops only
+  std::size_t locals = 10'000;            ///< per function, including parameters
+  std::size_t br_table_targets = 20'000;  ///< per function, summed over all br_tables
+  std::size_t call_values = 250'000;      ///< arguments and results of all calls in a function
+  std::size_t call_handlers = 250'000;  ///< exception handlers in scope at all calls in a function
+  std::size_t nesting = 10'000;         ///< depth of nested blocks
+  std::size_t nesting_locals = 1'000'000;  ///< per function: maximum block depth times locals
+  std::size_t loop_locals = 100'000;       ///< per function: maximum loop depth times locals
   std::size_t imports = 1'000;
   std::size_t exports = 10'000;
   std::size_t globals = 100'000;
   std::size_t tables = 16;
-  std::size_t table_elements = 1'000'000;  ///< of a table, initially and after growing
+  std::size_t table_elements = 1'000'000;  ///< per table, both initially and after growing
   std::size_t data_segments = 1'000'000;
   std::size_t element_segments = 100'000;
-  std::size_t segment_elements = 1'000'000;             ///< of all element segments together
-  std::size_t name_bytes = 4'096;                       ///< of the name of an import or export
+  std::size_t segment_elements = 1'000'000;             ///< summed over all element segments
+  std::size_t name_bytes = 4'096;                       ///< per import or export name
   std::uint64_t memory_bytes = std::uint64_t{4} << 30;  ///< the memory's initial size
 };
 
-/// Parses a binary and rejects what cannot run here, with the reason and position:
-/// `malformed` if it is not WebAssembly, `too_large` for its size, otherwise `invalid`
-/// (disabled features, unknown imports, shapes beyond their limits, no function to call). One
-/// pass, linear in the size. Does not type-check function bodies; `Compiler::validate` does.
+/// Parses a binary and rejects modules that cannot run in the sandbox, giving the reason and the
+/// position. Fails with `malformed` if it is not WebAssembly, `too_large` if the binary is too big,
+/// and otherwise `invalid` (disabled features, unknown imports, exceeded shape limits, no callable
+/// function). Runs in one linear pass. Function bodies are type-checked by `Compiler::validate`.
 ///
-/// With `host`, the module is for a Session, and can import only these functions.
+/// If `host` is not empty, the module is meant for a Session and may import only those functions.
 [[nodiscard]] Result<ModuleInfo> inspect(std::string_view binary, const ShapeLimits& limits = {},
                                          std::span<const Import> host = {});
 
-/// Whether the bytes begin like a WebAssembly binary (module or component), not like text.
+/// Returns true if `bytes` begin with the magic number of a WebAssembly module or component.
 [[nodiscard]] bool is_binary(std::string_view bytes);
 
-/// Checks at submission whether `function` can be called with `args`, a JSON array or
-/// empty. Fails with `invalid` and the pointers `/function`, `/args` and `/args/N`.
+/// Checks at submission whether `function` can be called with `args`, which is a JSON array or
+/// empty. Fails with `invalid` and the JSON pointer `/function`, `/args` or `/args/N`.
 ///
-/// Any function except the ABI's entry point (`_start`, `run`) is a scalar call, for
-/// which the module must have no imports, and the function only numbers in its type.
+/// Calling anything but the ABI's entry point (`_start`, `run`) is a scalar call. In that case the
+/// module must not import WASI, and the function's parameters and results must all be numbers.
 [[nodiscard]] Result<> check_call(const ModuleInfo& info, std::string_view function,
                                   std::string_view args);
 

@@ -8,7 +8,7 @@
 
 namespace vcp::wasm {
 
-/// A resource that `ulimit`, or a `Limit…=` line of a systemd unit, can limit.
+/// A resource that can be limited by `ulimit` or by a `Limit…=` line in a systemd unit.
 enum class Resource : std::uint8_t {
   address_space,
   data,
@@ -19,19 +19,19 @@ enum class Resource : std::uint8_t {
   processor_time,
 };
 
-/// Returns this process's soft limit in bytes, seconds or as a count, or nothing if it has none.
+/// Returns this process's soft limit (in bytes, seconds or as a count), or nullopt if unlimited.
 [[nodiscard]] std::optional<std::uint64_t> limit_on(Resource resource);
 
-/// Describes those of the limits that are set, as the end of a message: "; the limit on open files
-/// is 16 (ulimit -n, LimitNOFILE=)". Returns an empty string if none is set.
+/// Describes the limits that are set on `resources`, as a suffix for a message: "; the limit on
+/// open files is 16 (ulimit -n, LimitNOFILE=)". Returns an empty string if none is set.
 [[nodiscard]] std::string describe_limits(std::initializer_list<Resource> resources);
 
 /// If the message quotes a system error that a limit can cause, such as "Too many open files",
 /// appends the description of that limit.
 [[nodiscard]] std::string with_limits_named(std::string message);
 
-/// Returns how many more bytes this process may map, or nothing if neither its address space nor
-/// its data is limited.
+/// Returns how many more bytes this process may map, or nullopt if neither its address space nor
+/// its data segment is limited.
 [[nodiscard]] std::optional<std::uint64_t> spare_memory_bytes();
 
 }  // namespace vcp::wasm

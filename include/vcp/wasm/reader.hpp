@@ -15,7 +15,7 @@ namespace vcp::wasm {
 
 inline constexpr std::uint64_t kPageBytes = 65'536;
 
-/// Thrown while a binary is read, caught in `inspect`: no reader function has to hand it up.
+/// Thrown while reading a binary and caught in `inspect`, so that readers need not return errors.
 struct Refusal {
   Error error;
 };
@@ -24,11 +24,11 @@ struct Refusal {
   throw Refusal{Error{.code = code, .message = std::move(message)}};
 }
 
-/// Rejects a feature or shape that is not supported here.
+/// Rejects an unsupported feature or shape.
 [[noreturn]] inline void refuse(std::string message) { refuse(Code::invalid, std::move(message)); }
 
-/// Reads the primitives of the WebAssembly binary format (Core 2.0, section
-/// 5.2), never past the end. Offsets count from the start of the binary.
+/// Reads the primitives of the WebAssembly binary format (Core 2.0, section 5.2), with bounds
+/// checks. Offsets are relative to the start of the binary.
 class Reader {
  public:
   explicit Reader(std::string_view bytes, std::size_t offset = 0)
@@ -55,7 +55,7 @@ class Reader {
     return part;
   }
 
-  /// Returns a reader for the next `size` bytes, and skips them here.
+  /// Consumes the next `size` bytes and returns a reader for them.
   Reader part(std::size_t size) {
     const std::size_t start = offset();
     return Reader(take(size), start);
@@ -68,7 +68,7 @@ class Reader {
   void skip_s32() { signed_leb(32); }
   void skip_s64() { signed_leb(64); }
 
-  /// Reads the length of a vector whose elements have at least `element_bytes` each.
+  /// Reads the length of a vector whose elements occupy at least `element_bytes` each.
   std::uint32_t count(std::string_view what, std::size_t limit, std::size_t element_bytes = 1) {
     const std::uint32_t count = u32();
     if (count > limit) refuse(fmt::format("{} {}; at most {} are allowed", count, what, limit));
@@ -87,7 +87,7 @@ class Reader {
     std::uint64_t value = 0;
     for (int shift = 0;; shift += 7) {
       const std::uint8_t next = byte();
-      if (shift + 7 > bits && (next >> (bits - shift)) != 0) malformed("an integer too large");
+      if (shift + 7 > bits && (next >> (bits - shift)) != 0) malformed("an oversized integer");
       value |= std::uint64_t{next & 0x7fU} << shift;
       if ((next & 0x80U) == 0) return value;
     }
@@ -98,7 +98,7 @@ class Reader {
     for (int shift = 0;; shift += 7) {
       const std::uint8_t next = byte();
       const bool last = shift + 7 >= bits;
-      if (last && !sign_extends(next, bits - shift)) malformed("an integer too large");
+      if (last && !sign_extends(next, bits - shift)) malformed("an oversized integer");
       value |= std::uint64_t{next & 0x7fU} << shift;
       if ((next & 0x80U) != 0) continue;
       const int used = shift + 7;
@@ -107,7 +107,7 @@ class Reader {
     }
   }
 
-  /// Whether the bits above the `used` ones in the last byte repeat the sign.
+  /// Returns true if the bits of `last` above the low `used` bits all equal the sign bit.
   static bool sign_extends(std::uint8_t last, int used) {
     if ((last & 0x80U) != 0) return false;
     const unsigned rest = (last & 0x7fU) >> (used - 1);

@@ -8,7 +8,7 @@
 
 #include "vcp/wasm/reader.hpp"
 
-/// The structure of a binary (Core 2.0, sections 5.2 and 5.5), for code that modifies one.
+/// Tools for rewriting the sections of a binary (Core 2.0, sections 5.2 and 5.5).
 namespace vcp::wasm {
 
 /// Section ids.
@@ -43,7 +43,7 @@ inline void append_signed(std::string& out, std::int32_t value) {
   }
 }
 
-/// A section's content in a binary that has passed `inspect`, or nothing if it is missing.
+/// Returns a section's content, or nullopt if it is missing. The binary must have passed `inspect`.
 inline std::optional<Reader> find_section(std::string_view binary, Section wanted) {
   Reader in(binary);
   in.take(8);
@@ -55,7 +55,7 @@ inline std::optional<Reader> find_section(std::string_view binary, Section wante
   return std::nullopt;
 }
 
-/// Returns the binary with new content for an existing section.
+/// Returns a copy of the binary with the content of an existing section replaced.
 inline std::string replace_section(std::string_view binary, Section wanted,
                                    std::string_view content) {
   Reader in(binary);

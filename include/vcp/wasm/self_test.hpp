@@ -11,20 +11,20 @@
 
 namespace vcp::wasm {
 
-/// What a program is going to ask of the sandbox.
+/// The load that a program will put on the sandbox.
 struct SandboxUse {
-  std::uint32_t threads = 1;                ///< calls that run at once
-  std::vector<Directory> directories = {};  ///< that calls may be given
+  std::uint32_t threads = 1;                ///< number of concurrent calls
+  std::vector<Directory> directories = {};  ///< host directories that calls may be given
 };
 
-/// Compiles and runs a tiny module, without the cache, while as many threads and descriptors are in
-/// use as a node needs. Takes milliseconds. Fails with `unavailable`, the reason and the limit of
-/// this process behind it, if there is one. A directory that cannot be opened is only logged.
+/// Compiles and runs a tiny module, bypassing the cache, while holding as many threads and
+/// descriptors as a node needs. Takes milliseconds. Fails with `unavailable`, giving the reason and
+/// any process limit that caused it. A directory that cannot be opened is only logged.
 [[nodiscard]] Result<> test_sandbox(const Engine& engine, const Compiler& compiler,
                                     const SandboxUse& use);
 
-/// Returns how much memory the tasks on that many threads can have together: `wanted_mb`, or less,
-/// with a warning in the log, under `ulimit -v` or `ulimit -d`.
+/// Returns the total memory available to tasks that run on `threads` threads. This is `wanted_mb`
+/// unless `ulimit -v` or `ulimit -d` allows less, in which case a warning is logged.
 [[nodiscard]] std::uint64_t memory_for_tasks_mb(std::uint64_t wanted_mb, std::uint32_t threads);
 
 }  // namespace vcp::wasm

@@ -22,31 +22,31 @@ struct HostFunction {
   std::function<void(std::span<const std::int32_t> arguments)> run;
 };
 
-/// An instance of an Abi::hosted module whose functions are called one by
-/// one, under a single set of limits. After it has ended, by a trap, a limit
-/// or `stop`, every call fails. Not thread-safe; needs 1 MiB of stack.
+/// An instance of an Abi::hosted module whose functions are called one at a time, under a single
+/// set of limits. Once a trap, a limit or `stop` has ended the session, every call fails. Not
+/// thread-safe; needs 1 MiB of stack.
 class Session {
  public:
-  /// `functions` must be those for which the module was inspected. Errors are reported by `finish`.
+  /// `functions` must match the imports passed to `inspect`. Errors are reported by `finish`.
   Session(const CompiledModule& module, const CallLimits& limits, std::stop_token stop,
           std::vector<HostFunction> functions);
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  /// Calls an exported function with i32 parameters and at most one i32 result. Returns
-  /// the result, or 0; nothing if the session has ended. Host functions can call it, too.
+  /// Calls an exported function with i32 parameters and at most one i32 result. Returns the result
+  /// (0 if there is none), or nullopt if the session has ended. Host functions may call this too.
   std::optional<std::int32_t> call(std::string_view function,
                                    std::initializer_list<std::int32_t> arguments = {});
 
-  /// Copy into and out of the module's memory. On failure they return false and end the session.
+  /// These copy to and from the module's memory. On failure they end the session and return false.
   bool write(std::uint32_t pointer, std::string_view bytes);
   bool read(std::uint32_t pointer, std::span<char> bytes);
 
-  /// Ends the session like a trap, with this reason.
+  /// Ends the session as if it had trapped, with the given reason.
   void stop(std::string reason);
 
-  /// The result so far; `ok` if nothing has failed. Do not use the session afterwards.
+  /// Returns the outcome, which is `ok` if nothing has failed. Do not use the session afterwards.
   [[nodiscard]] Outcome finish();
 
  private:
