@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks that come after other tasks or sets. They stand in no line until all of those have ended.
+// Tasks with predecessors. Such a task is not queued until all of its predecessors have ended.
 //
-// No circle can form. A task waits only for what was there before it, and a task of a set also only
-// for what was there before its set, or for tasks of the same set.
+// Cycles are impossible: a task can only wait for older tasks and sets. A task in a set can only
+// wait for tasks and sets that are older than its set, or for other tasks in the same set.
 #include "vcp/mesh/after.hpp"
 
 #include <algorithm>
@@ -15,10 +15,10 @@
 namespace vcp::mesh {
 namespace {
 
-/// So many are looked at in one turn, so that others need not wait for long.
+/// The most successors processed in one call, so that other work is not held up.
 constexpr std::size_t kMaxReleased = 1'000;
 
-/// Stored tasks are recognised by this end of their detail, so it must not change.
+/// Stored tasks are recognized by this suffix of their detail, so it must not change.
 constexpr std::string_view kStoppedByPredecessor = ", which it was to come after";
 
 }  // namespace
@@ -27,13 +27,13 @@ bool was_stopped_by_predecessor(const Task& task) {
   return task.status == TaskStatus::cancelled && task.detail.ends_with(kStoppedByPredecessor);
 }
 
-/// Whether it has not ended. What is not known here has.
+/// Returns whether the task or set has not ended yet. Unknown ids are treated as ended.
 bool Core::State::is_open(const WorkId& id) {
   const HeldSet* set = find(SetId{id.bytes});
   return set ? !set->record->has_ended() : find(TaskId{id.bytes}) != nullptr;
 }
 
-/// Whether it has ended without completing, as far as that is known here.
+/// Returns whether the task or set is known to have ended without completing.
 bool Core::State::has_failed(const WorkId& id) {
   const HeldSet* set = find(SetId{id.bytes});
   if (!set) return restored_failures.contains(TaskId{id.bytes});
@@ -68,7 +68,7 @@ Result<> Core::State::check_order(const TaskSpec& spec) {
   return {};
 }
 
-/// Puts a task that has never run in line, or has it wait for what comes before it.
+/// Makes a task that has never run wait for its predecessors, or begins it if all have ended.
 void Core::State::wait_for_predecessors(HeldTask& held) {
   const After& after = *held.record->spec->after;
   bool waits = false;
@@ -81,8 +81,8 @@ void Core::State::wait_for_predecessors(HeldTask& held) {
   if (!waits) begin(held);
 }
 
-/// Nothing is left to wait for. The coordinator finds the files that others wrote for it, or that
-/// there is an answer already.
+/// Queues a task whose predecessors have all ended. If it borrows files or may reuse a result, the
+/// coordinator must look those up first.
 void Core::State::begin(HeldTask& held) {
   const TaskSpec& spec = *held.record->spec;
   if (spec.borrowed) {
@@ -96,12 +96,12 @@ void Core::State::begin(HeldTask& held) {
   }
 }
 
-/// Has the coordinator find the files of those tasks whose turn is near.
+/// Asks the coordinator to resolve the borrowed files of the tasks that will be placed soon.
 void Core::State::admit_borrowers() {
   for (auto admitted = borrowers.admit(); !admitted.empty(); admitted = borrowers.admit()) {
     for (const TaskId& id : admitted) {
       HeldTask& held = tasks.at(id);
-      if (still_waits(held)) {  // A set was reopened meanwhile, so its files are incomplete.
+      if (still_waits(held)) {  // A set has been reopened, so its files are incomplete.
         borrowers.remove(id);
         wait_for_predecessors(held);
       } else {
@@ -131,7 +131,7 @@ TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage
   return held->record;
 }
 
-/// It has ended: those that come after it are looked at in this turn and the next ones.
+/// Schedules the successors of an ended task or set for `process_released`.
 void Core::State::release_successors(const WorkId& id, std::string failure) {
   auto waiting = successors.extract(id);
   if (waiting.empty()) return;
@@ -140,9 +140,9 @@ void Core::State::release_successors(const WorkId& id, std::string failure) {
       {.predecessor = id, .tasks = std::move(waiting.mapped()), .failure = std::move(failure)});
 }
 
-/// Returns whether something that the task comes after has not ended. The search resumes where the
-/// last one stopped, so that thousands of predecessors that end one by one take linear time. It
-/// wraps around because a set that has ended can be reopened.
+/// Returns whether any predecessor of the task has not ended. The search resumes where the last one
+/// stopped, so that thousands of predecessors that end one by one take linear time. It wraps around
+/// because a set that has ended can be reopened.
 bool Core::State::still_waits(HeldTask& held) {
   const std::vector<WorkId>& work = held.record->spec->after->work;
   for (std::size_t left = work.size(); left > 0; --left) {
@@ -163,7 +163,7 @@ void Core::State::go_on_with_released() {
       released.pop_front();
     }
     HeldTask* const held = find(id);
-    if (!held) continue;  // it was cancelled
+    if (!held) continue;  // The task was cancelled.
     const After& after = *held->record->spec->after;
     if (!failure.empty() && after.on_failure == AfterFailure::cancel) {
       cancel(*held, failure + std::string(kStoppedByPredecessor));

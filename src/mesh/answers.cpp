@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the answers of nodes are worth. No answer is accepted, and no node gains trust, without the
-// check that the task asks for. docs/trust.md states the rules.
+// Judges the results that nodes report. No result is accepted, and no node gains trust, without the
+// verification that the task requires. docs/trust.md states the rules.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -15,7 +15,7 @@
 namespace vcp::mesh {
 namespace {
 
-/// A node that causes a run of the coordinator in vain gets no work for this many times as long.
+/// A node that wastes a run of the coordinator gets a cooldown of this multiple of the run's time.
 constexpr std::int64_t kRestPerWastedRun = 4;
 
 bool is_undecided(const Answer& answer) { return answer.judgement == Judgement::open; }
@@ -28,18 +28,19 @@ bool has_failed_for_good(const Task& task) {
   return std::ranges::any_of(task.answers, failed_for_good);
 }
 
-/// Whether a rank is decided as soon as it has a winner. The other modes look at the whole task.
+/// Returns whether a rank is decided as soon as it has a winner, without waiting for other ranks.
 bool decided_by_rank(const Verification& asked) {
   return asked.mode == VerificationMode::none ||
          (asked.mode == VerificationMode::quorum && !asked.referee);
 }
 
-/// Whether the coordinator runs the task in any case, so that no node can be said to cause that.
+/// Returns whether the coordinator always reruns the task, so that no node is to blame for the run.
 bool is_always_rechecked(const Verification& asked) {
   return asked.mode == VerificationMode::recheck && asked.probability >= 1;
 }
 
-/// A witness generator has the task's limit on gas too, but its count is not reported.
+/// Returns whether the witness generator's gas could explain a mismatch. The task's gas limit also
+/// applies to the generator, but the generator's gas count is not reported.
 bool generator_may_differ(const TaskSpec& spec, const Answer& answer, const OwnRun& own) {
   return spec.verification.mode == VerificationMode::proof && spec.limits.gas != kNoGasLimit &&
          (answer.outcome == Outcome::out_of_gas || own.outcome == Outcome::out_of_gas);
@@ -53,7 +54,7 @@ bool all_ranks_accepted(const Task& task) {
   return std::ranges::find(accepted, false) == accepted.end();
 }
 
-/// Whether a rank of a refereed quorum has used up its replicas without a confirmed answer.
+/// Returns whether a rank of a refereed quorum has used all its replicas without success.
 bool replicas_spent(const Task& task) {
   std::vector<std::uint32_t> fallen(task.spec->requirements.min_nodes);
   for (const Answer& answer : task.answers) {
@@ -74,10 +75,10 @@ std::vector<std::uint32_t> ranks_to_run(const Task& task) {
   return ranks;
 }
 
-// --- Comparing answers with each other
+// --- Comparing results with each other
 
 void Core::State::take_answer(HeldTask& held, const Lease& lease, const Report& report) {
-  // A node that was caught since it got the lease has lost the trust that came with it.
+  // The lease is no longer trusted if its node has returned a wrong result since it was granted.
   Lease held_now = lease;
   held_now.trusted =
       lease.trusted && find(lease.node)->record->valid_in_a_row >= settings.trusted_after;
@@ -88,7 +89,7 @@ void Core::State::take_answer(HeldTask& held, const Lease& lease, const Report& 
   settle(held, lease.rank);
 }
 
-/// Decides what the answers to a rank are worth, now that there is one more.
+/// Re-evaluates a rank after it has received another result.
 void Core::State::settle(HeldTask& held, std::uint32_t rank) {
   Task& task = edit(held);
   const Tally now_known = tally(task, rank);
@@ -114,12 +115,12 @@ void Core::State::settle(HeldTask& held, std::uint32_t rank) {
   if (task.leases.empty()) set_status(held, TaskStatus::pending);
 }
 
-/// Accepts an answer and all that equal it, and judges those that differ.
+/// Accepts `winner` and all results that match it, and rejects the rank's other results.
 void Core::State::judge(HeldTask& held, const Answer& winner) {
   Task& task = edit(held);
   const bool compared = task.verification().mode == VerificationMode::quorum;
   const std::uint32_t rank = winner.lease.rank;
-  // Gas is each node's word. The highest count is the one that blames the fewest others.
+  // Gas counts are self-reported. Using the highest count blames the fewest other nodes.
   Answer model = winner;
   std::uint32_t votes = 0;
   for (const Answer& each : task.answers) {
@@ -140,7 +141,7 @@ void Core::State::judge(HeldTask& held, const Answer& winner) {
   if (compared && votes > 1 && !task.verification().referee) expect_late(task, model);
 }
 
-/// An outcome that depends on the engine earns no trust, because a false claim of it costs none.
+/// Accepts a result. Engine-dependent outcomes earn no trust, because faking them is not penalized.
 void Core::State::accept(Answer& answer, bool confirmed) {
   answer.judgement = Judgement::accepted;
   note_counted(answer.lease.node, confirmed && !depends_on_engine(answer.outcome));
@@ -153,8 +154,8 @@ void Core::State::reject(Answer& answer, bool is_wrong) {
 
 // --- Checks by the coordinator
 
-/// Whether an answer is from a node that was caught and not confirmed since. The plan of `auto` may
-/// be older than that.
+/// Returns whether any result comes from a node that was disputed and has not been confirmed since.
+/// The task's `automatic` plan may predate the dispute.
 bool Core::State::has_fresh_liar(const Task& task) {
   return std::ranges::any_of(task.answers, [this](const Answer& answer) {
     const HeldNode* const node = find(answer.lease.node);
@@ -162,7 +163,7 @@ bool Core::State::has_fresh_liar(const Task& task) {
   });
 }
 
-/// Accepts the open answers, which the coordinator is not going to check.
+/// Accepts the open results of a task that the coordinator is not going to check.
 void Core::State::accept_open_answers(HeldTask& held) {
   Task& task = edit(held);
   if (!task.verification().referee) {
@@ -176,7 +177,7 @@ void Core::State::accept_open_answers(HeldTask& held) {
   }
 }
 
-/// Whether the open answers are to be compared with a run of the coordinator.
+/// Returns whether the coordinator must run the task itself to check the open results.
 bool Core::State::needs_own_run(const Task& task) {
   const Verification& asked = task.verification();
   const auto any_open = [&task](auto has) {
@@ -191,8 +192,8 @@ bool Core::State::needs_own_run(const Task& task) {
     case VerificationMode::proof:  // A failure cannot be proved.
       return any_open([](Outcome outcome) { return outcome != Outcome::ok; });
     case VerificationMode::recheck:
-      // Another node may give again what was refuted. And spot checks do not deter a claim that
-      // can never be held against its node.
+      // Always recheck after a rejection: another node could return the same wrong result. Also
+      // recheck engine-dependent outcomes, which spot checks cannot deter as they carry no penalty.
       return !all_stand || (task.plan && has_fresh_liar(task)) ||
              (asked.probability > 0 && any_open(depends_on_engine)) ||
              random.uniform() < asked.probability;
@@ -201,7 +202,7 @@ bool Core::State::needs_own_run(const Task& task) {
   }
 }
 
-/// Every rank is answered, or one of them has failed. Has the answers checked, or ends the task.
+/// Starts verification or ends the task, once every rank has a result or one rank has failed.
 void Core::State::conclude(HeldTask& held) {
   Task& task = edit(held);
   if (has_failed_for_good(task)) return finish(held);
@@ -212,18 +213,18 @@ void Core::State::conclude(HeldTask& held) {
   }
   leave_line(held);
   end_leases(held);
-  // A task may wait for another replica, with nothing running, when its last answer decides it.
+  // The task is pending if it was waiting for another replica when the deciding result arrived.
   if (task.status == TaskStatus::pending) set_status(held, TaskStatus::running);
   set_status(held, TaskStatus::verifying);
   to_verify.push_back(task.id);
 }
 
-/// Judges an answer by the coordinator's run of its rank. Returns why it falls, if it does.
+/// Judges a result against the coordinator's run of its rank. Returns a failure on rejection.
 std::optional<Attempt> Core::State::compare(Task& task, Answer& answer, const OwnRun& own,
                                             bool same_engine) {
   std::optional<std::string> differs = difference(answer, own);
   const std::uint64_t gas = own.result->gas_used;
-  // Where a limit stops a run depends on the engine, and the gas of a proof is not that of a run.
+  // Gas is not comparable after an engine-dependent outcome, or between a proof and a plain run.
   const bool other_gas = answer.result->gas_used != gas && !depends_on_engine(own.outcome) &&
                          task.verification().mode != VerificationMode::proof;
   if (!differs && other_gas && same_engine) {
@@ -245,11 +246,12 @@ std::optional<Attempt> Core::State::compare(Task& task, Answer& answer, const Ow
                         !generator_may_differ(*task.spec, answer, own);
   reject(answer, is_wrong);
   if (is_wrong) return Attempt{answer.lease.node, answer.lease.epoch, Outcome::refuted, *differs};
-  return Attempt{answer.lease.node, answer.lease.epoch, Outcome::no_agreement,
-                 "on the coordinator " + *differs + "; engines reach this limit differently"};
+  return Attempt{
+      answer.lease.node, answer.lease.epoch, Outcome::no_agreement,
+      "on the coordinator, " + *differs + "; engines reach this limit at different points"};
 }
 
-/// Makes a node rest for the time that its answer has just cost the coordinator.
+/// Gives a node a cooldown in proportion to the time that its result just cost the coordinator.
 void Core::State::charge_for_run(const Task& task, const Answer& answer, const Verdict& verdict) {
   if (is_always_rechecked(task.verification())) return;
   Duration wasted = verdict.spent_in_vain;
@@ -259,7 +261,7 @@ void Core::State::charge_for_run(const Task& task, const Answer& answer, const V
   rest_longer(answer.lease.node, wasted * kRestPerWastedRun);
 }
 
-/// Judges all open answers by the coordinator's runs. Returns why those fall that do.
+/// Judges all open results against the coordinator's runs. Returns a failure for each rejection.
 std::vector<Attempt> Core::State::compare_with_own_runs(Task& task, const Verdict& verdict) {
   std::vector<OwnRun> runs = *task.own_runs;
   runs.insert(runs.end(), verdict.runs.begin(), verdict.runs.end());
@@ -280,7 +282,7 @@ std::vector<Attempt> Core::State::compare_with_own_runs(Task& task, const Verdic
   return fallen;
 }
 
-/// Judges the open answer of a proved task. Returns why it falls, if it does.
+/// Judges the open result of a task that requires a proof. Returns a failure if it is rejected.
 std::vector<Attempt> Core::State::apply_proof_check(Task& task, const Verdict& verdict) {
   std::vector<Attempt> fallen;
   for (Answer& answer : task.answers) {
@@ -293,7 +295,7 @@ std::vector<Attempt> Core::State::apply_proof_check(Task& task, const Verdict& v
     } else if (!verdict.undecided.empty()) {
       reject(answer, false);
       fallen.push_back({lease.node, lease.epoch, Outcome::no_agreement,
-                        "the node says " + std::string(to_string(answer.outcome)) + " (" +
+                        "the node reported " + std::string(to_string(answer.outcome)) + " (" +
                             answer.detail + "), and " + verdict.undecided});
     } else {
       accept(answer, true);
@@ -302,7 +304,8 @@ std::vector<Attempt> Core::State::apply_proof_check(Task& task, const Verdict& v
   return fallen;
 }
 
-/// The answers to a rank have all fallen, so the task goes to other nodes, within its limits.
+/// Retries the task on other nodes after all results of a rank were rejected. Fails the task if it
+/// has no retries or replicas left.
 void Core::State::try_elsewhere(HeldTask& held, const std::vector<Attempt>& fallen) {
   Task& task = edit(held);
   VCP_CHECK(!fallen.empty());
@@ -327,7 +330,7 @@ void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
       state.charge_for_run(*held->record, answer, verdict);
     }
   }
-  // A proof can still come from another node. Any other check needs the coordinator's run.
+  // Another node can still supply a proof, but all other checks depend on the coordinator's run.
   if (!verdict.undecided.empty() && !proved) {
     return state.fail_task(*held, Outcome::no_agreement, verdict.undecided);
   }
@@ -343,14 +346,15 @@ void Core::verified(Time now, const TaskId& id, const Verdict& verdict) {
   if (!failed && !all_ranks_accepted(task)) return state.try_elsewhere(*held, fallen);
   if (ran) task.rechecked = true;
   task.assembled = verdict.assembled;
-  // The ranks of a gang are put together in a second step, now that it is known which answers hold.
+  // A gang's outputs are combined in a second step, now that the accepted results are known.
   if (!failed && ran && task.spec->requirements.min_nodes > 1) {
     return state.to_verify.push_back(task.id);
   }
   state.finish(*held);
 }
 
-/// Ends the task as its accepted answers say. If others ended it in time, who did not was at fault.
+/// Ends the task according to its accepted results. If it completed, earlier timeouts count against
+/// their nodes, because the time limit has turned out to be sufficient.
 void Core::State::finish(HeldTask& held) {
   Task& task = edit(held);
   const auto failed = std::ranges::find_if(task.answers, failed_for_good);
@@ -359,7 +363,7 @@ void Core::State::finish(HeldTask& held) {
       if (attempt.outcome == Outcome::timeout) note_failure(attempt.node);
     }
     if (task.wants_next()) unfinished.push_back(task.id);
-    if (task.rechecked) task.own_runs = {};  // The accepted answers say the same.
+    if (task.rechecked) task.own_runs = {};  // They duplicate the accepted results.
     return end_task(held, TaskStatus::completed);
   }
   const Answer cause = *failed;

@@ -9,8 +9,8 @@
 
 namespace vcp::mesh {
 
-/// A set of small integers that finds its next member in as many steps as it has levels: each bit
-/// of a level says whether a word of the level below has any (a van Emde Boas tree of 64 ways).
+/// A set of small integers that can find the next member in one step per level. It is a 64-ary van
+/// Emde Boas tree: each bit records whether the corresponding word one level down is nonzero.
 class Bitmap {
  public:
   void set(std::size_t at) {
@@ -38,7 +38,7 @@ class Bitmap {
     return !levels_.empty() && at / 64 < levels_[0].size() && (levels_[0][at / 64] & bit(at)) != 0;
   }
 
-  /// The first member that is not less than `from`.
+  /// Returns the smallest member that is at least `from`.
   [[nodiscard]] std::optional<std::size_t> next(std::size_t from) const {
     for (std::size_t height = 0; height < levels_.size(); ++height) {
       const std::size_t word = from / 64;
@@ -56,7 +56,7 @@ class Bitmap {
  private:
   static constexpr std::uint64_t bit(std::size_t at) { return std::uint64_t{1} << at % 64; }
 
-  /// The first member below the bit `at` of a level.
+  /// Returns the smallest member in the subtree under bit `at` of level `height`.
   [[nodiscard]] std::size_t descend(std::size_t height, std::size_t at) const {
     for (; height > 0; --height) {
       at = at * 64 + static_cast<std::size_t>(std::countr_zero(levels_[height - 1][at]));
@@ -83,7 +83,7 @@ class Bitmap {
     }
   }
 
-  std::vector<std::vector<std::uint64_t>> levels_;  // members first
+  std::vector<std::vector<std::uint64_t>> levels_;  // Level 0 holds the members.
 };
 
 }  // namespace vcp::mesh

@@ -12,36 +12,36 @@
 
 namespace vcp::mesh {
 
-/// Decides when tasks get the lists of the files that they borrow from other tasks.
+/// Decides when to build the file lists of tasks that borrow files from other tasks.
 ///
-/// A small request can borrow 10,000 files, so the lists of all waiting tasks may not fit into
-/// memory. Only the tasks at the front of each line get theirs. That holds up no task, because the
-/// tasks of a line start in order anyway.
+/// A small request can borrow 10,000 files, so the lists of all waiting tasks may not fit in
+/// memory. Lists are built only for the tasks at the front of each queue. This delays no task,
+/// because the tasks in a queue start in order anyway.
 class Borrowers {
  public:
-  /// Adds a task that is ready for its list. Does nothing if the task is here already.
+  /// Adds a task that is ready for its list. Does nothing if the task was already added.
   void add(const TaskId& task, const LineKind& line);
 
-  /// Returns the tasks whose lists are to be made now, in the order of submission.
+  /// Returns the tasks whose lists should be built now, in submission order.
   [[nodiscard]] std::vector<TaskId> admit();
 
-  /// Records the size of the list that an admitted task has got.
+  /// Records the actual size of an admitted task's list.
   void set_bytes(const TaskId& task, std::uint64_t bytes);
 
-  /// Removes a task that has started or ended, if it is here.
+  /// Removes a task that has started or ended. Does nothing if the task is unknown.
   void remove(const TaskId& task);
 
  private:
   static constexpr std::uint64_t kMaxBytesPerLine = 64 << 20;
-  /// Until the first list of a line is made, assume the longest paths.
+  /// Assumes the longest paths, and applies until the first list of a queue has been built.
   static constexpr std::uint64_t kFirstEstimateBytes = 12 << 20;
-  /// Bounds how many lists are made at a time when large ones follow small ones.
+  /// Limits how many lists are built at a time when large lists follow small ones.
   static constexpr std::uint64_t kMinEstimateBytes = 256 << 10;
 
   struct Window {
     IdSequence<TaskId> waiting;
-    std::uint64_t tasks = 0;  // waiting or admitted
-    std::uint64_t bytes = 0;  // of the admitted tasks
+    std::uint64_t tasks = 0;  // The number of waiting and admitted tasks.
+    std::uint64_t bytes = 0;  // The total size of the admitted tasks' lists.
     std::uint64_t estimate_bytes = kFirstEstimateBytes;
   };
   using Windows = std::map<LineKind, Window>;

@@ -6,24 +6,24 @@
 namespace vcp::mesh {
 namespace {
 
-/// Whether `stopped` ended at a limit that `other` may have stayed within. The depth of a stack is
-/// not reported, but gas is: no two engines count it differently by a factor of two.
+/// Returns whether `stopped` hit a limit that `other` may have stayed within. Stack depth is not
+/// reported, but gas is, and the gas counts of two engines never differ by a factor of two.
 bool met_own_limit(Ending stopped, Ending other, std::uint64_t gas_limit) {
   return stopped.outcome == Outcome::stack_overflow ||
          (stopped.outcome == Outcome::out_of_gas && other.result.gas_used > gas_limit / 2);
 }
 
-/// The first file that is not the same, as in "another out.csv". One of the lists may be longer.
+/// Describes the first mismatch, such as "a different out.csv". The lists may differ in length.
 std::string first_difference(const TaskFiles& found, const TaskFiles& claimed) {
   const auto alike = [](const TaskFile& a, const TaskFile& b) {
     return a.path == b.path && a.sha256 == b.sha256;
   };
   const auto [here, there] = std::ranges::mismatch(found.list, claimed.list, alike);
   if (here == found.list.end()) {
-    return there == claimed.list.end() ? "files of other sizes" : "no " + there->path;
+    return there == claimed.list.end() ? "files of different sizes" : "no " + there->path;
   }
-  if (there == claimed.list.end()) return here->path + " too";
-  return here->path == there->path ? "another " + here->path
+  if (there == claimed.list.end()) return here->path + " as well";
+  return here->path == there->path ? "a different " + here->path
                                    : here->path + " where " + there->path + " was claimed";
 }
 
@@ -52,14 +52,14 @@ std::optional<std::string> difference(Ending claimed, Ending found) {
     return "it wrote " + first_difference(here.written->files, there.written->files);
   }
   if (there.segment && here.segment && there.segment->clock_ns != here.segment->clock_ns) {
-    return "the program's clock came to " + std::to_string(here.segment->clock_ns) +
-           " ns, not to " + std::to_string(there.segment->clock_ns);
+    return "the program's clock reached " + std::to_string(here.segment->clock_ns) + " ns, not " +
+           std::to_string(there.segment->clock_ns);
   }
   if (there.exit_code != here.exit_code) {
     return "it exited with " + std::to_string(here.exit_code) + ", not with " +
            std::to_string(there.exit_code);
   }
-  return "its result is a different one";
+  return "its result is different";
 }
 
 }  // namespace vcp::mesh

@@ -7,10 +7,10 @@
 
 #include "vcp/mesh/task.hpp"
 
-/// How two runs of the same rank are compared.
+/// Compares two runs of the same rank.
 namespace vcp::mesh {
 
-/// How a run ended, whoever ran it.
+/// A view of how a run ended, on either a node or the coordinator.
 struct Ending {
   Outcome outcome;
   const TaskResult& result;
@@ -19,14 +19,14 @@ struct Ending {
   explicit(false) Ending(const OwnRun& run) : outcome(run.outcome), result(*run.result) {}
 };
 
-/// Whether two runs gave the same. Gas is left out, because engines count it differently.
+/// Returns whether two runs match. Gas is ignored, because engines count it differently.
 [[nodiscard]] bool same(Ending a, Ending b);
 
-/// Whether two honest engines could end so differently: one met a limit that the other did not.
-/// What engine a node declares plays no part, because a liar would declare whichever excuses it.
+/// Returns whether two honest engines could differ in this way, with only one of them hitting a
+/// limit. Ignores the engine that a node declares, because a dishonest node could declare any.
 [[nodiscard]] bool engines_may_differ(Ending a, Ending b, std::uint64_t gas_limit);
 
-/// Says how the coordinator's run differs from a claim, if `same` finds that it does.
+/// Describes how the coordinator's run differs from a node's claim. Returns nullopt if they match.
 [[nodiscard]] std::optional<std::string> difference(Ending claimed, Ending found);
 
 }  // namespace vcp::mesh

@@ -38,7 +38,7 @@ bool bandwidth(const Node& node, const Constraints& wanted) {
   return !wanted.min_bandwidth_mbps || node.bandwidth_mbps() >= *wanted.min_bandwidth_mbps;
 }
 
-/// A node that has not measured its latency meets no bound on it.
+/// Checks the latency limit. A node that has not measured its latency fails any limit.
 bool latency(const Node& node, const Constraints& wanted) {
   if (!wanted.max_latency_ms) return true;
   return node.telemetry && node.telemetry->avg_latency_ms &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records, recovery, time, and what came of it all.
+// The scheduler's record keeping, recovery, timers and change tracking.
 #include "vcp/mesh/core.hpp"
 
 #include <algorithm>
@@ -61,7 +61,7 @@ Node& Core::State::edit(HeldNode& held, bool durable) {
   return edit_leases(held);
 }
 
-/// To change how many leases it has and what memory they take, and nothing else.
+/// Returns the node's record for editing. The caller may only change its lease count and memory.
 Node& Core::State::edit_leases(HeldNode& held) {
   if (!held.touched) {
     held.record = std::make_shared<Node>(*held.record);
@@ -71,7 +71,7 @@ Node& Core::State::edit_leases(HeldNode& held) {
   return *held.record;
 }
 
-/// From now on its record is one that nobody else sees yet.
+/// Marks the node as changed. Its record must not have been published yet.
 void Core::State::touch(HeldNode& held) {
   held.touched = true;
   touched_nodes.push_back(&held);
@@ -82,13 +82,13 @@ HeldNode* Core::State::find(const NodeId& id) {
   return found == nodes.end() ? nullptr : &found->second;
 }
 
-/// The task, unless it has ended.
+/// Returns the task's entry, or null if the task is unknown or has ended.
 HeldTask* Core::State::find(const TaskId& id) {
   const auto found = tasks.find(id);
   return found == tasks.end() || is_final(found->second.record->status) ? nullptr : &found->second;
 }
 
-/// Brings the counters up to what the node's record now says.
+/// Updates the counters to match the node's current record.
 void Core::State::count(HeldNode& held) {
   const Node& node = *held.record;
   const Counts::Contribution now_counted = Counts::of(node);
@@ -124,8 +124,8 @@ void Core::restore_last_id(const TaskId& last) { state_->ids.go_on_after(last); 
 
 namespace {
 
-/// When a restored task may be placed. It waits no longer than it had to when it was stored: the
-/// clock of then may have been fast.
+/// Returns when a restored task may be placed. The wait is capped at the original length of the
+/// back-off, because the clock may have been fast when the task was stored.
 Time still_waits_until(const Task& task, Time now, Duration longest) {
   const Duration waited = std::clamp(task.not_before - task.updated_at, Duration(0), longest);
   return std::min(task.not_before, now + waited);
@@ -137,8 +137,8 @@ void Core::start(Time now) {
   State& state = *state_;
   state.go_to(now);
   for (auto& [id, node] : state.nodes) {
-    // Who is there asks for work at once or beats within an interval; who stopped meanwhile cannot
-    // say so.
+    // A live node polls immediately or sends a heartbeat within one interval. Wait no longer,
+    // because a node that shut down while the coordinator was stopped could not report it.
     if (!node.record->offline) state.expect(node, 1);
     node.unheard = true;
     state.count(node);
@@ -165,7 +165,7 @@ void Core::start(Time now) {
   for (const TaskId& id : std::exchange(state.restored_failures, {})) {
     state.release_successors({id.bytes}, "task " + id.to_string() + " did not complete");
   }
-  state.transitions.clear();  // nothing has happened
+  state.transitions.clear();  // Restoring a record is not a status change.
 }
 
 // --- Time
@@ -177,7 +177,7 @@ void Core::advance(Time now) {
     const LiveLease& lease = state.leases.at(*epoch);
     const bool out_of_time = lease.deadline >= lease.limit;
     state.lose_lease(*epoch, out_of_time ? Outcome::timeout : Outcome::node_lost,
-                     out_of_time ? "the node sent no result long after the time limit"
+                     out_of_time ? "the node had sent no result well after the time limit"
                                  : "the lease expired without a heartbeat from the node");
   }
   while (const auto node = state.silences.take_due(state.now)) {
@@ -238,7 +238,7 @@ Changes Core::take_changes(std::uint64_t commit) {
   }
   for (const SetId& id : std::exchange(state.touched_sets, {})) {
     HeldSet* const set = state.find(id);
-    if (!set) continue;  // it was forgotten
+    if (!set) continue;  // The set has been removed.
     if (set->durable) set->record->commit = commit;
     changes.sets.push_back({set->record, set->durable});
     set->touched = set->durable = false;
@@ -264,7 +264,7 @@ Changes Core::take_changes(std::uint64_t commit) {
   return changes;
 }
 
-// --- Reading
+// --- Queries
 
 TaskPtr Core::find_task(const TaskId& id) const {
   const auto found = state_->tasks.find(id);

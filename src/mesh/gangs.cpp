@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reservations: a gang that has waited for long keeps the nodes that become free until it has them
-// all, so that small tasks cannot starve it. Gangs are served in one order, each node's slot is
-// kept for one of them at most, and a gang that cannot be complete keeps nothing: none blocks
-// another for ever. What a node has beyond the slot that is kept goes on to others (back-filling).
+// Reservations for gangs. A gang that has waited too long reserves nodes as they become free until
+// it has enough, so that small tasks cannot starve it. Gangs cannot deadlock: they are served in a
+// fixed order, each slot is reserved for at most one gang, and a gang that cannot get enough nodes
+// reserves none. A node's unreserved slots remain available to other tasks (backfilling).
 #include <algorithm>
 
 #include "state.hpp"
@@ -10,10 +10,10 @@
 namespace vcp::mesh {
 namespace {
 
-/// So many gangs have nodes kept for them at a time.
+/// The most gangs that can hold reservations at the same time.
 constexpr std::size_t kMaxReservations = 16;
 
-/// A gang that is complete waits so many times its patience for a node to ask for work.
+/// The number of review periods that a complete reservation waits for a node to poll.
 constexpr int kPollPatience = 5;
 
 }  // namespace
@@ -27,8 +27,8 @@ std::uint64_t Core::State::eligible_nodes(const TaskClass& task_class) const {
   }));
 }
 
-/// Whether keeping nodes for the gang can come to anything: its owner may run more, and so many
-/// nodes could run it.
+/// Returns whether a reservation could succeed: the gang's owner may run another task, and there
+/// are enough eligible nodes.
 bool Core::State::may_reserve(const HeldTask& gang) const {
   return gang.line->listed && eligible_nodes(*gang.of) >= gang.line->width;
 }
@@ -58,7 +58,7 @@ void Core::State::serve_reservations() {
   for (std::size_t i = 0; i < reservations.size();) {
     const TaskId id = reservations[i].task;
     if (reservations[i].review_at <= now) review(reservations[i]);
-    if (i >= reservations.size() || reservations[i].task != id) continue;  // it was given up
+    if (i >= reservations.size() || reservations[i].task != id) continue;  // It was dropped.
     fill(reservations[i]);
     refresh_stale();
     const bool complete = reservations[i].complete_since.has_value();
@@ -66,7 +66,7 @@ void Core::State::serve_reservations() {
         std::ranges::all_of(reservations[i].nodes,
                             [this](const HeldNode* node) { return can_be_granted(*node); })) {
       const std::vector<HeldNode*> chosen = reservations[i].nodes;
-      start(tasks.at(id), chosen);  // which ends the reservation
+      start(tasks.at(id), chosen);  // This ends the reservation.
       refresh_stale();
       continue;
     }
@@ -78,7 +78,7 @@ bool Core::State::can_be_granted(const HeldNode& node) const {
   return asks(node) && takes_work(*node.record) && node.record->slots_free() > 0;
 }
 
-/// Takes nodes that are ready, as many as are still missing.
+/// Adds ready nodes to the reservation, up to the number that it still needs.
 void Core::State::fill(Reservation& reservation) {
   HeldTask& held = tasks.at(reservation.task);
   ReadyNodes& ready = held.of->ready;
@@ -114,7 +114,7 @@ void Core::State::fill(Reservation& reservation) {
   }
 }
 
-/// Gives up nodes that are no use any more, and all of them if there are too few others.
+/// Releases the nodes that have become unusable, or drops the reservation if it cannot succeed.
 void Core::State::review(Reservation& reservation) {
   HeldTask& held = tasks.at(reservation.task);
   reservation.review_at = now + settings.gang_patience;
@@ -150,7 +150,7 @@ void Core::State::release_all(Reservation& reservation) {
   while (!reservation.nodes.empty()) release(reservation, *reservation.nodes.back());
 }
 
-/// The node goes, or begins anew.
+/// Releases all reservations of a node that is being removed or is registering again.
 void Core::State::release_holds_on(HeldNode& node) {
   for (Reservation& reservation : reservations) {
     const bool held = std::ranges::find(reservation.nodes, &node) != reservation.nodes.end();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs that quorums did without: replicas whose leases had run out when others agreed. What they
-// say later changes no task, but it tells of their nodes. Kept in memory only, for as long as such
-// a run may take.
+// Late results: results from replicas whose leases expired before a quorum agreed without them. A
+// late result never changes its task, but it counts for or against its node. The expected results
+// are kept in memory only, for as long as such a run can take.
 #include <algorithm>
 
 #include "comparison.hpp"
@@ -10,14 +10,14 @@
 namespace vcp::mesh {
 namespace {
 
-/// So many runs are kept at a time; of more, late results are not looked at.
+/// The most runs tracked at a time. Late results of any further runs are ignored.
 constexpr std::size_t kMaxLateRuns = 100'000;
 
 }  // namespace
 
-/// Others agreed on `winner`: what runs that were given up for lost say will be compared with it.
+/// Remembers the agreed result, so that late results from lost leases can be compared with it.
 void Core::State::expect_late(const Task& task, const Answer& winner) {
-  if (task.spec->requirements.min_nodes > 1) return;  // an attempt does not tell of its rank
+  if (task.spec->requirements.min_nodes > 1) return;  // Attempts do not record their rank.
   const auto model = std::make_shared<const Answer>(winner);
   const Duration time_limit = std::chrono::seconds(task.spec->requirements.max_execution_time_sec);
   const Time until = now + time_limit + settings.lease_ttl;

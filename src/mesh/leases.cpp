@@ -5,10 +5,10 @@
 
 namespace vcp::mesh {
 
-/// Counts a lease of the task's record as live from now on.
+/// Starts tracking a lease from the task's record as live.
 void Core::State::hold(const Task& task, const Lease& lease) {
   const Duration time_limit = std::chrono::seconds(task.spec->requirements.max_execution_time_sec);
-  const Time granted_at = std::min(lease.granted_at - ahead, now);  // the clock may have been fast
+  const Time granted_at = std::min(lease.granted_at - ahead, now);  // The clock may have been fast.
   LiveLease live{.task = task.id,
                  .node = lease.node,
                  .rank = lease.rank,
@@ -27,7 +27,7 @@ void Core::State::hold(const Task& task, const Lease& lease) {
   leases.emplace(lease.epoch, std::move(live));
 }
 
-/// Takes the lease from its node and its task; what becomes of the task is the caller's to say.
+/// Removes the lease from its node and its task. The caller decides what happens to the task.
 void Core::State::end_lease(Epoch epoch, Task& task) {
   const auto lease = leases.find(epoch);
   if (HeldNode* node = find(lease->second.node)) {
@@ -46,7 +46,7 @@ void Core::State::end_lease(Epoch epoch, Task& task) {
   std::erase_if(task.leases, [epoch](const Lease& each) { return each.epoch == epoch; });
 }
 
-/// Takes all of the task's leases, or all of one rank, at nobody's expense.
+/// Ends all leases of the task, or only those of `rank`, without penalizing their nodes.
 void Core::State::end_leases(HeldTask& held, std::optional<std::uint32_t> rank) {
   Task& task = edit(held);
   const std::vector<Lease> live = task.leases;
@@ -55,7 +55,7 @@ void Core::State::end_leases(HeldTask& held, std::optional<std::uint32_t> rank) 
   }
 }
 
-/// Ends a lease for which no result will count, at the node's expense.
+/// Ends a lease as a failed attempt, which counts against its node.
 void Core::State::lose_lease(Epoch epoch, Outcome outcome, std::string_view detail) {
   const LiveLease live = leases.at(epoch);
   HeldTask& held = tasks.at(live.task);
@@ -64,10 +64,10 @@ void Core::State::lose_lease(Epoch epoch, Outcome outcome, std::string_view deta
   fail_attempt(held, lease, outcome, std::string(detail));
 }
 
-/// Places anew what was leased, at nobody's expense.
+/// Ends a lease and requeues its task, without penalizing the node or using up a retry.
 void Core::State::place_again(Epoch epoch) {
   const auto lease = leases.find(epoch);
-  if (lease == leases.end()) return;  // its gang was placed again with another one
+  if (lease == leases.end()) return;  // Its gang has already been requeued.
   HeldTask& held = tasks.at(lease->second.task);
   end_lease(epoch, edit(held));
   place_again(held, now);
@@ -80,7 +80,7 @@ void Core::take_back(Time now, const Lease& lease) {
 
 void Core::State::renew(Epoch epoch, LiveLease& lease, bool preparing) {
   lease.preparing = preparing;
-  if (preparing) {  // its time has not begun
+  if (preparing) {  // The time limit has not started yet.
     const TaskSpec& spec = *tasks.at(lease.task).record->spec;
     const Duration time_limit = std::chrono::seconds(spec.requirements.max_execution_time_sec);
     const Time begins = std::min(now, lease.prepared_until);

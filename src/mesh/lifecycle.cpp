@@ -13,18 +13,18 @@ struct Step {
   TaskStatus to;
 };
 
-// The life of a task. What is final stays as it is.
+// The allowed status transitions of a task. A final status never changes.
 constexpr std::array<Step, 13> kSteps{{
     {TaskStatus::pending, TaskStatus::running},      // leased
-    {TaskStatus::pending, TaskStatus::completed},    // by the answer of an equal task
+    {TaskStatus::pending, TaskStatus::completed},    // reused the result of an identical task
     {TaskStatus::pending, TaskStatus::failed},       // no node can run it
     {TaskStatus::pending, TaskStatus::cancelled},    //
-    {TaskStatus::running, TaskStatus::pending},      // the lease ended, to be placed again
-    {TaskStatus::running, TaskStatus::verifying},    // a result is in that must be checked
-    {TaskStatus::running, TaskStatus::completed},    // a result is in that counts by itself
-    {TaskStatus::running, TaskStatus::failed},       // a final failure, or the retries are spent
+    {TaskStatus::running, TaskStatus::pending},      // the lease ended; requeued
+    {TaskStatus::running, TaskStatus::verifying},    // a result needs verification
+    {TaskStatus::running, TaskStatus::completed},    // a result was accepted directly
+    {TaskStatus::running, TaskStatus::failed},       // a permanent failure, or no retries left
     {TaskStatus::running, TaskStatus::cancelled},    //
-    {TaskStatus::verifying, TaskStatus::pending},    // refused, to be placed again
+    {TaskStatus::verifying, TaskStatus::pending},    // the result was rejected; requeued
     {TaskStatus::verifying, TaskStatus::completed},  //
     {TaskStatus::verifying, TaskStatus::failed},     //
     {TaskStatus::verifying, TaskStatus::cancelled},  //

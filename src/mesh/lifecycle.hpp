@@ -5,8 +5,7 @@
 
 namespace vcp::mesh {
 
-/// Moves a task to another state. That the table of transitions allows it is the caller's
-/// promise; a broken one ends the process.
+/// Changes the status of a task. Aborts the process if the transition is not allowed.
 void move_to(Task& task, TaskStatus to, Time now);
 
 }  // namespace vcp::mesh

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names of the enumerations, as the API spells them, in the order of their values.
+// The API names of the enumerators, in the order of their values.
 #include <algorithm>
 #include <array>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes: registration, heartbeats, their breakers, and their waiting requests for leases.
+// Node registration, heartbeats, circuit breakers and polls for leases.
 #include <algorithm>
 
 #include "spec_size.hpp"
@@ -8,20 +8,20 @@
 namespace vcp::mesh {
 namespace {
 
-/// A node whose poll was in vain is taken to ask again within this time.
+/// A node whose poll returned nothing is expected to poll again within this time.
 constexpr Duration kAskGrace{5'000};
 
 constexpr Duration kTellStoreEvery{24 * 60 * 60 * 1'000};
 
-/// What a lease that is handed back costs once there are none free: so long without new work.
+/// The cooldown for each lease that a node hands back after it has run out of credits.
 constexpr Duration kRest{2'000};
 constexpr Duration kLongestRest{60'000};
 
-/// A poll takes no more leases once it has this many bytes. Nodes refuse a response of more than
-/// 256 MiB, and JSON can take six bytes for one.
+/// A poll gets no more leases once it holds this many bytes. Nodes reject responses larger than
+/// 256 MiB, and JSON escaping can turn one byte into six.
 constexpr std::uint64_t kFullPollBytes = 8 << 20;
 
-/// Whether both say the same about what tasks choose nodes by, leaving out what is measured.
+/// Returns whether both registrations declare the same labels, region, type and GPU availability.
 bool declares_same(const Registration& a, const Registration& b) {
   return a.labels == b.labels && a.region == b.region && a.type == b.type &&
          a.capabilities.gpu_available == b.capabilities.gpu_available;
@@ -29,7 +29,7 @@ bool declares_same(const Registration& a, const Registration& b) {
 
 }  // namespace
 
-/// A node that was not there before, registered now or restored.
+/// Adds a node that has just been registered or restored.
 HeldNode& Core::State::admit(std::shared_ptr<Node> node) {
   HeldNode& held = nodes[node->id()];
   if (free_handles.empty()) {
@@ -47,7 +47,8 @@ HeldNode& Core::State::admit(std::shared_ptr<Node> node) {
   return held;
 }
 
-/// The store hears of it once a day, so that a restart does not make a node look long gone.
+/// Records contact with a node. The time is stored once a day, so that the node does not appear to
+/// have expired after a restart.
 void Core::State::hear(HeldNode& node) {
   const Time heard = wall_clock();
   const bool tell = heard >= node.heard_on_disk + kTellStoreEvery;
@@ -59,20 +60,20 @@ void Core::State::hear(HeldNode& node) {
   expect(node, settings.missed_heartbeats);
 }
 
-/// From now on the node is offline only after a silence of so many intervals.
+/// Schedules the node to go offline after `intervals` heartbeat intervals of silence.
 void Core::State::expect(HeldNode& node, std::uint32_t intervals) {
   silences.drop(node.silent_at, node.handle);
   node.silent_at = now + settings.heartbeat_interval * intervals;
   silences.set(node.silent_at, node.handle);
 }
 
-/// Trips or half-opens the node's breaker by its last heartbeat.
+/// Trips or half-opens the node's circuit breaker, based on its last heartbeat.
 void Core::State::judge_safety(HeldNode& node) {
   const SafetyPolicy& policy = node.record->registration.safety_policy;
   const Telemetry& measured = *node.record->telemetry;
   const bool unsafe = measured.temperature_c.value_or(0) > policy.max_temperature_c ||
                       measured.avg_latency_ms.value_or(0) > policy.latency_bound_ms();
-  Node& record = edit(node, unsafe && !node.record->safe_mode);  // a restart must not forget it
+  Node& record = edit(node, unsafe && !node.record->safe_mode);  // Must survive a restart.
   if (unsafe) {
     record.safe_mode = true;
     record.trial = false;
@@ -82,7 +83,7 @@ void Core::State::judge_safety(HeldNode& node) {
   }
 }
 
-/// The node ran a task to its end; `trial` says that it was the one that may end safe mode.
+/// Records that the node finished a run. If that run was its `trial`, the node leaves safe mode.
 void Core::State::note_answer(HeldNode& node, bool trial) {
   Node& record = edit(node, true);
   record.consecutive_errors = 0;
@@ -91,10 +92,10 @@ void Core::State::note_answer(HeldNode& node, bool trial) {
   node.hand_backs = std::min(node.hand_backs + 1, most);
 }
 
-/// A lease was handed back. A node has its reasons now and then: its owner's hours, a shutdown, a
-/// full disk. But one that could look at tasks for nothing could wait for those that nobody checks.
-/// So each answer pays for half a lease that is handed back, and what is not paid for costs time
-/// without work, which a node that wants none does not notice.
+/// Charges a node for handing back a lease. There are legitimate reasons to do so occasionally: the
+/// owner's schedule, a shutdown or a full disk. But if it were free, a node could skip tasks until
+/// it got one that is not verified. So each result earns one credit and each hand-back costs two.
+/// A node without credits gets a cooldown, which is harmless if it does not want work anyway.
 void Core::State::note_hand_back(HeldNode& node) {
   if (node.hand_backs >= 2) {
     node.hand_backs -= 2;
@@ -104,7 +105,7 @@ void Core::State::note_hand_back(HeldNode& node) {
   rest(node, std::max(from, std::min(from + kRest, now + kLongestRest)));
 }
 
-/// The node gets no new work until then, or work again.
+/// Withholds new work from the node until the given time. Passing nullopt ends the cooldown.
 void Core::State::rest(HeldNode& node, std::optional<Time> until) {
   if (node.record->resting) rests.drop(node.rests_until, node.handle);
   edit(node, false).resting = until.has_value();
@@ -113,14 +114,14 @@ void Core::State::rest(HeldNode& node, std::optional<Time> until) {
   rests.set(*until, node.handle);
 }
 
-/// Adds to the time in which the node gets no new work.
+/// Extends the node's cooldown by `time`, or starts a cooldown of that length.
 void Core::State::rest_longer(const NodeId& id, Duration time) {
   HeldNode* const node = find(id);
   if (node == nullptr || time <= Duration::zero()) return;
   rest(*node, (node->record->resting ? node->rests_until : now) + time);
 }
 
-/// Its answer counts; `confirmed` by others, or by running it again.
+/// Records an accepted result. `confirmed` means that other nodes or the coordinator verified it.
 void Core::State::note_counted(const NodeId& id, bool confirmed) {
   if (confirmed) ++counts.trust.confirmed;
   HeldNode* node = find(id);
@@ -140,12 +141,12 @@ void Core::State::note_dispute(const NodeId& id) {
   record.valid_in_a_row = 0;
 }
 
-/// A failure that was the node's own fault.
+/// Records a failure that was the node's fault.
 void Core::State::note_failure(const NodeId& id) {
   if (HeldNode* node = find(id)) ++edit(*node, true).failed;
 }
 
-/// It ended a lease without an answer; after too many in a row it gets no more work.
+/// Records a lease that ended without a result. Too many in a row put the node into safe mode.
 void Core::State::note_error(const NodeId& id) {
   HeldNode* node = find(id);
   if (!node) return;
@@ -156,7 +157,7 @@ void Core::State::note_error(const NodeId& id) {
   }
 }
 
-/// Places anew all that the node held, at nobody's expense.
+/// Requeues all tasks that the node has leased, without penalizing it or using up retries.
 void Core::State::place_all_again(HeldNode& node) {
   const std::set<Epoch> epochs = node.leases;
   for (const Epoch epoch : epochs) place_again(epoch);
@@ -184,7 +185,7 @@ Result<NodePtr> Core::register_node(Time now, Registration registration, bool ag
     state.release_holds_on(*node);
     state.place_all_again(*node);
     state.forget_refusals(registration.id);
-    state.answer_polls_of(*node);  // of its life before
+    state.answer_polls_of(*node);  // They belong to the previous registration.
     state.stop_asking(*node);
     node->region = state.regions.intern(registration.region);
     registration.joined_with = node->record->registration.joined_with;
@@ -207,7 +208,7 @@ Result<> Core::remove_node(Time now, const NodeId& id) {
   state.forget_refusals(id);
   state.answer_polls_of(*node);
   state.stop_asking(*node);
-  state.refresh(*node);  // which, without polls, takes it out of every index
+  state.refresh(*node);  // The node has no polls, so this removes it from every index.
   state.silences.drop(node->silent_at, node->handle);
   if (node->record->resting) state.rests.drop(node->rests_until, node->handle);
   state.uncount(*node);
@@ -266,7 +267,7 @@ Result<HeartbeatReply> Core::heartbeat(Time now, const NodeId& id, const Telemet
 
 // --- Polls
 
-/// Adds a lease to a poll that wants one. Tasks that do not fit stay in line for the next poll.
+/// Adds a lease to a poll that wants one. Tasks that do not fit stay queued for the next poll.
 void Core::State::add_offer(HeldNode& node, OpenPoll& poll, Offer offer) {
   poll.bytes += lease_bytes(*offer.task->spec);
   poll.offers.push_back(std::move(offer));

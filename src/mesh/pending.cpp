@@ -9,7 +9,7 @@
 namespace vcp::mesh {
 namespace {
 
-/// Classes without pending tasks that stay indexed, because more of the kind may come.
+/// How many classes without pending tasks stay indexed, in case more such tasks arrive.
 constexpr std::size_t kIdleClasses = 32;
 
 void add_text(std::string& key, std::string_view text) {
@@ -21,7 +21,7 @@ void add_bound(std::string& key, const std::optional<double>& bound) {
   if (bound) key += object_bytes(std::bit_cast<std::uint64_t>(*bound));
 }
 
-/// Equal for tasks of one class, different for others.
+/// Returns a key that uniquely identifies the task's class.
 std::string class_key(const TaskSpec& spec, Strategy strategy) {
   std::string key;
   append(key, object_bytes(spec.memory_mb()), object_bytes(strategy));
@@ -68,7 +68,7 @@ TaskClass* Pending::take_unindexed() {
     TaskClass* const next = unindexed_.back();
     unindexed_.pop_back();
     if (next->pending == 0) {
-      // All of its tasks left the line before anybody looked.
+      // All of its tasks were dequeued before the class was indexed.
       if (next->tasks == 0)
         classes_.erase(next->key);
       else
@@ -82,7 +82,7 @@ TaskClass* Pending::take_unindexed() {
   return nullptr;
 }
 
-/// Makes room: the classes that were idle first go first.
+/// Drops idle classes from the index if there are too many, starting with the earliest indexed.
 void Pending::drop_idle_classes() {
   auto idle = static_cast<std::size_t>(std::ranges::count(indexed_, 0U, &TaskClass::pending));
   if (idle <= kIdleClasses) return;
@@ -133,12 +133,12 @@ void Pending::count_running(Owner& owner, bool more) {
   }
 }
 
-// --- Lines
+// --- Queues
 
 Line& Pending::line_for(const LineKind& kind) {
   const auto [entry, fresh] = lines_.try_emplace(kind, kind);
   if (fresh) {
-    // Who wanted nothing for a while starts level with the others: what it did not take is gone.
+    // An owner that was idle starts level with the others; unused share does not accumulate.
     const bool idle = std::ranges::none_of(
         kind.owner->lines, [&](const Line* other) { return other->below_top == kind.below_top; });
     double& share = kind.owner->share[kind.below_top];

@@ -17,15 +17,15 @@
 
 namespace vcp::mesh {
 
-/// 9 less the priority, so that the first in order is the first in line.
+/// Returns 9 minus the priority, so that higher priorities sort first.
 [[nodiscard]] constexpr std::uint8_t below_top(const TaskSpec& spec) {
   return static_cast<std::uint8_t>(9 - spec.priority);
 }
 
 struct Line;
 
-/// Where a line stands among others: by the priority of its tasks, by what their owner had of the
-/// mesh at that priority, by the order of submission, which is that of the ids.
+/// The sort key of a queue. Queues are ordered by priority, then by their owner's usage at that
+/// priority, then by the id of their first task, which reflects submission order.
 struct Standpoint {
   std::uint8_t below_top = 0;
   double share = 0;
@@ -35,7 +35,7 @@ struct Standpoint {
   friend auto operator<=>(const Standpoint&, const Standpoint&) = default;
 };
 
-/// Tasks that the same nodes can run: equal constraints, memory and strategy.
+/// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.
 struct TaskClass {
   TaskClass(std::string class_key, const TaskSpec& spec, Strategy strategy)
       : key(std::move(class_key)),
@@ -44,58 +44,58 @@ struct TaskClass {
 
   std::string key;
   std::uint64_t memory_mb;
-  ReadyNodes ready;            ///< who would run them now; kept while `indexed`
-  bool indexed = false;        ///< `ready` is kept up, or will be from the next placement on
-  std::uint64_t tasks = 0;     ///< active ones
-  std::uint64_t pending = 0;   ///< of them
-  std::set<Standpoint> heads;  ///< its lines that may have a turn
+  ReadyNodes ready;            ///< Nodes that could run the tasks now. Valid while `indexed`.
+  bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
+  std::uint64_t tasks = 0;     ///< The number of active tasks.
+  std::uint64_t pending = 0;   ///< The number of queued tasks.
+  std::set<Standpoint> heads;  ///< The queues that are eligible for placement.
 };
 
-/// What an owner has of the mesh.
+/// An owner's current use of the mesh.
 struct Owner {
   OwnerPolicy policy;
   std::uint64_t pending = 0;
   std::uint64_t running = 0;
-  std::array<double, 10> share{};  ///< by `below_top`: tasks placed, over the owner's weight
+  std::array<double, 10> share{};  ///< Tasks placed divided by weight, by `inverse_priority`.
   std::set<Line*> lines;
-  std::map<Digest, std::uint64_t> content_uses;  ///< by its active tasks
+  std::map<Digest, std::uint64_t> content_uses;  ///< Reference counts from its active tasks.
 };
 
-/// What the tasks of a line have in common.
+/// The properties that all tasks in a queue share.
 struct LineKind {
   Owner* owner = nullptr;
   TaskClass* of = nullptr;
   std::uint8_t below_top = 0;
-  std::uint32_t width = 1;                        ///< nodes that each takes at once
-  bool continuing = false;                        ///< they run already, and want one more node each
-  std::vector<NodeId> excluded = {};              ///< nodes that none of them goes to; sorted
-  std::vector<std::string> excluded_owners = {};  ///< likewise all nodes of these
+  std::uint32_t width = 1;                        ///< Nodes that each task needs at the same time.
+  bool continuing = false;                        ///< The tasks are running and need one more node.
+  std::vector<NodeId> excluded = {};              ///< Nodes that must not get the tasks. Sorted.
+  std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
 
   friend auto operator<=>(const LineKind&, const LineKind&) = default;
 };
 
-/// Pending tasks of one kind that wait in the order of submission: if a node cannot take the first,
-/// it can take none.
+/// Pending tasks with the same key, in submission order. A node that cannot run the first task
+/// cannot run any of them.
 struct Line : LineKind {
   explicit Line(const LineKind& kind) : LineKind(kind) {}
 
   IdSequence<TaskId> tasks;
-  bool listed = false;    ///< stands in its class's heads, as ...
-  Standpoint standpoint;  ///< ... this
+  bool listed = false;    ///< Whether the queue is in its class's `heads`.
+  Standpoint standpoint;  ///< Its entry in `heads`, if listed.
 };
 
-/// How one task stands in line.
+/// The class and queue of a task.
 struct Place {
   TaskClass* of = nullptr;
-  Line* line = nullptr;  ///< null: nowhere
+  Line* line = nullptr;  ///< Null if the task is not queued.
 };
 
-/// The tasks that may be placed now, in lines; their classes; and what each owner has had.
+/// Holds the queues of tasks that are ready for placement, their classes, and each owner's usage.
 class Pending {
  public:
   explicit Pending(const Settings& settings) : settings_(settings) {}
 
-  /// The class of tasks like this one, held for one more of them.
+  /// Returns the class for `spec` and counts one more task in it. `leave` undoes this.
   [[nodiscard]] TaskClass* join(const TaskSpec& spec);
   void leave(TaskClass* task_class);
 
@@ -104,19 +104,19 @@ class Pending {
   [[nodiscard]] Line* add(const TaskId& task, const LineKind& kind);
   void remove(const TaskId& task, Line* line);
 
-  /// So many of the owner's tasks of that priority were placed.
+  /// Adds `tasks` placements to the owner's usage at the given priority.
   void charge(Owner& owner, std::uint8_t below_top, std::uint32_t tasks);
 
-  /// One more or one fewer runs.
+  /// Increments the owner's count of running tasks if `more` is true, and decrements it otherwise.
   void count_running(Owner& owner, bool more);
 
-  /// Classes that know who is ready: all with something pending, and a few others.
+  /// Returns the classes that track ready nodes: all with pending tasks, and a few idle ones.
   [[nodiscard]] const std::vector<TaskClass*>& indexed() const { return indexed_; }
 
-  /// A class that has something pending and is not indexed yet, if there is one.
+  /// Adds the next unindexed class with pending tasks to `indexed` and returns it, or returns null.
   [[nodiscard]] TaskClass* take_unindexed();
 
-  /// Tasks before this one by priority and submission.
+  /// Returns the number of tasks ahead of `task`, by priority and submission order.
   [[nodiscard]] std::uint64_t position(const Task& task) const;
 
  private:
@@ -130,11 +130,11 @@ class Pending {
   std::unordered_map<std::string, std::unique_ptr<TaskClass>> classes_;
   std::map<LineKind, Line> lines_;
   std::unordered_map<std::string, Owner> owners_;
-  std::array<double, 10> level_{};  ///< by `below_top`: the share at which the last was placed
+  std::array<double, 10> level_{};  ///< For each priority, the highest share that was served.
   std::vector<TaskClass*> indexed_;
   std::vector<TaskClass*> unindexed_;
 
-  /// Tasks come in runs of one owner, which find it without hashing.
+  /// Caches the last owner looked up, because consecutive tasks usually have the same owner.
   std::pair<const std::string, Owner>* last_owner_ = nullptr;
 };
 

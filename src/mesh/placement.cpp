@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which task goes to which of the nodes that wait for work.
+// Placement: assigns pending tasks to the nodes that are waiting for work.
 #include <algorithm>
 #include <queue>
 #include <unordered_set>
@@ -11,14 +11,14 @@
 namespace vcp::mesh {
 namespace {
 
-/// So many nodes are looked at in search of one that is unrelated to others.
+/// How many nodes are sampled in the search for one that is unrelated to a task's other nodes.
 constexpr std::size_t kLooks = 32;
 
-/// How a node is akin to those that take part in a task already.
+/// Flags for what a candidate has in common with the nodes already involved in a task.
 constexpr int kSameRegion = 1;
 constexpr int kSameOwner = 2;
 
-/// A class of tasks, by the first of its lines that may have a turn.
+/// A task class and the first of its queues that is eligible for placement.
 struct Turn {
   Standpoint at;
   TaskClass* of = nullptr;
@@ -55,7 +55,7 @@ bool Core::State::has_memory_for(const HeldNode& node, const TaskClass& task_cla
   return static_cast<double>(needed) <= memory_mb(*node.record);
 }
 
-/// Brings what the indexes say of a node up to date.
+/// Updates the node's entries in the indexes of all task classes.
 void Core::State::refresh(HeldNode& node) {
   node.stale = false;
   const bool ready = node.wanted > 0 && node.awaited_by == 0 && takes_work(*node.record) &&
@@ -89,7 +89,7 @@ void Core::State::index_new_classes() {
   }
 }
 
-// --- Choice
+// --- Node selection
 
 HeldNode& Core::State::choose(const Task& task, TaskClass& task_class) {
   if (task.verification().mode == VerificationMode::quorum) {
@@ -98,7 +98,7 @@ HeldNode& Core::State::choose(const Task& task, TaskClass& task_class) {
   return *by_handle[task_class.ready.choose(random, regions)];
 }
 
-/// Any node, with preference for an owner and then for a region that has no part in the task yet.
+/// Picks a random node, preferring first an owner and then a region not yet involved in the task.
 HeldNode& Core::State::choose_unrelated(const Task& task, TaskClass& task_class) {
   std::vector<const Registration*> involved;
   const auto involve = [&](const NodeId& id) {
@@ -126,7 +126,7 @@ HeldNode& Core::State::choose_unrelated(const Task& task, TaskClass& task_class)
     best = candidate;
     least = kin;
   };
-  // A few at random. If there are no more, or if those all belong to owners that take part, all.
+  // Sample a few nodes. Scan all if there are only a few, or if no sample had an uninvolved owner.
   for (std::size_t i = 0; least > 0 && i < kLooks && all.size() > kLooks; ++i) {
     consider(random.below(all.size()));
   }
@@ -139,7 +139,7 @@ HeldNode& Core::State::choose_unrelated(const Task& task, TaskClass& task_class)
 
 // --- Placement
 
-/// Whether an answer of that node, if it is the only one, may be accepted.
+/// Decides whether this node's result may be accepted without confirmation from other nodes.
 bool Core::State::trusts(const Task& task, const Node& node) {
   const Verification& asked = task.verification();
   if (asked.mode != VerificationMode::quorum || !asked.adaptive || !task.leases.empty() ||
@@ -152,11 +152,12 @@ bool Core::State::trusts(const Task& task, const Node& node) {
   return false;
 }
 
-/// Of `automatic`: how an answer of this node will be verified. A gang, whose ranks run at the same
-/// time, is rechecked, as often as the worst of its nodes makes necessary.
+/// Chooses how to verify this node's result in `automatic` mode. The ranks of a gang run at the
+/// same time, so a gang is always planned as a recheck, at the rate that its least trusted node
+/// requires.
 void Core::State::plan(Task& task, const Node& node) {
   if (task.spec->verification.mode != VerificationMode::automatic) return;
-  if (!task.own_runs->empty()) return;  // All further answers are compared with those runs.
+  if (!task.own_runs->empty()) return;  // All further results are compared with those runs.
   if (task.leases.empty() && std::ranges::none_of(task.answers, &Answer::stands)) task.plan.reset();
   const bool gang = task.spec->requirements.min_nodes > 1;
   if (task.plan && !gang) return;
@@ -166,7 +167,7 @@ void Core::State::plan(Task& task, const Node& node) {
     others.nodes = counts.all_nodes() - 1;
     others.error_rate = static_cast<double>(counts.error_nanos) * 1e-9 / all;
   }
-  // Each segment of a run is one more chance of a wrong answer.
+  // Each segment of a run is another opportunity for a wrong result.
   const std::uint32_t segments = task.spec->segments.value_or(1);
   const PlanTerms terms{.recheck_cost = settings.recheck_cost,
                         .coalition = settings.coalition,
@@ -179,7 +180,7 @@ void Core::State::plan(Task& task, const Node& node) {
   }
 }
 
-/// Gives a rank of the task to the node, with the next epoch.
+/// Leases a rank of the task to the node, with the next epoch.
 void Core::State::grant(HeldTask& held, HeldNode& node, std::uint32_t rank) {
   Task& task = edit(held);
   plan(task, *node.record);
@@ -210,7 +211,7 @@ void Core::State::grant(HeldTask& held, HeldNode& node, std::uint32_t rank) {
   add_offer(node, poll, std::move(offer));
 }
 
-/// Gives the task to these nodes: all that it starts with, or one more.
+/// Leases the task to the chosen nodes: either all of its initial nodes, or one additional node.
 void Core::State::start(HeldTask& held, const std::vector<HeldNode*>& chosen) {
   const bool continuing = held.line->continuing;
   const std::uint32_t ranks = held.record->spec->requirements.min_nodes;
@@ -223,14 +224,14 @@ void Core::State::start(HeldTask& held, const std::vector<HeldNode*>& chosen) {
     pending.charge(*held.owner, below_top(*held.record->spec),
                    static_cast<std::uint32_t>(chosen.size()));
   }
-  wait_in_line(held);  // for another answer, if it needs one
+  wait_in_line(held);  // The task may need another replica.
 }
 
 bool Core::State::asks(const HeldNode& node) const {
   return node.wanted > 0 || (node.asks_until && *node.asks_until >= now);
 }
 
-/// Takes the nodes that a line does not go to out of its class's index, until they are refreshed.
+/// Removes a queue's excluded nodes from its class's index until they are next refreshed.
 void Core::State::set_aside(const Line& line) {
   for (const NodeId& id : line.excluded) {
     HeldNode* node = find(id);
@@ -249,8 +250,8 @@ void Core::State::set_aside(const Line& line) {
   }
 }
 
-/// Nodes that would take the tasks of a line and ask for work every now and then, though not at
-/// this moment. A gang does not wait until all its nodes ask at the same time.
+/// Returns the nodes that could run a queue's tasks and are between two polls. Using them means
+/// that a gang does not have to wait until all its nodes poll at the same time.
 std::vector<HeldNode*> Core::State::lately_asking(const Line& line) {
   std::vector<HeldNode*> suitable;
   for (auto at = askers.begin(); at != askers.end();) {
@@ -267,7 +268,7 @@ std::vector<HeldNode*> Core::State::lately_asking(const Line& line) {
   return suitable;
 }
 
-/// Places the first task of a line; false if too few of the nodes that are ready may take it.
+/// Places the first task of a queue. Returns false if too few ready nodes can run it.
 bool Core::State::place_first(Line& line) {
   HeldTask& held = tasks.at(line.tasks.front());
   ReadyNodes& ready = line.of->ready;
@@ -299,7 +300,7 @@ void Core::State::place() {
   refresh_stale();
 
   std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns;
-  std::unordered_set<const Line*> passed_over;  // for now no nodes are ready for their first tasks
+  std::unordered_set<const Line*> passed_over;  // Queues whose first task could not be placed.
   const auto take_turn = [&](TaskClass& of) {
     if (of.ready.size() == 0) return;
     const auto next = std::ranges::find_if(
@@ -311,7 +312,7 @@ void Core::State::place() {
     const Turn turn = turns.top();
     turns.pop();
     TaskClass& of = *turn.of;
-    // What happened since may have moved the line, or taken the nodes.
+    // Earlier placements may have reordered the queue or used up the nodes.
     if (of.ready.size() > 0 && of.heads.contains(turn.at) && !place_first(*turn.at.line)) {
       passed_over.insert(turn.at.line);
     }

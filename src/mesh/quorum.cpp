@@ -29,7 +29,7 @@ Tally first_answer(const Task& task, std::uint32_t rank) {
   return result;
 }
 
-/// The answer that most others equal, and how many those are with it.
+/// The most common result of a rank, and how many nodes returned it.
 struct Favourite {
   const Answer* answer = nullptr;
   std::uint32_t votes = 0;
@@ -48,8 +48,8 @@ Favourite favourite(const Task& task, std::uint32_t rank) {
   return best;
 }
 
-/// Of an adaptive quorum: one run by a node that has proved itself is all there is so far. A claim
-/// that can never be held against its node is not taken on trust.
+/// Returns whether the only run so far in an adaptive quorum is by a trusted node. Engine-dependent
+/// outcomes are never taken on trust, because faking them is not penalized.
 bool lone_trusted_run(const Task& task, std::uint32_t rank, std::size_t answers,
                       std::uint32_t live) {
   const auto trusted = [rank](const Lease& lease) { return lease.rank == rank && lease.trusted; };
@@ -60,7 +60,7 @@ bool lone_trusted_run(const Task& task, std::uint32_t rank, std::size_t answers,
   });
 }
 
-/// Of a training: answers that are there count, whatever they say; runs that failed left none.
+/// Tallies a training round. Every result counts, whatever it contains; failed runs have no result.
 Tally cohort(const Task& task) {
   const std::size_t answers = task.answers.size();
   const std::size_t clients = task.spec->training->clients;
@@ -89,7 +89,7 @@ Tally quorum(const Task& task, std::uint32_t rank) {
     return result;
   }
   if (answers + live == 0 && asked.adaptive && task.spec->requirements.min_nodes == 1) {
-    result.wanted = 1;  // who runs it decides whether there will be more
+    result.wanted = 1;  // Whether more runs are needed depends on the node that is chosen.
     return result;
   }
   const std::uint32_t expected = best.votes + live;
@@ -105,7 +105,7 @@ Tally quorum(const Task& task, std::uint32_t rank) {
 
 Tally tally(const Task& task, std::uint32_t rank) {
   if (task.spec->training) return cohort(task);
-  // Once the coordinator knows the result, one answer that equals it is enough.
+  // Once the coordinator has run the rank itself, a single matching result is enough.
   const bool votes = task.verification().mode == VerificationMode::quorum && !task.own_run(rank);
   return votes ? quorum(task, rank) : first_answer(task, rank);
 }

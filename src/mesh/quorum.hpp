@@ -9,42 +9,42 @@
 
 namespace vcp::mesh {
 
-/// How a rank of a task stands, by what was answered and what still runs.
+/// The state of one rank of a task, based on its results and live leases.
 struct Tally {
-  const Answer* winner = nullptr;  ///< believed, as far as comparing goes
-  std::uint32_t wanted = 0;        ///< runs to be started beside those that are under way
-  bool hopeless = false;           ///< no further run that is allowed could make enough agree
-  bool contested = false;  ///< The answers differ and a referee decides; `winner` is any of them.
+  const Answer* winner = nullptr;  ///< The winning result, which may still need verification.
+  std::uint32_t wanted = 0;        ///< The number of additional runs to start.
+  bool hopeless = false;           ///< The remaining replicas cannot produce a quorum.
+  bool contested = false;  ///< The results differ and the referee decides; `winner` is arbitrary.
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
 
-/// The first rank that wants another run.
+/// Returns the first rank that needs another run.
 [[nodiscard]] std::optional<std::uint32_t> wanting_rank(const Task& task);
 
-/// Whether every rank has an answer that is believed as far as comparing goes.
+/// Returns whether every rank has enough results to proceed to verification or completion.
 [[nodiscard]] bool all_ranks_answered(const Task& task);
 
-/// Nodes that are placed at once when the task starts: all or none if it is a gang. A gang is never
-/// planned to be compared, so what was asked is enough to tell.
+/// Returns how many nodes the task needs at the same time to start; a gang gets all or none. The
+/// spec is enough to determine this, because `automatic` never chooses a quorum for a gang.
 [[nodiscard]] std::uint32_t width(const TaskSpec& spec);
 
-/// The ranks whose standing answers differ, in order.
+/// Returns the ranks whose viable results disagree, in ascending order.
 [[nodiscard]] std::vector<std::uint32_t> contested_ranks(const Task& task);
 
-/// Whether a verified task has had all its retries, and goes on only because they were on too few
-/// different nodes.
+/// Returns whether a task with verification has used all its retries. Such a task continues only if
+/// its failures were on too few different nodes.
 [[nodiscard]] bool is_past_retries(const Task& task);
 
-/// Whether answers differ as those of honest engines can, so that none could be confirmed yet.
+/// Returns whether results are unconfirmed because they differ in a way that honest engines can.
 [[nodiscard]] bool is_inconclusive(const Task& task);
 
-/// Whether the task needs a node that has not tried it, and ends if there is none for a while.
+/// Returns whether the task needs a node that has not tried it, and will fail if none appears soon.
 [[nodiscard]] inline bool is_stalled(const Task& task) {
   return is_inconclusive(task) || is_past_retries(task);
 }
 
-/// How often an answer of a node that has proved itself is compared all the same. Falls with the
-/// results in a row that others confirmed (BOINC's adaptive replication), but never to nothing.
+/// Returns the probability that a node's result is checked. For a trusted node, it decreases with
+/// each consecutive confirmed result (BOINC's adaptive replication) but never reaches zero.
 [[nodiscard]] double spot_check_probability(std::uint32_t valid_in_a_row,
                                             std::uint32_t trusted_after);
 

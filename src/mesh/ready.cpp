@@ -11,16 +11,16 @@
 namespace vcp::mesh {
 namespace {
 
-/// The health score, of which even the worst node has a little, in millionths of it all.
+/// Returns the health score scaled to at most one million. The weight is never zero.
 std::uint32_t weight(const Node& node) {
   return static_cast<std::uint32_t>(std::max(node.health_score(), 0.01) * 1e4);
 }
 
-/// Bucket k holds weights of k bits: less than this.
+/// Returns the exclusive upper bound on the weights in a bucket. Bucket k holds the k-bit weights.
 constexpr std::uint64_t weight_limit(std::size_t bucket) { return std::uint64_t{1} << bucket; }
 
-/// 64 buckets an octave, so that latencies of one bucket differ by less than 1.6 %, or by less
-/// than 1/64 ms; whoever has not measured comes last.
+/// Returns the node's latency bucket. With 64 buckets per octave, latencies in one bucket differ by
+/// less than 1.6% or less than 1/64 ms. Nodes without a measurement come last.
 std::uint32_t latency_bucket(const Node& node) {
   constexpr double kMost = 65'536;
   constexpr std::uint32_t kUnmeasured = 64 * 18;
@@ -100,7 +100,7 @@ void ReadyNodes::leave(Handle handle) {
   const Place place = places_[handle];
   Group& group = groups_[place.group];
   std::vector<Handle>& bucket = group.buckets[place.bucket];
-  // The last one takes its place.
+  // Fill the gap with the last element.
   places_[bucket.back()].in_bucket = place.in_bucket;
   bucket[place.in_bucket] = bucket.back();
   bucket.pop_back();
@@ -148,14 +148,14 @@ Handle ReadyNodes::least(const Group& group, Random& random) const {
   return any_of(group.buckets[*group.filled.first()], random);
 }
 
-/// In proportion to the weights, by rejection: every node stands on a strip as long as its bucket's
-/// limit, and a point anywhere on the strips hits if it lies within the node's own weight, as more
-/// than half of them do.
+/// Picks a node with probability proportional to its weight, by rejection sampling. Each node owns
+/// an interval as long as its bucket's limit. A random point is accepted if its offset in the
+/// interval is below the node's weight, which is true for at least half of all points.
 Handle ReadyNodes::by_weight(Random& random) const {
   const std::vector<std::vector<Handle>>& buckets = groups_[0].buckets;
   while (true) {
     std::uint64_t point = random.below(most_weight_);
-    std::size_t k = buckets.size() - 1;  // most are healthy
+    std::size_t k = buckets.size() - 1;  // Start at the top, because most nodes are healthy.
     for (; point >= buckets[k].size() * weight_limit(k); --k) {
       point -= buckets[k].size() * weight_limit(k);
     }

@@ -14,18 +14,18 @@
 
 namespace vcp::mesh {
 
-/// A node's number within the core: dense, and free again once the node is gone.
+/// A node's index within the scheduler. Handles are dense, and reused after a node is removed.
 using Handle = std::uint32_t;
 
-/// A region's number within the core.
+/// A region's index within the scheduler.
 using RegionId = std::uint32_t;
 
-/// The regions that nodes ever named, and how much of the mesh's work is in each.
+/// All regions that nodes have ever declared, and the current load of each.
 class Regions {
  public:
   struct Load {
     std::uint64_t leases = 0;
-    std::uint64_t last_granted = 0;  ///< the count of all grants at its last one
+    std::uint64_t last_granted = 0;  ///< The sequence number of the region's latest lease.
   };
 
   [[nodiscard]] RegionId intern(const std::string& name) {
@@ -41,9 +41,9 @@ class Regions {
   std::vector<Load> loads_;
 };
 
-/// The nodes that would take a task of one class now, arranged so that a strategy finds its choice
-/// without looking at the others: in buckets by what the strategy goes by, under a bitmap of the
-/// buckets that are not empty. The cost of a choice does not depend on how many nodes there are.
+/// An index of the nodes that could run a task of one class now. Nodes are grouped into buckets by
+/// the strategy's criterion, with a bitmap of the non-empty buckets, so the cost of choosing a node
+/// does not depend on the number of nodes.
 class ReadyNodes {
  public:
   explicit ReadyNodes(Strategy strategy, Usual<Constraints> constraints = {})
@@ -51,9 +51,9 @@ class ReadyNodes {
 
   [[nodiscard]] const Usual<Constraints>& constraints() const { return constraints_; }
 
-  /// Adds the node or moves it to where it now belongs; one that does not meet the constraints
-  /// stays out. `version`, not 0, is another one after every change of the node but that of its
-  /// leases: a node that was seen in this version is not judged again.
+  /// Adds the node or moves it to the right bucket, provided that it meets the constraints.
+  /// `version` must be nonzero, and must change whenever anything except the node's leases changes.
+  /// The node is re-evaluated only when its version changes.
   void put(Handle handle, const Node& node, RegionId region, std::uint64_t version);
   void erase(Handle handle);
   void clear();
@@ -63,26 +63,26 @@ class ReadyNodes {
   }
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// The strategy's choice; there must be a node.
+  /// Picks a node according to the strategy. The index must not be empty.
   [[nodiscard]] Handle choose(Random& random, const Regions& regions);
 
-  /// All of them, in no order.
+  /// Returns all nodes, in no particular order.
   [[nodiscard]] const std::vector<Handle>& all() const { return all_; }
 
  private:
   static constexpr std::uint32_t kNowhere = UINT32_MAX;
 
   struct Place {
-    std::uint64_t version = 0;  ///< that the node was judged in
-    std::uint32_t merit = 0;    ///< what a strategy goes by that does not look at leases
+    std::uint64_t version = 0;  ///< The node's version when it was last evaluated.
+    std::uint32_t merit = 0;    ///< The weight or the latency bucket, depending on the strategy.
     std::uint32_t group = 0;
     std::uint32_t bucket = kNowhere;
     std::uint32_t in_bucket = 0;
     std::uint32_t in_all = 0;
-    bool suits = false;  ///< meets the constraints
+    bool suits = false;  ///< Whether the node meets the constraints.
   };
 
-  /// The buckets of one region for `spread`, of all nodes otherwise.
+  /// A list of buckets. `spread` has one group per region; other strategies have a single group.
   struct Group {
     std::vector<std::vector<Handle>> buckets;
     Bitmap filled;
@@ -102,12 +102,12 @@ class ReadyNodes {
   Strategy strategy_;
   Usual<Constraints> constraints_;
   std::vector<Group> groups_;
-  std::vector<Place> places_;  // by handle
+  std::vector<Place> places_;  // Indexed by handle.
   std::vector<Handle> all_;
-  Bitmap ring_;  // round_robin: the handles themselves
+  Bitmap ring_;  // For round_robin: the set of ready handles.
   std::size_t cursor_ = 0;
   std::size_t size_ = 0;
-  std::uint64_t most_weight_ = 0;  // weighted: what all of them could weigh at most
+  std::uint64_t most_weight_ = 0;  // For weighted: the sum of the nodes' bucket limits.
 };
 
 }  // namespace vcp::mesh

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks that nodes hand back. One that a node can never run does not come to it again until it
-// registers anew; one that no node can run ends after a while, with what they said. So does one
-// that is stalled, when no node is left to ask.
+// Tasks that nodes hand back. A node that can never run a task is not offered it again until the
+// node re-registers. If no node can run a task, it eventually fails with the last node's reason.
+// A stalled task also fails when there are no nodes left to try.
 #include <algorithm>
 
 #include "quorum.hpp"
@@ -10,7 +10,7 @@
 namespace vcp::mesh {
 namespace {
 
-/// How long a task that every node has refused waits for others to come.
+/// How long a task that no current node can run waits for a suitable node to appear.
 constexpr Duration kHopelessPatience{60'000};
 
 bool refuses(const Task& task, const NodeId& node) {
@@ -20,7 +20,8 @@ bool refuses(const Task& task, const NodeId& node) {
 
 }  // namespace
 
-/// Places the task anew at nobody's expense, later each time: why it came back may last.
+/// Requeues a task that was handed back, without using up a retry. The delay doubles each time,
+/// because the cause may persist.
 void Core::State::take_back(HeldTask& held, const Report& report) {
   Task& task = edit(held);
   task.handed_back_by = report.node;
@@ -41,7 +42,7 @@ void Core::State::wait_for_others(const TaskId& refused_task) {
   hopeless.set(now + kHopelessPatience, refused_task);
 }
 
-/// Ends tasks that have waited in vain for a node that can run them.
+/// Fails the tasks that have timed out waiting for a node that can run them.
 void Core::State::end_hopeless() {
   while (const auto id = hopeless.take_due(now)) {
     HeldTask& held = *find(*id);
@@ -51,7 +52,7 @@ void Core::State::end_hopeless() {
              meets(*node->record, task.spec->requirements.constraints);
     };
     const bool stalled = is_stalled(task);
-    if (!stalled && !task.refusals) continue;  // Later answers have settled what differed.
+    if (!stalled && !task.refusals) continue;  // Later results resolved the disagreement.
     const bool has_hope =
         stalled ? has_other_nodes(task)
                 : std::ranges::count_if(by_handle, could_run) >= task.spec->requirements.min_nodes;
@@ -61,7 +62,7 @@ void Core::State::end_hopeless() {
     }
     if (is_inconclusive(task)) {
       fail_task(held, Outcome::no_agreement,
-                "no answer could be confirmed, and no other node can run it" +
+                "no result could be confirmed, and no other node can run it" +
                     (task.failures.empty() ? "" : ": " + task.failures.back().detail));
       continue;
     }
@@ -75,7 +76,8 @@ void Core::State::end_hopeless() {
   }
 }
 
-/// The node goes or begins anew: what it could not run it may be able to run now.
+/// Clears the refusals of a node that is being removed or is registering again, because it may be
+/// able to run those tasks now.
 void Core::State::forget_refusals(const NodeId& node) {
   const std::set<TaskId> tasks_refused = refused;
   for (const TaskId& id : tasks_refused) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs that last longer than a task may. A run is a set of tasks, its segments, each of which
-// continues from the state that the one before it left. Only the newest has the state, unless the
-// submitter asks to keep it.
+// Runs that exceed the time limit of a single task. Such a run is a set of tasks called segments,
+// each of which continues from the state that the previous one wrote. Only the newest segment keeps
+// the state, unless the submitter asks to keep all of it.
 #include <algorithm>
 
 #include "state.hpp"
@@ -19,7 +19,7 @@ std::uint64_t seed_from(const std::string& text) {
   return read_u64(hash.view()) & kMaxSeed;
 }
 
-/// What was given, with this state in place of the one before.
+/// Returns the `given` files with their previous state replaced by `state`.
 TaskFiles with_state(const Rare<TaskFiles>& given, const TaskFiles& state) {
   constexpr std::uint32_t kNone = UINT32_MAX;
   TaskFiles all;
@@ -61,19 +61,19 @@ TaskSpec next_segment(const Task& ended) {
 
 }  // namespace
 
-/// Makes a task the first segment of a run.
+/// Creates the set for a run, and makes `spec` its first segment.
 void Core::State::begin_run(TaskSpec& spec) {
   const SetPtr run = make_set({.owner = spec.owner,
                                .name = *spec.name,
                                .tasks = *spec.segments,
                                .on_failure = OnFailure::cancel});
   spec.set = SetPlace{.set = run->id};
-  if (spec.segment) return;  // it repeats a later one
+  if (spec.segment) return;  // The task replays a later segment.
   if (!spec.seed) spec.seed = seed_from(run->id.to_string());
   spec.segment = Segment();
 }
 
-/// The next segment has the state now.
+/// Releases the state files of an ended segment, now that the next segment has the current state.
 void Core::State::drop_state(Task& ended) {
   const std::string& owner = ended.spec->owner;
   const auto drop = [&](Payload& payload) {
@@ -88,7 +88,7 @@ void Core::State::drop_state(Task& ended) {
     result->written = std::move(written);
     answer.result = std::move(result);
   }
-  if (ended.spec->set->index == 0) return;  // it has what was submitted
+  if (ended.spec->set->index == 0) return;  // The first segment has only the submitted files.
   auto spec = std::make_shared<TaskSpec>(*ended.spec);
   TaskFiles files = *spec->files;
   std::vector<bool> is_given(files.contents.size());
@@ -107,9 +107,9 @@ std::vector<TaskPtr> Core::continue_runs(Time now) {
   state.go_to(now);
   std::vector<TaskPtr> segments;
   for (const TaskId& id : std::exchange(state.unfinished, {})) {
-    HeldTask& ended = state.tasks.at(id);  // until the changes are taken
+    HeldTask& ended = state.tasks.at(id);  // Ended tasks remain until `take_changes`.
     TaskSpec next = next_segment(*ended.record);
-    if (!state.take_place(next, std::nullopt)) continue;  // the run was cancelled meanwhile
+    if (!state.take_place(next, std::nullopt)) continue;  // The run has been cancelled.
     HeldTask& begun = state.make_task(std::move(next));
     state.wait_in_line(begun);
     Task& task = state.edit(ended);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sets: counted with each change of their tasks, and cancelled a part at a time.
+// Sets of tasks: keeping their counters up to date, and cancelling them in batches.
 #include <algorithm>
 
 #include "state.hpp"
@@ -7,7 +7,7 @@
 namespace vcp::mesh {
 namespace {
 
-/// So many tasks at most are cancelled in one turn, so that others need not wait for long.
+/// The most tasks cancelled in one call, so that other work is not held up.
 constexpr std::size_t kMaxCancelled = 1'000;
 
 }  // namespace
@@ -56,8 +56,8 @@ Set& Core::State::edit(HeldSet& held, bool durable) {
   return *held.record;
 }
 
-/// Finds the place in its set that a new task asks for. With `again` that is the place of a task
-/// that ended so.
+/// Assigns a new task its index in its set. If `replaced` is set, the task takes over the index of
+/// an earlier task that ended with that status.
 Result<> Core::State::take_place(TaskSpec& spec, std::optional<TaskStatus> again) {
   if (!spec.set) return {};
   SetPlace place = *spec.set;
@@ -67,21 +67,21 @@ Result<> Core::State::take_place(TaskSpec& spec, std::optional<TaskStatus> again
   }
   const Set& now_known = *held->record;
   if (!now_known.given_up.empty()) {
-    return fail(Code::conflict, "the set takes no more tasks: " + now_known.given_up);
+    return fail(Code::conflict, "the set accepts no more tasks: " + now_known.given_up);
   }
   if (again) {
     Set& set = edit(*held, true);
     --(again == TaskStatus::failed ? set.failed : set.cancelled);
-    if (spec.segments) set.spec.tasks = *spec.segments;  // the run may go on from there
+    if (spec.segments) set.spec.tasks = *spec.segments;  // The run may continue from here.
     set.ended_by_then = std::min(set.ended_by_then, set.ended());
     return {};
   }
   if (now_known.submitted == now_known.spec.tasks) {
-    return fail(Code::conflict,
-                "the set has all of its " + std::to_string(now_known.spec.tasks) + " tasks");
+    return fail(Code::conflict, "the set already has all of its " +
+                                    std::to_string(now_known.spec.tasks) + " tasks");
   }
   if (place.index != SetPlace::kNext && place.index != now_known.submitted) {
-    return fail(Code::conflict, "the next task of the set has the index " +
+    return fail(Code::conflict, "the next task of the set must have index " +
                                     std::to_string(now_known.submitted) + ", not " +
                                     std::to_string(place.index));
   }
@@ -105,7 +105,7 @@ void Core::State::count_in_set(const Task& task, TaskStatus status, bool more) {
   }
   held->active.erase(task.id);
   set.updated_at = wall_clock();
-  // A run is over with the first segment that wants no other.
+  // A run ends with the first segment that does not ask to be continued.
   if (task.spec->segments && status == TaskStatus::completed && !task.wants_next()) {
     set.spec.tasks = set.submitted;
   }
@@ -144,7 +144,7 @@ void Core::State::cancel_given_up() {
   while (!given_up_sets.empty() && left > 0) {
     HeldSet& held = *find(*given_up_sets.begin());
     for (; !held.active.empty() && left > 0; --left) {
-      cancel(*find(held.active.front()), "its set was given up: " + held.record->given_up);
+      cancel(*find(held.active.front()), "its set was stopped: " + held.record->given_up);
     }
     if (held.active.empty()) given_up_sets.erase(given_up_sets.begin());
   }
@@ -154,7 +154,7 @@ void Core::State::cancel_given_up() {
 
 void Core::restore(std::shared_ptr<Set> set) {
   state_->ids.go_on_after(set->id);
-  set->running = 0;  // its tasks are counted as they are restored
+  set->running = 0;  // Its tasks are counted as they are restored.
   const SetId id = set->id;
   state_->sets[id].record = std::move(set);
 }
@@ -193,7 +193,7 @@ Result<SetPtr> Core::reopen_set(Time now, const SetId& id) {
 }
 
 void Core::forget_set(const SetId& id) {
-  state_->given_up_sets.erase(id);  // Its last tasks may have ended before their turn came.
+  state_->given_up_sets.erase(id);  // Its last tasks may have ended before being cancelled.
   if (state_->sets.erase(id) > 0) state_->removed_sets.push_back(id);
 }
 

@@ -6,10 +6,10 @@
 namespace vcp::mesh {
 namespace {
 
-/// Stands for the quotes and the comma around a string in a list.
+/// Accounts for the quotes and the comma around a string in a list.
 constexpr std::uint64_t kBytesPerString = 4;
 
-/// Stands for the numbers, hashes and member names of a file or a content.
+/// Accounts for the numbers, hashes and member names in a file or content entry.
 constexpr std::uint64_t kBytesPerEntry = 96;
 
 }  // namespace

@@ -7,10 +7,10 @@
 
 namespace vcp::mesh {
 
-/// Estimates the bytes that a task's list of files takes, in memory or in a lease.
+/// Estimates the size in bytes of a task's file list, in memory or in a lease.
 [[nodiscard]] std::uint64_t file_list_bytes(const TaskSpec& spec);
 
-/// Estimates the bytes of those members of a lease that can be large, before JSON escapes them.
+/// Estimates the size in bytes of the potentially large members of a lease, before JSON escaping.
 [[nodiscard]] std::uint64_t lease_bytes(const TaskSpec& spec);
 
 }  // namespace vcp::mesh

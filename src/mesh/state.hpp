@@ -19,14 +19,14 @@
 
 namespace vcp::mesh {
 
-/// Things that happen at a time, in the order of that time.
+/// A queue of timers, ordered by expiry time.
 template <class Key>
 class Agenda {
  public:
   void set(Time at, Key key) { entries_.emplace(at, std::move(key)); }
   void drop(Time at, const Key& key) { entries_.erase({at, key}); }
 
-  /// The key of the first entry that is due, taken out.
+  /// Removes the earliest timer that is due and returns its key, or nullopt if none is due.
   [[nodiscard]] std::optional<Key> take_due(Time now) {
     if (entries_.empty() || entries_.begin()->first > now) return std::nullopt;
     return std::move(entries_.extract(entries_.begin()).value().second);
@@ -41,7 +41,8 @@ class Agenda {
   std::set<std::pair<Time, Key>> entries_;
 };
 
-/// An agenda that knows when each of its keys is due: for what is seldom in it.
+/// A TimerQueue with at most one timer per key, which can be cancelled by key alone. Optimized for
+/// being empty most of the time.
 template <class Key>
 class Reminders {
  public:
@@ -64,7 +65,7 @@ class Reminders {
 
   [[nodiscard]] std::optional<Time> next() const { return agenda_.next(); }
 
-  /// When the key is due, if it is in it.
+  /// Returns when the key's timer is due, or nullopt if it has none.
   [[nodiscard]] std::optional<Time> of(const Key& key) const {
     const auto found = times_.find(key);
     return found == times_.end() ? std::nullopt : std::optional(found->second);
@@ -75,57 +76,57 @@ class Reminders {
   std::unordered_map<Key, Time> times_;
 };
 
-/// A record under the core's hand: written in place until it is published, copied after that.
+/// A copy-on-write record. It is modified in place until it is published, and copied after that.
 template <class Record>
 struct Held {
   std::shared_ptr<Record> record;
-  bool touched = false;  ///< changed since the last `take_changes`
-  bool durable = false;  ///< and the store must hear of it
+  bool touched = false;  ///< Changed since the last `take_changes`.
+  bool durable = false;  ///< The change must be written to the store.
 };
 
 struct HeldTask : Held<Task> {
   TaskClass* of = nullptr;
   Owner* owner = nullptr;
-  Line* line = nullptr;           ///< where it waits to be placed, if it does
-  Time not_before;                ///< the record's, by the clock that nobody sets
-  std::uint32_t handed_back = 0;  ///< so many times
-  std::uint32_t awaited = 0;  ///< the position in `after` of what was last found not to have ended
+  Line* line = nullptr;           ///< The queue that the task is waiting in, or null.
+  Time not_before;                ///< Task::not_before on the monotonic clock.
+  std::uint32_t handed_back = 0;  ///< How many times nodes have handed the task back.
+  std::uint32_t awaited = 0;  ///< Index of the predecessor that was last found to be unfinished.
 };
 
 struct HeldSet : Held<Set> {
-  IdSequence<TaskId> active;  ///< its tasks that have not ended
+  IdSequence<TaskId> active;  ///< The set's tasks that have not ended.
 };
 
-/// Tasks that may have waited for the last time: what they come after has ended.
+/// The successors of a task or set that has just ended. Some of them may now be ready to run.
 struct Released {
   WorkId predecessor;
   IdSequence<TaskId> tasks;
-  std::string failure;  ///< what it was, unless it completed
+  std::string failure;  ///< How the predecessor ended. Empty if it completed.
 };
 
-/// Halves of the leases that a new node may hand back for nothing.
+/// The hand-back credits of a new node. Handing back a lease costs two credits.
 inline constexpr std::uint32_t kFreshHandBacks = 16;
 
 struct HeldNode : Held<Node> {
-  std::uint64_t version = 0;  ///< another one after every change but that of its leases
+  std::uint64_t version = 0;  ///< Changes whenever anything except the node's leases changes.
   Handle handle = 0;
   RegionId region = 0;
   std::set<Epoch> leases;
-  Time heard_on_disk;              ///< `last_seen` as the store has it
-  Time silent_at;                  ///< when it will have been silent for too long
-  bool unheard = false;            ///< nothing came of it since the core was started
-  std::optional<Epoch> trial;      ///< the lease that tries whether safe mode may end
-  std::vector<PollId> polls;       ///< open ones, in the order in which they came
-  std::optional<Time> asks_until;  ///< its last poll was in vain, and it will ask again by then
-  std::vector<Offer> undelivered;  ///< of gangs, for its next poll
-  std::uint32_t wanted = 0;        ///< leases that those still ask for
-  std::uint32_t hand_backs = kFreshHandBacks;  ///< halves of those that it has free
-  Time rests_until;                            ///< if it rests
-  std::uint32_t held_slots = 0;                ///< kept for gangs
-  std::uint64_t held_mb = 0;                   ///< kept for gangs
-  std::uint32_t awaited_by = 0;                ///< gangs that need nothing more but its next poll
-  bool ready = false;                          ///< stands in the indexes of classes
-  bool stale = false;                          ///< what they say of it is to be looked at again
+  Time heard_on_disk;              ///< The value of `last_seen` in the store.
+  Time silent_at;                  ///< When the node goes offline without a heartbeat.
+  bool unheard = false;            ///< No contact since the scheduler started.
+  std::optional<Epoch> trial;      ///< The lease whose result can end safe mode.
+  std::vector<PollId> polls;       ///< Open polls, in order of arrival.
+  std::optional<Time> asks_until;  ///< After an empty poll: when the next poll is due.
+  std::vector<Offer> undelivered;  ///< Gang leases to deliver with the next poll.
+  std::uint32_t wanted = 0;        ///< Leases that the open polls still request.
+  std::uint32_t hand_backs = kFreshHandBacks;
+  Time rests_until;              ///< Only valid during a cooldown.
+  std::uint32_t held_slots = 0;  ///< Slots reserved for gangs.
+  std::uint64_t held_mb = 0;     ///< Memory reserved for gangs.
+  std::uint32_t awaited_by = 0;  ///< Complete reservations that include this node.
+  bool ready = false;            ///< Listed in the task classes' indexes.
+  bool stale = false;            ///< Its index entries need refreshing.
   std::optional<Counts::Contribution> counted;
 };
 
@@ -134,20 +135,20 @@ struct LiveLease {
   NodeId node;
   std::uint32_t rank = 0;
   Time deadline;
-  Time limit;           ///< no renewal goes past it
-  Time prepared_until;  ///< until then its node may prepare it, and the limit moves on
+  Time limit;           ///< Renewals cannot extend the deadline beyond this.
+  Time prepared_until;  ///< Preparation can postpone `limit` until this time.
   std::uint64_t memory_mb = 0;
-  bool preparing = false;  ///< as its node said last
+  bool preparing = false;  ///< As last reported by the node.
 };
 
 using LateRunKey = std::pair<TaskId, NodeId>;
 
-/// A run that was given up for lost when others agreed without it.
+/// A run whose lease was lost, in a quorum that reached agreement without it.
 struct LateRun {
   Epoch epoch{};
-  std::shared_ptr<const Answer> winner;  ///< what they agreed on
+  std::shared_ptr<const Answer> winner;  ///< The result that the quorum agreed on.
   std::uint64_t gas_limit = 0;
-  Time until;  ///< then nothing is expected of it any more
+  Time until;  ///< When to stop waiting for the run's result.
 };
 
 struct OpenPoll {
@@ -155,10 +156,10 @@ struct OpenPoll {
   std::uint32_t wanted = 0;
   Time until;
   std::vector<Offer> offers;
-  std::uint64_t bytes = 0;  ///< of the offers, as lease_bytes() estimates them
+  std::uint64_t bytes = 0;  ///< The size of the offers, as estimated by lease_bytes().
 };
 
-/// Nodes that are kept for a gang that has waited for long: a slot and the memory of each.
+/// The nodes reserved for a gang that has waited too long. Each sets aside one slot and memory.
 struct Reservation {
   TaskId task;
   std::uint32_t width = 0;
@@ -167,7 +168,7 @@ struct Reservation {
   std::optional<Time> complete_since;
 };
 
-/// All that the core knows, and the steps that its commands are made of.
+/// The scheduler's state, and the internal steps that implement its commands.
 struct Core::State {
   State(Settings core_settings, Random& source)
       : settings(std::move(core_settings)), random(source), ids(random), pending(settings) {}
@@ -175,44 +176,44 @@ struct Core::State {
   const Settings settings;
   BufferedRandom random;
   UuidSource ids;
-  Time now;           ///< of the last step, by a clock that nobody sets: for whatever lasts
-  Duration ahead{0};  ///< so much later it is by the wall clock
+  Time now;           ///< The time of the last step, on the monotonic clock that all timers use.
+  Duration ahead{0};  ///< The wall clock minus the monotonic clock.
 
   void go_to(Time wall_clock) { now = wall_clock - ahead; }
-  [[nodiscard]] Time wall_clock() const { return now + ahead; }  ///< for what is told and stored
+  [[nodiscard]] Time wall_clock() const { return now + ahead; }  ///< For records and responses.
 
   std::unordered_map<NodeId, HeldNode> nodes;
-  std::vector<HeldNode*> by_handle;  ///< null where the handle is free
+  std::vector<HeldNode*> by_handle;  ///< Null for free handles.
   std::vector<Handle> free_handles;
   Regions regions;
-  std::set<Handle> askers;  ///< nodes that polled in vain lately
+  std::set<Handle> askers;  ///< Nodes whose recent poll returned nothing.
   std::unordered_map<TaskId, HeldTask> tasks;
   std::unordered_map<Epoch, LiveLease> leases;
   std::map<PollId, OpenPoll> polls;
   std::unordered_map<SetId, HeldSet> sets;
-  std::set<SetId> given_up_sets;  ///< those with tasks to cancel
+  std::set<SetId> given_up_sets;  ///< Cancelled sets that still have active tasks.
   std::unordered_map<WorkId, IdSequence<TaskId>> successors;
   std::deque<Released> released;
-  std::multiset<WorkId> released_failures;  ///< the predecessors there that did not complete
+  std::multiset<WorkId> released_failures;  ///< Predecessors in `released` that did not complete.
   std::map<LateRunKey, LateRun> late_runs;
-  std::unordered_map<WorkId, std::uint64_t> lenders;  ///< whose files others wait for
+  std::unordered_map<WorkId, std::uint64_t> lenders;  ///< Borrower counts by task or set.
   Borrowers borrowers;
 
-  Pending pending;                        ///< may be placed now
-  std::vector<Reservation> reservations;  ///< in the order in which they are served
-  Reminders<TaskId> backing_off;          ///< will be pending then
-  Reminders<TaskId> avoidances;           ///< will go to nodes then that failed them
-  Reminders<TaskId> gang_ages;            ///< will have nodes reserved then
-  Reminders<TaskId> hopeless;             ///< will end then unless there is a node that can run it
-  std::set<TaskId> refused;               ///< have refusals, or are stalled
+  Pending pending;                        ///< Tasks that can be placed now.
+  std::vector<Reservation> reservations;  ///< In the order in which they are served.
+  Reminders<TaskId> backing_off;          ///< When a task's back-off ends.
+  Reminders<TaskId> avoidances;           ///< When a task stops avoiding the nodes it tried.
+  Reminders<TaskId> gang_ages;            ///< When a gang starts to reserve nodes.
+  Reminders<TaskId> hopeless;             ///< When a task fails if no node can run it.
+  std::set<TaskId> refused;               ///< Tasks that have refusals or are stalled.
   Agenda<Epoch> lease_ends;
-  Agenda<Handle> silences;  ///< when a node will have been silent for too long
-  Agenda<Handle> rests;     ///< when a node that rests is given work again
+  Agenda<Handle> silences;  ///< When a silent node goes offline.
+  Agenda<Handle> rests;     ///< When a node can receive work again.
   Agenda<PollId> poll_ends;
   Agenda<LateRunKey> late_run_ends;
 
-  std::vector<HeldTask*> restored;     ///< until the start
-  std::set<TaskId> restored_failures;  ///< likewise
+  std::vector<HeldTask*> restored;     ///< Used only until `start`.
+  std::set<TaskId> restored_failures;  ///< Used only until `start`.
   std::vector<TaskId> touched_tasks;
   std::vector<HeldNode*> touched_nodes;
   std::vector<NodeId> removed_nodes;
@@ -224,17 +225,17 @@ struct Core::State {
   std::vector<std::pair<std::string, Digest>> dropped_contents;
   std::vector<TaskId> to_verify;
   std::vector<TaskId> to_begin;
-  std::vector<TaskId> unfinished;  ///< segments that want another one
+  std::vector<TaskId> unfinished;  ///< Segments that asked to be continued.
   std::vector<Transition> transitions;
 
   Epoch last_epoch{};
   bool gave_epoch = false;
   std::uint64_t grants = 0;
-  std::uint64_t versions = 0;  ///< of nodes
+  std::uint64_t versions = 0;  ///< The last node version issued.
   bool polls_closed = false;
   Counts counts;
 
-  // Records (core.cpp).
+  // Records.
   Task& edit(HeldTask& held, bool durable = true);
   Node& edit(HeldNode& held, bool durable);
   Node& edit_leases(HeldNode& held);
@@ -244,7 +245,7 @@ struct Core::State {
   void uncount(HeldNode& held);
   void touch(HeldNode& held);
 
-  // Tasks (tasks.cpp).
+  // Tasks.
   HeldTask& adopt(std::shared_ptr<Task> task);
   HeldTask& make_task(TaskSpec&& spec);
   void use_content(Owner& owner, const TaskSpec& spec);
@@ -264,7 +265,7 @@ struct Core::State {
   [[nodiscard]] bool retries_spent(const Task& task);
   [[nodiscard]] Time back_off(const Task& task);
 
-  // Answers (answers.cpp).
+  // Results and their verification.
   void take_answer(HeldTask& held, const Lease& lease, const Report& report);
   void settle(HeldTask& held, std::uint32_t rank);
   void judge(HeldTask& held, const Answer& winner);
@@ -282,7 +283,7 @@ struct Core::State {
   void try_elsewhere(HeldTask& held, const std::vector<Attempt>& fallen);
   void finish(HeldTask& held);
 
-  // Sets (sets.cpp).
+  // Sets.
   Set& edit(HeldSet& held, bool durable);
   HeldSet* find(const SetId& id);
   SetPtr make_set(SetSpec spec);
@@ -292,11 +293,11 @@ struct Core::State {
   void give_up(HeldSet& held, std::string why);
   void cancel_given_up();
 
-  // Runs of several segments (segments.cpp).
+  // Segmented runs.
   void begin_run(TaskSpec& spec);
   void drop_state(Task& ended);
 
-  // Tasks that come after others (after.cpp).
+  // Tasks with predecessors.
   [[nodiscard]] bool is_open(const WorkId& id);
   [[nodiscard]] bool has_failed(const WorkId& id);
   [[nodiscard]] Result<> check_order(const TaskSpec& spec);
@@ -308,16 +309,16 @@ struct Core::State {
   void go_on_with_released();
   void admit_borrowers();
 
-  // Runs that quorums did without (late.cpp).
+  // Results that arrive after a quorum has agreed.
   void expect_late(const Task& task, const Answer& winner);
 
-  // What nodes hand back (refusals.cpp).
+  // Leases that nodes hand back.
   void take_back(HeldTask& held, const Report& report);
   void wait_for_others(const TaskId& refused_task);
   void end_hopeless();
   void forget_refusals(const NodeId& node);
 
-  // Leases (leases.cpp).
+  // Leases.
   void hold(const Task& task, const Lease& lease);
   void end_lease(Epoch epoch, Task& task);
   void end_leases(HeldTask& held, std::optional<std::uint32_t> rank = std::nullopt);
@@ -325,7 +326,7 @@ struct Core::State {
   void lose_lease(Epoch epoch, Outcome outcome, std::string_view detail);
   void renew(Epoch epoch, LiveLease& lease, bool preparing);
 
-  // Nodes (nodes.cpp).
+  // Nodes.
   HeldNode& admit(std::shared_ptr<Node> node);
   void hear(HeldNode& node);
   void expect(HeldNode& node, std::uint32_t intervals);
@@ -343,7 +344,7 @@ struct Core::State {
   void answer(std::map<PollId, OpenPoll>::iterator poll);
   void answer_polls_of(HeldNode& node);
 
-  // Placement (placement.cpp).
+  // Placement.
   void mark_stale(HeldNode& node);
   [[nodiscard]] static bool has_memory_for(const HeldNode& node, const TaskClass& task_class);
   void refresh(HeldNode& node);
@@ -363,7 +364,7 @@ struct Core::State {
   [[nodiscard]] bool trusts(const Task& task, const Node& node);
   void plan(Task& task, const Node& node);
 
-  // Gangs (gangs.cpp).
+  // Gangs.
   [[nodiscard]] bool may_reserve(const HeldTask& gang) const;
   void reserve_for_aged();
   void serve_reservations();

@@ -16,7 +16,7 @@ void add_if_file(std::vector<const Payload*>& files, const Payload& payload) {
 
 std::uint64_t TaskSpec::memory_mb() const {
   std::uint64_t needed = limits.memory_mb;
-  if (training) needed += limits.output_bytes >> 20;  // an update is as large as its model
+  if (training) needed += limits.output_bytes >> 20;  // An update is as large as its model.
   const bool proves = verification.proof && verification.proof->files;
   return proves ? std::max<std::uint64_t>(needed, verification.proof->files->memory_mb) : needed;
 }

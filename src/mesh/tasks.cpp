@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks: submission, waiting, failures, ends.
+// Submitting, queueing, retrying and ending tasks.
 #include <algorithm>
 #include <cmath>
 
@@ -20,8 +20,9 @@ void sort_once(std::vector<T>& values) {
   values.erase(doubles.begin(), doubles.end());
 }
 
-/// Nodes that must not run the task again: each answer of a quorum or a training comes from another
-/// node, and whoever was not confirmed, or cannot run it or train, is not asked again.
+/// Returns the nodes that must not get the task. Each result of a quorum or training round must
+/// come from a different node, and a node is not used again if its result was rejected or it cannot
+/// run the task.
 std::vector<NodeId> barred_nodes(const Task& task) {
   std::vector<NodeId> nodes;
   const auto& training = task.spec->training;
@@ -47,7 +48,7 @@ std::vector<NodeId> barred_nodes(const Task& task) {
   return nodes;
 }
 
-/// Nodes that failed it or handed it back, to be passed over for a while.
+/// Returns the nodes that failed the task or handed it back. These are avoided for a while.
 std::vector<NodeId> tried_nodes(const Task& task) {
   std::vector<NodeId> nodes;
   for (const Attempt& attempt : task.failures) nodes.push_back(attempt.node);
@@ -55,12 +56,13 @@ std::vector<NodeId> tried_nodes(const Task& task) {
   return nodes;
 }
 
-/// Whether nothing runs and nothing that was answered holds: all of it is to be placed.
+/// Returns whether the task has no live leases and no viable results, so all ranks must be placed.
 bool starts_anew(const Task& task) {
   return task.leases.empty() && std::ranges::none_of(task.answers, &Answer::stands);
 }
 
-/// A gang starts again before its referee has run. Answers that differ stay, so that it still will.
+/// Marks conflicting results as inconclusive when a gang restarts before its referee has run. This
+/// keeps them on record, so that the referee still runs later.
 void keep_disagreements(Task& task) {
   const std::vector<std::uint32_t> ranks = contested_ranks(task);
   for (Answer& answer : task.answers) {
@@ -70,15 +72,15 @@ void keep_disagreements(Task& task) {
   }
 }
 
-/// Runs that it takes if all goes well.
+/// Returns the number of runs that the task needs if none fails.
 std::uint32_t runs(const TaskSpec& spec) {
   return spec.training ? spec.training->clients : width(spec);
 }
 
 }  // namespace
 
-/// Keeps what a run wrote before it ended without an answer: it may be all that tells why. Not of a
-/// training, which may write down what it reads.
+/// Keeps the log of a run that ended without a result, because it may be the only clue to the
+/// cause. Training logs are discarded, because they could contain the node's private data.
 void Core::State::keep_log(Task& task, const TaskResult& run) {
   if (run.log.empty() || task.spec->training) return;
   task.cut_off =
@@ -94,7 +96,7 @@ void Core::State::keep_log(Task& task, const TaskResult& run) {
 
 // --- Bookkeeping
 
-/// A task that was not there before, submitted now or restored.
+/// Adds a task that has just been submitted or restored.
 HeldTask& Core::State::adopt(std::shared_ptr<Task> task) {
   HeldTask& held = tasks[task->id];
   held.record = std::move(task);
@@ -106,7 +108,7 @@ HeldTask& Core::State::adopt(std::shared_ptr<Task> task) {
   return held;
 }
 
-/// A task that is submitted now.
+/// Creates the record of a newly submitted task.
 HeldTask& Core::State::make_task(TaskSpec&& spec) {
   const Time at = wall_clock();
   auto task = std::make_shared<Task>();
@@ -167,9 +169,10 @@ void Core::State::set_status(HeldTask& held, TaskStatus status) {
   transitions.push_back({wall_clock(), Transition::OfTask{task.id, task.spec, status}});
 }
 
-// --- Waiting
+// --- Queueing
 
-/// Whose nodes must not run the task: of a quorum of distinct owners those that have a part in it.
+/// Returns the owners whose nodes must not get the task: with `distinct_owners`, all owners that
+/// are already involved.
 std::vector<std::string> Core::State::barred_owners(const Task& task) {
   std::vector<std::string> owners;
   if (!task.verification().distinct_owners) return owners;
@@ -182,7 +185,7 @@ std::vector<std::string> Core::State::barred_owners(const Task& task) {
   return owners;
 }
 
-/// Puts the task in line for the runs that it wants, if it wants any.
+/// Queues the task if it needs more runs.
 void Core::State::wait_in_line(HeldTask& held) {
   const Task& task = *held.record;
   if (held.line || task.status == TaskStatus::verifying || !wanting_rank(task)) return;
@@ -206,7 +209,7 @@ void Core::State::wait_in_line(HeldTask& held) {
   held.line = pending.add(task.id, kind);
 }
 
-/// Takes the task out of wherever it waits.
+/// Removes the task from its queue, and cancels its placement timers and its reservation.
 void Core::State::leave_line(HeldTask& held) {
   const TaskId& id = held.record->id;
   if (held.line) pending.remove(id, std::exchange(held.line, nullptr));
@@ -216,8 +219,8 @@ void Core::State::leave_line(HeldTask& held) {
   if (is_gang(*held.record)) drop_reservation(id);
 }
 
-/// A run ended without counting for anything: the task wants another one, not before that time. A
-/// gang wants all of them anew.
+/// Requeues a task for placement at or after `not_before`, because a run produced no usable result.
+/// A gang restarts all of its ranks.
 void Core::State::place_again(HeldTask& held, Time not_before) {
   Task& task = edit(held);
   if (is_gang(task)) {
@@ -244,7 +247,7 @@ void Core::State::place_again(HeldTask& held, Time not_before) {
   if (is_stalled(task)) wait_for_others(task.id);
 }
 
-/// Whether enough nodes are online that the task may go to now, and that have not tried it.
+/// Returns whether enough eligible nodes that are not barred from the task are online.
 bool Core::State::has_other_nodes(const Task& task) {
   std::vector<NodeId> barred = barred_nodes(task);
   sort_once(barred);
@@ -261,9 +264,9 @@ bool Core::State::has_other_nodes(const Task& task) {
 }
 
 bool Core::State::retries_spent(const Task& task) {
-  if (task.spec->training) return false;  // its round's time bounds it
+  if (task.spec->training) return false;  // The round's deadline limits its retries.
   if (task.failures.size() > task.spec->max_retries) {
-    // One node must not end a verified task by failing it again and again while others could try.
+    // A single node must not be able to fail a verified task while other nodes could still try it.
     std::set<NodeId> failed_on;
     for (const Attempt& attempt : task.failures) failed_on.insert(attempt.node);
     if (!is_past_retries(task) || failed_on.size() > task.spec->max_retries ||
@@ -281,26 +284,26 @@ Time Core::State::back_off(const Task& task) {
   const auto doublings = std::min<std::size_t>(task.failures.size() - 1, 20);
   const auto longest = std::min<Duration>(settings.retry_backoff * (std::int64_t{1} << doublings),
                                           settings.max_retry_backoff);
-  // Between half and all of it, so that tasks that failed together do not come back together.
+  // Wait between half and all of the delay, so that tasks that failed together retry separately.
   const double part = 0.5 + random.uniform() / 2;
   return now + std::chrono::round<Duration>(longest * part);
 }
 
-/// Records that a lease ended badly and decides what becomes of the task.
+/// Records a failed attempt, then either retries or fails the task.
 void Core::State::fail_attempt(HeldTask& held, const Lease& lease, Outcome outcome,
                                std::string detail) {
   Task& task = edit(held);
   task.failures.push_back({lease.node, lease.epoch, outcome, detail});
   if (!is_deterministic(outcome)) {
     note_error(lease.node);
-    // A time limit may be too short for any node: finish() tells whose fault it was.
+    // The time limit may be too short for any node, so finish() decides who was at fault.
     if (outcome != Outcome::timeout) note_failure(lease.node);
   }
   if (retries_spent(task)) return fail_task(held, outcome, std::move(detail));
   place_again(held, back_off(task));
 }
 
-// --- Ends
+// --- Ending tasks
 
 void Core::State::end_task(HeldTask& held, TaskStatus status) {
   leave_line(held);
@@ -338,8 +341,8 @@ void Core::State::cancel(HeldTask& held, std::string why) {
 
 namespace {
 
-/// Nodes ignore what they do not know in a lease: one of release 0.1.0 would run the task without
-/// its files, or prove something else.
+/// Restricts the task to nodes that support the features it uses. Nodes ignore unknown members of a
+/// lease, so a 0.1.0 node would run the task without its files, or prove the wrong statement.
 void require_features(TaskSpec& spec) {
   std::vector<std::string> features;
   if (spec.files || spec.borrowed || spec.segments) features.emplace_back(protocol::kFiles);
@@ -442,7 +445,7 @@ Result<TaskPtr> Core::report(Time now, const Report& report) {
     state.take_back(*held, report);
   } else if (is_deterministic(report.outcome)) {
     state.note_answer(node, trial);
-    // The owner's quota is no claim of the node, so it must not be compared with other runs.
+    // A quota failure is not a claim by the node, so it must not be compared with other runs.
     const bool no_answer = report.over_quota && task.verification().mode != VerificationMode::none;
     if (no_answer || (task.spec->training && report.outcome != Outcome::ok)) {
       state.fail_attempt(*held, ended, report.outcome, report.detail);

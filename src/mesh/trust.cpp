@@ -15,11 +15,11 @@ namespace {
 constexpr std::uint32_t kMaxAgree = 5;
 constexpr double kLeastRecheck = 0.05;
 
-/// Replicas beyond which the nodes of a quorum are taken to disagree for good.
+/// Returns how many replicas a planned quorum may use before it gives up on reaching agreement.
 std::uint32_t replicas(std::uint32_t agree) { return 2 * agree + 1; }
 
-/// A quorum's end from `wrong` and `right` answers on. It runs one node after another here, which
-/// takes as many runs as starting at once those that are needed in any case.
+/// Returns a quorum's odds, given `wrong` and `right` results so far and `left` remaining replicas.
+/// Models the runs as sequential, which needs as many runs as starting the required ones together.
 QuorumOdds odds_from(std::uint32_t agree, std::uint32_t left, std::uint32_t wrong,
                      std::uint32_t right, double rate) {
   if (wrong == agree) return {.wrong = 1};
@@ -33,7 +33,8 @@ QuorumOdds odds_from(std::uint32_t agree, std::uint32_t left, std::uint32_t wron
           .runs = 1 + mean(if_wrong.runs, if_right.runs)};
 }
 
-/// With what a coalition adds that errs only where it has the majority, and so keeps its records.
+/// Returns a quorum's odds including a coalition of nodes that cheat only when they have the
+/// majority, and therefore keep clean track records.
 QuorumOdds odds_with_coalition(const Verification& quorum, double first, double other,
                                double coalition) {
   QuorumOdds odds = quorum_odds(quorum.agree, quorum.max_replicas, first, other);
@@ -51,7 +52,7 @@ Plan quorum_plan(std::uint32_t agree, double first, const Crowd& others, double 
   return {.verification = quorum, .wrong = odds.wrong / (1 - odds.undecided), .cost = odds.runs};
 }
 
-/// The quorum, but only with the probability with which trusted nodes are spot-checked.
+/// Returns a plan that uses the `full` quorum only for spot checks, with probability `checked`.
 Plan adaptive_plan(const Plan& full, double first, double checked) {
   Plan plan{.verification = full.verification,
             .wrong = (1 - checked) * first + checked * full.wrong,
@@ -60,8 +61,8 @@ Plan adaptive_plan(const Plan& full, double first, double checked) {
   return plan;
 }
 
-/// The quorum with a referee: its result is wrong only if all replicas are, and each disagreement
-/// costs a run of the coordinator.
+/// Returns a plan that adds a referee to a quorum. Its result is wrong only if all replicas are
+/// wrong, and each disagreement costs one run on the coordinator.
 Plan refereed_plan(const Plan& voting, double first, double other, const PlanTerms& terms) {
   const double agree = voting.verification.agree;
   const double all_wrong = first * std::pow(other, agree - 1);
@@ -73,16 +74,17 @@ Plan refereed_plan(const Plan& voting, double first, double other, const PlanTer
   return plan;
 }
 
-/// A recheck just as often as it takes. Of what is found wrong another node gives a new answer, so
-/// that of the accepted ones the share (1 - c) e / (1 - c e) is wrong, with c for the probability
-/// of the check and e for that of an error.
+/// Returns the plan with the lowest recheck probability c that meets `max_wrong`. A result that is
+/// found to be wrong is replaced by another node's result. With error rate e, the fraction of
+/// accepted results that are wrong is therefore (1 - c) e / (1 - c e).
 Plan recheck_plan(double error, double recheck_cost, double max_wrong) {
   const double needed = (error - max_wrong) / (error * (1 - max_wrong));
   const double checked = std::clamp(needed, kLeastRecheck, 1.0);
   const double answered = 1 - checked * error;
-  return {.verification = {.mode = VerificationMode::recheck, .probability = checked},
-          .wrong = std::min((1 - checked) * error / answered, max_wrong),  // above it by rounding
-          .cost = (1 + checked * recheck_cost) / answered};
+  return {
+      .verification = {.mode = VerificationMode::recheck, .probability = checked},
+      .wrong = std::min((1 - checked) * error / answered, max_wrong),  // Absorbs rounding errors.
+      .cost = (1 + checked * recheck_cost) / answered};
 }
 
 }  // namespace

@@ -9,59 +9,59 @@
 #include "vcp/mesh/node.hpp"
 #include "vcp/mesh/task.hpp"
 
-/// How sure an answer is, and what it costs to be surer: the mathematics of `auto`. docs/trust.md
-/// has the model and what a simulation makes of it.
+/// The mathematics of the `auto` mode: how likely a result is to be wrong, and what it costs to
+/// lower that probability. docs/trust.md describes the model and the simulation results.
 namespace vcp::mesh {
 
-/// What became of a node's answers where they were compared or checked.
+/// A node's history of results that were compared or checked.
 struct TrackRecord {
-  std::uint32_t confirmed = 0;  ///< in a row, since the last wrong one
-  std::uint64_t wrong = 0;      ///< ever
+  std::uint32_t confirmed = 0;  ///< Confirmed results since the last wrong one.
+  std::uint64_t wrong = 0;      ///< Total number of wrong results.
 };
 
 [[nodiscard]] TrackRecord track_record(const Node& node);
 
-/// The prior Beta(1, 19): a node of which nothing is known is taken to err once in 20 answers, and
-/// twenty confirmed ones halve that.
+/// The prior, Beta(1, 19). An unknown node is assumed to return one wrong result in 20, and twenty
+/// confirmed results halve that rate.
 inline constexpr double kPriorWrong = 1;
 inline constexpr double kPriorRight = 19;
 
-/// The chance that the node's next answer is wrong: the mean of the posterior
+/// Returns the probability that the node's next result is wrong: the mean of the posterior
 /// Beta(kPriorWrong + wrong, kPriorRight + confirmed).
 [[nodiscard]] double error_rate(const TrackRecord& record);
 
-/// How a quorum ends and what it takes.
+/// The probabilities of a quorum's outcomes, and its cost.
 struct QuorumOdds {
-  double wrong = 0;      ///< enough equal answers, and wrong ones
-  double undecided = 0;  ///< no answer often enough
-  double runs = 0;       ///< expected
+  double wrong = 0;      ///< The probability of agreeing on a wrong result.
+  double undecided = 0;  ///< The probability of reaching no agreement.
+  double runs = 0;       ///< The expected number of runs.
 };
 
-/// Of a quorum of `agree` among at most `max_replicas`, whose first node errs at the rate `first`
-/// and each other one at `other`, independently. Wrong answers are taken to be equal always, as if
-/// all who err were in league.
+/// Returns the odds of a quorum that needs `agree` matching results from at most `max_replicas`
+/// nodes. Errors are independent, with rate `first` for the first node and `other` for the rest.
+/// All wrong results are assumed to match, as if the faulty nodes colluded.
 [[nodiscard]] QuorumOdds quorum_odds(std::uint32_t agree, std::uint32_t max_replicas, double first,
                                      double other);
 
-/// The nodes that a task may go to.
+/// A summary of the nodes that a task could be placed on.
 struct Crowd {
   std::size_t nodes = 0;
-  double error_rate = 0;  ///< the mean of theirs
+  double error_rate = 0;  ///< The mean error rate of the nodes.
 
   [[nodiscard]] static Crowd of(std::span<const TrackRecord> records);
 };
 
-/// What a plan may count on.
+/// The assumptions under which a plan is chosen.
 struct PlanTerms {
-  std::optional<double> recheck_cost;  ///< of the coordinator's own run, in runs; none: it cannot
-  double coalition = 0.01;             ///< share of the nodes that lie only where they must win
-  std::uint32_t trusted_after = 10;    ///< results confirmed in a row, for adaptive quorums
+  std::optional<double> recheck_cost;  ///< The cost of a recheck, in runs. Unset if unavailable.
+  double coalition = 0.01;             ///< Fraction of nodes that cheat only as a majority.
+  std::uint32_t trusted_after = 10;    ///< Consecutive confirmations for adaptive quorums.
 };
 
-/// The cheapest plan that accepts a wrong answer with a probability of at most `max_wrong`, for a
-/// task that goes to the node of `first` now and, if it needs more, to random ones of `others`.
-/// Nothing if no plan is that sure. No plan takes a node's word without a check now and then, for
-/// that is what records are made of.
+/// Returns the cheapest plan that accepts a wrong result with probability at most `max_wrong`, or
+/// nullopt if there is none. The task runs first on the node with track record `first`, and then,
+/// if necessary, on random nodes from `others`. Every plan includes at least occasional checks,
+/// because track records depend on them.
 [[nodiscard]] std::optional<Plan> choose_plan(const TrackRecord& first, const Crowd& others,
                                               const PlanTerms& terms, double max_wrong);
 

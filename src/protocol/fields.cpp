@@ -76,8 +76,8 @@ std::optional<std::string_view> Fields::view(std::string_view name, Range<std::s
     fail(name, "must be a string");
   } else if (text->size() < length.least || text->size() > length.greatest) {
     fail(name, length.least == 0
-                   ? fmt::format("must have at most {} bytes", length.greatest)
-                   : fmt::format("must have {} to {} bytes", length.least, length.greatest));
+                   ? fmt::format("must be at most {} bytes long", length.greatest)
+                   : fmt::format("must be {} to {} bytes long", length.least, length.greatest));
     text.reset();
   }
   return text;
@@ -164,7 +164,7 @@ std::optional<Time> Fields::time(std::string_view name) {
   const auto text = view(name, {0, kMaxName}, resolved);
   if (!text) return std::nullopt;
   const auto time = parse_rfc3339(*text);
-  if (!time) fail(name, "must be a time as in 2026-01-31T09:30:00Z");
+  if (!time) fail(name, "must be a time such as 2026-01-31T09:30:00Z");
   return time;
 }
 

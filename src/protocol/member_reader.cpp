@@ -32,7 +32,7 @@ Range<std::size_t> length_of(const About& about) {
                                                      : std::numeric_limits<std::size_t>::max()};
 }
 
-/// What each string of a list must be.
+/// Returns the error message for an invalid string in a list.
 std::string element_in_words(const About& about) {
   std::string words = "must be a string";
   if (about.greatest == About::kAny) {
@@ -47,8 +47,9 @@ std::string element_in_words(const About& about) {
 std::string key_in_words(const About& about) {
   std::string words = about.key == About::kAnyCount
                           ? "the name must not be empty"
-                          : fmt::format("the name must have 1 to {} bytes", about.key);
-  if (about.text != Text::any) words += fmt::format(", and be{} or '='", in_words(about.text));
+                          : fmt::format("the name must be 1 to {} bytes long", about.key);
+  if (about.text != Text::any)
+    words += fmt::format(", and must be a string{} or '='", in_words(about.text));
   return words;
 }
 
@@ -58,7 +59,7 @@ bool is_good_key(std::string_view key, const About& about) {
          (about.text == Text::any || !key.contains('='));
 }
 
-/// A string of a list, if it is valid.
+/// Returns a string element of a list, or nullopt if it is invalid.
 std::optional<std::string> element(const json::Value& value, const About& about) {
   const Range<std::size_t> length = length_of(about);
   auto text = value.as_string();
@@ -69,7 +70,7 @@ std::optional<std::string> element(const json::Value& value, const About& about)
   return text;
 }
 
-/// The value of a member if it is of that kind and not too long.
+/// Returns an array or object member. Records an error if it has the wrong kind or is too long.
 std::optional<json::Value> list(Fields& fields, const About& about, Kind kind) {
   const std::string_view name = about.name.text();
   auto value = fields.value(name);
@@ -80,7 +81,7 @@ std::optional<json::Value> list(Fields& fields, const About& about, Kind kind) {
   return std::nullopt;
 }
 
-/// Reads an object with arbitrary names. `read` returns a valid value, or nothing.
+/// Reads an object with arbitrary keys. `read` returns the parsed value, or nullopt if invalid.
 template <class T, class Read>
 bool read_pairs(Fields& fields, const About& about, std::vector<std::pair<std::string, T>>& pairs,
                 std::string_view wanted, Read read) {
@@ -151,10 +152,10 @@ bool MemberReader::read(std::string& value, const About& about) {
         about.text == Text::json ? fields_.value(name) : list(fields_, about, Kind::array);
     if (!given) return false;
     if (const auto most = length_of(about).greatest; given->source().size() > most) {
-      fields_.fail(name, fmt::format("must have at most {} bytes", most));
+      fields_.fail(name, fmt::format("must be at most {} bytes long", most));
       return false;
     }
-    value = std::string(given->source());  // cheaper than assigning the view
+    value = std::string(given->source());  // Cheaper than assigning the view.
     return true;
   }
   if (!about.names.empty()) {
@@ -182,7 +183,7 @@ bool MemberReader::read(std::vector<std::string>& values, const About& about) {
       fields_.errors().add(json::pointer(fields_.pointer(about.name.text()), values.size()),
                            element_in_words(about));
     }
-    values.push_back(std::move(text).value_or(""));  // so that the others keep their positions
+    values.push_back(std::move(text).value_or(""));  // Keeps later indexes correct.
   }
   return true;
 }
@@ -198,7 +199,7 @@ bool MemberReader::read(std::vector<std::pair<std::string, std::string>>& values
                         const About& about) {
   const auto text = [&about](const json::Value& value) { return element(value, about); };
   const bool good = read_pairs(fields_, about, values, "", text);
-  // Receipts list names in order, and whoever repeats a task has only its receipt.
+  // Receipts list names in sorted order, and a task must be reproducible from its receipt alone.
   std::ranges::sort(values);
   return good;
 }

@@ -5,7 +5,7 @@
 
 namespace vcp::mesh {
 
-/// Whether the task was cancelled because something that it came after did not complete.
+/// Returns whether the task was cancelled because one of its predecessors did not complete.
 [[nodiscard]] bool was_stopped_by_predecessor(const Task& task);
 
 }  // namespace vcp::mesh

@@ -22,14 +22,14 @@
 
 namespace vcp::mesh {
 
-/// What one owner may take of the mesh, beside others.
+/// The scheduling weight and the quotas of one owner.
 struct OwnerPolicy {
-  double weight = 1;  ///< its share within one priority is in proportion to it
+  double weight = 1;  ///< The owner's share within a priority is proportional to this.
   std::uint64_t max_pending = UINT64_MAX;
   std::uint64_t max_running = UINT64_MAX;
-  // The coordinator sees to these.
-  std::uint64_t max_stored_bytes = UINT64_MAX;  ///< of content
-  std::uint64_t max_objects = UINT64_MAX;       ///< modules, blobs, circuits, tokens of FL clients
+  // The coordinator, not the scheduler, enforces the following limits.
+  std::uint64_t max_stored_bytes = UINT64_MAX;  ///< Bytes in the content store.
+  std::uint64_t max_objects = UINT64_MAX;       ///< Modules, blobs, circuits and FL client tokens.
   std::uint64_t max_fl_jobs = UINT64_MAX;
 
   friend bool operator==(const OwnerPolicy&, const OwnerPolicy&) = default;
@@ -38,42 +38,43 @@ struct OwnerPolicy {
 struct Settings {
   Duration lease_ttl{30'000};
   Duration heartbeat_interval{10'000};
-  std::uint32_t missed_heartbeats = 3;  ///< then a node is offline
-  Duration retry_backoff{100};          ///< doubles with each failure, with jitter
+  std::uint32_t missed_heartbeats = 3;  ///< A node that misses this many is offline.
+  Duration retry_backoff{100};          ///< Doubles with each failure, with jitter.
   Duration max_retry_backoff{30'000};
-  Duration max_preparation = std::chrono::hours(1);  ///< of a lease, before its task's time begins
-  Duration prefer_other_node{2'000};   ///< how long a retry waits for a node that has not failed it
-  std::uint32_t max_placements = 100;  ///< of one task, whatever ended them
-  std::uint32_t poison_nodes = 3;      ///< a task that loses so many nodes is given up
-  std::optional<Duration> forget_nodes_after = {};  ///< of silence; none: never
-  Strategy strategy = Strategy::weighted;           ///< of tasks that name none
-  Duration gang_patience{2'000};     ///< a gang that waited so long has nodes reserved for it
-  std::uint32_t trusted_after = 10;  ///< results in a row confirmed by others, for adaptive quorums
-  double recheck_cost = 1;  ///< of a run of the coordinator's own, in runs, for `automatic`
-  double coalition = 0.01;  ///< share of nodes that are taken to be in league, for `automatic`
+  /// How long a node may prepare a lease before the task's time limit starts to count.
+  Duration max_preparation = std::chrono::hours(1);
+  Duration prefer_other_node{2'000};   ///< How long a retry avoids nodes where the task failed.
+  std::uint32_t max_placements = 100;  ///< Limit per task, regardless of how its leases ended.
+  std::uint32_t poison_nodes = 3;      ///< A task fails once its lease was lost on this many nodes.
+  std::optional<Duration> forget_nodes_after = {};  ///< If set, nodes silent this long are removed.
+  Strategy strategy = Strategy::weighted;           ///< Default for tasks that do not specify one.
+  Duration gang_patience{2'000};     ///< How long a gang waits before it reserves nodes.
+  std::uint32_t trusted_after = 10;  ///< Consecutive confirmed results that adaptive quorums need.
+  double recheck_cost = 1;  ///< For `automatic`: the cost of a recheck, relative to a node's run.
+  double coalition = 0.01;  ///< For `automatic`: the fraction of nodes assumed to collude.
   OwnerPolicy any_owner;
-  std::map<std::string, OwnerPolicy> owners;  ///< of those that differ
+  std::map<std::string, OwnerPolicy> owners;  ///< Per-owner overrides of `any_owner`.
 
   [[nodiscard]] const OwnerPolicy& policy(const std::string& owner) const;
 };
 
-/// A waiting request of a node for leases.
+/// Identifies a poll: a node's open request for leases.
 enum class PollId : std::uint64_t {};
 
-/// What a node is given of a task.
+/// A lease and its task, as delivered to a node.
 struct Offer {
   TaskPtr task;
   Lease lease;
   Time deadline;
 };
 
-/// The answer to a poll: what it got, or nothing when its time was up.
+/// The response to a poll. It contains no offers if the poll timed out.
 struct PollAnswer {
   PollId poll{};
   std::vector<Offer> offers;
 };
 
-/// A result as a node reports it.
+/// A node's report on how a lease ended.
 struct Report {
   TaskId task;
   NodeId node;
@@ -82,43 +83,43 @@ struct Report {
   Outcome outcome = Outcome::ok;
   std::string detail;
   TaskResult result;
-  bool unfit = false;       ///< handed back, and this node can never run it
-  bool over_quota = false;  ///< `output_too_large` only because the owner has no room for its files
+  bool unfit = false;       ///< The node handed the task back and can never run it.
+  bool over_quota = false;  ///< The owner's storage quota caused `output_too_large`.
 };
 
 struct LeaseName {
   TaskId task;
   Epoch epoch{};
-  std::optional<double> progress = {};  ///< 0 to 1, as the node tells it
-  bool preparing = false;               ///< the node still fetches or compiles what it needs
+  std::optional<double> progress = {};  ///< From 0 to 1, as reported by the node.
+  bool preparing = false;               ///< The node is still downloading or compiling.
 };
 
 struct HeartbeatReply {
   NodePtr node;
-  std::vector<LeaseName> cancelled;  ///< named by the node, but not its own (any more)
+  std::vector<LeaseName> cancelled;  ///< Leases that the node listed but does not hold.
 };
 
-/// How answers were judged, since the start.
+/// Verification counters since startup.
 struct TrustCounts {
-  std::uint64_t confirmed = 0;            ///< answers that equalled others, or a run of our own
-  std::uint64_t disputed = 0;             ///< answers that were caught to be wrong
-  std::uint64_t rechecked = 0;            ///< tasks that were run again
-  std::uint64_t spot_checks = 0;          ///< of nodes that had proved themselves
-  std::uint64_t accepted_adaptively = 0;  ///< answers of such nodes, taken by themselves
+  std::uint64_t confirmed = 0;            ///< Results that matched other nodes or a recheck.
+  std::uint64_t disputed = 0;             ///< Results that were found to be wrong.
+  std::uint64_t rechecked = 0;            ///< Tasks that the coordinator reran.
+  std::uint64_t spot_checks = 0;          ///< Spot checks of trusted nodes.
+  std::uint64_t accepted_adaptively = 0;  ///< Results of trusted nodes accepted unchecked.
 };
 
-/// Counters over everything the core knows, kept with each change.
+/// Totals over all tasks and nodes, updated with each change.
 struct Counts {
   std::uint64_t pending = 0;
   std::uint64_t running = 0;
   std::uint64_t verifying = 0;
-  std::array<std::uint64_t, 4> nodes{};  ///< by NodeStatus
-  std::uint64_t cores = 0;               ///< of nodes that are not offline
-  std::uint64_t health_micros = 0;       ///< health scores in millionths, added up over all nodes
-  std::uint64_t error_nanos = 0;         ///< error rates in billionths, added up over all nodes
+  std::array<std::uint64_t, 4> nodes{};  ///< Indexed by NodeStatus.
+  std::uint64_t cores = 0;               ///< CPU cores of all nodes that are not offline.
+  std::uint64_t health_micros = 0;       ///< Sum of all nodes' health scores, in millionths.
+  std::uint64_t error_nanos = 0;         ///< Sum of all nodes' error rates, in billionths.
   TrustCounts trust;
 
-  /// What one node adds.
+  /// One node's contribution to the totals.
   struct Contribution {
     NodeStatus status = NodeStatus::online;
     std::uint64_t cores = 0;
@@ -130,10 +131,10 @@ struct Counts {
   void subtract(const Contribution& node);
 
   [[nodiscard]] std::uint64_t all_nodes() const;
-  [[nodiscard]] double average_health() const;  ///< 0 if there is no node
+  [[nodiscard]] double average_health() const;  ///< Returns 0 if there are no nodes.
 };
 
-/// A task or a node that has a new status.
+/// A status change of a task or a node.
 struct Transition {
   struct OfTask {
     TaskId task;
@@ -149,7 +150,7 @@ struct Transition {
   std::variant<OfTask, OfNode> subject;
 };
 
-/// What a task waits for.
+/// The reason why a task is waiting.
 enum class WaitReason : std::uint8_t {
   nothing,
   result,
@@ -158,55 +159,55 @@ enum class WaitReason : std::uint8_t {
   eligible_nodes,
   free_slots,
   quota,
-  reservation,  ///< what it could take is kept for a gang; or it is the gang, and not all is there
+  reservation,  ///< Suitable nodes are reserved for a gang, or this gang is still reserving nodes.
   turn,
-  other_tasks,  ///< those that it comes after
+  other_tasks,  ///< Some of its predecessors have not ended.
 };
 [[nodiscard]] std::span<const std::string_view> names_of(WaitReason);
 [[nodiscard]] std::string_view to_string(WaitReason reason);
 
-/// Where a task stands.
+/// Describes why a task is waiting, and its position in the queue.
 struct Standing {
   WaitReason waiting_for = WaitReason::nothing;
-  std::optional<std::uint64_t> position = {};  ///< tasks before it, by priority and submission
-  std::optional<Time> until = {};              ///< of a back-off
-  std::uint64_t nodes_reserved = 0;            ///< of a gang: kept for it so far
-  std::vector<Epoch> preparing = {};  ///< leases whose nodes still fetch or compile what it needs
-  std::vector<TaskId> tasks_before = {};  ///< those that have to end first
-  std::vector<SetId> sets_before = {};    ///< likewise
+  std::optional<std::uint64_t> position = {};  ///< Tasks ahead, by priority and submission order.
+  std::optional<Time> until = {};              ///< The end of the back-off.
+  std::uint64_t nodes_reserved = 0;            ///< Nodes reserved for this gang so far.
+  std::vector<Epoch> preparing = {};  ///< Leases whose nodes are still downloading or compiling.
+  std::vector<TaskId> tasks_before = {};  ///< Tasks that must end first.
+  std::vector<SetId> sets_before = {};    ///< Sets that must end first.
 };
 
-/// What the coordinator found of a task in verification.
+/// The outcome of the coordinator's verification of a task.
 struct Verdict {
   struct Refusal {
     Epoch epoch{};
     Outcome reason = Outcome::refuted;
     std::string detail;
   };
-  std::vector<Refusal> refused;                 ///< answers that do not hold
-  std::string undecided = {};                   ///< why the coordinator cannot say, if it cannot
-  std::shared_ptr<const TaskResult> assembled;  ///< of a gang
-  std::vector<OwnRun> runs = {};                ///< of the ranks in `ranks_to_run`
-  std::vector<Epoch> same_engine = {};  ///< answers of nodes that declare the coordinator's engine
-  Duration spent_in_vain{0};            ///< on runs that reached the time limit, if it is undecided
+  std::vector<Refusal> refused;                 ///< Results that failed verification.
+  std::string undecided = {};                   ///< Why no decision was possible, or empty.
+  std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang.
+  std::vector<OwnRun> runs = {};                ///< One run for each rank in `ranks_to_run`.
+  std::vector<Epoch> same_engine = {};          ///< Results that declare the coordinator's engine.
+  Duration spent_in_vain{0};  ///< If undecided: time spent on runs that timed out.
 };
 
-/// The ranks of a task in verification that the coordinator has to run itself.
+/// Returns the ranks that the coordinator must run itself to verify the task.
 [[nodiscard]] std::vector<std::uint32_t> ranks_to_run(const Task& task);
 
-/// A record that changed, and whether the store must hear of it: renewals, telemetry and the like
-/// stay in memory.
+/// A changed record, and whether it must be written to the store. Changes such as renewals and
+/// telemetry are kept in memory only.
 template <class Ptr>
 struct Change {
   Ptr record;
   bool durable = true;
 };
 
-/// Until it is published nobody else reads the record, so that its receipt can still be entered.
+/// The task is mutable so that the caller can add its receipt before publishing it to readers.
 using TaskChange = Change<std::shared_ptr<Task>>;
 
-/// What happened since the last `take_changes`: the records that changed, for the store and for
-/// the readers, and the polls that are answered once those are durable.
+/// Everything that happened since the last `take_changes`: the records to store and publish, and
+/// the poll responses to send once those records are durable.
 struct Changes {
   std::vector<TaskChange> tasks;
   std::vector<Change<SetPtr>> sets;
@@ -214,17 +215,18 @@ struct Changes {
   std::vector<Change<NodePtr>> nodes;
   std::vector<NodeId> removed_nodes;
   std::vector<PollAnswer> polls;
-  /// With their owners: of answers that no record has any more.
+  /// The owner and digest of each piece of content that a record has stopped referring to.
   std::vector<std::pair<std::string, Digest>> dropped_contents;
-  std::vector<TaskPtr> to_verify;       ///< each is to be answered with `Core::verified`
-  std::vector<TaskPtr> to_begin;        ///< likewise with `Core::begin`: what they come after ended
-  std::vector<Transition> transitions;  ///< in the order in which they happened
-  std::optional<Epoch> last_epoch;      ///< if epochs were given
+  std::vector<TaskPtr> to_verify;       ///< Call `Scheduler::verified` for each.
+  std::vector<TaskPtr> to_begin;        ///< Predecessors ended; call `Scheduler::begin` for each.
+  std::vector<Transition> transitions;  ///< In chronological order.
+  std::optional<Epoch> last_epoch;      ///< Set if new epochs were issued.
 };
 
-/// The coordinator's core: nodes, tasks, leases and placement as a function of time and input. It
-/// reads no clock, starts no thread and touches no file; the same calls with the same seed give
-/// the same decisions. One thread.
+/// Tracks nodes, tasks and leases, and decides which node runs which task.
+///
+/// The scheduler reads no clock, starts no threads and touches no files, so the same calls with the
+/// same seed always produce the same decisions. It is not thread-safe.
 class Core {
  public:
   Core(Settings settings, Random& random);
@@ -232,26 +234,27 @@ class Core {
   Core(const Core&) = delete;
   Core& operator=(const Core&) = delete;
 
-  // --- Recovery: before anything else, with what the store holds.
+  // --- Recovery. Pass in the stored records before calling any other method.
 
   void restore(std::shared_ptr<Node> node);
-  void restore(std::shared_ptr<Set> set);  ///< before its tasks
+  void restore(std::shared_ptr<Set> set);  ///< Must be called before restoring the set's tasks.
   void restore(std::shared_ptr<Task> task);
 
-  /// A task that others come after ended, but did not complete.
+  /// Records that a predecessor of a restored task ended without completing.
   void restore_failure(const TaskId& id);
   void restore_epoch(Epoch last);
 
-  /// The ids of new tasks come after this one, and after those of the tasks that were restored: the
-  /// order of ids is that of submission, even if the clock was set back since.
+  /// Makes the ids of new tasks sort after `last` and after those of all restored tasks. This keeps
+  /// ids in submission order even if the clock has been set back.
   void restore_last_id(const TaskId& last);
 
-  /// Gives every live lease and every node one full term from now.
+  /// Finishes recovery. Gives each live lease a full term, and each node one heartbeat interval.
   void start(Time now);
 
-  // --- Commands. Each takes effect at once; `take_changes` tells what came of it.
+  // --- Commands. Each takes effect immediately; `take_changes` returns the resulting changes.
 
-  /// A new node, or with `again` one that registers anew: its leases are placed again.
+  /// Registers a new node. If `again` is true, re-registers an existing node instead and requeues
+  /// the tasks that it had leased.
   [[nodiscard]] Result<NodePtr> register_node(Time now, Registration registration, bool again);
   [[nodiscard]] Result<> remove_node(Time now, const NodeId& id);
   [[nodiscard]] Result<NodePtr> set_draining(Time now, const NodeId& id, bool draining);
@@ -259,118 +262,121 @@ class Core {
   /// Marks a node that is shutting down as offline, until it registers or sends a heartbeat.
   [[nodiscard]] Result<NodePtr> set_offline(Time now, const NodeId& id);
 
-  /// Renews the leases that it names, as far as their tasks' time limits go. Those count from when
-  /// the node has what it needs.
+  /// Records a heartbeat and renews the listed leases, up to their tasks' time limits. A time limit
+  /// starts to count when the node has finished preparing the lease.
   [[nodiscard]] Result<HeartbeatReply> heartbeat(Time now, const NodeId& id,
                                                  const Telemetry& telemetry,
                                                  std::span<const LeaseName> leases);
 
-  /// Asks for up to `max` leases, to be answered in `Changes::polls` by `until`.
+  /// Opens a poll for up to `max` leases. The response appears in `Changes::polls` by `until`.
   [[nodiscard]] Result<> poll(PollId poll, const NodeId& id, std::uint32_t max, Time until);
 
-  /// Answers the polls of that node, now.
+  /// Responds immediately to all open polls of the node.
   void end_polls(const NodeId& id);
 
-  /// Answers every poll with nothing, now and from now on.
+  /// Responds immediately to all open polls. Later polls get an empty response without waiting.
   void close_polls();
 
-  /// `rate_limited` if the owner has as many pending as it may. `again` is how the task of a set
-  /// ended whose place this one takes.
+  /// Submits a task. Fails with `rate_limited` if the owner has too many pending tasks. If the task
+  /// replaces an ended task of its set, `replaced` is the final status of that task.
   [[nodiscard]] Result<TaskPtr> submit(Time now, TaskSpec&& spec,
                                        std::optional<TaskStatus> again = std::nullopt);
 
-  /// As `submit`, of a task that gets the answers of one that completed, and has ended.
+  /// Submits a task and completes it immediately with the results of `equal`, a completed task.
   [[nodiscard]] Result<TaskPtr> submit_answered(Time now, TaskSpec&& spec, const Task& equal,
                                                 Reused reused,
                                                 std::optional<TaskStatus> again = std::nullopt);
 
-  /// `conflict` if the lease is not live. The same report again is answered as the first.
+  /// Applies a node's report. Fails with `conflict` if the lease is not live. Repeating a report
+  /// succeeds and has no further effect.
   [[nodiscard]] Result<TaskPtr> report(Time now, const Report& report);
 
-  /// Ends a lease that its node never heard of, at nobody's expense; nothing happens if it has
-  /// ended.
+  /// Revokes a lease that never reached its node, without penalizing the node or using up a retry.
+  /// Does nothing if the lease has already ended.
   void take_back(Time now, const Lease& lease);
 
-  /// A report for which no lease is live, also of a task that left the core when it ended. If the
-  /// run was given up for lost and others have agreed since, what it says counts for its node, or
-  /// against it, once. The task stays as it is.
+  /// Handles a report whose lease is no longer live, even if its task has left the scheduler. If
+  /// the lease was lost and other nodes have since agreed on a result, the report counts once for
+  /// or against its node. The task is not changed.
   void note_late(Time now, const Report& report);
 
-  /// `why` becomes the task's detail.
+  /// Cancels a task and stores `why` as its detail.
   [[nodiscard]] Result<TaskPtr> cancel(Time now, const TaskId& id,
                                        std::string why = "cancelled by the submitter");
 
-  /// Submits and returns the next segments of runs whose last one has ended unfinished. To be
-  /// called after all else that can end tasks, and before the changes are taken.
+  /// Submits and returns the next segment of each run whose latest segment asked to continue. Call
+  /// this after all other methods that can end tasks, and before `take_changes`.
   [[nodiscard]] std::vector<TaskPtr> continue_runs(Time now);
 
   [[nodiscard]] SetPtr create_set(Time now, SetSpec spec);
 
-  /// Cancels all tasks of a set, many of them over the next turns. `conflict` once it has ended.
+  /// Cancels all tasks of a set, which takes several calls to `place` if the set is large. Fails
+  /// with `conflict` if the set has ended.
   [[nodiscard]] Result<SetPtr> cancel_set(Time now, const SetId& id);
 
-  /// Lets tasks of a set be submitted again, also if it was given up.
+  /// Allows the tasks of a set to be resubmitted, even if the set was cancelled.
   [[nodiscard]] Result<SetPtr> reopen_set(Time now, const SetId& id);
 
-  /// It has ended, and is not kept any more.
+  /// Removes a set that has ended.
   void forget_set(const SetId& id);
 
-  /// Ends the verification of a task; nothing happens if it has ended meanwhile.
+  /// Applies the verdict to a task in verification. Does nothing if the task has already ended.
   void verified(Time now, const TaskId& id, const Verdict& verdict);
 
-  /// Puts a task in line that comes after others, now that they have ended. If it borrows files,
-  /// these are all it has now, and `lineage` says whose they are. Null if it has ended itself.
+  /// Queues a task whose predecessors have ended. If the task borrows files, `files` replaces its
+  /// file list and `lineage` names their sources. Returns null if the task itself has ended.
   [[nodiscard]] TaskPtr begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage = {});
 
-  /// Completes a task that has not run yet with the answer of an equal one.
+  /// Completes a task that has not run yet with the results of `equal`. Returns null if the task is
+  /// not pending.
   TaskPtr answer(Time now, const TaskId& id, const Task& equal, Reused reused);
 
-  // --- Time and placement: once after each batch of commands.
+  // --- Time and placement. These run once for each batch of commands.
 
-  /// By how much the wall clock, which all times here are of, is ahead of one that nobody sets.
-  /// Told before each step in which it has changed; then nothing ends sooner or later than it would
-  /// have.
+  /// Sets how far the wall clock is ahead of the monotonic clock. All times in this interface are
+  /// wall-clock times. Call this before the next step whenever the offset changes, so that clock
+  /// adjustments make nothing expire early or late.
   void set_clock_ahead(Duration ahead);
 
-  /// Ends what is over by now: leases, silences, back-offs.
+  /// Processes the timers that are due: lease expiry, heartbeat timeouts and back-offs.
   void advance(Time now);
 
-  /// Gives pending tasks to the nodes that wait for them, as far as both go, and answers the polls
-  /// whose time is up.
+  /// Assigns as many pending tasks as possible to polling nodes, and responds to the polls that
+  /// have timed out.
   void place(Time now);
 
-  /// When `advance` has something to do next.
+  /// Returns the next time at which `advance` or `place` has work to do.
   [[nodiscard]] std::optional<Time> next_event() const;
 
-  /// The changes so far. Those that are durable are stamped with the number of the commit that will
-  /// carry them; the others may never be written, and keep the stamp of what was.
+  /// Returns and clears the accumulated changes. Records with durable changes are stamped with
+  /// `commit`. Other records may never be written, so they keep their previous commit number.
   [[nodiscard]] Changes take_changes(std::uint64_t commit);
 
-  // --- Reading.
+  // --- Queries.
 
   [[nodiscard]] TaskPtr find_task(const TaskId& id) const;
   [[nodiscard]] NodePtr find_node(const NodeId& id) const;
   [[nodiscard]] SetPtr find_set(const SetId& id) const;
 
-  /// Whether a task that has not ended waits for the end of this, or for its files.
+  /// Returns whether an active task is waiting for this task or set to end, or needs its files.
   [[nodiscard]] bool is_awaited(const WorkId& id) const;
   [[nodiscard]] const Counts& counts() const;
 
-  /// Nodes that registered with that join token and are there still.
+  /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;
 
-  /// Nodes that have been silent for so long that they are to be removed.
+  /// Returns the offline nodes that have been silent for long enough to be removed.
   [[nodiscard]] std::vector<NodeId> long_gone(Time now) const;
 
-  /// Where an active task stands, given how many nodes could run it, and how many of those have
-  /// room for it now.
+  /// Returns why an active task is waiting. `eligible` is the number of nodes that could run it,
+  /// and `with_room` is how many of them have room for it now.
   [[nodiscard]] Standing standing(Time now, const TaskId& id, std::uint64_t eligible,
                                   std::uint64_t with_room) const;
 
-  /// Whether a lease that the node holds needs the content, be it module or input.
+  /// Returns whether any of the node's leases needs the content, such as a module or an input.
   [[nodiscard]] bool needs_content(const NodeId& node, const Digest& content) const;
 
-  /// Whether a task of that owner that has not ended needs the content, be it module or input.
+  /// Returns whether any of the owner's active tasks needs the content.
   [[nodiscard]] bool uses_content(const std::string& owner, const Digest& content) const;
 
  private:
@@ -378,12 +384,12 @@ class Core {
   std::unique_ptr<State> state_;
 };
 
-/// What becomes of a report for which no lease is live: one that counted already is answered with
-/// the task, any other is `conflict`.
+/// Handles a report whose lease is no longer live. Returns the task if the report duplicates one
+/// that was already applied, and fails with `conflict` otherwise.
 [[nodiscard]] Result<TaskPtr> answer_late_report(const TaskPtr& task, const Report& report);
 
-/// Whether the node may ever run the task, by everything but its free slots, memory and state.
-/// Each constraint by itself, in the order and under the names in which `explain` shows them.
+/// Tests a node against one constraint, ignoring its status and its free slots and memory.
+/// `constraints` lists all checks, with the names and in the order that `explain` shows.
 struct ConstraintCheck {
   std::string_view name;
   bool (*passes)(const Node& node, const Constraints& wanted);
@@ -391,13 +397,13 @@ struct ConstraintCheck {
 [[nodiscard]] std::span<const ConstraintCheck> constraints();
 [[nodiscard]] bool meets(const Node& node, const Usual<Constraints>& wanted);
 
-/// Whether a node in this state is given work at all.
+/// Returns whether the node's current state allows it to receive new work.
 [[nodiscard]] bool takes_work(const Node& node);
 
-/// Whether it could have the memory that the task takes, were it idle.
+/// Returns whether the node has enough memory for the task when it is idle.
 [[nodiscard]] bool has_memory(const Node& node, const TaskSpec& spec);
 
-/// Whether it has a slot and the memory that the task takes.
+/// Returns whether the node currently has a free slot and enough memory for the task.
 [[nodiscard]] bool has_room(const Node& node, const TaskSpec& spec);
 
 }  // namespace vcp::mesh

@@ -18,7 +18,7 @@ namespace vcp::mesh {
 
 enum class NodeType : std::uint8_t { compute, gateway, storage, validator, any };
 
-/// Draining takes precedence over safe mode, offline over both.
+/// If several statuses apply, offline takes precedence over draining, and draining over safe mode.
 enum class NodeStatus : std::uint8_t { online, safe_mode, draining, offline };
 
 [[nodiscard]] std::span<const std::string_view> names_of(NodeType);
@@ -32,15 +32,17 @@ enum class NodeStatus : std::uint8_t { online, safe_mode, draining, offline };
 using protocol::Capabilities;
 using protocol::Telemetry;
 
-/// When a node is put into safe mode: strictly above the first two, at the third. A node that is
-/// far away is no danger, so that only a line that is as good as broken counts.
+/// Thresholds for safe mode. A node enters it when it exceeds the temperature or latency limit, or
+/// reaches the error limit. Distant nodes are harmless, so the default latency limit only catches
+/// connections that are practically unusable.
 struct SafetyPolicy {
   double max_temperature_c = 85;
   double max_latency_ms = 5'000;
   std::uint32_t max_consecutive_errors = 25;
-  bool states_latency = false;  ///< its owner set that bound
+  bool states_latency = false;  ///< The node's owner set `max_latency_ms`.
 
-  /// The bound on latency that holds. Release 0.1.0 wrote its own default of 100 ms into records.
+  /// Returns the effective latency limit. Ignores the old default of 100 ms, which release 0.1.0
+  /// wrote into its records.
   [[nodiscard]] double latency_bound_ms() const;
 
   friend bool operator==(const SafetyPolicy&, const SafetyPolicy&) = default;
@@ -48,62 +50,66 @@ struct SafetyPolicy {
 
 using Labels = std::map<std::string, std::string, std::less<>>;
 
-/// What a node's owner says of it.
+/// The properties that a node declares when it registers.
 struct Registration {
   NodeId id;
   std::string owner;
   std::string region;
   NodeType type = NodeType::any;
   Capabilities capabilities;
-  std::uint32_t slots = 1;    ///< leases that it may hold
-  std::uint32_t threads = 1;  ///< of them, those that run at once
+  std::uint32_t slots = 1;    ///< How many leases the node may hold.
+  std::uint32_t threads = 1;  ///< How many of its leases run concurrently.
   Labels labels;
   SafetyPolicy safety_policy;
-  std::string engine;                       ///< see wasm::Engine::name; empty if it did not say
-  std::optional<TokenId> joined_with = {};  ///< the join token that it first registered with
-  std::vector<std::string> features = {};   ///< of leases, that it supports; none in release 0.1.0
+  std::string engine;                       ///< See wasm::Engine::name. Empty if not declared.
+  std::optional<TokenId> joined_with = {};  ///< The join token used at first registration.
+  std::vector<std::string> features = {};   ///< Supported lease features; none in release 0.1.0.
 
   friend bool operator==(const Registration&, const Registration&) = default;
 };
 
-/// A node as the coordinator knows it. Records that others can see never change; a change makes a
-/// new record.
+/// The coordinator's record of a node. Published records are immutable; a change creates a new
+/// record.
 struct Node {
   Registration registration;
   Time registered_at;
   Time last_seen;
-  Time redeclared_at = {};  ///< when it last registered again with other labels, region or kind
-  std::optional<Telemetry> telemetry;  ///< of its last heartbeat
+  Time redeclared_at = {};  ///< When its labels, region, type or GPU availability last changed.
+  std::optional<Telemetry> telemetry;  ///< From the last heartbeat.
 
-  bool offline = false;    ///< it has shut down, or missed too many heartbeats
-  bool draining = false;   ///< no new work, because an administrator said so
-  bool safe_mode = false;  ///< no new work but one trial, because its breaker tripped
-  bool trial = false;      ///< in safe mode: the next task is the trial
-  bool resting = false;    ///< no new work for a while: it hands back too much, or wasted a run
+  bool offline = false;    ///< The node shut down or missed too many heartbeats.
+  bool draining = false;   ///< An administrator has stopped new work for the node.
+  bool safe_mode = false;  ///< Its circuit breaker tripped; it only gets a trial task.
+  bool trial = false;      ///< In safe mode: the next task is the trial.
+  bool resting = false;    ///< Suspended for handing back too often or wasting a recheck.
 
   std::uint32_t leases = 0;
-  std::uint64_t reserved_mb = 0;  ///< memory that its leases may take, each by itself
-  std::uint64_t largest_mb = 0;   ///< the most that one took since it last had none
+  std::uint64_t reserved_mb = 0;  ///< Sum of the memory that its leases may use.
+  std::uint64_t largest_mb = 0;   ///< Memory of its largest lease since it was last idle.
   std::uint32_t consecutive_errors = 0;
   std::uint64_t completed = 0;
   std::uint64_t failed = 0;
   std::uint64_t disputed = 0;
-  std::uint32_t valid_in_a_row = 0;  ///< results confirmed by others since the last wrong one
+  std::uint32_t valid_in_a_row = 0;  ///< Confirmed results since the last wrong one.
 
-  std::uint64_t commit = 0;  ///< the commit that wrote it
+  std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
   [[nodiscard]] const NodeId& id() const { return registration.id; }
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] std::uint32_t slots_free() const;
 
-  /// What its leases and one more of `memory_mb` may take at once: those that wait take none.
+  /// Returns the node's peak memory use if it gets another lease of `memory_mb`. Leases that are
+  /// waiting for a thread use no memory.
   [[nodiscard]] std::uint64_t memory_with(std::uint64_t memory_mb) const;
-  [[nodiscard]] double bandwidth_mbps() const;  ///< measured, else as registered
 
-  /// 0.5 without a history, else the success rate less 0.05 a dispute, at most 0.3; in 0..1.
+  /// Returns the measured bandwidth, or the registered bandwidth if there is no measurement.
+  [[nodiscard]] double bandwidth_mbps() const;
+
+  /// Returns the success rate minus 0.05 per dispute (at most 0.3 in total), clamped to [0, 1].
+  /// Returns 0.5 for a node without a history.
   [[nodiscard]] double reputation() const;
 
-  /// 0.4 bandwidth + 0.3 latency + 0.2 compute + 0.1 reputation, from 0 to 100.
+  /// Returns 0.4 bandwidth + 0.3 latency + 0.2 compute + 0.1 reputation, scaled to [0, 100].
   [[nodiscard]] double health_score() const;
 };
 

@@ -21,10 +21,10 @@ using WorkId = Uuid<struct WorkTag>;
 
 enum class SetStatus : std::uint8_t { running, completed, failed, cancelled };
 
-/// What becomes of the rest of a set when one of its tasks fails.
+/// Determines what happens to the rest of a set when one of its tasks fails.
 enum class OnFailure : std::uint8_t { go_on, cancel };
 
-/// What becomes of a task when one that it comes after does not complete.
+/// Determines what happens to a task when one of its predecessors does not complete.
 enum class AfterFailure : std::uint8_t { cancel, run };
 
 [[nodiscard]] std::span<const std::string_view> names_of(SetStatus);
@@ -34,7 +34,7 @@ enum class AfterFailure : std::uint8_t { cancel, run };
 [[nodiscard]] std::string_view to_string(OnFailure choice);
 [[nodiscard]] std::string_view to_string(AfterFailure choice);
 
-/// What is asked of a set.
+/// The submitted parameters of a set.
 struct SetSpec {
   std::string owner = {};
   std::string name = {};
@@ -47,9 +47,11 @@ struct SetSpec {
 template <class Visitor>
 void describe(Visitor& visit, Is<SetSpec> auto& r) {
   visit(r.owner);
-  visit(r.name, {.name = "name", .help = "For people.", .greatest = 128, .text = Text::one_line});
+  visit(
+      r.name,
+      {.name = "name", .help = "A human-readable name.", .greatest = 128, .text = Text::one_line});
   visit(r.tasks, {.name = "tasks",
-                  .help = "How many tasks it will have.",
+                  .help = "How many tasks the set will have.",
                   .least = 1,
                   .greatest = 1'000'000,
                   .required = true});
@@ -58,37 +60,38 @@ void describe(Visitor& visit, Is<SetSpec> auto& r) {
                                "Default: continue."});
 }
 
-/// Tasks that are counted, waited for and cancelled together. Each is a task like any other, and
-/// has an index from 0 on. Records that others can see never change; a change makes a new record.
+/// A group of ordinary tasks, indexed from 0, that are counted, awaited and cancelled together.
+/// Published records are immutable; a change creates a new record.
 struct Set {
   SetId id;
-  SetSpec spec;  ///< once it is given up, with as many tasks as were submitted by then
+  SetSpec spec;  ///< Cancelling the set reduces `spec.tasks` to the number submitted so far.
   Time created_at;
   Time updated_at;
-  std::string given_up;  ///< why its tasks are being cancelled, or were; empty if they are not
+  std::string given_up;  ///< Why the set was cancelled, or empty.
   std::uint32_t submitted = 0;
-  std::uint32_t running = 0;  ///< on nodes or in verification; not durable
+  std::uint32_t running = 0;  ///< Tasks that are running or being verified. Not durable.
   std::uint32_t completed = 0;
   std::uint32_t failed = 0;
   std::uint32_t cancelled = 0;
-  std::optional<Time> busy_since;   ///< when its first task started, or the first one of a retry
-  std::uint32_t ended_by_then = 0;  ///< tasks
+  std::optional<Time> busy_since;   ///< When the first task, or the first of a retry, started.
+  std::uint32_t ended_by_then = 0;  ///< Tasks that had ended at `busy_since`.
 
-  std::uint64_t commit = 0;  ///< the commit that wrote it
+  std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
   [[nodiscard]] std::uint32_t ended() const { return completed + failed + cancelled; }
   [[nodiscard]] bool has_ended() const { return ended() == spec.tasks; }
   [[nodiscard]] SetStatus status() const;
 
-  /// How long it will take at the pace so far; nothing if that is not known or it has ended.
+  /// Estimates the remaining time from the rate so far. Returns nullopt if the rate is unknown or
+  /// the set has ended.
   [[nodiscard]] std::optional<Duration> time_left(Time now) const;
 };
 
 using SetPtr = std::shared_ptr<const Set>;
 
-/// Where a task belongs.
+/// The set that a task belongs to, and its index in that set.
 struct SetPlace {
-  /// The next index that is free.
+  /// Requests the next free index.
   static constexpr std::uint32_t kNext = UINT32_MAX;
 
   SetId set;

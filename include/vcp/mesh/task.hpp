@@ -31,13 +31,13 @@ enum class Outcome : std::uint8_t {
   out_of_memory,
   output_too_large,
   module_invalid,
-  node_error,   ///< the node could not run it: its own fault, not the program's
-  node_lost,    ///< the lease ran out without a word
-  handed_back,  ///< the node gave the lease back unfinished
+  node_error,   ///< The run failed because of the node, not the program.
+  node_lost,    ///< The lease expired without a heartbeat or a result.
+  handed_back,  ///< The node returned the lease unfinished.
   cancelled,
-  no_agreement,   ///< as many nodes as were allowed gave answers too different
-  refuted,        ///< the coordinator ran it again, and something else came out
-  proof_invalid,  ///< its proof does not hold, or is of something else
+  no_agreement,   ///< Too few of the allowed replicas agreed on a result.
+  refuted,        ///< The coordinator reran the task and got a different result.
+  proof_invalid,  ///< The proof is invalid, or proves a different statement.
 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(TaskStatus);
@@ -48,31 +48,31 @@ enum class Outcome : std::uint8_t {
 [[nodiscard]] std::string_view to_string(Outcome outcome);
 [[nodiscard]] std::optional<Outcome> parse_outcome(std::string_view text);
 
-/// Whether a task in this state has come to its end.
+/// Returns whether a task with this status has ended.
 [[nodiscard]] constexpr bool is_final(TaskStatus status) { return status >= TaskStatus::completed; }
 
-/// Whether another node would end the same way, so that a retry is for nothing.
+/// Returns whether any other node would get the same outcome, which makes a retry pointless.
 [[nodiscard]] bool is_deterministic(Outcome outcome);
 
-/// Whether the run met a limit that engines reach at different points: the size of a stack frame
-/// and the gas of an instruction are each engine's own.
+/// Returns whether the run hit a limit that different engines reach at different points. Stack
+/// frame sizes and gas costs are specific to each engine.
 [[nodiscard]] constexpr bool depends_on_engine(Outcome outcome) {
   return outcome == Outcome::stack_overflow || outcome == Outcome::out_of_gas;
 }
 
-/// The right of one node to run one rank of a task, fenced by its epoch. The deadline is the
-/// core's own: it moves with every renewal and is not part of the record.
+/// The right of one node to run one rank of a task, fenced by its epoch. The deadline changes with
+/// every renewal, so the scheduler keeps it outside the record.
 struct Lease {
   NodeId node;
   Epoch epoch{};
   std::uint32_t rank = 0;
   Time granted_at;
-  bool trusted = false;  ///< of an adaptive quorum: its answer may be accepted by itself
+  bool trusted = false;  ///< In an adaptive quorum: its result may be accepted unconfirmed.
 
   friend bool operator==(const Lease&, const Lease&) = default;
 };
 
-/// A lease that ended without a result that counts.
+/// A lease that ended without a usable result.
 struct Attempt {
   NodeId node;
   Epoch epoch{};
@@ -91,23 +91,23 @@ void describe(Visitor& visit, Is<Attempt> auto& r) {
   visit(r.detail, {.name = "detail"});
 }
 
-/// A proof as a node sent it.
+/// A proof as received from a node.
 struct Evidence {
-  Digest id;         ///< the SHA-256 of the document
-  Payload document;  ///< JSON (RFC 8785): circuit_id, proof and, but for a zkVM, public_signals
+  Digest id;         ///< The SHA-256 of the document.
+  Payload document;  ///< JSON (RFC 8785): circuit_id, proof and, except for a zkVM, public_signals.
 
   friend bool operator==(const Evidence&, const Evidence&) = default;
 };
 
-/// The files that a program left below /out.
+/// The files that a program wrote under /out.
 struct WrittenFiles {
   TaskFiles files;
-  Digest sha256;  ///< files.sha256(), which is compared often
+  Digest sha256;  ///< Caches files.sha256(), which is compared often.
 
   friend bool operator==(const WrittenFiles&, const WrittenFiles&) = default;
 };
 
-/// What a run gave.
+/// The output and resource usage of a run.
 struct TaskResult {
   Payload output;
   Digest output_sha256;
@@ -117,31 +117,31 @@ struct TaskResult {
   std::uint64_t gas_used = 0;
   std::uint64_t execution_time_ms = 0;
   std::optional<Evidence> proof = {};
-  Rare<WrittenFiles> written = {};  ///< there if the task keeps files, be it none
-  Rare<Segment> segment = {};       ///< where it ended, if the task is one
+  Rare<WrittenFiles> written = {};  ///< Set if the task keeps files, even zero files.
+  Rare<Segment> segment = {};       ///< For a segment: the position where it ended.
   Rare<protocol::LogCut> log_cut = {};
 
-  /// Whether the other run gave the same bytes and exit code.
+  /// Returns whether both runs have the same output, files, exit code and segment clock.
   [[nodiscard]] bool gave_same(const TaskResult& other) const;
 
-  /// Everything in it that is a file of the content store.
+  /// Returns the result's payloads that are held in the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
 
   friend bool operator==(const TaskResult&, const TaskResult&) = default;
 };
 
-/// What the coordinator thinks of an answer.
+/// The coordinator's assessment of a node's result.
 enum class Judgement : std::uint8_t {
   open,
   accepted,
-  disputed,      ///< It is wrong, and counts against its node.
-  inconclusive,  ///< It was not confirmed, but an honest node could have given it.
+  disputed,      ///< The result is wrong and counts against its node.
+  inconclusive,  ///< The result was not confirmed, but an honest node could have produced it.
 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Judgement);
 [[nodiscard]] std::string_view to_string(Judgement judgement);
 
-/// What a node says came of a run that ended by itself.
+/// A node's result for a run that ended with a deterministic outcome.
 struct Answer {
   Lease lease;
   Outcome outcome = Outcome::ok;
@@ -149,7 +149,7 @@ struct Answer {
   std::shared_ptr<const TaskResult> result;
   Judgement judgement = Judgement::open;
 
-  /// Whether it is accepted or may still be.
+  /// Returns whether the result has been accepted or still can be.
   [[nodiscard]] bool stands() const { return judgement <= Judgement::accepted; }
 
   friend bool operator==(const Answer& a, const Answer& b) {
@@ -158,7 +158,7 @@ struct Answer {
   }
 };
 
-/// What came of the coordinator's own run of a rank. The result has hashes, but no bytes.
+/// The outcome of the coordinator's own run of a rank. The result holds hashes but no content.
 struct OwnRun {
   std::uint32_t rank = 0;
   Outcome outcome = Outcome::ok;
@@ -169,76 +169,76 @@ struct OwnRun {
   }
 };
 
-/// Whose answers a task was given instead of being run.
+/// Identifies the earlier task whose results a task reused instead of running.
 struct Reused {
   TaskId task;
   Digest receipt;
-  std::string engine;                      ///< that it ran on
-  std::optional<std::uint64_t> seed = {};  ///< see TaskSpec::randomness()
+  std::string engine;                      ///< The engine that the earlier task ran on.
+  std::optional<std::uint64_t> seed = {};  ///< See TaskSpec::randomness().
 
   friend bool operator==(const Reused&, const Reused&) = default;
 };
 
-/// A task as the coordinator knows it. Records that others can see never change; a change makes a
-/// new record.
+/// The coordinator's record of a task. Published records are immutable; a change creates a new
+/// record.
 struct Task {
   TaskId id;
   std::shared_ptr<const TaskSpec> spec;
   TaskStatus status = TaskStatus::pending;
-  std::uint32_t started = 0;  ///< leases that were ever granted
+  std::uint32_t started = 0;  ///< Total number of leases granted.
   Time created_at;
   Time updated_at;
-  Time not_before;              ///< back-off: not placed before
-  std::vector<Lease> leases;    ///< live ones
-  std::vector<Answer> answers;  ///< those that count, and those that are disputed
+  Time not_before;              ///< The end of the retry back-off.
+  std::vector<Lease> leases;    ///< Live leases only.
+  std::vector<Answer> answers;  ///< Includes rejected results.
   std::vector<Attempt> failures;
-  Rare<Plan> plan;                              ///< of `automatic`, once its first node is known
-  bool recheck = false;                         ///< in verification: it is to be run again
-  bool rechecked = false;                       ///< it was, and the same came out
-  bool recounted = false;                       ///< its gas is the count of that run
-  std::optional<Outcome> reason;                ///< why it failed
-  std::shared_ptr<const TaskResult> assembled;  ///< of a gang: its ranks' answers as one
+  Rare<Plan> plan;                              ///< For `automatic`: chosen with the first node.
+  bool recheck = false;                         ///< The coordinator must rerun the task.
+  bool rechecked = false;                       ///< The coordinator's run confirmed the result.
+  bool recounted = false;                       ///< The gas count comes from that run.
+  std::optional<Outcome> reason;                ///< Why the task failed.
+  std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang's ranks.
   std::string detail;
-  /// Of the last run that wrote a log and gave no answer: that log, what it used, and no output.
+  /// The log and resource usage of the last run that wrote a log but produced no result.
   std::shared_ptr<const TaskResult> cut_off;
-  Rare<Digest> receipt;                 ///< SHA-256 of its receipt, once it has completed
-  Rare<NodeId> handed_back_by;          ///< passed over for a while; not durable
-  Rare<std::vector<Attempt>> refusals;  ///< of nodes that can never run it
+  Rare<Digest> receipt;                 ///< SHA-256 of the receipt, once completed.
+  Rare<NodeId> handed_back_by;          ///< Temporarily avoided. Not durable.
+  Rare<std::vector<Attempt>> refusals;  ///< From nodes that can never run the task.
   Rare<Reused> reused;
-  Rare<TaskId> next;               ///< the segment that continues this one, and has its files
-  std::optional<double> progress;  ///< of the run under way, 0 to 1; not durable
+  Rare<TaskId> next;               ///< The next segment, which inherits this one's files.
+  std::optional<double> progress;  ///< Progress of the current run, from 0 to 1. Not durable.
   /// Kept until the task ends, so that no node can make the coordinator run a rank twice.
   Usual<std::vector<OwnRun>> own_runs;
 
-  std::uint64_t commit = 0;  ///< the commit that wrote it
+  std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
-  /// What holds for it: as asked, or as planned.
+  /// Returns the effective verification: the plan's if there is a plan, otherwise the spec's.
   [[nodiscard]] const Verification& verification() const {
     return plan ? plan->verification : spec->verification;
   }
 
-  /// The answer that was accepted for a rank, or null.
+  /// Returns the accepted result for a rank, or null.
   [[nodiscard]] const Answer* accepted(std::uint32_t rank) const;
 
-  /// As `accepted`, or the one that is to be checked still.
+  /// Returns the accepted result for a rank, otherwise one that awaits verification, or null.
   [[nodiscard]] const Answer* believed(std::uint32_t rank) const;
 
-  /// The coordinator's own run of a rank, or null.
+  /// Returns the coordinator's own run of a rank, or null.
   [[nodiscard]] const OwnRun* own_run(std::uint32_t rank) const;
 
-  /// What it gave: of one rank its accepted answer, of a gang what was assembled. Null if nothing.
+  /// Returns the accepted result, or the combined result of a gang. Returns null if there is none.
   [[nodiscard]] const TaskResult* result() const;
 
-  /// The file that it left at that path below /out, or null.
+  /// Returns the file that the task wrote at `path` under /out, or null.
   [[nodiscard]] const TaskFile* written_file(std::string_view path) const;
 
-  /// What is known of its run: its result, or of a task that failed without one what was cut off.
+  /// Returns the result, or `aborted_run` if the task failed without a result. May return null.
   [[nodiscard]] const TaskResult* last_run() const;
 
-  /// Whether it was a segment that wants another one.
+  /// Returns whether the task is a segment that asked to be continued.
   [[nodiscard]] bool wants_next() const;
 
-  /// The proof that its answer was accepted with, or null.
+  /// Returns the proof of the accepted result, or null.
   [[nodiscard]] const Evidence* evidence() const;
 };
 

@@ -16,9 +16,8 @@
 #include "vcp/mesh/node.hpp"
 #include "vcp/mesh/set.hpp"
 
-/// What a task is asked to be, each member with its description (vcp/base/description.hpp). A new
-/// member comes last in the `describe` of its structure, as its place there is that in stored
-/// records.
+/// The specification of a task. Each structure lists its fields in a `describe` function. Always
+/// add new fields at the end of that function, because it defines the order in stored records.
 namespace vcp::mesh {
 
 enum class TaskType : std::uint8_t { wasm_execution, computation, zk_proof, federated_learning };
@@ -35,11 +34,11 @@ enum class VerificationMode : std::uint8_t { none, quorum, recheck, automatic, p
 [[nodiscard]] std::optional<Strategy> parse_strategy(std::string_view text);
 [[nodiscard]] std::string_view to_string(VerificationMode mode);
 
-/// What nodes make a proof with.
+/// The files that a node needs to generate a proof.
 struct ProvingFiles {
-  Digest proving_key;           ///< snarkjs' `.zkey`
-  Digest witness_generator;     ///< circom's `.wasm`
-  std::uint32_t memory_mb = 0;  ///< that proving takes
+  Digest proving_key;           ///< A `.zkey` file from snarkjs.
+  Digest witness_generator;     ///< A `.wasm` file from circom.
+  std::uint32_t memory_mb = 0;  ///< Memory needed for proving.
 
   friend bool operator==(const ProvingFiles&, const ProvingFiles&) = default;
 };
@@ -49,17 +48,17 @@ void describe(Visitor& visit, Is<ProvingFiles> auto& r) {
   visit(r.proving_key, r.witness_generator, r.memory_mb);
 }
 
-/// The call that a proof is of, where the circuit was made of the function. Only the submitter, the
-/// coordinator and the node may see the private arguments and the salt.
+/// The function call to prove, for a circuit that was compiled from that function. Only the
+/// submitter, the coordinator and the node may see the private arguments and the salt.
 struct ProvedCall {
-  std::string signals;  ///< JSON: the circuit's input signals, with the salt
-  /// Of a function of bytes: the signals lack its input, for which there is so much room.
+  std::string signals;  ///< The circuit's input signals as JSON, including the salt.
+  /// For a function that takes bytes: the maximum size of its input, which `signals` omits.
   std::optional<std::uint32_t> input_bytes = {};
-  /// To the salt and the private arguments, in decimal; empty if all are public.
+  /// The commitment to the salt and private arguments, in decimal. Empty if all are public.
   std::string commitment = {};
-  std::string private_args = {};  ///< as TaskSpec::args, which has null for the private ones
-  Digest r1cs = {};               ///< the constraints that the owner says the circuit has
-  bool salt_is_given = false;     ///< the submitter chose the salt, so a retry keeps it
+  std::string private_args = {};  ///< Like TaskSpec::args, where private arguments are null.
+  Digest r1cs = {};               ///< The circuit's constraints, as declared by its owner.
+  bool salt_is_given = false;     ///< The submitter chose the salt, so a retry keeps it.
 
   [[nodiscard]] bool is_private() const { return !commitment.empty(); }
 
@@ -72,12 +71,12 @@ void describe(Visitor& visit, Is<ProvedCall> auto& r) {
   visit(r.salt_is_given, {.since = 5});
 }
 
-/// What an answer is to be proved by: a proof under this circuit, tied to the task by `bind`, or by
-/// the call itself.
+/// The proof that a result requires: a proof for `circuit`, bound to the task by either `bind` or
+/// `call`.
 struct ProofDemand {
   Digest circuit;
-  std::vector<std::string> bind;  ///< for each public signal what it must be; of a zkVM empty
-  std::optional<ProvingFiles> files = {};  ///< none: only nodes that have their own can prove
+  std::vector<std::string> bind;  ///< The required value of each public signal. Empty for a zkVM.
+  std::optional<ProvingFiles> files = {};  ///< If unset, nodes need their own proving files.
   Rare<ProvedCall> call = {};
 
   friend bool operator==(const ProofDemand&, const ProofDemand&) = default;
@@ -89,7 +88,7 @@ void describe(Visitor& visit, Is<ProofDemand> auto& r) {
                     .help = "proof: the circuit that the proof is verified against.",
                     .required = true});
   visit(r.bind, {.name = "bind",
-                 .help = "What each public signal must be.",
+                 .help = "The required value of each public signal.",
                  .least = 1,
                  .count = 4'096,
                  .schema = "Binding"});
@@ -97,17 +96,17 @@ void describe(Visitor& visit, Is<ProofDemand> auto& r) {
   visit(r.call, {.since = 3});
 }
 
-/// What an answer needs to be believed.
+/// Specifies how a result is verified before it is accepted.
 struct Verification {
   VerificationMode mode = VerificationMode::none;
-  std::uint32_t agree = 2;         ///< quorum: so many equal answers ...
-  std::uint32_t max_replicas = 5;  ///< ... among at most so many
-  bool adaptive = true;            ///< quorum: one answer of a node that has proved itself may do
-  double probability = 1;          ///< recheck: how often it is done
-  double max_wrong = 1e-4;         ///< automatic: the chance of a wrong answer that is put up with
-  Rare<ProofDemand> proof = {};    ///< proof: of what
-  bool distinct_owners = false;    ///< quorum, automatic: no two answers from nodes of one owner
-  bool referee = false;            ///< quorum: the coordinator's own run settles a disagreement
+  std::uint32_t agree = 2;         ///< quorum: the number of matching results required.
+  std::uint32_t max_replicas = 5;  ///< quorum: the maximum number of runs.
+  bool adaptive = true;            ///< quorum: one result from a trusted node may be enough.
+  double probability = 1;          ///< recheck: the probability of a recheck.
+  double max_wrong = 1e-4;         ///< automatic: acceptable probability of a wrong result.
+  Rare<ProofDemand> proof = {};    ///< proof: what must be proved.
+  bool distinct_owners = false;    ///< quorum, automatic: at most one result per node owner.
+  bool referee = false;            ///< quorum: the coordinator's run settles disagreements.
 
   friend bool operator==(const Verification&, const Verification&) = default;
 };
@@ -127,7 +126,7 @@ void describe(Visitor& visit, Is<Verification> auto& r) {
                          .greatest = 100,
                          .when = r.mode == quorum});
   visit(r.adaptive, {.name = "adaptive",
-                     .help = "quorum: accept the answer of a single node with a good record, "
+                     .help = "quorum: accept the result of a single node with a good record, "
                              "except for spot checks.",
                      .when = r.mode == quorum});
   visit(r.probability, {.name = "probability",
@@ -135,14 +134,14 @@ void describe(Visitor& visit, Is<Verification> auto& r) {
                         .greatest = 1,
                         .when = r.mode == recheck});
   visit(r.max_wrong, {.name = "max_wrong",
-                      .help = "auto: the highest acceptable probability of a wrong answer.",
+                      .help = "auto: the highest acceptable probability of a wrong result.",
                       .greatest = 1,
                       .above = true,
                       .below = true,
                       .when = r.mode == automatic});
   visit(r.proof, Flat{.when = r.mode == proof});
   visit(r.distinct_owners, {.name = "distinct_owners",
-                            .help = "quorum, auto: count only one answer for each owner of nodes. "
+                            .help = "quorum, auto: count only one result per node owner. "
                                     "Only for tasks with `min_nodes` 1.",
                             .since = 2,
                             .empty = Empty::left_out,
@@ -155,11 +154,11 @@ void describe(Visitor& visit, Is<Verification> auto& r) {
                     .when = r.mode == quorum});
 }
 
-/// A way to verify an answer, as `automatic` chooses one.
+/// The verification method that the `automatic` mode chose for a task.
 struct Plan {
-  Verification verification;  ///< not automatic itself
-  double wrong = 0;           ///< the chance that an answer which it accepts is wrong
-  double cost = 0;            ///< expected, in runs
+  Verification verification;  ///< Its mode is never `automatic`.
+  double wrong = 0;           ///< The probability that an accepted result is wrong.
+  double cost = 0;            ///< The expected cost, in runs.
 
   friend bool operator==(const Plan&, const Plan&) = default;
 };
@@ -169,7 +168,7 @@ void describe(Visitor& visit, Is<Plan> auto& r) {
   visit(r.verification, r.wrong, r.cost);
 }
 
-/// Labels that a node must have, with this value or any.
+/// Labels that a node must have. A label without a value matches any value.
 using WantedLabels = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
 inline constexpr About kWantedLabels{
@@ -180,17 +179,17 @@ inline constexpr About kWantedLabels{
     .key = 64,
     .example = R"({"zone": "b", "ssd": true})"};
 
-/// What a node must have to run a task.
+/// The conditions that a node must meet to run a task.
 struct Constraints {
   bool require_gpu = false;
   std::optional<NodeType> node_type = {};
-  std::vector<std::string> regions = {};  ///< any of them; empty: everywhere
+  std::vector<std::string> regions = {};  ///< Allowed regions. Empty allows all.
   WantedLabels labels = {};
   std::optional<double> min_health_score = {};
   std::optional<double> min_bandwidth_mbps = {};
   std::optional<double> max_latency_ms = {};
   std::optional<double> min_memory_gb = {};
-  std::vector<std::string> features = {};  ///< that it supports: follows from the task
+  std::vector<std::string> features = {};  ///< Required lease features, derived from the task.
 
   friend bool operator==(const Constraints&, const Constraints&) = default;
 };
@@ -198,12 +197,12 @@ struct Constraints {
 template <class Visitor>
 void describe(Visitor& visit, Is<Constraints> auto& r) {
   visit(r.require_gpu, {.name = "require_gpu"});
-  bool require_proof = false;  // only checked: the verification has the proof
+  bool require_proof = false;  // Only validated; the proof itself is in `verification`.
   visit(require_proof, {.name = "require_proof",
-                        .help = "Only valid with `verification` in the mode `proof`.",
+                        .help = "Only valid if the `verification` mode is `proof`.",
                         .stored = false});
   visit(r.regions, {.name = "regions",
-                    .help = "The node must be in one of them; empty: anywhere.",
+                    .help = "The node must be in one of these regions. Empty allows any region.",
                     .least = 1,
                     .greatest = 32,
                     .count = 64});
@@ -217,7 +216,7 @@ void describe(Visitor& visit, Is<Constraints> auto& r) {
   visit(r.features, {.since = 2});
 }
 
-/// Which nodes may run a task, how many of them, and for how long.
+/// Specifies which nodes may run a task, how many it needs, and how long it may run.
 struct Requirements {
   std::uint32_t min_nodes = 1;
   std::uint32_t max_execution_time_sec = 60;
@@ -239,19 +238,19 @@ void describe(Visitor& visit, Is<Requirements> auto& r) {
   visit(r.constraints, Flat{});
 }
 
-/// More gas than any time limit lets a task use: no limit of its own.
+/// Effectively unlimited: more gas than a task can use within any time limit.
 inline constexpr std::uint64_t kNoGasLimit = 1'000'000'000'000'000;
 
 inline constexpr std::uint64_t kMaxOutputBytes = 64 << 20;
 
-/// Nodes fetch no larger content, and a task's files may become another one's.
+/// The largest content that nodes download. One task's files may become another task's input.
 inline constexpr std::uint64_t kMaxFilesBytes = std::uint64_t{16} << 30;
 
 struct Limits {
   std::uint64_t gas = kNoGasLimit;
   std::uint32_t memory_mb = 256;
   std::uint64_t output_bytes = kMaxOutputBytes;
-  std::uint64_t files_bytes = 0;  ///< of all files below /out together; 0: it has no /out
+  std::uint64_t files_bytes = 0;  ///< Total size of the files under /out. 0 disables /out.
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };
@@ -265,13 +264,13 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
   visit(r.memory_mb, {.name = "memory_mb", .least = 1, .greatest = 4'096});
   visit(r.output_bytes, {.name = "output_bytes", .greatest = kMaxOutputBytes});
   visit(r.files_bytes, {.name = "files_bytes",
-                        .help = "How much the program may write to files below `/out`, which are "
-                                "then part of its result. By default, it has no such folder.",
+                        .help = "How many bytes the program may write to files under `/out`, which "
+                                "become part of its result. By default, there is no `/out`.",
                         .greatest = kMaxFilesBytes,
                         .since = 3});
 }
 
-/// Bytes in the record itself while they are few, else the digest of a file of the content store.
+/// A byte string. Small ones are stored inline, and large ones by digest in the content store.
 struct Payload {
   std::string bytes;
   Rare<Digest> content;
@@ -285,10 +284,10 @@ void describe(Visitor& visit, Is<Payload> auto& r) {
   visit(r.bytes, r.content, r.size);
 }
 
-/// A file that the program finds below `/`: a part of one of the contents that come with it.
+/// A file in the program's file system, stored as a byte range of one of `TaskFiles::contents`.
 struct TaskFile {
   std::string path;
-  std::uint32_t content = 0;  ///< its position in TaskFiles::contents
+  std::uint32_t content = 0;  ///< Index into TaskFiles::contents.
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
   Digest sha256;
@@ -304,16 +303,17 @@ void describe(Visitor& visit, Is<TaskFile> auto& r) {
   visit(r.sha256, {.name = "sha256"});
 }
 
-/// The files that a task is given, or leaves. Small ones share a content.
+/// The input or output files of a task. Small files are packed into a shared payload.
 struct TaskFiles {
-  std::vector<TaskFile> list;  ///< in the order of their paths
+  std::vector<TaskFile> list;  ///< Sorted by path.
   std::vector<Payload> contents;
 
-  /// What stands for them in a receipt: see to_json(std::span<const ListedFile>).
+  /// Returns the hash that represents the files in a receipt. See
+  /// to_json(std::span<const ListedFile>).
   [[nodiscard]] Digest sha256() const;
   [[nodiscard]] std::uint64_t size() const;
 
-  /// The file at that path; null if there is none.
+  /// Returns the file at `path`, or null.
   [[nodiscard]] const TaskFile* find(std::string_view path) const;
 
   friend bool operator==(const TaskFiles&, const TaskFiles&) = default;
@@ -324,11 +324,11 @@ void describe(Visitor& visit, Is<TaskFiles> auto& r) {
   visit(r.list, r.contents);
 }
 
-/// Files that the program finds below `/`, and that other tasks leave below their /out.
+/// Input files that come from the /out directory of other tasks.
 struct BorrowedFiles {
   std::string path;
-  WorkId from;            ///< a task, or a set: its tasks have folders named by their indexes
-  std::string from_path;  ///< of one file there; empty: all of them, in a folder at `path`
+  WorkId from;            ///< A task, or a set. A set's tasks get folders named by index.
+  std::string from_path;  ///< The file to borrow. If empty, all files go into the folder `path`.
 
   friend bool operator==(const BorrowedFiles&, const BorrowedFiles&) = default;
 };
@@ -338,15 +338,15 @@ void describe(Visitor& visit, Is<BorrowedFiles> auto& r) {
   visit(r.path, r.from, r.from_path);
 }
 
-/// A round of a federated learning job. Each of `clients` nodes trains with data of its own, so no
-/// answer is compared with another, and a node that fails is replaced by the next.
+/// A round of a federated learning job. Each of the `clients` nodes trains on its own data, so
+/// results are never compared. A node that fails is replaced by another node.
 struct Training {
   FlJobId job;
   std::uint64_t round = 0;
-  Payload model;  ///< the global one, which they train from; the job's content, not the task's
+  Payload model;  ///< The global model to start from. The job owns this content, not the task.
   std::uint32_t clients = 1;
-  std::vector<NodeId> excluded = {};  ///< not to be asked: their updates are there already
-  bool anonymous = false;             ///< who took part is not to be told
+  std::vector<NodeId> excluded = {};  ///< Nodes that have already submitted an update.
+  bool anonymous = false;             ///< The participants must not be revealed.
 
   friend bool operator==(const Training&, const Training&) = default;
 };
@@ -356,16 +356,16 @@ void describe(Visitor& visit, Is<Training> auto& r) {
   visit(r.job, r.round, r.model, r.clients, r.excluded, r.anonymous);
 }
 
-/// The exit code by which a program with segments asks to be started again.
+/// The exit code with which a segment asks to be continued.
 inline constexpr std::int32_t kNextSegment = 75;
 
-/// Seconds that the segments of one run may take together.
+/// The limit on the total time of all segments of a run.
 inline constexpr std::uint64_t kMaxRunSeconds = 30ULL * 24 * 3'600;
 
-/// How far a run is where a segment of it starts or ends, beside the state in its files.
+/// The position of a run at the start or end of a segment. The program's state is in its files.
 struct Segment {
-  std::uint64_t clock_ns = 0;  ///< how long the program has run, by its own clock
-  std::string progress = {};   ///< what it says of how far it is
+  std::uint64_t clock_ns = 0;  ///< How long the program has run, by its own clock.
+  std::string progress = {};   ///< The program's own description of its progress.
 
   friend bool operator==(const Segment&, const Segment&) = default;
 };
@@ -378,7 +378,7 @@ void describe(Visitor& visit, Is<Segment> auto& r) {
 /// An earlier task that a task's result depends on.
 struct Link {
   TaskId task;
-  std::optional<Digest> receipt = {};  ///< A task that failed can leave files, but has no receipt.
+  std::optional<Digest> receipt = {};  ///< A failed task can have files but no receipt.
 
   friend bool operator==(const Link&, const Link&) = default;
 };
@@ -390,9 +390,9 @@ void describe(Visitor& visit, Is<Link> auto& r) {
 
 /// The earlier tasks that a receipt names.
 struct Lineage {
-  std::optional<Link> previous = {};  ///< the segment before this one
-  std::vector<Link> sources = {};     ///< the tasks whose files it reads, in the order of their ids
-  std::uint64_t sources_omitted = 0;  ///< further ones, beyond the limit on that list
+  std::optional<Link> previous = {};  ///< The previous segment.
+  std::vector<Link> sources = {};     ///< The tasks whose files this task reads, sorted by id.
+  std::uint64_t sources_omitted = 0;  ///< The number of sources beyond the list's size limit.
 
   friend bool operator==(const Lineage&, const Lineage&) = default;
 };
@@ -404,7 +404,7 @@ void describe(Visitor& visit, Is<Lineage> auto& r) {
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
-/// What has to end before a task may run.
+/// A task's predecessors: the tasks and sets that must end before it can run.
 struct After {
   std::vector<WorkId> work = {};
   AfterFailure on_failure = AfterFailure::cancel;
@@ -417,19 +417,20 @@ void describe(Visitor& visit, Is<After> auto& r) {
   visit(r.work, r.on_failure);
 }
 
-/// Receipts have no greater numbers (RFC 8785).
+/// The largest integer that a receipt can hold (RFC 8785).
 inline constexpr std::uint64_t kMaxSeed = (std::uint64_t{1} << 53) - 1;
 
-/// What was submitted. Never changes, but for `borrowed` and `lineage`.
+/// A task as submitted. Immutable, except when borrowed files are resolved, `lineage` is filled in
+/// or a segment's state is dropped.
 struct TaskSpec {
   TaskType type = TaskType::wasm_execution;
   std::uint8_t priority = 5;
-  std::optional<Strategy> strategy;  ///< none: the server's default
+  std::optional<Strategy> strategy;  ///< If unset, the server's default applies.
   std::uint32_t max_retries = 3;
   std::string owner;
   Digest module;
-  std::string function;  ///< empty: the ABI's own entry
-  std::string args;      ///< JSON array, as sent; empty if none
+  std::string function;  ///< If empty, the ABI's entry point is called.
+  std::string args;      ///< A JSON array, exactly as submitted, or empty.
   std::vector<std::string> argv;
   Pairs env;
   Payload input;
@@ -438,32 +439,32 @@ struct TaskSpec {
   Verification verification;
   Rare<Training> training = {};
   Usual<std::string> name = {};
-  Usual<Pairs> tags = {};  ///< sorted
+  Usual<Pairs> tags = {};  ///< Sorted.
   Rare<SetPlace> set = {};
-  Usual<Pairs> parameters = {};  ///< sorted
+  Usual<Pairs> parameters = {};  ///< Sorted.
   Usual<After> after = {};
-  bool reuse = false;  ///< the answer of an equal task will do
+  bool reuse = false;  ///< The result of an identical task is acceptable.
   Rare<TaskFiles> files = {};
-  /// Until the tasks that write them have ended, which are in `after`; then they are in `files`.
+  /// Files from predecessors in `after`. They move to `files` once the predecessors have ended.
   Rare<std::vector<BorrowedFiles>> borrowed = {};
-  std::optional<std::uint64_t> seed = {};      ///< see randomness()
-  std::optional<std::uint32_t> segments = {};  ///< that its run may have, if it is a segment
-  Rare<Segment> segment = {};                  ///< where that starts
-  bool keep_state = false;  ///< A segment keeps its state after the next one has taken it over.
+  std::optional<std::uint64_t> seed = {};      ///< See randomness().
+  std::optional<std::uint32_t> segments = {};  ///< The maximum number of segments in the run.
+  Rare<Segment> segment = {};                  ///< The position where this segment starts.
+  bool keep_state = false;  ///< A segment keeps its state after the next segment inherits it.
   Usual<Lineage> lineage = {};
 
-  /// Whether some of its arguments, or its input, are for its nodes alone.
+  /// Returns whether any arguments or the input are private to the nodes that run the task.
   [[nodiscard]] bool is_private() const {
     return verification.proof && verification.proof->call && verification.proof->call->is_private();
   }
 
-  /// What the program reads from standard input.
+  /// Returns the program's standard input.
   [[nodiscard]] const Payload& standard_input() const { return training ? training->model : input; }
 
-  /// What a run takes of its node's memory.
+  /// Returns the memory that a run needs on its node.
   [[nodiscard]] std::uint64_t memory_mb() const;
 
-  /// Calls `visit` with the digest of all content that its nodes fetch.
+  /// Calls `visit` with the digest of each piece of content that a node must download.
   void for_each_content(auto visit) const {
     visit(module);
     if (standard_input().content) visit(*standard_input().content);
@@ -478,18 +479,18 @@ struct TaskSpec {
     }
   }
 
-  /// Everything of its own that is a file of the content store.
+  /// Returns the payloads that the task owns in the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
 
-  /// What the program's random numbers follow from; none: the task's id.
+  /// Returns the seed for the program's random numbers, or nullopt to use the task's id.
   [[nodiscard]] std::optional<std::uint64_t> randomness() const {
     return reuse && !seed ? std::optional<std::uint64_t>(0) : seed;
   }
 
-  /// Whether this is a segment after which there may be another one.
+  /// Returns whether this is a segment that may be followed by another.
   [[nodiscard]] bool may_continue() const { return segments && set && set->index + 1 < *segments; }
 
-  /// Whether the files that the program writes are part of its result.
+  /// Returns whether the files that the program writes are part of its result.
   [[nodiscard]] bool keeps_files() const { return limits.files_bytes > 0; }
 
   friend bool operator==(const TaskSpec&, const TaskSpec&) = default;
@@ -530,21 +531,21 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
   visit(r.requirements, {.name = "requirements", .required = true, .schema = "Requirements"});
   visit(r.limits, {.name = "limits", .schema = "TaskLimits"});
   visit(r.verification, {.name = "verification", .schema = "Verification"});
-  visit(r.strategy, {.name = "strategy",
-                     .help = "How to choose among suitable nodes; by default, as the server is "
-                             "configured."});
+  visit(r.strategy,
+        {.name = "strategy",
+         .help = "How to choose among suitable nodes. Defaults to the server's setting."});
   visit(r.priority, {.name = "priority", .help = "Higher runs first.", .greatest = 9});
   visit(r.max_retries, {.name = "max_retries", .greatest = 100});
   visit(r.training);
   visit(r.name, {.name = "name",
-                 .help = "A name for people, which need not be unique. Lists can filter by it.",
+                 .help = "A human-readable name, which need not be unique. Lists can filter by it.",
                  .least = 1,
                  .greatest = 128,
                  .text = Text::one_line,
                  .since = 2,
                  .shown = true});
   visit(r.tags, {.name = "tags",
-                 .help = "Any text under names of your choice. Lists can filter by it.",
+                 .help = "Key-value pairs of your choice. Lists can filter by them.",
                  .greatest = 128,
                  .count = 16,
                  .key = 64,
@@ -554,7 +555,7 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
                  .example = R"({"experiment": "7", "team": "vision"})"});
   visit(r.set, {.since = 2});
   visit(r.parameters, {.name = "parameters",
-                       .help = "What the task was made from, to tell it from others of its set.",
+                       .help = "The values that distinguish this task from the others in its set.",
                        .greatest = 4'096,
                        .count = 64,
                        .key = 64,
@@ -564,20 +565,20 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
                        .example = R"({"alpha": "0.1", "file": "north.csv"})"});
   visit(r.after, {.since = 2});
   visit(r.reuse, {.name = "reuse",
-                  .help = "Accept the result of an equal task that has completed, if there is one.",
+                  .help = "Reuse the result of an identical completed task, if there is one.",
                   .since = 2});
   visit(r.files, {.since = 2});
   visit(r.borrowed, {.since = 3});
   visit(r.seed, {.name = "seed",
-                 .help = "What the program's random numbers follow from: equal seeds give equal "
-                         "ones. By default, the task's id, or 0 with `reuse`.",
+                 .help = "The seed for the program's random numbers. The same seed produces the "
+                         "same numbers. By default, the task's id, or 0 with `reuse`.",
                  .greatest = kMaxSeed,
                  .since = 3,
                  .shown = true,
                  .when = runs_module});
   visit(r.segments, {.name = "segments",
                      .help = "Run the program in up to this many parts, one after another. It "
-                             "keeps its state below `/state`, and exits with 75 to be started "
+                             "keeps its state under `/state`, and exits with 75 to be started "
                              "again from there. `limits.files_bytes` is then 1 GiB by default.",
                      .least = 1,
                      .greatest = 100'000,

@@ -16,17 +16,17 @@
 
 namespace vcp::protocol {
 
-/// What is wrong with a request, field by field.
+/// Collects the validation errors of a request, each with the JSON pointer of its field.
 class FieldErrors {
  public:
   void add(std::string pointer, std::string detail);
 
-  /// `invalid` with all of them; nothing if there are none.
+  /// Returns an `invalid` error that lists the collected errors, or success if there are none.
   [[nodiscard]] Result<> result() const;
   [[nodiscard]] bool empty() const { return errors_.empty(); }
 
  private:
-  static constexpr std::size_t kMaxKept = 2'000;  // more than an answer has room for
+  static constexpr std::size_t kMaxKept = 2'000;  // More than fit in a response.
 
   std::vector<FieldError> errors_;
   std::size_t count_ = 0;
@@ -38,21 +38,22 @@ struct Range {
   T greatest;
 };
 
-/// How strictly a sender is taken at its word.
+/// How strictly a message is validated.
 enum class Reading : std::uint8_t {
   strict,
-  nullable,  ///< a member that is null is not there
-  lenient,   ///< likewise, and nobody minds members that are unknown here
+  nullable,  ///< Null members are treated as absent.
+  lenient,   ///< Like `nullable`, and unknown members are ignored.
 };
 
-/// Reads the members of a JSON object one by one. A member that is missing, of the wrong type or
-/// out of range is noted and stands at its default; `finish` notes those that nobody asked for.
+/// Reads the members of a JSON object one at a time. The getters return nullopt if a member is
+/// absent or invalid, and record an error if it is invalid. `finish` reports unknown members.
 class Fields {
  public:
-  /// `value` is the whole request; anything but an object is an error.
+  /// Reads `value`, the whole request. Records an error if it is not an object.
   Fields(json::Value value, FieldErrors& errors, Reading reading = Reading::strict);
 
-  /// `value` is the member `name` of `outer`, which must outlive this, or an element of it.
+  /// Reads `value`, which is the member `name` of `outer` or the element `index` of that member.
+  /// `outer` must outlive this object.
   Fields(json::Value value, const Fields& outer, std::string_view name,
          std::optional<std::size_t> index = {});
 
@@ -60,12 +61,12 @@ class Fields {
     return may_have(name) && position(name) < members_.size();
   }
 
-  /// False only if it is not there; costs next to nothing for a name known to the compiler.
+  /// Returns false only if the member is absent. Very cheap if `name` is a compile-time constant.
   [[nodiscard, gnu::always_inline]] bool may_have(std::string_view name) const {
     return (names_ & json::name_bit(name)) != 0;
   }
 
-  /// The member as it is, if there; asked for by whoever reads it in another way.
+  /// Returns the raw value of a member, if present, and marks the member as read.
   std::optional<json::Value> value(std::string_view name);
 
   // Optional members.
@@ -78,13 +79,13 @@ class Fields {
   std::optional<Time> time(std::string_view name);
   std::optional<Fields> object(std::string_view name);
 
-  /// Returns the names of members that nobody has asked for yet. More than 256 are an error.
+  /// Returns the names of the unread members. An object with more than 256 members is an error.
   [[nodiscard]] std::vector<std::string_view> unread() const;
 
-  /// The position of the text among `names`.
+  /// Returns the index in `names` of the member's string value.
   std::optional<std::size_t> choice(std::string_view name, std::span<const std::string_view> names);
 
-  /// One of a set of names; `parse` gives nothing for a name that is none, which `otherwise` says.
+  /// Parses a string member with `parse`. If that returns nullopt, records the error `otherwise`.
   template <class Parse>
   auto choice(std::string_view name, Parse parse, std::string_view otherwise = {})
       -> decltype(parse(std::string_view{})) {
@@ -93,20 +94,20 @@ class Fields {
     if (!text) return std::nullopt;
     auto chosen = parse(*text);
     if (!chosen) {
-      fail(name, otherwise.empty() ? "there is no " + json::quote(*text) + " here"
+      fail(name, otherwise.empty() ? "the value " + json::quote(*text) + " is not valid"
                                    : std::string(otherwise));
     }
     return chosen;
   }
 
-  /// Notes an error at a member.
+  /// Records an error for a member.
   void fail(std::string_view name, std::string detail);
 
   [[nodiscard]] std::string pointer(std::string_view name) const;
   [[nodiscard]] FieldErrors& errors() { return errors_; }
   [[nodiscard]] Reading reading() const { return reading_; }
 
-  /// Notes every member that was not read.
+  /// Records an error for each member that was not read, unless validation is lenient.
   void finish();
 
  private:
@@ -121,15 +122,15 @@ class Fields {
   void list_members(json::Value value);
   [[nodiscard]] std::string own_pointer() const;
 
-  /// Where the member is; the number of members if there is none.
+  /// Returns the index of a member, or the number of members if it is absent.
   [[nodiscard]] std::size_t position(std::string_view name) const;
   Member* find(std::string_view name);
 
-  /// A text as it is; one that holds escapes is put into `resolved`.
+  /// Returns a view of a string member. A string with escapes is first decoded into `resolved`.
   std::optional<std::string_view> view(std::string_view name, Range<std::size_t> length,
                                        std::string& resolved);
 
-  // Where the object is. Its pointer is spelled out only for an error.
+  // The object's location in the request. Its JSON pointer is only built when there is an error.
   const Fields* outer_ = nullptr;
   std::string_view name_;
   std::optional<std::size_t> index_;
@@ -137,10 +138,10 @@ class Fields {
   FieldErrors& errors_;
   Reading reading_;
   std::vector<Member> members_;
-  std::uint64_t names_ = 0;  // the bits of the members' names
+  std::uint64_t names_ = 0;  // The union of json::name_bit over all members.
 };
 
-/// Whether all of `text` is made of letters, digits and the characters of `others`.
+/// Returns whether `text` contains only ASCII letters, digits and characters from `others`.
 [[nodiscard]] bool consists_of_name_characters(std::string_view text, std::string_view others);
 
 }  // namespace vcp::protocol

@@ -21,9 +21,9 @@
 
 namespace vcp::protocol {
 
-/// Fills a record in from the members of a JSON object, by the record's description. An invalid
-/// member is noted at its pointer and stays as it was; `Fields::finish` notes those that the
-/// description does not have.
+/// Fills in a record from a JSON object, following the record's `describe` function. An invalid
+/// member is recorded as an error and leaves its field unchanged. Call `Fields::finish` afterwards
+/// to report unknown members.
 class MemberReader {
  public:
   explicit MemberReader(Fields& fields) : fields_(fields) {}
@@ -35,12 +35,12 @@ class MemberReader {
   [[gnu::always_inline]] void operator()(Member& member, const About& about) {
     if (!about.when) return;
     if (about.name.text().empty()) return;
-    // With a copy, the description is put into memory only for members that are there.
+    // Passing a copy lets the compiler build the FieldSpec only for members that are present.
     if (fields_.may_have(about.name.text()) && read(member, About(about))) return;
     if (about.required) missing<Member>(about.name.text());
   }
 
-  /// Of an optional record.
+  /// Reads an optional record whose members are flattened into this object.
   template <class Part>
   void operator()(Part& part, const Flat& about) {
     if (!about.when) return;
@@ -49,7 +49,7 @@ class MemberReader {
     part = std::move(given);
   }
 
-  /// All members that have not been read yet.
+  /// Reads all remaining members as numbers.
   template <class Compare>
   void operator()(std::map<std::string, double, Compare>& numbers, const Flat& /*about*/) {
     constexpr double kMost = std::numeric_limits<double>::max();
@@ -59,7 +59,7 @@ class MemberReader {
     }
   }
 
-  /// Whether it is known which members apply, which may depend on a choice among them.
+  /// Returns false if a required enum, which may determine the valid members, could not be read.
   [[nodiscard]] bool is_clear() const { return clear_; }
 
  private:
@@ -69,7 +69,7 @@ class MemberReader {
     if (Named<Member>) clear_ = false;
   }
 
-  // Each returns whether the member is there and valid.
+  // Each overload returns whether the member is present and valid.
 
   template <class T>
   bool read(T& value, const About& about) {
@@ -108,7 +108,7 @@ class MemberReader {
   }
   template <class Tag>
   bool read(Uuid<Tag>& value, const About& about) {
-    const auto id = fields_.choice(about.name.text(), Uuid<Tag>::parse, "is not an id");
+    const auto id = fields_.choice(about.name.text(), Uuid<Tag>::parse, "is not a valid id");
     if (id) value = *id;
     return id.has_value();
   }
@@ -144,15 +144,15 @@ class MemberReader {
   bool clear_ = true;
 };
 
-/// Fills records in by their descriptions, all from the members of one object.
+/// Fills in several records from the members of a single object.
 template <class... Records>
 void read_members(Fields& fields, Records&... records) {
   MemberReader members(fields);
   (describe(members, records), ...);
 }
 
-/// Lets `read` ask for the members of an object: `invalid` with each that is wrong, and with those
-/// that it did not ask for.
+/// Calls `read` to read the members of an object. Fails with `invalid`, listing every member that
+/// is invalid or that `read` did not consume.
 template <class Read>
 [[nodiscard]] Result<> visit_object(json::Value value, Read read,
                                     Reading reading = Reading::strict) {
@@ -163,7 +163,7 @@ template <class Read>
   return errors.result();
 }
 
-/// The same, with what `read` makes of them.
+/// Works like `visit_object`, but returns the value that `read` produces.
 template <class Read, class Message = std::invoke_result_t<Read, Fields&>>
 [[nodiscard]] Result<Message> read_object(json::Value value, Read read,
                                           Reading reading = Reading::strict) {
@@ -174,7 +174,7 @@ template <class Read, class Message = std::invoke_result_t<Read, Fields&>>
   return std::move(*message);
 }
 
-/// A message of which its description says all.
+/// Reads a message that needs no validation beyond its `describe` function.
 template <class Message>
 [[nodiscard]] Result<Message> read_message(json::Value value, Reading reading = Reading::strict) {
   const auto read = [](Fields& fields) {

@@ -14,14 +14,14 @@
 
 namespace vcp::protocol {
 
-/// What has a value or none: std::optional, Rare, a pointer.
+/// A type that may hold no value, such as std::optional, BoxedOptional or a pointer.
 template <class T>
 concept Optional = requires(const T& value) {
   static_cast<bool>(value);
   *value;
 };
 
-/// A value that seldom differs from its default: see vcp::Usual.
+/// A value that rarely differs from its default. See vcp::BoxedDefault.
 template <class T>
 concept Defaulted = requires(const T& value) { value.is_usual(); };
 
@@ -44,13 +44,13 @@ template <class T>
 
 void write_text(json::Writer& writer, std::string_view text, Text kind);
 
-/// A member's value; `text` as in its description. `usually` is for its own members: see
-/// MemberWriter.
+/// Writes a member's value, encoding strings as `text` specifies. `empty_default` applies to nested
+/// members; see MemberWriter.
 template <class T>
 void write_value(json::Writer& writer, const T& value, Text text, Empty usually = Empty::left_out);
 
-/// Writes the members that answers about a record have by its description, into an open object.
-/// Empty ones are left out, so that answers about what does not use them stay as they were.
+/// Writes the members of a record that are marked as `shown` into an open object. Empty members are
+/// omitted, so adding a member does not change the responses for records that do not use it.
 class ShownMembers {
  public:
   explicit ShownMembers(json::Writer& writer) : writer_(writer) {}
@@ -66,18 +66,18 @@ class ShownMembers {
   }
 
   template <class Part>
-  void operator()(const Part& /*nothing of these is shown*/, const Flat& /*about*/) {}
+  void operator()(const Part& /*never shown*/, const Flat& /*about*/) {}
 
  private:
   json::Writer& writer_;
 };
 
-/// Said of a record, in place of About: what ShownMembers writes of it stands among these members.
+/// A tag used in place of a FieldSpec. It inlines the record's `shown` members into this object.
 struct Shown {};
 
-/// Writes a message, or a part of one, by its description into an open object. Messages between
-/// programs leave out what is empty, answers to people's programs always have all of their members:
-/// `usually` says which, for members that do not say it themselves.
+/// Writes the members of a message into an open object, following its `describe` function.
+/// `empty_default` controls how empty members are written unless their FieldSpec overrides it.
+/// Node messages omit them, whereas responses to users always contain every member.
 class MemberWriter {
  public:
   explicit MemberWriter(json::Writer& writer, Empty usually = Empty::left_out)
@@ -141,9 +141,9 @@ void write_value(json::Writer& writer, const T& value, Text text, Empty usually)
   } else if constexpr (std::same_as<T, Time>) {
     writer.string(rfc3339_text(value));
   } else if constexpr (requires { value.text(); }) {
-    writer.string(value.text());  // a digest or an id
+    writer.string(value.text());  // A digest or an id.
   } else if constexpr (requires { value.count(); }) {
-    writer.value(value.count());  // a duration
+    writer.value(value.count());  // A duration.
   } else if constexpr (requires { value.begin()->first; }) {
     writer.begin_object();
     for (const auto& [name, each] : value) {
@@ -166,9 +166,9 @@ void write_value(json::Writer& writer, const T& value, Text text, Empty usually)
   }
 }
 
-inline constexpr std::size_t kMostMessages = 1'024;  ///< bytes that hold most of them
+inline constexpr std::size_t kMostMessages = 1'024;  ///< Large enough for most messages.
 
-/// A whole message.
+/// Serializes a message as JSON.
 template <class Message>
 [[nodiscard]] std::string to_json(const Message& message, Empty usually = Empty::left_out) {
   std::string text;

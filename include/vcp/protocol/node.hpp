@@ -19,23 +19,23 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
 
-/// What a node and its coordinator tell one another, each member with its description
-/// (vcp/base/description.hpp). The JSON of the REST API follows from it; the node inside vcpd
-/// passes the values themselves.
+/// The messages between a node and its coordinator. Each message lists its fields in a `describe`
+/// function, which defines its JSON in the REST API. The node inside vcpd passes the structures
+/// directly.
 namespace vcp::protocol {
 
-/// More than any epoch or count has, and exact as a double.
+/// An upper bound on epochs and counts that a double represents exactly.
 inline constexpr std::uint64_t kMaxCount = std::uint64_t{1} << 62;
 
-/// Receipts have no greater numbers (RFC 8785).
+/// The largest integer that a receipt can hold (RFC 8785).
 inline constexpr std::uint64_t kMaxClockNs = (std::uint64_t{1} << 53) - 1;
 
-/// What one run may use.
+/// The resource limits of one run.
 struct Limits {
   std::uint64_t gas = 0;
   std::uint32_t memory_mb = 0;
   std::uint64_t output_bytes = 0;
-  std::optional<std::uint64_t> files_bytes = {};  ///< below /out; none: the program has no /out
+  std::optional<std::uint64_t> files_bytes = {};  ///< Size limit for /out. Unset disables /out.
 };
 
 template <class Visitor>
@@ -46,7 +46,7 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
   visit(r.files_bytes, {.name = "files_bytes"});
 }
 
-/// What nodes say that they support in leases; release 0.1.0 says nothing.
+/// Lease features that a node can declare support for. Nodes of release 0.1.0 declare none.
 inline constexpr std::string_view kFiles = "files";
 inline constexpr std::string_view kOutputFiles = "output_files";  ///< Limits::files_bytes
 inline constexpr std::string_view kSeed = "seed";
@@ -54,20 +54,20 @@ inline constexpr std::string_view kProvedCalls = "proved_calls";  ///< ProofOrde
 inline constexpr std::string_view kSegments = "segments";         ///< Lease::clock_ns
 inline constexpr std::array kFeatures = {kFiles, kOutputFiles, kSeed, kProvedCalls, kSegments};
 
-/// What a result is to be proved with: files of its circuit, which a lease need not name.
+/// Specifies the proof that a result requires. The circuit's proving files are optional.
 struct ProofOrder {
   std::string circuit_id = {};
-  std::vector<std::string> bind = {};            ///< see mesh::ProofDemand
-  std::optional<Digest> proving_key = {};        ///< snarkjs' `.zkey`
-  std::optional<Digest> witness_generator = {};  ///< circom's `.wasm`
-  /// A JSON object of the circuit's input signals; empty if the task's input is that.
+  std::vector<std::string> bind = {};            ///< See mesh::ProofRequirement.
+  std::optional<Digest> proving_key = {};        ///< A `.zkey` file from snarkjs.
+  std::optional<Digest> witness_generator = {};  ///< A `.wasm` file from circom.
+  /// The circuit's input signals as a JSON object. If empty, the task's input holds the signals.
   std::string signals = {};
-  /// With `signals`: they lack `length` and `input`, which are the task's input and zeros up to so
-  /// many bytes.
+  /// If set, `signals` omits `length` and `input`. They are derived from the task's input, padded
+  /// with zeros to this many bytes.
   std::optional<std::uint32_t> input_bytes = {};
 };
 
-/// All input signals of an order that has `signals`, for a task with that input.
+/// Returns the complete input signals for a task's `input`. The order must have `signals`.
 [[nodiscard]] std::string input_signals(const ProofOrder& order, std::string_view input);
 
 template <class Visitor>
@@ -80,12 +80,12 @@ void describe(Visitor& visit, Is<ProofOrder> auto& r) {
   visit(r.input_bytes, {.name = "input_bytes"});
 }
 
-/// The round of a federated learning job that the node trains for: its input is the global model,
-/// its output the update, which goes to the round.
+/// The federated learning round that a lease trains for. The lease's input is the global model, and
+/// its output is the update that is submitted to the round.
 struct TrainingOrder {
   std::string job_id = {};
   std::uint64_t round = 0;
-  std::string owner = {};  ///< whose module it is
+  std::string owner = {};  ///< The owner of the module.
 };
 
 template <class Visitor>
@@ -95,10 +95,10 @@ void describe(Visitor& visit, Is<TrainingOrder> auto& r) {
   visit(r.owner, {.name = "owner", .required = true, .schema = "Owner"});
 }
 
-/// A file that the program finds below `/`: a part of one of the lease's `file_contents`.
+/// A file in the program's file system, stored as a byte range of one of `Lease::file_contents`.
 struct LeasedFile {
   std::string path = {};
-  std::uint32_t content = 0;  ///< its position there
+  std::uint32_t content = 0;  ///< Index into Lease::file_contents.
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
 };
@@ -111,7 +111,7 @@ void describe(Visitor& visit, Is<LeasedFile> auto& r) {
   visit(r.size, {.name = "size", .required = true});
 }
 
-/// Bytes that come with a lease, or the blob that has them.
+/// File content in a lease: either inline bytes or the id of a blob.
 struct LeasedContent {
   std::optional<Digest> blob_id = {};
   std::string bytes = {};
@@ -121,45 +121,45 @@ template <class Visitor>
 void describe(Visitor& visit, Is<LeasedContent> auto& r) {
   visit(r.blob_id, {.name = "blob_id"});
   visit(r.bytes,
-        {.name = "bytes", .help = "Without a `blob_id`: the content.", .text = Text::base64});
+        {.name = "bytes", .help = "The content, if there is no `blob_id`.", .text = Text::base64});
 }
 
-/// A task, or one rank of it, that is this node's until the deadline.
+/// A task, or one rank of it, that is assigned to a node until the deadline.
 struct Lease {
   std::string task_id = {};
   Epoch epoch{};
   std::string task_type = "wasm_execution";
-  std::string deadline = {};           ///< for people, and programs whose clock is right
-  std::chrono::milliseconds lasts{0};  ///< unless it is renewed; 0: not told
+  std::string deadline = {};           ///< Only meaningful if the reader's clock is correct.
+  std::chrono::milliseconds lasts{0};  ///< Time left unless renewed. 0 if not sent.
   Digest module_id = {};
-  std::string function = {};  ///< of a scalar call; empty for the other ABIs
-  std::string args = {};      ///< a JSON array, exactly as submitted; empty if none
+  std::string function = {};  ///< The function of a scalar call. Empty for the other ABIs.
+  std::string args = {};      ///< A JSON array, exactly as submitted, or empty.
   std::vector<std::string> argv = {};
   std::vector<std::pair<std::string, std::string>> env = {};
-  std::string input = {};                 ///< the bytes, unless they come as a blob
-  std::optional<Digest> input_blob = {};  ///< where they are instead
+  std::string input = {};                 ///< The input, unless `input_blob` is set.
+  std::optional<Digest> input_blob = {};  ///< The blob that holds the input.
   Limits limits = {};
   std::chrono::seconds max_execution_time{0};
   std::uint32_t rank = 0;
   std::uint32_t size = 1;
-  std::uint64_t memory_mb = 0;           ///< that all of it takes, if more than its limit
-  std::optional<ProofOrder> proof = {};  ///< the result counts only with a proof
+  std::uint64_t memory_mb = 0;           ///< Total memory needed, if above the module's limit.
+  std::optional<ProofOrder> proof = {};  ///< If set, the result must include a proof.
   std::optional<TrainingOrder> training = {};
-  std::string owner = {};  ///< whose task it is; empty if the coordinator is 0.1.0
+  std::string owner = {};  ///< The task's owner. Coordinators of release 0.1.0 omit it.
   std::vector<LeasedFile> files = {};
   std::vector<LeasedContent> file_contents = {};
-  std::optional<std::uint64_t> seed = {};  ///< of the program's random numbers; none: the task's id
-  /// Only for a segment of a run: where the program's clock starts. It writes below /state instead
-  /// of /out, and can change the files that it is given there.
+  std::optional<std::uint64_t> seed = {};  ///< The random seed. If unset, the task's id is used.
+  /// Set only for a segment: the initial value of the program's clock. A segment writes under
+  /// /state instead of /out, and may modify the files that it receives there.
   std::optional<std::uint64_t> clock_ns = {};
 
-  /// Of a zk_proof task: the module is the witness generator itself.
+  /// Returns whether this is a zk_proof task, whose module is the witness generator itself.
   [[nodiscard]] bool proof_only() const { return task_type == "zk_proof"; }
 
-  /// What it takes of the node's memory.
+  /// Returns the memory that the lease needs on its node.
   [[nodiscard]] std::uint64_t needed_mb() const;
 
-  /// All that has to be fetched before it can run.
+  /// Returns the digests of all content that must be downloaded before the lease can run.
   [[nodiscard]] std::vector<Digest> contents() const;
 };
 
@@ -195,22 +195,22 @@ void describe(Visitor& visit, Is<Lease> auto& r) {
                   .empty = Empty::null,
                   .schema = "ProofOrder"});
   visit(r.training, {.name = "fl", .empty = Empty::null, .schema = "TrainingOrder"});
-  visit(r.files,
-        {.name = "files",
-         .help =
-             "Files that the program finds below `/`. Each has `size` bytes, from `offset` of the "
-             "content at position `content` in `file_contents`. Left out if there are none."});
+  visit(
+      r.files,
+      {.name = "files",
+       .help = "The program's input files, under `/`. Each consists of `size` bytes at `offset` in "
+               "the entry of `file_contents` with index `content`. Omitted if there are none."});
   visit(r.file_contents, {.name = "file_contents"});
-  visit(r.seed, {.name = "seed",
-                 .help = "What the program's random numbers follow from. Without it, use the "
-                         "task's id."});
+  visit(r.seed,
+        {.name = "seed",
+         .help = "The seed for the program's random numbers. If absent, use the task's id."});
   visit(r.clock_ns, {.name = "clock_ns",
-                     .help = "Only for a segment of a run: where the program's clock starts. The "
-                             "program may write below `/state` instead of `/out`, and finds the "
-                             "files there that it left."});
+                     .help = "Only for a segment of a run: the initial value of the program's "
+                             "clock. The program may write under `/state` instead of `/out`, and "
+                             "finds the previous segment's files there."});
 }
 
-/// What a node that asks for work is given.
+/// The response to a node's request for work.
 struct Leases {
   std::vector<Lease> leases = {};
 };
@@ -220,30 +220,30 @@ void describe(Visitor& visit, Is<Leases> auto& r) {
   visit(r.leases, {.name = "leases", .required = true, .schema = "Lease"});
 }
 
-/// How a lease ended. All but the last three are about the task; those are about this node.
+/// How a lease ended. The last three values concern the node, and all others concern the task.
 enum class Status : std::uint8_t {
   ok,
-  exit_code,         ///< a WASI program ended with another code than 0; its output counts
-  trap,              ///< the program did what WebAssembly forbids
-  stack_overflow,    ///< depends on the generated code, so a reason of its own
-  timeout,           ///< max_execution_time passed
-  out_of_gas,        ///< limits.gas was not enough
-  out_of_memory,     ///< limits.memory_mb was not enough
-  output_too_large,  ///< limits.output_bytes was not enough
-  module_invalid,    ///< the module cannot run here, `detail` says why
-  cancelled,         ///< stopped because the coordinator said so
-  handed_back,       ///< not run to its end by this node's choice: place it again, no retry counted
-  node_error,        ///< this node could not run it
+  exit_code,         ///< A WASI program exited with a nonzero code. Its output is kept.
+  trap,              ///< The program caused a WebAssembly trap.
+  stack_overflow,    ///< Separate from `trap` because it depends on the generated code.
+  timeout,           ///< The run exceeded max_execution_time.
+  out_of_gas,        ///< The run exceeded limits.gas.
+  out_of_memory,     ///< The run exceeded limits.memory_mb.
+  output_too_large,  ///< The run exceeded limits.output_bytes.
+  module_invalid,    ///< The module cannot be run; `detail` explains why.
+  cancelled,         ///< The coordinator told the node to stop.
+  handed_back,       ///< The node chose not to finish. The task is requeued without using a retry.
+  node_error,        ///< The node could not run the task.
 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Status);
 
-/// The name on the wire, such as "out_of_gas".
+/// Returns the name used on the wire, such as "out_of_gas".
 [[nodiscard]] std::string_view to_string(Status status);
 
-/// A file that a program left below /out.
+/// A file that a program wrote under /out.
 struct WrittenFile {
-  std::string path = {};  ///< there
+  std::string path = {};  ///< Relative to /out.
   std::uint64_t size = 0;
 };
 
@@ -253,9 +253,9 @@ void describe(Visitor& visit, Is<WrittenFile> auto& r) {
   visit(r.size, {.name = "size", .greatest = kMaxCount, .required = true});
 }
 
-/// Where the middle of a log that was too long is missing.
+/// Describes the part that was removed from the middle of an overlong log.
 struct LogCut {
-  std::uint32_t offset = 0;  ///< bytes of the log that come before the cut
+  std::uint32_t offset = 0;  ///< The number of log bytes before the cut.
   std::uint64_t omitted_bytes = 0;
 
   friend bool operator==(const LogCut&, const LogCut&) = default;
@@ -268,30 +268,30 @@ void describe(Visitor& visit, Is<LogCut> auto& r) {
                    .greatest = 4 << 20,
                    .required = true});
   visit(r.omitted_bytes, {.name = "omitted_bytes",
-                          .help = "How many bytes are missing there.",
+                          .help = "How many bytes were omitted at the cut.",
                           .greatest = kMaxCount,
                           .required = true});
 }
 
-/// The result of a lease. Whose it is, task_id and node_id, may stand in the path instead.
+/// The result of a lease. The request's path may supply task_id and node_id.
 struct Report {
   std::string task_id = {};
   Epoch epoch{};
   std::uint32_t rank = 0;
   Status status = Status::node_error;
-  bool unfit = false;       ///< handed back, and this node can never run it
-  std::string detail = {};  ///< a sentence; empty if ok
+  bool unfit = false;       ///< The node handed the task back and can never run it.
+  std::string detail = {};  ///< A human-readable explanation. Empty if the status is `ok`.
   std::string output = {};
-  std::string log = {};  ///< standard error: at most 64 KiB, from its start and its end
+  std::string log = {};  ///< Standard error: at most 64 KiB, taken from its start and end.
   bool log_truncated = false;
   std::int32_t exit_code = 0;
   std::uint64_t gas_used = 0;
   std::chrono::milliseconds execution_time{0};
-  std::string proof = {};                      ///< JSON on one line; empty if there is none
-  std::string public_signals = {};             ///< likewise
-  std::optional<std::uint64_t> clock_ns = {};  ///< if the lease has one
-  std::vector<WrittenFile> files = {};         ///< in the order of their paths
-  ByteSource file_bytes = {};  ///< theirs, one after another: not in the message, but behind it
+  std::string proof = {};                      ///< Single-line JSON, or empty.
+  std::string public_signals = {};             ///< Single-line JSON, or empty.
+  std::optional<std::uint64_t> clock_ns = {};  ///< Set if the lease has `clock_ns`.
+  std::vector<WrittenFile> files = {};         ///< Sorted by path.
+  ByteSource file_bytes = {};  ///< The concatenated contents of `files`, sent after the message.
   std::optional<LogCut> log_cut = {};
 };
 
@@ -307,7 +307,8 @@ void describe(Visitor& visit, Is<Report> auto& r) {
                   .help = "With `handed_back`: this node can never run the task, and does not get "
                           "it again until it registers again."});
   visit(r.detail, {.name = "detail",
-                   .help = "A sentence for people; above 4096 bytes it loses its middle.",
+                   .help = "A human-readable explanation. If it is longer than 4096 bytes, the "
+                           "middle is removed.",
                    .greatest = 4 << 20});
   visit(r.output, {.name = "output",
                    .help = "At most the task's `output_bytes`. Kept after `ok` and `exit_code`; "
@@ -315,42 +316,43 @@ void describe(Visitor& visit, Is<Report> auto& r) {
                    .text = Text::base64,
                    .empty = Empty::written});
   visit(r.log, {.name = "log",
-                .help = "Standard error: at most 64 KiB, from its start and its end.",
+                .help = "Standard error: at most 64 KiB, taken from its start and end.",
                 .greatest = 4 << 20});
   visit(r.log_truncated, {.name = "log_truncated"});
   visit(r.log_cut,
-        {.name = "log_cut", .help = "With `log_truncated`: where the middle is missing."});
+        {.name = "log_cut", .help = "With `log_truncated`: which part of the log was removed."});
   visit(r.exit_code, {.name = "exit_code"});
   visit(r.gas_used, {.name = "gas_used", .greatest = kMaxCount});
   visit(r.execution_time, {.name = "execution_time_ms", .greatest = kMaxCount});
   visit(r.proof, {.name = "proof",
-                  .help = "If the lease has `proof`: as for POST /proofs/verify. At most 16 KiB.",
+                  .help = "If the lease has `proof`: the proof, in the same format as for POST "
+                          "/proofs/verify. At most 16 KiB.",
                   .text = Text::json});
   visit(r.public_signals,
         {.name = "public_signals",
-         .help = "With `proof`, except for programs of a zkVM, whose output is what is proved.",
+         .help = "Sent with `proof`, except for zkVM programs, where the proof covers the output.",
          .text = Text::json_array});
   visit(r.clock_ns, {.name = "clock_ns",
-                     .help = "If the lease has `clock_ns`: the program's clock at its end.",
+                     .help = "If the lease has `clock_ns`: the program's clock when it ended.",
                      .greatest = kMaxClockNs});
   visit(r.files, {.name = "files",
-                  .help = "The files that the program left below `/out`, in the order of their "
-                          "paths. Only for a result with files.",
+                  .help = "The files that the program wrote under `/out`, sorted by path. Only for "
+                          "a result with files.",
                   .count = kMaxTaskFiles});
 }
 
-/// What became of a report.
+/// How the coordinator handled a report.
 enum class Settlement : std::uint8_t {
-  accepted,  ///< it counts, or did already
-  stale,     ///< the lease is no longer this node's; nothing more is to be done
-  refused,   ///< the coordinator finds the report itself wrong
-  deferred,  ///< cannot be taken now; send it again
+  accepted,  ///< The report was applied, now or earlier.
+  stale,     ///< The node no longer holds the lease. No further action is needed.
+  refused,   ///< The coordinator rejected the report as invalid.
+  deferred,  ///< The report cannot be processed now. Send it again later.
 };
 
-/// What the refusal of a report means. `deferred` if that says nothing about the report itself.
+/// Classifies the error response to a report. Returns `deferred` if the report is not the cause.
 [[nodiscard]] Settlement settlement_of(Code refusal);
 
-/// What the machine says of itself. What cannot be measured is absent.
+/// The measurements that a node reports about its machine. Unavailable values are unset.
 struct Telemetry {
   std::optional<double> bandwidth_mbps = {};
   std::optional<double> avg_latency_ms = {};
@@ -358,7 +360,7 @@ struct Telemetry {
   std::optional<double> memory_usage_percent = {};
   std::optional<double> temperature_c = {};
   std::optional<double> power_watts = {};
-  std::string paused = {};  ///< why it takes no work now; empty if it does
+  std::string paused = {};  ///< Why the node is not accepting work, or empty.
 
   friend bool operator==(const Telemetry&, const Telemetry&) = default;
 };
@@ -372,7 +374,7 @@ void describe(Visitor& visit, Is<Telemetry> auto& r) {
   visit(r.temperature_c, {.name = "temperature_c", .greatest = 1e12});
   visit(r.power_watts, {.name = "power_watts", .greatest = 1e12});
   visit(r.paused, {.name = "paused",
-                   .help = "Why the node takes no work now; left out if it does.",
+                   .help = "Why the node is not accepting work. Omitted unless it is paused.",
                    .greatest = 256});
 }
 
@@ -380,8 +382,8 @@ void describe(Visitor& visit, Is<Telemetry> auto& r) {
 struct Renewal {
   std::string task_id = {};
   Epoch epoch{};
-  std::optional<double> progress = {};  ///< 0 to 1: the share of its time limit that has passed
-  bool preparing = false;  ///< what it needs is still fetched or compiled: its time has not begun
+  std::optional<double> progress = {};  ///< The elapsed fraction of the time limit, from 0 to 1.
+  bool preparing = false;  ///< Still downloading or compiling; the time limit has not started.
 };
 
 template <class Visitor>
@@ -390,8 +392,8 @@ void describe(Visitor& visit, Is<Renewal> auto& r) {
   visit(r.epoch, {.name = "epoch", .greatest = kMaxCount, .required = true});
   visit(r.progress, {.name = "progress", .greatest = 1});
   visit(r.preparing, {.name = "preparing",
-                      .help = "The node still downloads or compiles what the task needs. Its time "
-                              "limit does not count yet."});
+                      .help = "The node is still downloading or compiling what the task needs. The "
+                              "time limit has not started yet."});
 }
 
 struct Heartbeat {
@@ -408,7 +410,7 @@ void describe(Visitor& visit, Is<Heartbeat> auto& r) {
                    .empty = Empty::written});
 }
 
-/// A lease by its names.
+/// Identifies a lease.
 struct LeaseName {
   std::string task_id = {};
   Epoch epoch{};
@@ -426,7 +428,7 @@ struct HeartbeatReply {
   double health_score = 0;
   std::string node_status = {};
   bool safe_mode = false;
-  std::vector<LeaseName> cancelled = {};  ///< no longer this node's: stop them
+  std::vector<LeaseName> cancelled = {};  ///< Leases that the node has lost and should stop.
 };
 
 template <class Visitor>
@@ -454,11 +456,12 @@ void describe(Visitor& visit, Is<LogPart> auto& r) {
   visit(r.task_id, {.name = "task_id", .greatest = 64, .required = true});
   visit(r.epoch, {.name = "epoch", .greatest = kMaxCount, .required = true});
   visit(r.from, {.name = "from",
-                 .help = "How many bytes the program wrote before.",
+                 .help = "How many bytes the program wrote before this part.",
                  .greatest = kMaxCount,
                  .required = true});
   visit(r.size, {.name = "size",
-                 .help = "How many bytes this part has. `text` differs if they are not UTF-8.",
+                 .help = "The size of this part in bytes. The size of `text` differs if the bytes "
+                         "are not valid UTF-8.",
                  .greatest = 1 << 20,
                  .required = true});
   visit(r.text, {.name = "text", .greatest = 1 << 20, .required = true});
@@ -473,7 +476,7 @@ void describe(Visitor& visit, Is<LogParts> auto& r) {
   visit(r.parts, {.name = "parts", .count = 1'000, .empty = Empty::written});
 }
 
-/// A lease whose log somebody follows.
+/// A lease whose log a client is following.
 struct FollowedLog {
   std::string task_id = {};
   Epoch epoch{};
@@ -486,7 +489,7 @@ template <class Visitor>
 void describe(Visitor& visit, Is<FollowedLog> auto& r) {
   visit(r.task_id, {.name = "task_id", .required = true});
   visit(r.epoch, {.name = "epoch", .required = true});
-  visit(r.from, {.name = "from", .help = "The byte to continue at.", .required = true});
+  visit(r.from, {.name = "from", .help = "The byte offset to continue from.", .required = true});
 }
 
 struct FollowedLogs {
@@ -501,7 +504,7 @@ void describe(Visitor& visit, Is<FollowedLogs> auto& r) {
 struct Capabilities {
   double bandwidth_mbps = 0;
   std::uint32_t cpu_cores = 1;
-  double memory_gb = 0;  ///< for tasks
+  double memory_gb = 0;  ///< Memory available to tasks.
   bool gpu_available = false;
 
   friend bool operator==(const Capabilities&, const Capabilities&) = default;
@@ -512,14 +515,14 @@ void describe(Visitor& visit, Is<Capabilities> auto& r) {
   visit(r.bandwidth_mbps, {.name = "bandwidth_mbps", .greatest = 100'000, .required = true});
   visit(r.cpu_cores, {.name = "cpu_cores", .least = 1, .greatest = 65'536, .required = true});
   visit(r.memory_gb, {.name = "memory_gb",
-                      .help = "Memory for tasks. Those that run at the same time share it.",
+                      .help = "Memory for tasks, shared by all that run at the same time.",
                       .least = 0.0625,
                       .greatest = 10'000,
                       .required = true});
   visit(r.gpu_available, {.name = "gpu_available", .required = true});
 }
 
-/// When a node is put into safe mode, as far as its owner says.
+/// The owner's thresholds for putting a node into safe mode. Unset values use the defaults.
 struct SafetyPolicy {
   std::optional<double> max_temperature_c = {};
   std::optional<double> max_latency_ms = {};
@@ -537,19 +540,19 @@ void describe(Visitor& visit, Is<SafetyPolicy> auto& r) {
                                    .greatest = 1'000'000});
 }
 
-/// How a node enters the mesh.
+/// A node's request to join the mesh.
 struct Registration {
   std::string node_id = {};
   std::string region = {};
   std::string node_type = {};
   Capabilities capabilities = {};
-  std::uint32_t slots = 1;    ///< leases that it may hold
-  std::uint32_t threads = 1;  ///< of them, those that run at once
+  std::uint32_t slots = 1;    ///< How many leases the node may hold.
+  std::uint32_t threads = 1;  ///< How many of its leases run concurrently.
   std::map<std::string, std::string> labels = {};
   SafetyPolicy safety_policy = {};
-  std::string engine = {};  ///< see wasm::Engine::name
+  std::string engine = {};  ///< See wasm::Engine::name.
   std::vector<std::string> features = {};
-  bool leaving = false;  ///< the node is shutting down
+  bool leaving = false;  ///< The node is shutting down.
 };
 
 template <class Visitor>
@@ -563,24 +566,25 @@ void describe(Visitor& visit, Is<Registration> auto& r) {
         {.name = "node_type", .least = 1, .greatest = 64, .required = true, .schema = "NodeType"});
   visit(r.capabilities, {.name = "capabilities", .required = true, .schema = "Capabilities"});
   visit(r.slots, {.name = "slots",
-                  .help = "How many leases it may hold; by default, as many as it has cores.",
+                  .help = "How many leases the node may hold. Defaults to its number of cores.",
                   .least = 1,
                   .greatest = 4'096});
   visit(r.threads, {.name = "threads",
-                    .help = "How many of its leases run at the same time, at most `slots`, which "
-                            "is the default. Waiting leases take no memory.",
+                    .help = "How many of its leases run at the same time. At most `slots`, which "
+                            "is the default. Waiting leases use no memory.",
                     .least = 1,
                     .greatest = 4'096});
   visit(r.labels,
         {.name = "labels", .greatest = 256, .count = 64, .key = 64, .empty = Empty::written});
   visit(r.safety_policy, {.name = "safety_policy", .schema = "SafetyPolicy"});
   visit(r.engine, {.name = "engine",
-                   .help = "The name of its sandbox. Gas is compared only between equal names.",
+                   .help = "The name of the node's sandbox engine. Gas counts are compared only "
+                           "between engines with the same name.",
                    .greatest = 512});
   visit(r.features,
         {.name = "features",
-         .help =
-             "What it supports in leases, such as `files`. Tasks that use more go to other nodes.",
+         .help = "The lease features that the node supports, such as `files`. Tasks that need "
+                 "other features go to other nodes.",
          .greatest = 64,
          .count = 64});
   visit(r.leaving, {.name = "leaving",
