@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What find_package(AmbientVCP) reads where the project is installed: vcp::client, vcp::zk, vcp::log.
+# Installs the package for find_package(AmbientVCP): vcp::client, vcp::zk and vcp::log.
 
 include(CMakePackageConfigHelpers)
 set(directory "${CMAKE_INSTALL_LIBDIR}/cmake/AmbientVCP")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Profile-guided optimisation, in the two passes that scripts/build-pgo makes. To be included after
-# the modules.
+# Profile-guided optimisation, in the two passes of scripts/build-pgo. Include this file after the
+# modules.
 
 set(VCP_PGO "" CACHE STRING "generate: programs that record a profile; use: optimised by it")
 if(NOT VCP_PGO)
@@ -8,7 +8,7 @@ if(NOT VCP_PGO)
 elseif(VCP_PGO STREQUAL "generate")
   set(_pgo -fprofile-generate -fprofile-update=atomic)
 elseif(VCP_PGO STREQUAL "use")
-  # What the training did not reach, or seldom, is optimised as usual, not for size.
+  # Code that the training rarely or never reached is optimised as usual, not for size.
   set(_pgo -fprofile-use -fprofile-partial-training --param=hot-bb-count-ws-permille=999
            -flto=auto -fno-plt)
   # A request runs through hundreds of small functions, most of which shrink once they are inlined
@@ -22,11 +22,11 @@ endif()
 # False warnings depend on what was inlined, and so on the profile.
 list(APPEND _pgo -O3 -Wno-stringop-overflow -Wno-stringop-overread)
 
-# The path of a request. The sandbox and the arithmetic of proofs and models stay as in `release`.
+# Only the request path. The sandbox and the proof and model arithmetic are built as in `release`.
 foreach(module base protocol log mesh store coordinator http api client agent)
   target_compile_options(vcp_${module} PRIVATE ${_pgo})
   target_link_options(vcp_${module} INTERFACE "$<BUILD_INTERFACE:${_pgo}>")
   set_property(TARGET vcp_${module} PROPERTY COMPILE_WARNING_AS_ERROR OFF)
-  # An object has the path of its profile in it, so that no other checkout can use it.
+  # An object file contains the path of its profile, so other checkouts cannot reuse it.
   set_property(TARGET vcp_${module} PROPERTY CXX_COMPILER_LAUNCHER)
 endforeach()

@@ -6,14 +6,14 @@ add_custom_target(long_tests)
 add_custom_target(benchmarks)
 add_custom_target(fuzz_targets)
 
-# This limit only ends a program that hangs, so it has to suit a machine that is eight times slower.
+# This timeout only catches hangs, so it must allow for a machine that is eight times slower.
 set(VCP_UNIT_TIMEOUT 1800)
 if(VCP_SANITIZE)
   set(VCP_UNIT_TIMEOUT 7200)
 endif()
 
 # vcp_test_program(NAME [LONG] SOURCES file... LINKS library...): the GoogleTest program test_NAME, as
-# one ctest entry. A LONG one is built only for `scripts/test --long`, and is no part of a plain ctest.
+# one ctest entry. A LONG test is built only for `scripts/test --long`; a plain ctest excludes it.
 function(vcp_test_program name)
   cmake_parse_arguments(arg "LONG" "" "SOURCES;LINKS" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the output of quickstart's build, and says how far it is and how long it will still take.
+"""Reads the output of quickstart's build, and reports its progress and the remaining time.
 
     ... | scripts/progress.py CORES
 
-Counting steps would not tell, because one crate of a hundred takes half of Wasmtime's time. So the
+Counting steps would mislead: one crate in a hundred takes half of Wasmtime's build time. So the
 estimate starts from the time that this machine takes to compile a small sample.
 """
 
@@ -19,8 +19,8 @@ import time
 REPORT_SECONDS = 30
 
 SAMPLE = b'#include <regex>\nstd::regex sample("");\n'
-# The processor time of each part as a multiple of the sample's, which is compiled beside the build,
-# and how many cores the part can use.
+# Each part's CPU time as a multiple of the sample's, and how many cores the part can use. The
+# sample is compiled alongside the build.
 WASMTIME_COST, WASMTIME_CORES = 100, 1.8
 OWN_COST, OWN_CORES = 105, 7
 OWN_STEPS = 57
@@ -33,7 +33,7 @@ def time_sample() -> float:
 
 
 class Build:
-    """What the output has told so far. Times are in seconds.
+    """The progress of the build, as parsed from its output. Times are in seconds.
 
     >>> build = Build(cores=2, now=0)
     >>> build.take("   Compiling syn v2.0.1", now=1), build.take("error: no", now=2)
@@ -45,7 +45,7 @@ class Build:
     >>> build.report(now=500, sample=5)
     'Ambient VCP, step 44 of 55: about 1 min left'
 
-    A build that is slower than the sample promised is judged by its pace.
+    If the build is slower than the sample predicted, the estimate uses its actual pace.
 
     >>> build.report(now=2700, sample=5)
     'Ambient VCP, step 44 of 55: about 10 min left'
@@ -58,7 +58,7 @@ class Build:
         self.done, self.steps = 0, OWN_STEPS
 
     def take(self, line: str, now: float) -> bool:
-        """Whether the line only says that Cargo or Ninja has made a step."""
+        """Returns whether the line is just a progress line from Cargo or Ninja."""
         if crate := re.match(r" +Compiling (\S+)", line):
             self.crates.append(crate[1])
         elif step := re.match(r"\[(\d+)/(\d+)\] ", line):

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2034,SC2154
 # The steps of scripts/test, which sources this file. A step is a function step_NAME that fails on a
-# finding. Since it may be cut off, it also reports each finding at once: by a line that begins with
-# "FAILED: ", or by a file in the directory $VCP_FINDINGS.
+# finding. Since a step may be interrupted, it also reports each finding immediately, either in a
+# line that begins with "FAILED: " or in a file in the directory $VCP_FINDINGS.
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
 long_steps=("${all_steps[@]}" cmake suites peers asan-api tsan-api pgo)
-# No time limit leaves these out.
+# These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
 declare -A titles=(
@@ -117,7 +117,8 @@ step_cmake() {
   "$python" "$root/bench/load/smoke.py" --bin-dir "$directory/bin"
 }
 
-# checkout REPOSITORY COMMIT: prints the folder of that commit of a repository on GitHub, fetched once.
+# checkout REPOSITORY COMMIT: fetches a commit from GitHub unless it is cached, and prints its
+# directory.
 checkout() {
   local directory=$cache/suites/$2
   if [ ! -d "$directory" ]; then

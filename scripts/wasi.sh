@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2034
-# What the builds of interpreters for WASI share. To be sourced.
+# Shared functions for building interpreters for WASI. Source this file.
 
 export LC_ALL=C TZ=UTC
 cc='clang-19 --target=wasm32-wasi'
 ! command -v ccache >/dev/null || cc="ccache $cc"
 
-# source_of SUITE PACKAGE DIRECTORY: unpacks what that Debian builds the package from, unless the
-# directory is there. apt checks its signature.
+# source_of SUITE PACKAGE DIRECTORY: unpacks the package's source from that Debian suite, unless the
+# directory exists. apt verifies the signature.
 source_of() {
   [ ! -d "$3" ] || return 0
   mkdir -p apt/lists/partial apt/cache/archives/partial

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// 10,000 steps of a state machine: a lift that is called at random and moves a floor a step.
+// 10,000 steps of a state machine: an elevator that is called at random and moves one floor per
+// step.
 #include <stdint.h>
 
 __attribute__((export_name("run_steps"))) uint32_t run_steps(uint32_t seed) {

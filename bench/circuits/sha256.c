@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The compression of one block by SHA-256 (FIPS 180-4, 6.2.2), as one writes it in C.
+// The SHA-256 compression function for one block (FIPS 180-4, 6.2.2), in ordinary C.
 #include "bytes.h"
 
 static const uint32_t kRound[64] = {

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a backup takes, and what it leaves of the server's speed meanwhile.
+"""Measures how long a backup takes and how much it slows the server down.
 
     ninja -C build/release vcpd vcp-node vcp-load vcp ended_tasks
     bench/load/backup.py --bin-dir build/release/bin [--ended 1000000] [--blobs 1000] [--rounds 5]
 
-Rounds of `vcp-load e2e` go in turns: one with nothing beside it, one with a backup after the other.
+Rounds of `vcp-load e2e` alternate: one runs alone, the next during back-to-back backups.
 """
 
 import argparse
@@ -44,18 +44,18 @@ class Bench:
                  *arguments)
 
     def back_up(self) -> float:
-        """How many seconds it took."""
+        """Returns the elapsed time in seconds."""
         start = time.monotonic()
         self.call("vcp", "backup", self.archive)
         return time.monotonic() - start
 
     def rate(self, tasks: int) -> float:
-        """Tasks a second from submission to result."""
+        """Returns the end-to-end throughput in tasks per second."""
         requests = self.daemon.load("e2e", "--count", tasks, timeout=3600)
         return next(float(each["rate"]) for each in requests if each["name"] == "end to end")
 
     def rate_beside_backups(self, tasks: int) -> tuple[float, list[float]]:
-        """The same, and how many seconds the backups took meanwhile."""
+        """Returns the throughput during backups, and their durations in seconds."""
         done, seconds = threading.Event(), []
 
         def repeat() -> None:

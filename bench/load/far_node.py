@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""How many trivial tasks a second one node runs at a distance from its coordinator.
+"""Measures how many trivial tasks per second a node runs over a high-latency link.
 
     bench/load/far_node.py [--round-trip-ms 150] [--tasks 10000] [-- FLAGS of vcp-node]
 
-The distance is a relay on loopback that holds every byte back. The first batch is not counted: the
+A relay on loopback adds the latency by delaying every byte. The first batch is not counted: the
 node learns from it how long tasks take.
 """
 
@@ -24,7 +24,7 @@ from harness.wait import eventually  # noqa: E402
 
 
 def run_batch(daemon: Daemon, module: str, count: int) -> float:
-    """Seconds from the submission of that many tasks to the end of the last."""
+    """Returns the seconds from submitting the tasks until the last one finishes."""
     begin = time.monotonic()
     tasks.batch(daemon.submitter(), tasks.lines(*[tasks.body(module)] * count), timeout=60)
     while True:

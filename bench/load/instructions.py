@@ -30,7 +30,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "
 
 from harness.programs import Daemon, Programs  # noqa: E402
 
-# Name: what is counted, the arguments of vcp-load, and how many of it.
+# Maps each name to its description, its vcp-load arguments, and the count.
 SUBJECTS: dict[str, tuple[str, list[str | int], int]] = {
     "submit": ("POST /tasks, 64 connections", ["submit", "--connections", 64], 6_400),
     "batch": ("POST /tasks/batch, a line", ["batch"], 50_000),
@@ -66,7 +66,7 @@ def load(daemon: Daemon, subject: str, count: int | None = None) -> None:
 
 
 def synced_writes(daemon: Daemon, subject: str) -> dict[str, int]:
-    load(daemon, subject, 500)  # what the first ones take once
+    load(daemon, subject, 500)  # warm-up, to exclude one-time costs
 
     def count() -> int:
         metrics = daemon.admin.get("/metrics").body
@@ -83,7 +83,7 @@ def system_calls(daemon: Daemon, subject: str) -> dict[str, int]:
     with subprocess.Popen(["strace", "-f", "-c", "-o", table, "-p", pid_of(daemon)],
                           stderr=subprocess.PIPE, text=True) as strace:
         assert strace.stderr is not None
-        strace.stderr.readline()  # it has attached
+        strace.stderr.readline()  # waits until strace has attached
         load(daemon, subject)
         strace.send_signal(signal.SIGINT)
     total = table.read_text().splitlines()[-1].split()  # share, seconds, each, calls, errors
@@ -133,16 +133,16 @@ def instructions(daemon: Daemon, subject: str) -> dict[str, int]:
         subprocess.run(["callgrind_control", option, pid_of(daemon)], check=True,
                        capture_output=True)
 
-    send(daemon, subject, 640)  # what the first ones take once
+    send(daemon, subject, 640)  # warm-up, to exclude one-time costs
     control("--zero")
     send(daemon, subject, SUBJECTS[subject][2])
     control("--dump")
-    daemon.terminate(timeout=600)  # so that all of it is written
+    daemon.terminate(timeout=600)  # flushes the profile
     return read_profile(daemon.work_dir / "profile.1")
 
 
 def read_profile(path: pathlib.Path) -> dict[str, int]:
-    """The totals of callgrind's format, where a function has its name once and then a number."""
+    """Sums a callgrind profile, which names each function once and then uses its number."""
     names: dict[str, str] = {}
     calls: collections.Counter[str] = collections.Counter()
     called, total = "", 0

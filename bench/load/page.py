@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""How soon the page shows, and what its tab holds while events come.
+"""Measures the web page's load time, and its memory use while events arrive.
 
     ninja -C build/release vcpd vcp-node vcp-load ended_tasks
     bench/load/page.py --bin-dir build/release/bin [--nodes 10000] [--ended 1000000] [--seconds 300]
 
-For each view the median over some loads: until the browser paints anything, and until the view has
-what it read from the server. The heap is that of JavaScript after a collection, taken every few
+Prints two medians for each view: the time to first paint, and the time until the view shows its
+data from the server. The JavaScript heap is sampled after a garbage collection, every few
 seconds while tasks run.
 """
 
@@ -26,7 +26,7 @@ from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
 
 LOADS = 9
 SAMPLES = 10
-# What each view has only once it was read.
+# For each view, a marker that appears only after its data has loaded.
 VIEWS = {"": ".tile", "tasks": "tbody tr", "nodes": "tbody tr"}
 
 TIMES = """
@@ -59,7 +59,7 @@ def heap_mib(page: Page) -> tuple[float, int]:
 
 
 def run_tasks(daemon: Daemon, module: str, stop: threading.Event) -> None:
-    """Small batches, so that events come all the time."""
+    """Submits small batches, so that events arrive continuously."""
     content = tasks.lines(*[tasks.body(module)] * 100)
     while not stop.is_set():
         tasks.batch(daemon.admin, content)

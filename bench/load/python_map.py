@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The Python package's `map` over trivial inputs, to be held against `vcp-load e2e`.
+"""Measures the Python package's `map` on trivial inputs, for comparison with `vcp-load e2e`.
 
     bench/load/python_map.py [COUNT]     # VCP_SERVER and VCP_TOKEN as for vcp; needs nodes
 
-Prints the rate, and the processor time that this client took for each task.
+Prints the throughput and the client's CPU time per task.
 """
 
 import sys

@@ -4,7 +4,7 @@
 
     bench/load/record.py --bin-dir build/release/bin   # writes build/release/figures/
 
-The rates depend on the machine, so they are recorded and not judged; instructions.py is the gate.
+The rates depend on the machine, so they are only recorded; instructions.py checks for regressions.
 """
 
 import argparse
@@ -29,7 +29,7 @@ NEED_A_NODE = {"e2e", "latency"}
 
 
 def record(programs: Programs, scenario: str, figures: pathlib.Path) -> None:
-    """Runs a scenario on a server of its own, so that it meets no tasks of an earlier one."""
+    """Runs a scenario on a fresh server, so that earlier scenarios cannot affect it."""
     report = figures / f"{scenario}.json"
     with tempfile.TemporaryDirectory(prefix="vcp-load-") as directory:
         try:

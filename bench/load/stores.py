@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""vcpd on RocksDB, on PostgreSQL, and on PostgreSQL with a synchronous standby, in turns.
+"""Compares vcpd on RocksDB, on PostgreSQL, and on PostgreSQL with a synchronous standby.
 
-    bench/load/stores.py                           # everything, some minutes
+    bench/load/stores.py                           # everything; takes a few minutes
     bench/load/stores.py submit64 batch --rounds 3
 
 The databases run on the same disk, and each measurement begins with an empty one.
@@ -13,7 +13,7 @@ import contextlib
 import statistics
 from collections.abc import Iterator
 
-import compare  # and with it, the harness of the tests
+import compare  # also makes the test harness importable
 from harness.programs import Daemon
 from harness.shared import Database, Replicated, ready
 
@@ -21,7 +21,7 @@ SUBJECTS = ("submit1", "submit64", "batch", "e2e1", "latency")
 
 
 class Bench(compare.Bench):
-    """As of compare.py, with vcpd on a database if there is one."""
+    """The benchmark of compare.py, with vcpd optionally running on a database."""
 
     database: Database | Replicated | None = None
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""How long nobody serves after the leader of a shared mesh is killed, and why.
+"""Measures and breaks down the downtime after the leader of a shared mesh is killed.
 
     bench/load/takeover.py --pending 1000000 --rounds 3
 """
@@ -23,13 +23,13 @@ BATCH = 200_000
 
 
 def moment(daemon: Daemon, words: str) -> float:
-    """When the daemon last wrote a line with these words into its log."""
+    """Returns the time of the daemon's last log line that contains these words."""
     line = [line for line in daemon.log().splitlines() if re.search(words, line)][-1]
     return datetime.fromisoformat(line.split()[0].replace("Z", "+00:00")).timestamp()
 
 
 def cpu_seconds(daemon: Daemon) -> float:
-    """What the daemon has taken of the processor so far."""
+    """Returns the CPU time that the daemon has used so far."""
     assert daemon.process is not None
     fields = Path(f"/proc/{daemon.process.pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The load from which scripts/build-pgo learns what vcpd and vcp-node do most.
+"""The training workload that scripts/build-pgo uses to profile vcpd and vcp-node.
 
     bench/load/train.py build/pgo/bin
 """
@@ -14,7 +14,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "
 
 from harness.programs import Daemon, NodeAgent, Process, Programs  # noqa: E402
 
-# Scenarios of vcp-load. Counts and not seconds, so that every machine weighs them alike.
+# Scenarios of vcp-load. They use counts, not durations, so their weights are the same on any
+# machine.
 WITH_A_NODE = {"latency": 5_000, "e2e": 50_000}
 WITHOUT = {"health": 50_000, "submit": 100_000, "batch": 100_000, "register": 5_000}
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Compiles the programs of bench/circuits to circuits and prints what these take.
+"""Compiles the programs in bench/circuits to circuits and prints their costs.
 
     bench/peers/circuits.py BUILD [--prove] [--zokrates FOLDER] [--only PROGRAM...]
 
-BUILD needs the target vcp, and to prove trapdoor_ptau, whose powers of tau are for measuring alone.
+BUILD needs the target vcp. --prove also needs trapdoor_ptau, whose output is for benchmarks only.
 ZoKrates compiles the same programs in its own language if `npm install zokrates-js` was run in
 FOLDER. Only its constraints are shown: it runs inside Node, which would make it look slow.
 """
@@ -38,7 +38,7 @@ class Place:
         self.environment = {**os.environ, "XDG_CACHE_HOME": directory}
 
     def run(self, program: str, *arguments: str) -> str:
-        """Processor time in seconds and memory in MiB."""
+        """Returns the CPU time in seconds and the memory use in MiB."""
         command = [str(self.programs / program), *arguments]
         process = subprocess.Popen(command, cwd=self.directory, env=self.environment,
                                    stdout=subprocess.DEVNULL)
@@ -60,13 +60,13 @@ def compile_program(place: Place, name: str) -> tuple[int, str]:
 
 
 def prove(place: Place, name: str, constraints: int) -> tuple[str, str]:
-    """What the witness and the proof take."""
+    """Measures the cost of generating the witness and the proof."""
     (Path(place.directory) / "inputs.json").write_text(json.dumps(PROGRAMS[name][2]))
     place.run("trapdoor_ptau", str(constraints.bit_length() + 1), "powers.ptau")
     place.run("vcp", "circuits", "setup", f"{name}.r1cs", "0.zkey", "--ptau", "powers.ptau")
     place.run("vcp", "circuits", "contribute", "0.zkey", "1.zkey")
     witness = place.run("vcp", "proofs", "witness", f"{name}.witness.wasm", "inputs.json", "w.wtns")
-    place.run("vcp", "proofs", "prove", "1.zkey", "w.wtns")  # which notes that the key is good
+    place.run("vcp", "proofs", "prove", "1.zkey", "w.wtns")  # caches the key's validation
     return witness, place.run("vcp", "proofs", "prove", "1.zkey", "w.wtns")
 
 
@@ -79,7 +79,7 @@ console.log((await initialize()).compile(source).constraintCount);
 
 
 def compile_with_zokrates(folder: Path, name: str) -> str:
-    """The constraints of the same program there."""
+    """Returns the number of constraints of the same program in ZoKrates."""
     ran = subprocess.run(["node", "--input-type=module", "-e", ZOKRATES,
                           (SOURCES / f"{name}.zok").resolve()], cwd=folder, capture_output=True,
                          text=True, check=False)

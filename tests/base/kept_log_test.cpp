@@ -11,7 +11,7 @@
 namespace vcp {
 namespace {
 
-/// Writes a log with its cut as "start<omitted>end".
+/// Formats a truncated log as "start<omitted>end".
 std::string spelled(const KeptLog& log) {
   if (log.omitted == 0) return log.text;
   return std::string(log.text).insert(log.cut_at, "<" + std::to_string(log.omitted) + ">");

@@ -9,7 +9,7 @@ namespace vcp {
 namespace {
 
 TEST(Scan, StopsAtEachSpecialByteAtEachPosition) {
-  constexpr int kSize = 40;  // two blocks and a rest
+  constexpr int kSize = 40;  // two blocks and a remainder
   for (int byte = 0; byte < 256; ++byte) {
     const bool stops = byte < 0x20 || byte >= 0x80 || byte == ';' || byte == '=';
     for (int at = 0; at < kSize; ++at) {

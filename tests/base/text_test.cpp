@@ -12,7 +12,8 @@ namespace {
 
 using namespace std::string_literals;
 
-/// {"é": "𝄞"} in UTF-16: with a character of two bytes in UTF-8, and one of a surrogate pair.
+/// {"é": "𝄞"} in UTF-16. The first character takes two bytes in UTF-8; the second is a surrogate
+/// pair.
 const std::u16string kText = u"{\"\u00e9\": \"\U0001d11e\"}";
 const std::string kUtf8 = "{\"\u00e9\": \"\U0001d11e\"}";
 

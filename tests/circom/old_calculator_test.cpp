@@ -32,9 +32,10 @@ std::string data(std::uint64_t value, int bytes) {
   return text;
 }
 
-/// A calculator with the inputs a[2] and b, which are its witness after the one, as these versions
-/// lay out memory: the shared number, 8 bytes after it the table of signals, and 5120 bytes after
-/// the beginning of that the number of values that are missing. `at_end` is done when none is.
+/// Returns a calculator whose witness is the constant 1 followed by the inputs a[2] and b. It uses
+/// the memory layout of these versions: the shared number, the signal table 8 bytes after it, and
+/// the count of missing values 5120 bytes after the table's start. `at_end` runs when no value is
+/// missing.
 std::string old_calculator(const std::string& at_end = "") {
   return R"((module
       (import "runtime" "exceptionHandler" (func $exception (param i32)))
@@ -84,7 +85,7 @@ TEST(OldCalculator, GivesTheWitness) {
   for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(values[i * 32], i == 0 ? 1 : 4 + i);
 }
 
-// Without the table a third value of `a` would be taken for `b`.
+// Without the table, a third value of `a` would be mistaken for `b`.
 TEST(OldCalculator, GetsNoValueTooMany) {
   EXPECT_EQ(run(R"({"a": [5, 6, 7]})").error().message, "/a: has 3 values; the circuit takes 2");
 }

@@ -24,7 +24,7 @@ constexpr std::string_view kModule = R"((module (memory (export "memory") 1)
   (func (export "run") (param i32 i32) (result i64)
     (i64.or (i64.const 0x1000000000) (i64.extend_i32_u (local.get 1))))))";
 
-/// What the manifest says of a function of that module.
+/// Returns the manifest's description of a function in the module.
 ProvedFunction compiled(const Options& options) {
   const auto made = compile(wasm::assemble(kModule), options, wasm::compiler());
   if (!made) throw std::runtime_error(made.error().message);

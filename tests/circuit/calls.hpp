@@ -11,16 +11,16 @@
 
 namespace vcp::circuit {
 
-/// Arguments or results of a function, without signs.
+/// The arguments or results of a function, as unsigned values.
 using Numbers = std::vector<std::uint64_t>;
 
-/// As the sandbox takes and gives them: "[3,-1]".
+/// Formats values in the sandbox's input and output format: "[3,-1]".
 std::string written(const std::vector<wasm::ValueType>& types, const Numbers& numbers);
 
-/// What the sandbox says of a call: the results, or why it trapped.
+/// Runs a call in the sandbox, and returns its results or the reason for its trap.
 std::string run(const std::string& binary, std::string_view function, const Numbers& arguments);
 
-/// The same of the function's circuit, by a witness that satisfies it and has no freedom.
+/// Returns the outcome of the call in the circuit. The witness must be valid and fully constrained.
 std::string prove(const Simulated& circuit, const wasm::FunctionType& type,
                   const Numbers& arguments);
 

@@ -37,7 +37,7 @@ std::string refusal(std::string_view wat, const Options& options) {
   return made ? "" : made.error().message;
 }
 
-/// What the generator gives in the sandbox: the values of the witness.
+/// Runs the generator in the sandbox and returns the values of the witness.
 Result<std::vector<Fr>> calculate(const Circuit& circuit, std::string_view inputs) {
   const auto host = circom::imports();
   const auto generator = wasm::load_binary(circuit.witness_generator, host);
@@ -162,7 +162,7 @@ TEST(Compile, GivesTheSameBytesAgain) {
   EXPECT_EQ(one.manifest, two.manifest);
 }
 
-/// People hold keys for these, and check them by compiling again.
+/// Users hold keys for these circuits, and verify them by recompiling.
 TEST(Compile, GivesTheBytesOfRelease020) {
   const auto hashes = [](const Circuit& circuit) {
     return sha256(circuit.r1cs + circuit.witness_generator).to_string();
@@ -207,7 +207,7 @@ TEST(Compile, NamesEachLoopThatItCuts) {
   EXPECT_THAT(compile(counting_up_to(65), {.function = "f"}).warnings, IsEmpty());
 }
 
-/// Revision 1 goes on with this loop until the pointer leaves the memory, 16,384 rounds later.
+/// Revision 1 unrolls this loop until the pointer is out of bounds, after 16,384 iterations.
 TEST(Compile, KeepsRevision1ForAsLongAsItCompiles) {
   const Simulated circuit(wasm::assemble(R"((module (memory 1)
     (func (export "f") (param i32) (result i32) (local i32)

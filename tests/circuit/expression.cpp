@@ -48,7 +48,7 @@ class Reader {
     }
   }
 
-  /// To its last character. There may be others in it.
+  /// Advances to the last character of a comment, which may contain nested comments.
   void skip_comment() {
     for (unsigned depth = 0;; ++at_) {
       const bool begins = is_next("(;");

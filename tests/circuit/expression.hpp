@@ -6,16 +6,16 @@
 
 namespace vcp::circuit {
 
-/// What WebAssembly's text format consists of: a word or string, or others in parentheses.
+/// An S-expression of the WebAssembly text format: a word, a string, or a parenthesised list.
 struct Expression {
   std::string_view text;
   std::vector<Expression> items = {};
 
-  /// "module" of (module …); empty for a word.
+  /// Returns "module" for (module …), or an empty string for a word.
   [[nodiscard]] std::string_view head() const { return items.empty() ? "" : items.front().text; }
 };
 
-/// All of a good text, without its comments.
+/// Parses all expressions in well-formed text, skipping comments.
 std::vector<Expression> read_expressions(std::string_view text);
 
 }  // namespace vcp::circuit

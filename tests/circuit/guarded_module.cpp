@@ -10,10 +10,10 @@
 namespace vcp::circuit {
 namespace {
 
-/// Locals 0 to 2 hold numbers, and local 3 a hash of all that the function has seen.
+/// Locals 0 to 2 hold numbers, and local 3 holds a hash of all values seen so far.
 ///
-/// Random choices are made in statements of their own, because compilers evaluate arguments in
-/// different orders.
+/// Each random choice is a separate statement, because compilers evaluate arguments in different
+/// orders.
 class GuardedText {
  public:
   explicit GuardedText(std::uint64_t seed) : random_(seed) {}

@@ -8,7 +8,7 @@ namespace vcp::circuit {
 
 /// Returns the text of a module whose functions f0, f1, … take two i32 and return one. They are
 /// random mixtures of range checks, clamps, loops and table accesses on numbers close to zero, so
-/// that a range which is inferred one too narrow changes a result.
+/// that an inferred range that is too narrow by one changes a result.
 std::string guarded_module(std::uint64_t seed, unsigned functions);
 
 }  // namespace vcp::circuit

@@ -48,7 +48,7 @@ TEST_P(GuardedFunctions, HaveOnlyWitnessesWithTheResultOfTheSandbox) {
     const std::string function = fmt::format("f{}", i);
     SCOPED_TRACE(fmt::format("{} of module {}", function, GetParam()));
     try {
-      Module module(binary);  // Some loops never end, which a limit on steps finds out quickly.
+      Module module(binary);  // The step limit catches infinite loops quickly.
       const Options options{.function = function, .max_rounds = 4, .revision = 2};
       (void)build(module, wasm::inspect(binary).value(), options, 200'000);
       const Simulated circuit(binary, options);

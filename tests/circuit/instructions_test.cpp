@@ -15,13 +15,12 @@ namespace {
 
 struct Case {
   std::string name;
-  std::string type;  ///< of the parameters and the result
+  std::string type;  ///< the type of the parameters and the result
   std::string body;
   std::uint32_t most_rows;
 };
 
-/// What docs/circuits.md says that instructions cost, besides 65 for the arguments and 1 for the
-/// result.
+/// The documented instruction costs, excluding 65 for the arguments and 1 for the result.
 const std::vector<Case> kCases = {
     {"add", "i32", "(i32.add (local.get 0) (local.get 1))", 34},
     {"multiply", "i32", "(i32.mul (local.get 0) (local.get 1))", 66},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares the circuits of the ordinary C in programs/ with the sandbox.
+// Checks that circuits compiled from ordinary C programs give the same results as the sandbox.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -14,7 +14,7 @@ namespace {
 constexpr std::array<std::string_view, 15> kBinary = {"add",  "sub",   "mul",   "and",   "or",
                                                       "xor",  "shl",   "shr_s", "shr_u", "rotl",
                                                       "rotr", "div_s", "div_u", "rem_s", "rem_u"};
-constexpr std::size_t kDivisions = 4;  // at their end
+constexpr std::size_t kDivisions = 4;  // the last entries of that list
 constexpr std::array<std::string_view, 10> kComparisons = {"eq",   "ne",   "lt_s", "lt_u", "gt_s",
                                                            "gt_u", "le_s", "le_u", "ge_s", "ge_u"};
 constexpr std::array<std::string_view, 6> kUnary = {"clz",       "ctz",        "popcnt",
@@ -23,7 +23,8 @@ constexpr std::array<std::string_view, 7> kLoads = {"load",     "load8_s",  "loa
                                                     "load16_u", "load32_s", "load32_u"};
 constexpr std::array<std::string_view, 4> kStores = {"store", "store8", "store16", "store32"};
 
-/// Parameters are locals 0 and 1, results and the like 2 (i32) and 3 (i64); loops count in 4 to 7.
+/// Locals 0 and 1 are parameters, 2 (i32) and 3 (i64) are temporaries, and 4 to 7 are loop
+/// counters.
 class Text {
  public:
   Text(std::uint64_t seed, unsigned functions) : random_(seed), functions_(functions) {}
@@ -123,7 +124,7 @@ class Text {
           return fmt::format("(call $f{} {} {})", below(index_), expression(32, 1),
                              expression(64, 1));
         }
-        if (width == 64 && below(3) == 0) {  // places 0 and 2 have functions of this type
+        if (width == 64 && below(3) == 0) {  // table slots 0 and 2 have this type
           return fmt::format(
               "(call_indirect (param i32 i64) (result i64) {} {} (i32.and {} (i32.const {})))",
               expression(32, 1), expression(64, 1), expression(32, 1), below(4) == 0 ? 7 : 2);
@@ -159,7 +160,7 @@ class Text {
         return fmt::format("(if {} (then {}))", expression(32, 2), inner());
       case 2:
         return fmt::format("(block {} (br_if 0 {}) {})", inner(), expression(32, 2), inner());
-      case 3: {  // a loop of up to four rounds
+      case 3: {  // a loop of up to four iterations
         if (loops_ == 4) return set();
         const unsigned counter = 4 + loops_++;
         const std::string rounds =
@@ -209,7 +210,7 @@ class Text {
   std::mt19937_64 random_;
   unsigned functions_;
   unsigned index_ = 0;
-  unsigned left_ = 0;  ///< parts that the function may still have
+  unsigned left_ = 0;  ///< the function's remaining size budget
   unsigned loops_ = 0;
 };
 

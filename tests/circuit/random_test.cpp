@@ -15,7 +15,7 @@
 namespace vcp::circuit {
 namespace {
 
-/// Of all functions here.
+/// The type of every generated function.
 const wasm::FunctionType kType = {.params = {wasm::ValueType::i32, wasm::ValueType::i64},
                                   .results = {wasm::ValueType::i64}};
 

@@ -44,7 +44,7 @@ Fr to_field(Integer value) {
   return value < 0 ? -scalar : scalar;
 }
 
-/// Follows the rules of rules.hpp.
+/// An interpreter for the witness generation rules.
 class Calculation {
  public:
   Calculation(const Constraints& constraints, std::string_view reasons, Wire lie)
@@ -55,7 +55,7 @@ class Calculation {
 
   void set(Wire place, std::uint64_t value) { values_[place] = value; }
 
-  /// The reason why not, or nothing.
+  /// Runs the rules. Returns the reason for a failure, or an empty string.
   std::string run() {
     for (;;) {
       const Rule rule{rules_.byte()};
@@ -93,7 +93,7 @@ class Calculation {
           const Integer b = sum();
           if (b <= 0 || a < 0) return "a lie that would not come that far";
           Integer quotient = a / b;
-          if (values_.size() == lie_) {  // with a remainder that makes up for it
+          if (values_.size() == lie_) {  // the remainder compensates for the lie
             quotient += quotient == 0 ? 1 : -1;
             has_lied_ = true;
           }
@@ -190,7 +190,7 @@ Simulated::Witness Simulated::run(const std::vector<std::uint64_t>& inputs, Wire
   std::string refusal = calculation.run();
   if (!refusal.empty()) return {.refusal = std::move(refusal), .values = {}};
   std::vector<Fr> values = calculation.values();
-  // Each row of a hash gives the one value on its right.
+  // Each row of a hash determines the single value on its right-hand side.
   values.resize(constraints_.wires);
   for (const Row& row : rows_) {
     if (row.c.size() != 1 || constraints_.hashes.empty()) continue;
@@ -212,8 +212,9 @@ bool Simulated::satisfies(const std::vector<Fr>& witness) const {
   });
 }
 
-/// Where a·b = c holds, and a value is in these sums α, β and γ times, adding d to it leaves that
-/// so if d·(αβ·d + (α·b + β·a - γ)) = 0. Each row thus leaves a value every d, one, or none.
+/// Suppose a·b = c holds, and a value has coefficients α, β and γ in these sums. Adding d to it
+/// preserves the equation if d·(αβ·d + (α·b + β·a - γ)) = 0. So each row allows every d, one
+/// nonzero d, or none.
 std::optional<Wire> Simulated::find_freedom(const std::vector<Fr>& witness) const {
   struct Factors {
     Fr a, b, c;

@@ -14,7 +14,8 @@
 
 namespace vcp::circuit {
 
-/// A circuit whose witnesses are made by the rules of its generator in C++: no module is compiled.
+/// A circuit whose witnesses are computed by interpreting its generator's rules, without compiling
+/// a module.
 class Simulated {
  public:
   /// Throws wasm::Refusal.
@@ -23,22 +24,22 @@ class Simulated {
   Simulated& operator=(const Simulated&) = delete;
 
   struct Witness {
-    std::string refusal;  ///< why there is none
+    std::string refusal;  ///< why there is no witness
     std::vector<zk::Fr> values;
   };
 
-  /// The witness for these values of all input signals, in their order. At `lie`, if it is one that
-  /// is computed, it gets another value, and what follows is computed from that.
+  /// Computes the witness for the input signals, given in order. If `lie` is the index of a
+  /// computed value, that value is falsified and later values are derived from it.
   [[nodiscard]] Witness run(const std::vector<std::uint64_t>& inputs, Wire lie = kOne) const;
 
   [[nodiscard]] bool satisfies(const std::vector<zk::Fr>& witness) const;
 
-  /// The first place whose value alone could be any other one, if there is any. Inverses of zero
-  /// aside, which all could.
+  /// Returns the index of the first unconstrained value, if any. Ignores inverses of zero, which
+  /// are always unconstrained.
   [[nodiscard]] std::optional<Wire> find_freedom(const std::vector<zk::Fr>& witness) const;
 
-  /// A place where a prover can lie, and go on from there as if it were true, without being caught.
-  /// Tries about `most` of them, evenly spread.
+  /// Returns an index at which a prover can falsify a value, derive the rest from it, and still
+  /// satisfy the circuit. Tries about `most` evenly spaced indices.
   [[nodiscard]] std::optional<Wire> find_lie(const std::vector<std::uint64_t>& inputs,
                                              std::size_t most) const;
 

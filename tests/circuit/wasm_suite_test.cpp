@@ -75,7 +75,7 @@ constexpr std::array<std::string_view, 46> kFiles = {"address",
                                                      "unreachable",
                                                      "unwind"};
 
-/// Of (i32.const 0x1_f).
+/// Returns the value of a constant such as (i32.const 0x1_f).
 std::uint64_t number(const Expression& constant) {
   std::string digits;
   for (const char c : constant.items.at(1).text) {
@@ -108,8 +108,8 @@ struct Invocation {
   std::vector<Expression> arguments;
 };
 
-/// A module of the suite. A circuit is of a call in a new instance, so what a script has called
-/// before is repeated in `_initialize`.
+/// A module of the suite. A circuit models one call on a fresh instance, so the script's earlier
+/// calls are replayed in `_initialize`.
 class Instance {
  public:
   struct Compiled {
@@ -164,7 +164,7 @@ class Instance {
     if (!is_assertion) commands_ += call;
   }
 
-  /// What may have to be repeated: nothing, what was called for no result, or everything.
+  /// The candidate histories to replay: no calls, the calls without results, or all calls.
   [[nodiscard]] std::array<std::string, 3> histories() const { return {"", commands_, all_}; }
 
  private:
@@ -192,7 +192,7 @@ std::string without_name(std::string trap) {
 
 constexpr std::string_view kTrapsAlways = "the program traps whatever its arguments are: ";
 
-/// Runs a script and counts what became of its assertions.
+/// Runs a script and counts the outcomes of its assertions.
 class Script {
  public:
   unsigned proved = 0;
@@ -242,7 +242,7 @@ class Script {
     if (instance != nullptr && assertion.head() == "assert_return") instance->note(called, true);
   }
 
-  /// Why there is no circuit, or nothing.
+  /// Returns the reason if no circuit can be compiled.
   static std::string check(Instance& instance, const Invocation& called,
                            const Expression& assertion) {
     for (const std::string& history : instance.histories()) {

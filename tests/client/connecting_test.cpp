@@ -24,7 +24,8 @@ Connecting::Address address(const tcp::endpoint& endpoint) {
   return {endpoint.data(), endpoint.size()};
 }
 
-/// Listens, and answers nobody: what comes when its queue is full is dropped without a word.
+/// A listener that never accepts. Once its backlog is full, connection attempts are silently
+/// dropped.
 class SilentServer {
  public:
   explicit SilentServer(asio::io_context& io) : acceptor_(io, tcp::v4()) {
@@ -55,7 +56,7 @@ class ConnectingTest : public ::testing::Test {
     return wait_for(io_, connecting_.run(std::move(addresses), Clock::now() + patience));
   }
 
-  /// Where nobody listens.
+  /// Returns an address with no listener.
   Connecting::Address refusing() {
     const tcp::acceptor taken(io_, any_port());
     return address(taken.local_endpoint());

@@ -50,7 +50,7 @@ TEST(FindProxy, OnlyOneOnThisMachineReachesThisMachine) {
             "http://u:p@[::1]:3128/");
 }
 
-/// Sets variables of the environment for one test.
+/// Sets environment variables for one test.
 class ProxyTest : public ::testing::Test {
  protected:
   void set(const char* name, const std::string& value) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a program on a mesh, and verifies a proof and a receipt here:
+// Runs a program on a mesh, and verifies a proof and a receipt locally:
 //
 //   consumer URL TOKEN DIRECTORY
 #include <array>
@@ -41,7 +41,7 @@ vcp::Result<std::uint64_t> verify_receipt(const std::string& files) {
   return receipt->leaf_index;
 }
 
-/// Prints the value, or the error; false if it was one.
+/// Prints the value or the error. Returns false on error.
 template <class T>
 bool report(const char* what, const vcp::Result<T>& result) {
   std::cout << what << ": ";

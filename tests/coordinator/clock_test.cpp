@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The machine's clock is set while the coordinator runs, or between two starts.
+// Tests changes to the system clock while the coordinator is running or stopped.
 #include <gtest/gtest.h>
 
 #include "fixture.hpp"
@@ -64,7 +64,7 @@ TEST_P(ClockIsSet, WhoKeepsTimesToComeHearsOfIt) {
   std::vector<Duration> heard;
   coordinator_->on_clock_set([&heard](Writer&, Duration by) { heard.push_back(by); });
   pass(kOneDay);
-  set_clock(Duration(20));  // as between two looks at it
+  set_clock(Duration(20));  // the normal gap between two readings
   set_clock(GetParam());
   ASSERT_EQ(heard.size(), 1U);
   EXPECT_EQ(heard[0], GetParam() + Duration(20));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What owners store, and how they free it.
+// Tests how owners' storage is accounted for and freed.
 #include "vcp/coordinator/deletion.hpp"
 
 #include <algorithm>
@@ -56,7 +56,7 @@ void copy_as_old(const store::Backend& from, store::Backend& to) {
   ASSERT_TRUE(to.commit(batch).has_value());
 }
 
-/// Fails all commits after the first few, as a crash does.
+/// Fails all commits after the first few, to simulate a crash.
 class CrashingBackend final : public store::Backend {
  public:
   CrashingBackend(store::Backend& disk, int commits) : disk_(disk), left_(commits) {}
@@ -75,7 +75,7 @@ class CrashingBackend final : public store::Backend {
     return disk_.scan(table, first, last, order, visit);
   }
 
-  std::size_t largest = 0;  ///< writes in one commit
+  std::size_t largest = 0;  ///< the most writes in one commit
 
  private:
   store::Backend& disk_;
@@ -433,7 +433,7 @@ void Deletion::change_at_random(std::mt19937& random) {
     case 8:
       if (sets.empty()) return;
       return write([deletion = SetDeletion(sets.front())](Writer& writer) mutable {
-        // Retention may be quicker. Otherwise a restart finishes what is left.
+        // Retention may finish first. Otherwise a restart completes the deletion.
         if (deletion.step(writer)) static_cast<void>(deletion.step(writer));
       });
     case 9:

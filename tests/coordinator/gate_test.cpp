@@ -12,7 +12,7 @@ namespace {
 
 class GateTest : public ::testing::Test {
  protected:
-  /// So many clients wait for commit 1. The first one to be answered sends another request.
+  /// Makes clients wait for commit 1. The first to get a response sends another request.
   void let_wait(std::size_t clients) {
     std::vector<DurableGate::Resume> resumes;
     for (std::size_t client = 0; client < clients; ++client) {

@@ -7,7 +7,7 @@
 
 #include "random_records.hpp"
 
-/// Every kind of record that the coordinator stores: how a random one is made, and how it is read.
+/// Lists every kind of stored record, with functions to generate and to read each kind.
 namespace vcp::coordinator {
 
 struct Nodes {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks that the coordinator runs again: they may take as long as their time limit.
+// Tests tasks that the coordinator reruns, which may take up to their time limit.
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
@@ -25,7 +25,7 @@ class Rerunning : public CoordinatorTest {
     EXPECT_TRUE(await(add_node("node", 16)).has_value());
   }
 
-  /// Submits a task and answers it; from then on it runs again without an end.
+  /// Submits a task and reports its result, which starts a rerun that never finishes.
   void verify_one() {
     Coordinator::Command<mesh::TaskPtr> submit = [spec = spec("ann")](Writer& writer) mutable {
       spec.verification.mode = mesh::VerificationMode::recheck;
@@ -60,7 +60,7 @@ TEST_F(Rerunning, EndsWithTheCoordinator) {
 /// A coordinator whose own runs all fail.
 class FailingReruns : public CoordinatorTest {
  protected:
-  /// How often it tries before it ends a task, which it must.
+  /// Returns the number of attempts before the coordinator ends the task, which it must do.
   int runs_until_end(Code failure) {
     options_.verify_again = std::chrono::milliseconds(0);
     options_.rerun = [this, failure](const mesh::Task&, std::uint32_t,

@@ -16,7 +16,7 @@ class Restored : public CoordinatorTest {
 
   ReceiptLog& log() { return coordinator_->receipts(); }
 
-  /// Makes the store what a backup of it holds.
+  /// Makes the store look as if it had been restored from a backup.
   void become_a_copy() {
     coordinator_.reset();
     ReceiptLog log(backend_, random_, options_.receipts);

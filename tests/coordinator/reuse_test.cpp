@@ -23,7 +23,7 @@ std::string key_of(const mesh::TaskSpec& spec) {
   return to_hex(equality_key(spec).substr(spec.owner.size() + 1));
 }
 
-/// They are in stores: with other keys, no answer of an earlier release would be found.
+/// These keys are persisted: if they changed, results from earlier releases would not be found.
 TEST(EqualityKey, StaysTheSameInLaterReleases) {
   mesh::TaskSpec spec = make_spec();
   EXPECT_EQ(key_of(spec), "a03e1d392fe901f6bece39f994237adcc276854e660d865ea5982ed12609e861");

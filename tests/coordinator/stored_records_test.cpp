@@ -11,8 +11,8 @@
 #include "record_kinds.hpp"
 #include "vcp/base/encoding.hpp"
 
-// The bytes of records as each version wrote them are in records/VERSION.txt, a line each: the kind
-// and the bytes in hexadecimal.
+// records/VERSION.txt holds the records that each version wrote, one per line: the kind, then the
+// bytes in hexadecimal.
 namespace vcp::coordinator {
 namespace {
 
@@ -65,7 +65,7 @@ TEST(StoredRecords, AreWrittenAsTheirVersionSays) {
          "never change.";
 }
 
-/// Which version was the first to write records of a kind.
+/// Returns the first version that wrote records of this kind.
 template <class Kind>
 constexpr int kFirstVersion = 1;
 template <>

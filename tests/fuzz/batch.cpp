@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes from a shared database are either no batch, or one whose writes make the same bytes again.
+// Bytes from a shared database either fail to parse as a batch or re-encode to the same bytes.
 #include <cassert>
 #include <cstddef>
 #include <cstdint>

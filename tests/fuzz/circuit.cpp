@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes circuits of the functions of any module that is good WebAssembly, as `compile` does.
+// Compiles the functions of any valid WebAssembly module to circuits, as `compile` does.
 #include <wasmtime.h>
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace {
 
 using namespace vcp;
 
-/// Within the features that are on, a module that has passed `inspect` is type-checked with these.
+/// Type-checks a module that has passed `inspect`, using the enabled features.
 bool is_valid(std::string_view binary) {
   static wasm_engine_t* const kEngine = wasm_engine_new();
   wasmtime_error_t* error = wasmtime_module_validate(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bytes of a file of our log: whatever stands there, each record found is one that was written,
-// and a record that follows is found.
+// Whatever bytes a commit log file contains, the reader finds only records that were written, and
+// it finds a record that follows those bytes.
 #include "commit_log.hpp"
 
 #include <cstdint>
@@ -13,7 +13,7 @@ using namespace vcp::store;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   constexpr LogSecret kSecret{1, 2, 3};
   const std::string_view input(reinterpret_cast<const char*>(data), size);
-  // The input as what stands before a record, as contents of one, and as changes to it.
+  // Use the input as a prefix to a record, as a record's contents, and as corruption of a record.
   std::string log(input);
   log.resize((log.size() + kSectorBytes - 1) / kSectorBytes * kSectorBytes);
   const std::string record = LogRecord(kSecret, 7, input).joined();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// No error about a database's URL quotes its password, whatever surrounds that.
+// An error about a database URL never quotes the password, whatever the rest of the URL is.
 #include "postgresql/database_url.hpp"
 
 #include <cstddef>

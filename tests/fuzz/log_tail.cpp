@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A log of the store that was cut or has a wrong byte ends after the last record before that, and
-// goes on if there is one after it; any other bytes end somewhere.
+// A truncated or corrupted log ends at the last intact record, and any record after the damage is
+// detected. Scanning arbitrary bytes terminates.
 #include <fuzzer/FuzzedDataProvider.h>
 
 #include <algorithm>
@@ -23,7 +23,7 @@ void check_any(const std::string& bytes) {
   assert(tail.damaged || !tail.goes_on);
 }
 
-/// Where the last record ends that is whole before `at`.
+/// Returns the end of the last complete record before `at`.
 std::size_t end_before(const LogFile& log, std::size_t at) {
   const auto after = std::ranges::upper_bound(log.ends, at);
   return after == log.ends.begin() ? 0 : *(after - 1);

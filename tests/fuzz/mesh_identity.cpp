@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files and the note that name a mesh: whatever parses is written and read back unchanged.
+// Fuzzes the files and the note that identify a mesh: anything that parses must round-trip.
 #include <cstddef>
 #include <cstdint>
 #include <string_view>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads any JSON as each message between a node and its coordinator: what is accepted arrives the
-// same when it is passed on, and what is refused says where it is wrong.
+// Parses arbitrary JSON as each message between a node and its coordinator. Accepted messages must
+// round-trip, and errors must say where the problem is.
 #include <array>
 #include <cstdint>
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// No path in a record of results leaves its folder, and a record reads back the same once written.
+// No path in a result record escapes its directory, and every record round-trips.
 #include "cli/result_record.hpp"
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Any block is a header or is not, and the headers of a file lead to it whatever its name and size.
+// Any block can be parsed safely, and a file's headers round-trip for any name and size.
 #include "vcp/base/tar.hpp"
 
 #include <cstddef>

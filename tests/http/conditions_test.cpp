@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Preconditions, held against one thing that can be read, replaced, removed and acted upon.
+// Tests preconditions on a resource that can be read, replaced, deleted and acted on.
 #include <gtest/gtest.h>
 
 #include "http/fixture.hpp"
@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kModified = "Sun, 06 Nov 1994 08:49:37 GMT";
 
-/// A thing at /things/1, and how often something was done to it.
+/// The resource at /things/1, with a count of the operations on it.
 class Thing {
  public:
   std::atomic<bool> exists = true;
@@ -70,7 +70,7 @@ class Conditions : public ::testing::Test {
 struct Case {
   const char* condition;
   unsigned read;    ///< the status of GET
-  unsigned change;  ///< that of everything that changes the thing
+  unsigned change;  ///< the status of every modifying request
 };
 
 constexpr Case kCases[] = {
@@ -90,7 +90,7 @@ constexpr Case kCases[] = {
     {"If-Unmodified-Since: yesterday", 200, 200},
     {"If-Modified-Since: Sun, 06 Nov 1994 08:49:37 GMT", 304, 200},
     {"If-Modified-Since: Sun, 06 Nov 1994 08:49:36 GMT", 200, 200},
-    // A tag goes before a date.
+    // An entity tag takes precedence over a date.
     {"If-Match: \"now\"\r\nIf-Unmodified-Since: Sun, 06 Nov 1994 08:49:36 GMT", 200, 200},
     {"If-None-Match: \"then\"\r\nIf-Modified-Since: Sun, 06 Nov 1994 08:49:37 GMT", 200, 200},
 };

@@ -15,7 +15,7 @@ Principal principal(Role role, std::string owner, std::string subject = "") {
           .subject = std::move(subject)};
 }
 
-/// How many `who` gets, of 100.
+/// Tries to open 100 requests as `who`, and returns how many were admitted.
 std::size_t open_as_many_as_may_be(OpenRequests& requests, const Principal& who) {
   std::vector<OpenRequests::Place> places;
   for (int i = 0; i < 100; ++i) {

@@ -17,8 +17,8 @@ constexpr std::string_view kFromCurl =
     "Connection: keep-alive\r\nAuthorization: Bearer 0123456789abcdef\r\n"
     "Content-Length: 12\r\n\r\n";
 
-/// All that the parser makes of a head and the body behind it. A head that comes in two parts is
-/// Beast's to read.
+/// Returns everything parsed from a head and its body. A head that arrives in two parts is parsed
+/// by Beast.
 std::vector<std::string> reading_of(std::string bytes, bool in_two_parts) {
   bytes += "a body, and more";
   RequestParser tested(256, 32);

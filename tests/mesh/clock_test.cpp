@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The wall clock is set, or the machine sleeps: what lasts ends when it would have, and what is
-// told is the time of day.
+// When the wall clock is changed or the machine sleeps, durations are unaffected and reported times
+// follow the wall clock.
 #include <gtest/gtest.h>
 
 #include "mesh.hpp"
@@ -79,7 +79,7 @@ TEST_P(ClockIsSet, WhatIsToldIsTheTimeOfDay) {
 
 INSTANTIATE_TEST_SUITE_P(ForwardAndBack, ClockIsSet, ::testing::Values(kOneDay, -kOneDay));
 
-/// What a core keeps over a restart, by a clock that was a day fast.
+/// A fixture with scheduler state that was stored while the clock was a day fast.
 class StoredByAFastClock : public ::testing::Test {
  protected:
   StoredByAFastClock() { before_.set_clock(kOneDay); }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One node claims an outcome that is false, for every outcome, truth, mode and feature. The table
-// is made from the enumerations, so a new outcome is covered at once and a new mode does not
-// compile.
+// One node reports a false outcome, for every combination of claimed outcome, true outcome, mode
+// and feature. The table is generated from the enums, so a new outcome is covered automatically and
+// a new mode causes a compile error.
 #include <array>
 #include <memory>
 #include <string>
@@ -20,7 +20,7 @@ std::vector<E> all_of() {
   return values;
 }
 
-/// The settings of a mode with which no single node may decide.
+/// Returns settings for the mode under which no single node can decide the result.
 std::vector<Verification> strict_settings(VerificationMode mode) {
   switch (mode) {
     case VerificationMode::none:
@@ -63,7 +63,7 @@ class Trial {
       node.features = {protocol::kFeatures.begin(), protocol::kFeatures.end()};
       nodes_.push_back(mesh_.add_node(std::move(node))->id().value);
     }
-    const std::size_t first = width(spec);  // So few ask at first that the liar has a part.
+    const std::size_t first = width(spec);  // Few nodes poll at first, so the liar gets a lease.
     task_ = mesh_.submit(std::move(spec));
     for (int round = 0; round < kRounds && !is_final(task()->status); ++round) {
       play_round(round == 0 ? first : kNodes);
@@ -87,7 +87,7 @@ class Trial {
   void play_round(std::size_t asking) {
     for (std::size_t i = 0; i < asking; ++i) {
       EXPECT_TRUE(mesh_.beat(nodes_[i]).has_value());
-      // After its first claim the liar stays away, so that a retry cannot come to it again.
+      // The liar stops polling after its first claim, so that it cannot receive the retry.
       if (i > 0 || !has_lied_) mesh_.wait_for_lease(nodes_[i], 1, Duration(1'000));
     }
     const std::vector<Offer> offers = mesh_.take_all();

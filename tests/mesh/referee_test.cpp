@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The coordinator's own run as the judge: of a refereed quorum, and where engines may differ.
+// Tests the coordinator's run as the referee, for refereed quorums and where engines may differ.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -40,7 +40,7 @@ class OwnRuns : public testing::Test {
     for (int i = 0; i < kNodes; ++i) EXPECT_TRUE(mesh_.beat(name(i)).has_value());
   }
 
-  /// The node takes the task, after any back-off, and answers it.
+  /// Makes the node lease the task, after any back-off, and report a result.
   void answer(int node, Outcome outcome, const std::string& output = "") {
     wait(Duration(3'000));
     ASSERT_TRUE(mesh_.report(mesh_.lease(name(node)).at(0), outcome, output).has_value());

@@ -126,7 +126,7 @@ TEST_F(Sets, SayHowLongTheyWillTake) {
   EXPECT_EQ(now(set)->time_left(mesh_.now()), Duration(30'000));
 }
 
-// --- Tasks that come after others
+// --- Tasks with predecessors
 
 class After : public Sets {
  protected:

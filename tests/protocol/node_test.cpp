@@ -11,7 +11,7 @@
 namespace vcp::protocol {
 namespace {
 
-/// What the receiver of a message has of it, written once more.
+/// Parses a message as its receiver would, and serialises it again.
 template <class Message>
 std::string passed_on(const Message& sent) {
   const std::string text = to_json(sent);

@@ -13,7 +13,7 @@ void Database::set_standby(bool there) {
 void Database::promote_standby() {
   leader_ = safe_leader_;
   log_.resize(safe_rows_);
-  has_standby_ = true;  // another one
+  has_standby_ = true;  // a new standby
 }
 
 Result<Database::Outcome> Database::take_over(const Leader& last, std::uint64_t term,

@@ -11,8 +11,8 @@
 
 namespace vcp::sim {
 
-/// The database that coordinators share: what its tables have, and what its synchronous standby has
-/// of that. Each function is one transaction, as postgres_tables.cpp has it.
+/// The simulated shared database: its tables and their state on its synchronous standby. Each
+/// function is one transaction, as in the PostgreSQL implementation.
 class Database {
  public:
   using Leader = store::Leader;
@@ -24,17 +24,17 @@ class Database {
     std::string batch;
   };
 
-  /// It answers nothing meanwhile.
+  /// Starts or stops the database. It does not respond while it is down.
   void set_up(bool up) { up_ = up; }
   [[nodiscard]] bool is_up() const { return up_; }
 
-  /// While the standby is away, changes are made without it.
+  /// While the standby is down, changes are committed without it.
   void set_standby(bool there);
 
-  /// The standby takes the place of the primary, which never comes back.
+  /// Promotes the standby. The old primary never returns.
   void promote_standby();
 
-  /// All records as the standby has them, too: nothing of that is ever lost.
+  /// Returns the records that have reached the standby, which can never be lost.
   [[nodiscard]] const store::Backend& safe_records() const { return safe_; }
 
   [[nodiscard]] const Leader& leader() const { return leader_; }
@@ -52,7 +52,7 @@ class Database {
   void replicate();
 
   Leader leader_;
-  std::uint64_t beats_ = 0;  ///< never goes back
+  std::uint64_t beats_ = 0;  ///< never decreases
   std::vector<Row> log_ = {Row{}};
   bool up_ = true;
 

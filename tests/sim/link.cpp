@@ -93,8 +93,8 @@ Result<T> Link::ask(std::function<Result<T>()> transaction) {
   return *exchange->answer;
 }
 
-/// What is on its way when the link is cut arrives when it is whole again, also if nobody waits for
-/// it any more.
+/// Messages in flight when the link is cut arrive once it is restored, even if the caller has
+/// stopped waiting.
 void Link::carry(Schedule::Action message) {
   const std::uint64_t slowest = random_.uniform() < weather_.slow ? kSlowest : 4;
   schedule_.at(

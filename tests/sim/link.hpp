@@ -14,10 +14,10 @@
 
 namespace vcp::sim {
 
-/// What has happened to a machine; its clocks run on.
+/// The faults that affect a machine. Its clocks keep running during them.
 struct Outage {
-  Time stopped_until;  ///< as by SIGSTOP, or because it sleeps
-  Time cut_until;      ///< from the database, though connections look alive
+  Time stopped_until;  ///< simulates SIGSTOP or sleep
+  Time cut_until;      ///< cut off from the database, though connections look alive
 };
 
 /// A thread of a process, and the clock that it reads.
@@ -31,7 +31,7 @@ class Thread final : public store::BootClock {
   }
   void sleep(duration time) const override { wait_until(schedule_.steady() + time); }
 
-  /// Returns earlier if `wake` is called, and at once if the thread is to end.
+  /// Returns early if `wake` is called, and immediately if the thread is stopping.
   void wait_until(Time when) const {
     if (!ending_) worker_.wait_until(when);
     while (!ending_ && schedule_.steady() < outage_.stopped_until) {
@@ -46,7 +46,7 @@ class Thread final : public store::BootClock {
   }
   [[nodiscard]] bool busy() const { return worker_.busy(); }
 
-  /// Lets the work come to its end without the database; `done` is called.
+  /// Lets the work finish without the database, and calls `done`.
   void end() {
     ending_ = true;
     while (worker_.busy()) worker_.go_on();
@@ -56,19 +56,19 @@ class Thread final : public store::BootClock {
  private:
   Schedule& schedule_;
   const Outage& outage_;
-  mutable Worker worker_;  // whoever waits changes no clock
+  mutable Worker worker_;  // mutable because waiting does not change the clock
   bool ending_ = false;
 };
 
-/// How bad the way to the database is; the chances are per transaction.
+/// The fault rates of the link to the database, as probabilities per transaction.
 struct LinkWeather {
-  double lost = 0;     ///< the request or its answer
-  double doubled = 0;  ///< the request
-  double slow = 0;     ///< takes seconds
+  double lost = 0;     ///< the request or its response is lost
+  double doubled = 0;  ///< the request is duplicated
+  double slow = 0;     ///< the transaction takes seconds
 };
 
-/// A thread's connection to the database, which answers late, twice or not at all. Outlives all
-/// that is on its way.
+/// A thread's connection to the database, which may respond late, twice or never. It outlives all
+/// messages in flight.
 class Link final : public store::SharedTables {
  public:
   using Patience = std::function<bool(Duration silence)>;
@@ -93,7 +93,7 @@ class Link final : public store::SharedTables {
   [[nodiscard]] Result<bool> has(store::Position row) override;
   [[nodiscard]] Result<> rows_after(std::uint64_t number, const VisitRow& visit) override;
 
-  /// Nothing is ever cut off the log here, so it begins with no records.
+  /// The simulated log is never truncated, so the initial state has no records.
   [[nodiscard]] Result<store::Position> snapshot(
       const std::function<Result<>(store::Position)>& begin,
       const std::function<Result<>(std::string_view batch)>& visit) override;
@@ -105,7 +105,7 @@ class Link final : public store::SharedTables {
     bool waits = false;
   };
 
-  /// Has the database do it, and waits for the answer.
+  /// Sends a transaction to the database and waits for the response.
   template <class T>
   [[nodiscard]] Result<T> ask(std::function<Result<T>()> transaction);
 

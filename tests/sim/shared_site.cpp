@@ -7,7 +7,7 @@
 namespace vcp::sim {
 namespace {
 
-/// Longer than the database is ever away, and a leader's right.
+/// Longer than any database outage and a leader's lease.
 constexpr Duration kSlowestCommit{30'000};
 
 LinkWeather make_weather(Random& random) {
@@ -34,7 +34,7 @@ class SharedSite final : public Site {
     for (const auto& sharer : sharers_) sharer->start();
   }
 
-  /// Clients find a leader by asking all, and stay with one that has stopped.
+  /// Clients find the leader by trying every server, and keep using it even if it is paused.
   void deliver(std::function<void(Server&)> act) override {
     Sharer& sharer = *sharers_[ground_.random.below(sharers_.size())];
     Sharer& other = *sharers_[&sharer == sharers_[0].get() ? 1 : 0];
@@ -92,7 +92,7 @@ class SharedSite final : public Site {
     ground_.schedule.after(ground_.up_to(3'000), [&sharer] { sharer.start(); });
   }
 
-  /// It comes back, or the primary goes too, and it takes that place.
+  /// Either the standby returns, or the primary fails too and the standby is promoted.
   void lose_standby() {
     database_.set_standby(false);
     ground_.schedule.after(ground_.up_to(6'000), [this] {

@@ -75,7 +75,7 @@ void Sharer::lead(std::uint64_t term, store::BootClock::time_point begun) {
   const Result<> booted = server_.boot(*log_);
   ground_.promises.require(booted.has_value(), "the next leader does not start");
   if (!booted) return;
-  // Its right may have run out while it caught up, and then the other one may be the leader.
+  // The lease may have expired during catch-up, in which case the other coordinator may lead.
   if (answers()) told_(*this);
   watch_lead();
 }

@@ -16,7 +16,7 @@
 
 namespace vcp::sim {
 
-/// The copy of the records in memory. Of the process's own it keeps, as the real one, the last
+/// An in-memory replica of the records. Like the real replica, it also stores the process's last
 /// term.
 class MemoryReplica final : public store::Replica {
  public:
@@ -37,11 +37,11 @@ class MemoryReplica final : public store::Replica {
   std::uint64_t own_term_ = 0;
 };
 
-/// One of the coordinators that share a database: a process on a machine of its own, which stands
-/// by, leads, and stands by again, as SharedStore and vcpd have it.
+/// One of the coordinators that share a database. It simulates a process on a separate machine that
+/// alternates between standby and leader, as SharedStore and vcpd do.
 class Sharer {
  public:
-  /// `told` is called when it begins to lead.
+  /// `told` is called when this coordinator becomes the leader.
   Sharer(const Ground& ground, std::string name, Database& database, const LinkWeather& weather,
          std::function<void(Sharer&)> told);
   ~Sharer() { kill(); }
@@ -50,10 +50,10 @@ class Sharer {
 
   void start();
 
-  /// At once. What the machine keeps of the copy is chance.
+  /// Kills the process immediately. A random amount of the replica survives.
   void kill();
 
-  /// As by SIGTERM, and is started again: others may take over at once.
+  /// Simulates SIGTERM and a restart. Another coordinator may take over immediately.
   void resign();
 
   void stop_for(Duration time);
@@ -62,10 +62,10 @@ class Sharer {
 
   [[nodiscard]] bool is_up() const { return up_; }
 
-  /// Whether it has what a leader has; it may not know yet that its right has ended.
+  /// Returns whether it acts as the leader. It may not yet know that its lease has expired.
   [[nodiscard]] bool is_leader() const { return server_.is_up(); }
 
-  /// Whether it answers requests.
+  /// Returns whether it is serving requests.
   [[nodiscard]] bool answers() const { return is_leader() && leadership_->holds(); }
   [[nodiscard]] Server& server() { return server_; }
 

@@ -31,7 +31,7 @@ class SingleSite final : public Site {
 
   void fail() override {
     if (ground_.random.below(2) == 0) {
-      disk_.fail_next_sync();  // and the crash comes within a commit
+      disk_.fail_next_sync();  // makes the crash happen during a commit
     } else {
       kill(ground_.random.below(2) == 0);
     }
@@ -51,7 +51,7 @@ class SingleSite final : public Site {
     ground_.schedule.after(ground_.up_to(calm_ ? 10 : 3'000), [this] { start(); });
   }
 
-  /// The power goes at once, or the server lives on for a while without its disk.
+  /// Either the power fails immediately, or the server runs for a while without its disk.
   void disk_failed() {
     if (ground_.random.below(3) != 0) return kill(true);
     ground_.schedule.after(ground_.up_to(5'000), [this, crashes = crashes_] {

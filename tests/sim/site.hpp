@@ -10,38 +10,38 @@
 
 namespace vcp::sim {
 
-/// Where the coordinator runs, and what goes wrong there.
+/// The environment in which the coordinator runs, including its faults.
 class Site {
  public:
   virtual ~Site() = default;
 
-  /// Starts it, before anything else happens.
+  /// Starts the site. Must be called first.
   virtual void start() = 0;
 
-  /// A request has come: `act` is called with the server that takes it, maybe later, or never.
+  /// Delivers a request by calling `act` with the server that accepts it: now, later or never.
   virtual void deliver(std::function<void(Server&)> act) = 0;
 
-  /// The next fault, as chance has it.
+  /// Injects a random fault.
   virtual void fail() = 0;
 
-  /// No more faults from now on.
+  /// Stops injecting faults.
   virtual void calm_down() = 0;
 
-  /// The server that takes requests now; null if none does.
+  /// Returns the server that currently accepts requests, or null.
   [[nodiscard]] virtual Server* serving() = 0;
 
-  /// Has it begin again from what is stored.
+  /// Restarts the server from its stored state.
   virtual void restart() = 0;
 
-  /// How often a server was lost.
+  /// Returns how many times a server was lost.
   [[nodiscard]] virtual std::size_t crashes() const = 0;
 };
 
-/// What a site is made of.
+/// The dependencies of a site.
 struct Ground {
   Schedule& schedule;
-  Random& random;         ///< for what goes wrong
-  Random& server_random;  ///< for what the server draws
+  Random& random;         ///< for fault injection
+  Random& server_random;  ///< for the server's random choices
   Promises& promises;
   store::ContentStore& files;
   coordinator::Options options;
@@ -51,10 +51,10 @@ struct Ground {
   }
 };
 
-/// One server with a disk of its own.
+/// Creates a site with one server and a local disk.
 [[nodiscard]] std::unique_ptr<Site> make_single_site(const Ground& ground);
 
-/// Two that share a database.
+/// Creates a site with two servers that share a database.
 [[nodiscard]] std::unique_ptr<Site> make_shared_site(const Ground& ground);
 
 }  // namespace vcp::sim

@@ -16,14 +16,14 @@ bool says(const mesh::Answer& answer, mesh::Outcome outcome, const mesh::TaskRes
          answer.result->exit_code == result.exit_code;
 }
 
-/// Whether some honest engine gives this answer.
+/// Returns whether some honest engine produces this result.
 bool is_true(const mesh::Task& task, const mesh::Answer& answer) {
   const mesh::Report usual = run_program(task, answer.lease.rank);
   const mesh::Report small = run_with_small_stack(task, answer.lease.rank);
   return says(answer, usual.outcome, usual.result) || says(answer, small.outcome, small.result);
 }
 
-/// The answers to the rank of `accepted` that were accepted too, and the others.
+/// The results for the rank of `accepted`, split into accepted results and others.
 struct Sides {
   std::set<NodeId> for_it;
   std::vector<const mesh::Answer*> against;

@@ -9,13 +9,13 @@
 
 namespace vcp::sim {
 
-/// Says which promise of docs/trust.md an ended task breaks, if any. It compares the answers with
-/// the truth, and uses none of the coordinator's own comparisons.
+/// Returns which promise of docs/trust.md an ended task breaks, if any. Compares the results with
+/// the ground truth, without using the coordinator's comparison functions.
 [[nodiscard]] std::optional<std::string> broken_trust(const mesh::Task& task,
                                                       const std::set<NodeId>& liars);
 
-/// Likewise for a task at the moment at which it is given the result of `original`, which is null
-/// if that cannot be read.
+/// Performs the same check for a task that is reusing the result of `original`. `original` is null
+/// if it cannot be read.
 [[nodiscard]] std::optional<std::string> broken_reuse(const mesh::Task& task,
                                                       const mesh::TaskPtr& original,
                                                       const mesh::Core& core);

@@ -12,8 +12,8 @@
 
 namespace vcp::sim {
 
-/// Runs code that blocks. It has a thread of its own, which goes on only while the schedule stands
-/// still, and waits in simulated time: so a run stays a function of its seed.
+/// Runs blocking code on a separate thread. The thread runs only while the schedule is paused, and
+/// waits in simulated time, so a run is still determined by its seed.
 class Worker {
  public:
   explicit Worker(Schedule& schedule) : schedule_(schedule) {}
@@ -27,7 +27,7 @@ class Worker {
 
   [[nodiscard]] bool busy() const { return busy_; }
 
-  /// Runs `work` until it waits or is done; then `done` is called, outside of it.
+  /// Runs `work` until it waits or finishes. When it finishes, calls `done` from outside the work.
   void start(std::function<void()> work, std::function<void()> done) {
     if (!thread_.joinable()) {
       thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -38,7 +38,7 @@ class Worker {
     go_on();
   }
 
-  /// In the work: waits until that moment, or until `go_on`.
+  /// Waits until the given time or until `go_on` is called. Call only from the work.
   void wait_until(Time when) {
     schedule_.at(when, [this, wait = ++waits_] {
       if (busy_ && wait == waits_) go_on();
@@ -47,7 +47,7 @@ class Worker {
     turn_.acquire();
   }
 
-  /// Outside of the work: ends its wait.
+  /// Ends the work's wait. Call only from outside the work.
   void go_on() {
     ++waits_;
     turn_.release();
@@ -67,7 +67,7 @@ class Worker {
   }
 
   Schedule& schedule_;
-  std::binary_semaphore turn_{0};  // of the thread
+  std::binary_semaphore turn_{0};  // lets the thread run
   std::binary_semaphore over_{0};
   std::function<void()> work_;
   std::function<void()> done_;

@@ -16,7 +16,7 @@ struct Kind {
   std::function<std::unique_ptr<Backend>(const std::filesystem::path&)> open;
 };
 
-/// The backends of this test program: those that need nothing else, or those in a database.
+/// Returns the backends that this program tests: either the local ones or those in a database.
 std::vector<Kind> backend_kinds();
 
 }  // namespace vcp::store

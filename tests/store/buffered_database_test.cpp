@@ -38,7 +38,7 @@ class FailingDisk final : public rocksdb::FileSystemWrapper {
  public:
   FailingDisk() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
 
-  /// The syncs of those files fail after so many more.
+  /// Makes syncs of the matching files fail after the given number of further syncs.
   void fail(const char* part_of_path, int good_syncs) {
     good_syncs_ = good_syncs;
     failing_ = part_of_path;
@@ -105,7 +105,7 @@ class BufferedDatabaseTest : public testing::Test {
     database_.emplace(std::move(*opened), flushed, buffer_bytes);
   }
 
-  /// The same write to two tables, which must never be seen apart.
+  /// Makes the same write to two tables. The two writes must be visible atomically.
   Result<> write(std::string_view key, std::optional<std::string_view> value) {
     Batch batch;
     for (const Table table : {Table::active, Table::finished}) {

@@ -53,7 +53,7 @@ TEST(LogReader, TakesNothingInsideARecordForOne) {
   EXPECT_THAT(numbers_in(log), ElementsAre());
 }
 
-/// What a disk does to sectors that were not synced as the power failed.
+/// Simulates the damage that a power failure does to unsynced sectors.
 void disturb(std::string& bytes, std::size_t first, Random& random) {
   const std::size_t sectors = (bytes.size() - first) / kSectorBytes;
   const auto sector = [&] {
@@ -67,13 +67,13 @@ void disturb(std::string& bytes, std::size_t first, Random& random) {
     case 0:  // lost
       std::fill(one, end(one), '\0');
       break;
-    case 1:  // written in the place of another
+    case 1:  // written to the wrong sector
       std::swap_ranges(one, end(one), other);
       break;
-    case 2:  // written in part
+    case 2:  // partially written
       std::fill(one + static_cast<std::ptrdiff_t>(random.below(kSectorBytes)), end(one), '\0');
       break;
-    default:  // lost from there on
+    default:  // lost, along with all later sectors
       std::fill(one, bytes.end(), '\0');
   }
 }

@@ -17,7 +17,7 @@
 
 namespace vcp::store {
 
-/// A log as RocksDB writes it, of records that hold one letter again and again.
+/// A log in RocksDB's format. Each record consists of one repeated letter.
 class LogFile {
  public:
   static constexpr std::size_t kBlockBytes = 32 * 1024;
@@ -34,7 +34,7 @@ class LogFile {
     ends.push_back(bytes.size());
   }
 
-  /// Whether a record stands there. At the end of a block there may be no room for one.
+  /// Returns whether the offset is inside a record. The end of a block may be padding.
   [[nodiscard]] bool is_used(std::size_t at) const {
     return std::ranges::any_of(fragments_, [at](const auto& fragment) {
       return fragment.first <= at && at < fragment.second;
@@ -42,7 +42,7 @@ class LogFile {
   }
 
   std::string bytes;
-  std::vector<std::size_t> ends;  ///< of the records
+  std::vector<std::size_t> ends;  ///< the end offset of each record
 
  private:
   [[nodiscard]] std::size_t room() const { return kBlockBytes - bytes.size() % kBlockBytes; }
@@ -64,7 +64,7 @@ class LogFile {
   std::vector<std::pair<std::size_t, std::size_t>> fragments_;
 };
 
-/// What is found in a file of these bytes.
+/// Returns the tail found in a file that contains these bytes.
 inline LogTail tail_of(std::string_view bytes) {
   const int file = ::memfd_create("log", MFD_CLOEXEC);
   for (std::size_t done = 0; done < bytes.size();) {

@@ -20,7 +20,7 @@
 
 namespace vcp::store {
 
-/// A new store as formats 6 to 8 had it: RocksDB's own log holds the last commits.
+/// A new store in the layout of formats 6 to 8, where RocksDB's log holds the last commits.
 class OldStore final : public Backend {
  public:
   explicit OldStore(const std::filesystem::path& directory)
@@ -34,7 +34,7 @@ class OldStore final : public Backend {
     move_to_tables();
   }
 
-  /// As a restart does; what is committed from now on is in the log alone.
+  /// Simulates a restart. Later commits are stored only in the log.
   void move_to_tables() {
     EXPECT_TRUE(flush(database_));
     EXPECT_TRUE(mark_.set({.commit = last_, .manifest = read_manifest(path_).value()}));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the system refuses to open is neither damaged nor missing.
+// A file that the system refuses to open must not be reported as damaged or missing.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <linux/capability.h>
@@ -27,8 +27,8 @@ namespace fs = std::filesystem;
 using testing::HasSubstr;
 using testing::Not;
 
-/// Takes all permissions from a file while it exists. For root too, by suspending the capabilities
-/// of this thread.
+/// Removes all permissions from a file for this object's lifetime. Also suspends the thread's
+/// capabilities, so that it works for root.
 class Forbidden {
  public:
   explicit Forbidden(const fs::path& path) : path_(path), mode_(fs::status(path).permissions()) {
@@ -68,7 +68,7 @@ class RefusedAccessTest : public testing::Test {
   [[nodiscard]] fs::path image() const { return directory_.path() / "image"; }
   [[nodiscard]] fs::path store() const { return directory_.path() / "store"; }
 
-  /// Every file and directory of the image, as it is called in `store`.
+  /// Returns every file and directory of the image, by its path in `store`.
   [[nodiscard]] std::vector<fs::path> paths() const {
     std::vector<fs::path> all = {store()};
     for (const auto& entry : fs::recursive_directory_iterator(image())) {

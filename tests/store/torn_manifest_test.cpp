@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A power failure can lose any of the sectors that RocksDB has appended to its manifest and not yet
-// synced. Each test lets the operation finish, and then puts back what it changed after that sync.
+// synced. Each test lets the operation finish, and then reverts the changes made after that sync.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -32,7 +32,7 @@ std::string skip_message(const testing::TestResult& result) {
   return {};
 }
 
-/// Tells scripts/test about a failure at once, so that it counts even if the run is cut off.
+/// Reports a failure to scripts/test immediately, so that it counts even if the run is interrupted.
 void record_finding(const std::string& test) {
   const char* directory = std::getenv("VCP_FINDINGS");
   if (directory == nullptr) return;

@@ -8,8 +8,7 @@
 namespace vcp::wasm {
 namespace {
 
-/// As AssemblyScript's compiler writes a failed assertion: strings in UTF-16, their lengths before
-/// them.
+/// A failed assertion as the AssemblyScript compiler emits it, with length-prefixed UTF-16 strings.
 constexpr std::string_view kModule = R"((module
   (import "env" "abort" (func $abort (param i32 i32 i32 i32)))
   (memory (export "memory") 1)

@@ -30,7 +30,7 @@ std::string segment(int offset, const std::string& text) {
   return "(data (i32.const " + std::to_string(offset) + ") \"" + text + "\")\n";
 }
 
-/// What the program writes, run as it is and with its segments joined.
+/// Returns the program's output, both unmodified and with its segments merged.
 std::pair<std::string, std::string> outputs(const std::string& wat) {
   const std::string binary = assemble(wat);
   const auto joined = join_data_segments(binary);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Exceptions in their standard form: they are thrown and caught, and neither gas nor memory is to
-// be had by them for nothing.
+// Tests standard WebAssembly exceptions: they can be thrown and caught, and cannot be used to evade
+// gas or memory limits.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -112,7 +112,7 @@ TEST(Exceptions, ThatAreHeldHaveALimit) {
 }
 
 TEST(Exceptions, TheirHeapIsNotTheProgramsMemory) {
-  // Without a memory of its own no pointer is good: WASI says so with errno 21, EFAULT.
+  // Without a memory, every pointer is invalid, so WASI returns errno 21 (EFAULT).
   constexpr std::string_view kModule = R"((module
     (import "wasi_snapshot_preview1" "random_get" (func $random (param i32 i32) (result i32)))
     (import "wasi_snapshot_preview1" "proc_exit" (func $exit (param i32)))

@@ -26,7 +26,7 @@ namespace {
 using wasi::Errno;
 using wasi::FileType;
 
-/// A path of up to four names out of few, so that they meet.
+/// Returns a path of up to four components from a small set, so that paths often collide.
 std::string random_path(Random& random, bool ends_with_name) {
   std::string path;
   for (std::uint64_t left = random.below(4); left > 0; --left) {
@@ -39,13 +39,13 @@ std::string random_path(Random& random, bool ends_with_name) {
   return path;
 }
 
-/// Linux as the model: the same changes, below a directory of this machine.
+/// The reference model, which applies the same changes to a real Linux directory.
 class Model {
  public:
   explicit Model(const std::filesystem::path& directory)
       : root_(::open(directory.c_str(), O_PATH | O_DIRECTORY)) {}
 
-  /// What a path leads to; a negative descriptor, and `errno`, if that is nothing.
+  /// Opens a path. On failure, returns a negative descriptor and sets `errno`.
   [[nodiscard]] Descriptor find(const std::string& path, bool follow) const {
     return look(root_.get(), path, follow ? 0 : O_NOFOLLOW);
   }
@@ -66,7 +66,7 @@ class Model {
     int found = -1;
     do {
       found = static_cast<int>(syscall(SYS_openat2, from, path.c_str(), &how, sizeof how));
-    } while (found < 0 && errno == EAGAIN);  // something was renamed meanwhile, anywhere
+    } while (found < 0 && errno == EAGAIN);  // any concurrent rename can cause this
     return Descriptor(found);
   }
 
@@ -94,7 +94,7 @@ class FileTreeOfOutput : public DataDirectory {
                 OutputDirectory{.path = "", .storage = outside, .bytes = 2 << 20},
                 Storage::create(outside).value()};
 
-  /// Whether the tree took the change that the path is for.
+  /// Returns whether the tree accepted the change at this path.
   template <class Change>
   bool changed(const std::string& path, const Change& act) {
     const auto place = FileTree::find(tree.root(), path, FileTree::LastLink::change);
@@ -109,7 +109,7 @@ class FileTreeOfOutput : public DataDirectory {
   }
 };
 
-/// Numbers every file and directory when the sorted paths first name it.
+/// Numbers the files and directories in order of first appearance in the sorted paths.
 std::map<std::string, std::uint64_t> expected_inodes(const std::set<std::string>& files) {
   std::map<std::string, std::uint64_t> inodes{{".", 1}};
   for (const std::string& path : files) {
@@ -121,7 +121,7 @@ std::map<std::string, std::uint64_t> expected_inodes(const std::set<std::string>
   return inodes;
 }
 
-/// Lists all that is below a directory, and checks that each name is found as it is listed.
+/// Lists a directory recursively, and checks that looking up each name matches the listing.
 void list_inodes(const TreeNodePtr& directory, const std::string& path,
                  std::map<std::string, std::uint64_t>& inodes) {
   inodes[path] = directory->inode;

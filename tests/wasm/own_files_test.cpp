@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a command does with files that it was given, and with a directory for its own.
+// Tests how a command uses its input files and its writable directory.
 #include <gmock/gmock.h>
 
 #include <map>
@@ -12,10 +12,10 @@ namespace {
 
 using testing::HasSubstr;
 
-/// To create a file and write to it.
+/// The options for creating a file and writing to it.
 constexpr Lookup kNew{.flags = 1, .rights = 2 | 1 << 6};
 
-/// Writes to the file that was opened last the first bytes of its own path, which is still there.
+/// Writes the first bytes of the last opened file's path, which is still in memory, to that file.
 std::string put_path(int size) {
   return "(block (result i32) (i32.store (i32.const 16) (i32.const 2000)) "
          "(i32.store (i32.const 20) (i32.const " +
@@ -24,7 +24,7 @@ std::string put_path(int size) {
 }
 
 std::string path_call(std::string_view function, std::string_view path) {
-  // Opening it puts the path at 2,000, whatever comes of it.
+  // Opening a file stores its path at address 2,000, even if the call fails.
   return "(drop " + open(path) + ")" +
          put("(call $" + std::string(function) + " (i32.const 3) (i32.const 2000) (i32.const " +
              std::to_string(path.size()) + "))");

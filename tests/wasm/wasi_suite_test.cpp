@@ -20,7 +20,7 @@ std::string content_of(const fs::path& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/// What the JSON file beside a program says of it.
+/// The test specification from the JSON file next to a program.
 struct Expected {
   Invocation invocation = {};
   std::vector<std::pair<std::string, std::string>> files = {};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Functions of bytes as a newcomer writes them. -DFUNCTION=NAME chooses the one that `run` calls.
+// Byte functions as a beginner would write them. -DFUNCTION=NAME selects the one that `run` calls.
 typedef unsigned char u8;
 typedef unsigned long long u64;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Small functions as a newcomer writes them, with no thought of circuits. Each takes two integers.
+// Small functions as a beginner would write them, not tuned for circuits. Each takes two integers.
 #define EXPORT(name) __attribute__((export_name(#name))) name
 
 static const int days[12] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};

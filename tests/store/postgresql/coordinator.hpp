@@ -24,7 +24,7 @@ class SharingCoordinator {
     start();
   }
 
-  /// As a new process on the same data.
+  /// Simulates a new process that uses the same data.
   void start() {
     lead_.reset();
     store_.reset();
@@ -36,7 +36,7 @@ class SharingCoordinator {
     store_ = std::move(*opened);
   }
 
-  /// Waits until it leads.
+  /// Waits until this coordinator is the leader.
   void lead() {
     auto lead = store_->stand_by("http://" + directory_.path().string(), {});
     ASSERT_TRUE(lead) << lead.error().message;

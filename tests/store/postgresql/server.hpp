@@ -18,7 +18,8 @@
 
 namespace vcp::store {
 
-/// A PostgreSQL on a socket of its own, for all tests of the process; each has a schema in it.
+/// A PostgreSQL server on a private socket, shared by all tests in the process. Each test has its
+/// own schema.
 class PostgresServer {
  public:
   static PostgresServer& get() {
@@ -26,7 +27,7 @@ class PostgresServer {
     return server;
   }
 
-  /// The URL of a new schema.
+  /// Creates a schema and returns its URL.
   std::string new_schema() {
     const std::string name = "test" + std::to_string(++schemas_);
     if (!query(url(), "create schema " + name)) throw std::runtime_error("no schema");
@@ -44,7 +45,7 @@ class PostgresServer {
     return std::string(connection.run(statement.c_str()).value().bytes(0, 0));
   }
 
-  /// As a crash of the database, and what its supervisor does then.
+  /// Simulates a database crash and the restart by its supervisor.
   void crash_and_restart() {
     ::kill(process_, SIGQUIT);
     ::waitpid(process_, nullptr, 0);

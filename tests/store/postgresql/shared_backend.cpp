@@ -6,7 +6,7 @@
 namespace vcp::store {
 namespace {
 
-/// The records of a coordinator that leads for as long as they are there.
+/// The records of a coordinator that remains the leader for this object's lifetime.
 class Leading final : public Backend {
  public:
   Leading() : coordinator_(PostgresServer::get().new_schema()) { coordinator_.lead(); }

@@ -53,7 +53,7 @@ class SharedStoreTest : public testing::Test {
     return PostgresServer::text(database_, "select count(*)::text from vcp_content");
   }
 
-  /// What a coordinator says that cannot use the database.
+  /// Returns the error from a coordinator that cannot use the database.
   static std::string refusal(const std::string& database) {
     TemporaryDirectory directory;
     SystemRandom random;
@@ -83,7 +83,7 @@ TEST_F(SharedStoreTest, WhoeverIsDeposedCommitsNothingMore) {
   SharingCoordinator first(database_);
   first.lead();
   ASSERT_TRUE(first.put("a", "1"));
-  sql("update vcp_mesh set term = 7");  // as if the clocks of both were wrong
+  sql("update vcp_mesh set term = 7");  // as if both clocks were wrong
   const Result<> refused = first.put("a", "2");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Code::unavailable);
@@ -97,7 +97,7 @@ TEST_F(SharedStoreTest, ADatabaseThatWentBackInTimeEndsTheLeadAndIsFollowed) {
   first.lead();
   ASSERT_TRUE(first.put("a", "1"));
   ASSERT_TRUE(first.put("a", "2"));
-  sql("delete from vcp_log where position = 2");  // as a standby that had not received it
+  sql("delete from vcp_log where position = 2");  // as if a standby had missed it
   EXPECT_FALSE(first.put("b", "1"));
   first.resign();
   first.lead();
@@ -110,7 +110,7 @@ TEST_F(SharedStoreTest, ACommitGoesOnAfterTheDatabaseCrashed) {
   first.lead();
   ASSERT_TRUE(first.put("a", "1"));
   PostgresServer::get().crash_and_restart();
-  if (!first.put("a", "2")) {  // it took longer than the lead lasts
+  if (!first.put("a", "2")) {  // the write outlasted the lease
     first.resign();
     first.lead();
     ASSERT_TRUE(first.put("a", "2"));
@@ -127,14 +127,14 @@ TEST_F(SharedStoreTest, WhatTheStandbyDidNotConfirmIsNotAcknowledged) {
   ASSERT_TRUE(first.put("a", "1"));
   sql("alter system set synchronous_standby_names = 'nobody'");
   sql("select pg_reload_conf()");
-  // The next renewal of the lead shows that commits wait now.
+  // The next lease renewal shows that commits are now blocked.
   const std::string waits =
       "select 1 / (select count(*) from pg_stat_activity where wait_event = 'SyncRep')";
   while (!PostgresServer::query(database_, waits)) {
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
   {
-    // As an impatient person does: the commits then succeed, with a warning.
+    // Simulate an impatient operator. The commits then succeed with a warning.
     const std::jthread cancels([this](const std::stop_token& stop) {
       while (!stop.stop_requested()) {
         sql("select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'");
@@ -155,7 +155,7 @@ TEST_F(SharedStoreTest, ANewCoordinatorBeginsWithASnapshotAndTheLogAfterIt) {
   SharingCoordinator first(database_, 100'000);
   first.lead();
   const std::string value(10'000, 'x');
-  // So many that the log has been cut, which takes two snapshots.
+  // Write enough to truncate the log, which requires two snapshots.
   const std::string cut = "select 1 / (select count(*) from vcp_log where position = 0)";
   int number = 0;
   while (PostgresServer::query(database_, cut)) {
