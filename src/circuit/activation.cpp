@@ -13,13 +13,13 @@
 namespace vcp::circuit {
 namespace {
 
-/// Copying so many words takes about as long as an instruction.
+/// Copying this many words takes about as long as one instruction.
 constexpr std::size_t kWordsInStep = 4;
 
-/// Of comparing an unknown number with a known one.
+/// The cost of comparing an unknown number with a constant, in steps.
 constexpr std::uint64_t kStepsToCompare = 8;
 
-/// Those of the last comparisons are worth the most.
+/// The number of facts that a path keeps. The oldest are dropped, as recent ones are more useful.
 constexpr std::size_t kMostFacts = 16;
 
 unsigned width_of(wasm::ValueType type) {
@@ -55,7 +55,7 @@ std::optional<State> Activation::run() {
     throw;
   } catch (const wasm::Refusal& refusal) {
     LocatedRefusal located{refusal};
-    // The place belongs to the first sentence. Those after it are advice.
+    // Append the location to the first sentence. Any later sentences are advice.
     std::string& message = located.error.message;
     message.insert(
         std::min(message.find(". "), message.size()),
@@ -115,7 +115,7 @@ bool Activation::control(const Instruction& next) {
     default:
       return false;
   }
-  if (now_ && next.opcode != 0x10 && next.opcode != 0x11) {  // return, or a call that is one
+  if (now_ && next.opcode != 0x10 && next.opcode != 0x11) {  // a return or a tail call
     branch(labels_.size() - 1, std::move(*now_));
     now_.reset();
   }
@@ -174,7 +174,7 @@ void Activation::close_loop(Label& label) {
     label.ever_left = label.ever_left || label.left;
     label.left = false;
     label.entry = now_->active;
-    at_ = label.begin;  // also for a trap, which is then located at the loop itself
+    at_ = label.begin;  // set first, so that the trap below is reported at the loop itself
     if (machine_.loops_.repeat(index_, function_.code[at_ - 1].offset, label.rounds, some_ended,
                                looks_bounded(label)))
       return;
@@ -188,8 +188,8 @@ void Activation::close_loop(Label& label) {
   labels_.pop_back();
 }
 
-/// A counter that is compared with a constant shows only as a constant condition. Otherwise the
-/// ranges must still be changing, as those of a binary search are not.
+/// A counter that is compared with a constant is visible only as a constant condition. Otherwise,
+/// the loop must test small ranges that are still changing, which rules out a binary search.
 bool Activation::looks_bounded(Label& loop) {
   if (!machine_.loops_.is_deciding(loop.rounds)) return false;
   std::vector<Range> ranges;
@@ -263,7 +263,7 @@ void Activation::branch_table(const Instruction& next) {
   const Word index = pop_settled();
   const std::uint32_t* labels = &function_.labels[next.immediate];
   const auto last = static_cast<std::uint64_t>(
-      std::min(machine_.words_.most(index), Integer{next.end}));  // where the default is
+      std::min(machine_.words_.most(index), Integer{next.end}));  // the index of the default label
   if (!index.known()) {
     machine_.network_.count_steps(kStepsToCompare * last);
     const Linear number = machine_.words_.number(index);
@@ -285,7 +285,8 @@ void Activation::branch_table(const Instruction& next) {
 void Activation::call(std::uint32_t function) {
   const std::string_view import = machine_.module_.import_name(function);
   if (import == "env.abort") return trap("the program called abort");
-  // No run gets past this pair, so what a failed assert or a panic does first is of no interest.
+  // No run gets past a call followed by `unreachable`, such as a failed assert or a panic, so the
+  // callee need not be compiled.
   if (path_.infers() && function_.code[at_ - 1].opcode == 0x10 &&
       function_.code[at_].opcode == 0x00) {
     return trap(
@@ -332,7 +333,7 @@ void Activation::call_indirect(const Instruction& next) {
   call(table[index.value]);
 }
 
-/// Runs every function that the index can name, each on a copy of the state.
+/// Runs every function that the index can select, each on a copy of the state.
 void Activation::call_one_of(Word index, const std::vector<std::uint32_t>& table,
                              const std::function<std::string_view(std::uint32_t function)>& flaw) {
   Network& network = machine_.network_;
@@ -369,7 +370,7 @@ void Activation::call_one_of(Word index, const std::vector<std::uint32_t>& table
     }
   }
   now_ = std::move(after);
-  if (now_) now_->active = before.active;  // what has not come back traps
+  if (now_) now_->active = before.active;  // every path that did not return has trapped
 }
 
 void Activation::check(const std::vector<Trap>& traps) {

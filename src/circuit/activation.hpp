@@ -13,39 +13,40 @@
 
 namespace vcp::circuit {
 
-/// One call of a function, from its arguments on the stack to its results there.
+/// The execution of one function call, which replaces the arguments on the stack with the results.
 class Activation {
  public:
   Activation(Machine& machine, std::uint32_t index, State state);
 
-  /// Nothing if no path comes back.
+  /// Runs the function and returns the final state, or nothing if no path returns.
   std::optional<State> run();
 
  private:
-  /// A block that is not closed yet. Paths that have come to its end, or back to the beginning of a
-  /// loop, wait there as one.
+  /// An open block. Paths that reach its end, or branch back to the start of a loop, are merged
+  /// into `waiting`.
   struct Label {
     bool is_loop = false;
-    std::size_t height = 0;  ///< of the stack below its parameters
+    std::size_t height = 0;  ///< the stack height below the block's parameters
     unsigned params = 0;
     unsigned results = 0;
     std::size_t begin = 0;
     std::size_t end = 0;
     std::size_t otherwise = 0;
-    Bit entry{true};       ///< whether the run has come into it, or into this round of a loop
-    bool left = false;     ///< whether a path has gone past its end since
-    std::size_t loop = 0;  ///< the label of the innermost loop around it or itself; 0 for none
+    Bit entry{true};    ///< whether the run enters the block, or this iteration of a loop
+    bool left = false;  ///< whether a path has branched to an outer block since the entry
+    std::size_t loop =
+        0;  ///< the index of the innermost loop's label, possibly this one; 0 if none
     std::optional<State> waiting = {};
-    std::optional<State> other = {};  ///< of an if, for its else
-    // Of a loop:
-    Bit first{true};                 ///< `entry` of the first round
-    bool ever_left = false;          ///< `left` in any round
-    std::optional<State> done = {};  ///< what has come to the end
+    std::optional<State> other = {};  ///< the state in which the else branch of an if starts
+    // For loops only:
+    Bit first{true};                 ///< `entry` of the first iteration
+    bool ever_left = false;          ///< whether `left` was set in any iteration
+    std::optional<State> done = {};  ///< the merged paths that have reached the end
     Loops::Rounds rounds = {};
-    // Of a loop that is about to be cut:
-    bool tests_constant = false;     ///< whether this round has branched on a constant
-    bool tests_small = false;        ///< or on numbers with few values
-    std::vector<Range> ranges = {};  ///< of the locals after the previous round
+    // Only for a loop that is about to be cut:
+    bool tests_constant = false;     ///< whether this iteration has branched on a constant
+    bool tests_small = false;        ///< whether it has branched on numbers with small ranges
+    std::vector<Range> ranges = {};  ///< the ranges of the locals after the previous iteration
   };
 
   void step(const Instruction& next);
@@ -59,17 +60,17 @@ class Activation {
   void open_if(const Instruction& next);
   void close();
   void close_loop(Label& label);
-  /// Guesses at the end of a round whether the program itself bounds a loop.
+  /// Guesses, at the end of an iteration, whether the program itself bounds a loop.
   bool looks_bounded(Label& loop);
   void branch(std::uint64_t depth, State state);
-  /// Returns the path on which a condition is as `leaves_if` says, if there is one, and goes
-  /// on along the other.
+  /// Splits the current path. Returns the path on which `condition` equals `leaves_if`, if there is
+  /// one, and continues on the other.
   std::optional<State> fork(Word condition, bool leaves_if);
   void branch_if(std::uint64_t depth, Bit condition);
   void branch_table(const Instruction& next);
-  /// The path of `from` where a condition holds, too.
+  /// Returns `from`, restricted to the runs in which `condition` holds.
   State where(State from, Bit condition);
-  /// The same of the current path, which goes on where the condition does not hold.
+  /// Returns the part of the current path on which `condition` holds, and continues on the rest.
   State leave(Bit condition);
   void call(std::uint32_t function);
   void call_indirect(const Instruction& next);
@@ -83,13 +84,13 @@ class Activation {
   Integer end_of(Word to, Word size);
   void grow();
 
-  /// Forbids what traps. The path ends if it does so in any case.
+  /// Constrains the traps not to occur on the current path. Ends the path if a trap is certain.
   void check(const std::vector<Trap>& traps);
   void trap(std::string_view reason) { check({{Bit(true), reason}}); }
 
-  /// Of an address on the stack, with an offset.
+  /// Pops an address and adds `offset` to it.
   Address pop_address(std::uint64_t offset, std::vector<Trap>& traps);
-  /// Returns a word that equals this one on the current path, in as few bits as it takes.
+  /// Returns a word that equals `word` on the current path and has as few bits as possible.
   Word narrow(Word word) { return path_.narrow(word, path_.range(word, now_->known)); }
   /// Pops a word, as a constant if it has only one value on the current path.
   Word pop_settled() { return path_.settle(pop(), now_->known); }
@@ -102,7 +103,7 @@ class Activation {
   const Function& function_;
   std::vector<Label> labels_;
   std::size_t at_ = 0;
-  std::optional<State> now_;  ///< nothing where no path goes on
+  std::optional<State> now_;  ///< the current path; empty in unreachable code
 };
 
 }  // namespace vcp::circuit

@@ -4,14 +4,14 @@
 #include <string>
 #include <string_view>
 
-/// What a refusal tells the author of a program to do instead.
+/// Suggestions that error messages offer to the author of a program that cannot be compiled.
 namespace vcp::circuit::advice {
 
 inline constexpr std::string_view kAllocation =
     "Use an array of constant size instead of malloc, new or a Vec: `static int a[N]` in C, "
     "`[0; N]` in Rust, with a variable for the length in use";
 inline constexpr std::string_view kInputBuffer =
-    "Let alloc return the address of a static array of --input-bytes bytes, rather than memory "
+    "Make alloc return the address of a static array of --input-bytes bytes, rather than memory "
     "from malloc or a Vec";
 inline constexpr std::string_view kPrinting =
     "A proved function cannot print or use files, clocks or random numbers: remove printf, "
@@ -25,11 +25,11 @@ inline constexpr std::string_view kFloats =
 inline constexpr std::string_view kSize =
     "Lower --max-rounds or --input-bytes, or raise --max-constraints";
 
-/// Returns whether a function of this name belongs to the allocator of C, C++ or Rust.
+/// Returns whether the named function belongs to the C, C++ or Rust allocator.
 [[nodiscard]] bool is_allocator(std::string_view function);
 
-/// Returns what to append to the message with which the sandbox refuses a module for its imports,
-/// or nothing if the message is about something else.
+/// Returns advice to append to the sandbox's error message about a module's imports. Returns an
+/// empty string if `message` is about something else.
 [[nodiscard]] std::string for_imports(std::string_view message);
 
 }  // namespace vcp::circuit::advice

@@ -18,7 +18,7 @@ struct Affine {
 
     friend bool operator==(const Part&, const Part&) = default;
   };
-  using Parts = std::vector<Part>;  ///< by rising words
+  using Parts = std::vector<Part>;  ///< sorted by word
 
   Parts parts = {};
   std::uint64_t constant = 0;  ///< modulo 2^64
@@ -30,7 +30,7 @@ struct Affine {
   /// of more than 31 bits.
   [[nodiscard]] std::optional<Affine> plus(const Affine& other, std::int64_t factor) const;
 
-  /// Returns the number by which `others` must be multiplied to give these parts, or 0.
+  /// Returns the factor that turns `others` into `parts`, or 0 if there is none.
   [[nodiscard]] std::int64_t multiple_of(const Parts& others) const;
 };
 

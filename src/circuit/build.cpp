@@ -12,10 +12,10 @@
 namespace vcp::circuit {
 namespace {
 
-/// The rounds for which a loop is followed to see whether it ends.
+/// The number of iterations for which a loop is followed to see whether it ends.
 constexpr std::uint32_t kMostFollowedRounds = 4'096;
 
-/// After so many loops that did not end, no more are followed.
+/// Once this many loops have been followed without ending, no further loops are followed.
 constexpr std::size_t kMostUnboundedLoops = 4;
 
 bool is_cut(const std::pair<const std::uint32_t, Loops::Record>& loop) {
@@ -33,7 +33,7 @@ class Builder {
     return attempt(1, loops);
   }
 
-  /// Starts again whenever a loop was followed in vain, and cuts that loop the next time.
+  /// Compiles with revision 2. If a followed loop does not end, restarts and cuts that loop.
   Built second_revision() {
     Loops::Policy policy{.most_rounds = options_.max_rounds, .counts_every_round = true};
     if (options_.finishes_bounded_loops()) {
@@ -60,8 +60,8 @@ class Builder {
   }
 
   Built either_revision() {
-    // Only its own limits may stop revision 1. It can spend thousands of rounds on a path that no
-    // run takes, and still arrive at a circuit.
+    // Revision 1 must be stopped only by its own limits: it can spend thousands of iterations on an
+    // unreachable path and still produce a circuit.
     auto first = unless_refused([this] { return first_revision(); });
     if (!first) return second_revision();
     if (!first->lowered.may_cut_output && std::ranges::none_of(first->loops, is_cut)) {
@@ -93,9 +93,10 @@ class Builder {
     }
   }
 
-  /// Revision 1 also cuts loops that no run takes so far, which revision 2 often shows.
+  /// Picks the build to use. Revision 1 also cuts loops that no run can take to the limit; revision
+  /// 2 can often show this, and the warning is then dropped.
   [[nodiscard]] Built choose(Built first, Built second) const {
-    // What revision 2 shows holds only for the runs that it does not cut itself.
+    // Revision 2's findings hold only for the runs that it does not cut itself.
     const bool covers_all_runs = std::ranges::none_of(second.loops, is_cut);
     for (auto& [loop, record] : first.loops) {
       const Loops::Record& other = second.loops[loop];

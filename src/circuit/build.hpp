@@ -12,22 +12,22 @@
 
 namespace vcp::circuit {
 
-/// A function as constraints.
+/// A function compiled to constraints.
 struct Built {
   std::uint32_t revision;
   Lowered lowered;
   Constraints constraints;
   std::map<std::uint32_t, Loops::Record> loops;
-  bool replaces_revision_1 = false;  ///< which compiles too, but cuts a loop that this one finishes
+  bool replaces_revision_1 = false;  ///< revision 1 also compiles, but cuts a loop that 2 finishes
 };
 
-/// Compiles a function with the revision that the options name. If they name none, it uses revision
-/// 1, for whose circuits people hold keys, unless that fails or cuts a loop with a known bound.
-/// Each of its few attempts may take `most_steps`. Throws wasm::Refusal.
+/// Compiles a function with the revision in `options`. The default is revision 1, because existing
+/// keys depend on its circuits, unless it fails or cuts a loop with a known bound. There may be a
+/// few attempts, each of up to `max_steps` steps. Throws wasm::Refusal.
 [[nodiscard]] Built build(Module& module, const wasm::ModuleInfo& info, const Options& options,
                           std::uint64_t most_steps = kMostSteps);
 
-/// Returns a sentence for each reason why the circuit may be unable to prove a call that succeeds.
+/// Returns a warning for each reason why the circuit may be unable to prove a successful call.
 [[nodiscard]] std::vector<std::string> warnings(const Built& built, Module& module,
                                                 const Options& options);
 

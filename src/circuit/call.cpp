@@ -13,7 +13,7 @@ namespace {
 
 using zk::Fr;
 
-/// A length, then the bytes with zeros up to `room`, the first being the lowest of a signal.
+/// Returns signals for the length, then the bytes, zero-padded to `room` and packed little-endian.
 std::vector<Fr> pack(std::string_view bytes, std::size_t room) {
   std::vector<Fr> signals{Fr(bytes.size())};
   for (std::size_t begin = 0; begin < room; begin += kBytesInSignal) {
@@ -27,7 +27,7 @@ std::vector<Fr> pack(std::string_view bytes, std::size_t room) {
   return signals;
 }
 
-/// An integer of the sandbox's JSON as the unsigned number that the circuit has for it.
+/// Converts a signed JSON integer, as the sandbox writes it, to the circuit's unsigned form.
 std::optional<Fr> read_integer(const json::Value& value, std::uint32_t bits) {
   const auto number = value.as_int64();
   if (!number) return std::nullopt;
@@ -36,7 +36,7 @@ std::optional<Fr> read_integer(const json::Value& value, std::uint32_t bits) {
   return Fr(static_cast<std::uint32_t>(*number));
 }
 
-/// Says what an argument must be. It never quotes the argument, which may be private.
+/// Returns the error message for an invalid argument. It omits the value, which may be private.
 std::string integer_rule(std::uint32_t bits) {
   if (bits == 32) {
     return "must be an i32, a JSON integer from -2147483648 to 2147483647. Subtract 2^32 from a "
@@ -54,7 +54,7 @@ Result<Call> Call::read(const ProvedFunction& function, std::string_view args,
   if (function.takes_bytes) {
     if (input.size() > function.input_bytes) {
       return fail_field("/input", "has " + std::to_string(input.size()) +
-                                      " bytes, and the circuit takes at most " +
+                                      " bytes, but the circuit accepts at most " +
                                       std::to_string(function.input_bytes));
     }
     call.numbers_ = pack(input, function.input_bytes);
@@ -64,7 +64,7 @@ Result<Call> Call::read(const ProvedFunction& function, std::string_view args,
   const auto values = document.parse(args.empty() ? "[]" : args);
   if (!values || !values->is(json::Kind::array) || values->size() != function.arguments.size()) {
     return fail_field("/args", "must be an array of " + std::to_string(function.arguments.size()) +
-                                   " numbers: the circuit is of a function that takes so many");
+                                   " numbers, one for each argument of the circuit's function");
   }
   json::Writer shown(call.public_args_);
   shown.begin_array();
@@ -120,11 +120,12 @@ Result<std::vector<Fr>> Call::public_signals(const std::optional<Fr>& commitment
     const auto results = document.parse(output);
     if (!results || !results->is(json::Kind::array) ||
         results->size() != function_->results.size()) {
-      return fail(Code::invalid, "the output has other results than the circuit");
+      return fail(Code::invalid, "the output does not match the circuit's result types");
     }
     for (const auto& item : *results) {
       const auto number = read_integer(item.value, function_->results[signals.size()]);
-      if (!number) return fail(Code::invalid, "the output has other results than the circuit");
+      if (!number)
+        return fail(Code::invalid, "the output does not match the circuit's result types");
       signals.push_back(*number);
     }
   }

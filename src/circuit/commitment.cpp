@@ -17,20 +17,21 @@ namespace {
 using zk::Fr;
 using zk::Poseidon;
 
-/// The rows of one hash, over places of its own: the one, the inputs, what hashing makes, the hash.
+/// The rows of one hash. They use local indexes, in this order: the constant one, the inputs, the
+/// intermediate values and the hash.
 struct HashRows {
   std::vector<std::array<FieldSum, 3>> rows;
   Wire hash = 0;
 };
 
-/// Poseidon's state, each number of it a sum of such places.
+/// Builds HashRows by running Poseidon on a state whose elements are linear combinations.
 class Hashing {
  public:
   explicit Hashing(const Poseidon& poseidon)
       : poseidon_(poseidon), next_(static_cast<Wire>(poseidon.width())) {
     for (Wire place = kOne; place < next_; ++place) places_.push_back(place);
     state_.assign(poseidon.width(), Number(places_.size()));
-    for (std::size_t i = 1; i < state_.size(); ++i) state_[i][i] = Fr(1);  // the first is zero
+    for (std::size_t i = 1; i < state_.size(); ++i) state_[i][i] = Fr(1);  // element 0 is zero
   }
 
   HashRows run() {
@@ -57,7 +58,7 @@ class Hashing {
   }
 
  private:
-  using Number = std::vector<Fr>;  ///< coefficients, by `places_`
+  using Number = std::vector<Fr>;  ///< a coefficient for each element of `places_`
 
   void mix() {
     std::vector<Number> mixed(state_.size(), Number(places_.size()));
@@ -100,7 +101,7 @@ class Hashing {
   std::vector<Number> state_;
 };
 
-/// Numbers that are hashed at once with what is there so far.
+/// The numbers that one hash absorbs, in addition to the salt or the previous hash.
 constexpr std::size_t kNumbersInStep = Poseidon::kMostInputs - 1;
 
 }  // namespace
@@ -129,7 +130,7 @@ Result<Fr> read_field_element(std::string_view text) {
 Result<Fr> read_salt(std::string_view text) {
   auto salt = read_field_element(text);
   if (!salt) return salt;
-  // One in 2^32 random salts of 128 bits is below the limit.
+  // Only one in 2^32 random 128-bit salts is below the limit.
   const Fr::Limbs limbs = salt->value();
   if (limbs[3] != 0 || limbs[2] != 0 || (limbs[1] >> 32U) != 0) return salt;
   return fail(Code::invalid,

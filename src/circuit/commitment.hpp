@@ -8,18 +8,17 @@
 
 namespace vcp::circuit {
 
-/// One Poseidon hash of a commitment: where its inputs are in the witness, and where it goes
-/// itself.
+/// One Poseidon hash within a commitment: the witness indexes of its inputs and of its result.
 struct HashStep {
   std::vector<Wire> inputs;
   Wire hash = 0;
 };
 
-/// How a salt and private numbers are hashed to the signal that commits to them, as `commitment`
-/// does it.
+/// Adds the rows that hash a salt and private numbers to the wire `commitment`, in the same way as
+/// commitment(), and returns the hash steps.
 ///
-/// Adds the rows, and from `next` on three values for each fifth power (x², x⁴, x⁵) and one for
-/// each hash but the last.
+/// Allocates witness values starting at `next`: three for each fifth power (x², x⁴, x⁵), and one
+/// for each hash except the last.
 [[nodiscard]] std::vector<HashStep> commit(Wire salt, std::span<const Wire> numbers,
                                            Wire commitment, Wire& next, Rows& rows);
 

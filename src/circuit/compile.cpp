@@ -22,7 +22,7 @@ void write_options(json::Writer& out, const Options& options, std::uint32_t revi
     out.number(std::uint64_t{argument});
   }
   out.end_array();
-  // Given as flags, these options must lead to the same circuit.
+  // Passing these options as flags must reproduce the circuit.
   if (revision == 1 || !options.finishes_bounded_loops()) {
     out.member("max_rounds", std::uint64_t{options.max_rounds});
   }
@@ -38,9 +38,9 @@ void write_options(json::Writer& out, const Options& options, std::uint32_t revi
   out.end_object();
 }
 
-/// Which function takes how many constraints, the most expensive first.
+/// Writes the number of constraints of each function, the most expensive function first.
 void write_costs(json::Writer& out, const Module& module, const std::vector<std::uint32_t>& rows) {
-  std::vector<std::pair<std::int64_t, std::size_t>> costs;  // negative, so that the most come first
+  std::vector<std::pair<std::int64_t, std::size_t>> costs;  // negated, so the largest sorts first
   for (std::size_t i = 0; i < rows.size(); ++i) {
     if (rows[i] > 0) costs.emplace_back(-std::int64_t{rows[i]}, i);
   }

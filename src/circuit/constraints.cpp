@@ -19,8 +19,8 @@ namespace {
 using Kind = Network::Kind;
 using Node = Network::Node;
 
-/// A gate as a polynomial that is linear in each leaf: the coefficient of the product of those that
-/// the bits of its index name.
+/// Converts a gate's truth table to a multilinear polynomial in its leaves. Element i is the
+/// coefficient of the product of the leaves whose bits are set in i.
 std::array<int, 8> polynomial(std::uint8_t table) {
   std::array<int, 8> terms{};
   for (unsigned i = 0; i < 8; ++i) terms[i] = static_cast<int>(table >> i & 1U);
@@ -32,7 +32,7 @@ std::array<int, 8> polynomial(std::uint8_t table) {
   return terms;
 }
 
-/// Marks what outputs, checks and kept wires need.
+/// The set of wires that the outputs, the checks, and the kept and committed wires depend on.
 class Needs {
  public:
   Needs(const Network& network, const Signals& signals)
@@ -108,9 +108,9 @@ class Layout {
   }
 
  private:
-  /// The product of two leaves, as a gate of them tells it: `value` is that times `factor`.
+  /// The product of two leaves, derived from a gate on them. `value` is the product times `factor`.
   struct Pair {
-    Wire gate = kOne;  ///< what could tell it, if it has no place yet
+    Wire gate = kOne;  ///< a gate that will supply the product once it is laid out
     bool known = false;
     Linear value = {};
     int factor = 1;
@@ -118,7 +118,7 @@ class Layout {
 
   static std::uint64_t pair_key(Wire a, Wire b) { return std::uint64_t{a} << 32 | b; }
 
-  /// Only terms matter from here on, not bounds.
+  /// Returns a witness value as a sum. Its bounds are arbitrary: the layout uses only the terms.
   static Linear wire_at(Wire place) { return {place, 0, 1}; }
 
   Linear placed(std::span<const Term> sum) const {
@@ -146,7 +146,7 @@ class Layout {
     switch (node.kind) {
       case Kind::given:
       case Kind::part:
-        return;  // with what it is a part of
+        return;  // laid out with the other inputs, or with its split or division
       case Kind::gate:
         return node.leaves[2] == kOne ? place_pair(wire, node) : place_gate(wire, node);
       default:
@@ -177,7 +177,7 @@ class Layout {
         return row(sums[0], 1, value);
       }
       case Kind::zero: {
-        // With i the inverse of the value v and z = 1 - v·i, v·z = 0 leaves z zero unless v is.
+        // Let i be the inverse of the value v, and z = 1 - v·i. Then v·z = 0 forces z = 0 if v ≠ 0.
         write_rule(Rule::zero);
         const Linear zero = new_wire(wire);
         made_.inverses.push_back(made_.wires);
@@ -201,7 +201,7 @@ class Layout {
     }
   }
 
-  /// A gate of two leaves is one row.
+  /// Lays out a gate with two leaves, which takes one row.
   void place_pair(Wire wire, const Node& node) {
     const std::array<int, 8> terms = polynomial(node.table);
     const Linear a = leaf(node.leaves[0]);
@@ -214,8 +214,8 @@ class Layout {
     if (!pair.known) pair = {.gate = wire, .known = true, .value = product, .factor = terms[3]};
   }
 
-  /// A gate of three is (the part that `pivot` multiplies)·pivot + the rest: one row, and one for
-  /// the product of the other two, if it is in there and nothing has told it.
+  /// Lays out a gate with three leaves as multiplied·pivot + rest. This takes one row, plus one for
+  /// the product of the other two leaves if that is needed and no other gate supplies it.
   void place_gate(Wire wire, const Node& node) {
     const std::array<int, 8> terms = polynomial(node.table);
     const auto others = [](unsigned pivot) { return 7U ^ 1U << pivot; };
@@ -226,7 +226,7 @@ class Layout {
       while (terms[others(pivot)] != 0) ++pivot;
     } else {
       while (pivot < 3 && !is_told(pivot)) ++pivot;
-      if (pivot == 3) pivot = 0;  // leaves that are young are likelier to meet again
+      if (pivot == 3) pivot = 0;  // newer leaves are more likely to be paired again
     }
     const unsigned p = 1U << pivot;
     const unsigned q = pivot == 0 ? 2 : 1;
@@ -272,7 +272,7 @@ class Layout {
     return wire_at(places_[wire]);
   }
 
-  /// The number that so many new bits write.
+  /// Adds `count` values, each constrained to be a bit, and returns the number that they represent.
   Linear new_bits(Wire first, unsigned count) {
     Bits bits;
     for (unsigned i = 0; i < count; ++i) {
@@ -309,7 +309,7 @@ class Layout {
     for (const Wire leaf : node.leaves) write_place(leaf == kOne ? kOne : places_[leaf]);
   }
 
-  /// Each coefficient as a signed sum of powers of two, so that the generator only shifts and adds.
+  /// Writes coefficients as signed sums of powers of two, so the generator only shifts and adds.
   void write_sum(const Linear& sum) {
     struct Summand {
       Wire place;
@@ -333,7 +333,7 @@ class Layout {
 
   const Network& network_;
   const Signals& signals_;
-  std::size_t most_bytes_;  ///< of the rules
+  std::size_t most_bytes_;  ///< the size limit for the rules
   Needs needs_;
   std::unordered_map<std::uint64_t, Pair> pairs_;
   std::uint32_t origin_ = 0;

@@ -12,40 +12,40 @@
 
 namespace vcp::circuit {
 
-/// The signals of a circuit that have a meaning outside, in the order of their places after the
-/// one.
+/// A circuit's inputs and outputs. The witness holds the constant one, then the outputs, the public
+/// inputs and the private inputs.
 struct Signals {
-  std::vector<Linear> outputs;  ///< public; after them the commitment, if there is one
+  std::vector<Linear> outputs;  ///< public; followed by the commitment, if there is one
   std::vector<Wire> public_inputs;
   std::vector<Wire> private_inputs;
   Wire salt = kOne;             ///< one of the private inputs, if there is a commitment
-  std::vector<Wire> committed;  ///< what the commitment hides, none of them negative
+  std::vector<Wire> committed;  ///< the values that the commitment hides; all non-negative
 
   [[nodiscard]] std::size_t public_outputs() const {
     return outputs.size() + (committed.empty() ? 0 : 1);
   }
 };
 
-/// A network laid out as rows over the witness, whose first value is one.
+/// A network laid out as R1CS rows over a witness whose first value is the constant one.
 ///
-/// Given the inputs, the rows leave every value one choice, but for the inverses that show a number
-/// not to be zero: where it is zero, they may be anything.
+/// Given the inputs, the rows determine every value uniquely. The only exceptions are the inverses
+/// that prove a number to be non-zero: if the number is zero, its inverse is unconstrained.
 struct Constraints {
   explicit Constraints(std::size_t most_rows) : rows(most_rows) {}
 
   Rows rows;
-  Wire wires = 0;  ///< values of a witness
-  Wire first = 0;  ///< the first value that is neither the one nor a signal
-  /// What the witness generator does: see rules.hpp.
+  Wire wires = 0;  ///< the number of values in a witness
+  Wire first = 0;  ///< the index of the first value after the constant one and the signals
+  /// The instructions for the witness generator, encoded as described at Rule.
   std::string rules;
-  std::vector<HashStep> hashes;  ///< and then
-  Wire hashing = 0;              ///< the first value that hashing makes
+  std::vector<HashStep> hashes;  ///< the hashes that the generator computes after the rules
+  Wire hashing = 0;              ///< the index of the first value that hashing produces
   std::vector<std::uint32_t> rows_by_origin;
   std::vector<Wire> inverses;
-  std::vector<Wire> places;  ///< in the witness, by wire of the network; kOne for those left out
+  std::vector<Wire> places;  ///< the witness index of each network wire; kOne if it was omitted
 };
 
-/// Refuses, as `too_large`, more than that many rows.
+/// Lays out a network. Throws a `too_large` wasm::Refusal if it needs more than `max_rows` rows.
 [[nodiscard]] Constraints constrain(const Network& network, const Signals& signals,
                                     std::size_t most_rows);
 

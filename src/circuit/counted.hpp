@@ -8,7 +8,7 @@
 
 namespace vcp::circuit {
 
-/// An allocator that counts what it gives out for a network, until it is back.
+/// An allocator that counts its live allocations against a network's memory limit.
 template <class T>
 class Counted {
  public:

@@ -9,7 +9,7 @@
 
 namespace vcp::circuit {
 
-/// What an instruction gives for operands that it does not trap on.
+/// Returns the result of an instruction. The operands must not make it trap.
 template <class Unsigned>
 [[nodiscard]] std::uint64_t evaluate(Operation operation, Unsigned a, Unsigned b) {
   using Signed = std::make_signed_t<Unsigned>;

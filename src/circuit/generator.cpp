@@ -19,7 +19,7 @@ using zk::Fr;
 
 constexpr std::uint32_t kNowhere = UINT32_MAX;
 
-/// What the program finds in its memory, from address 0 on.
+/// The initial contents of the generator's memory, starting at address 0.
 class Image {
  public:
   [[nodiscard]] std::uint32_t end() const { return static_cast<std::uint32_t>(bytes_.size()); }
@@ -28,7 +28,7 @@ class Image {
   void pad_to(std::uint32_t address) { bytes_.resize(address); }
   void align(std::uint32_t bytes) { pad_to((end() + bytes - 1) / bytes * bytes); }
 
-  /// Each gives the address that it has written to.
+  /// Each of these functions appends its argument and returns the address where it starts.
   std::uint32_t text(std::string_view text) {
     const std::uint32_t at = end();
     bytes_ += text;
@@ -49,7 +49,7 @@ class Image {
   std::string bytes_;
 };
 
-/// Where the values of a witness are while it is made, after the image.
+/// The addresses at which the generator stores witness values. They follow the image.
 struct Places {
   std::uint32_t values;
   std::uint32_t fields;
@@ -65,7 +65,7 @@ struct Places {
 void write_signals(Image& image, const std::vector<InputSignal>& signals, const Places& places) {
   std::uint32_t values = image.end() + static_cast<std::uint32_t>(16 * signals.size());
   for (const auto& [name, all] : signals) {
-    std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a, as circom has it
+    std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a, as in circom
     for (const char c : name) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001b3;
     image.u32(static_cast<std::uint32_t>(hash >> 32));
     image.u32(static_cast<std::uint32_t>(hash));
@@ -87,7 +87,7 @@ struct Parameters {
   std::uint32_t matrix;
 };
 
-/// The parameters of each number of inputs, then how it is hashed, whose address it gives.
+/// Writes the Poseidon parameters for each input count, then the steps. Returns the steps' address.
 std::uint32_t write_hashes(Image& image, const std::vector<HashStep>& steps, const Places& places) {
   std::map<std::size_t, Parameters> parameters;
   for (const HashStep& step : steps) {
@@ -114,7 +114,7 @@ std::uint32_t write_hashes(Image& image, const std::vector<HashStep>& steps, con
   return begin;
 }
 
-/// The image, and where its parts are.
+/// The image and the addresses of its parts.
 struct ImageParts {
   Image image;
   std::uint32_t signals;
@@ -156,7 +156,7 @@ ImageParts lay_out(const Constraints& constraints, const std::vector<InputSignal
   return made;
 }
 
-/// The module without its custom sections, with a memory that begins as `image`.
+/// Returns the module without its custom sections, and with `image` as its initial memory.
 std::string with_data(std::string_view binary, std::string_view image) {
   wasm::Reader in(binary);
   std::string whole(in.take(8));
@@ -166,7 +166,7 @@ std::string with_data(std::string_view binary, std::string_view image) {
     in.take(in.u32());
     if (id != wasm::Section::custom) whole += binary.substr(begin, in.offset() - begin);
   }
-  std::string data("\x01\x00\x41\x00\x0b", 5);  // one segment, for address 0
+  std::string data("\x01\x00\x41\x00\x0b", 5);  // one segment, at address 0
   wasm::append_unsigned(data, image.size());
   data += image;
   whole.push_back(static_cast<char>(wasm::Section::data));
@@ -189,7 +189,7 @@ Result<std::string> make_generator(const Constraints& constraints,
                 .fields = 0,
                 .hashing = constraints.hashing,
                 .salt = constraints.hashes.empty() ? kNowhere : constraints.hashes[0].inputs[0]};
-  // Its size does not depend on what comes after it.
+  // Lay out once to find the image's size, which does not depend on the addresses that follow it.
   places.values = lay_out(constraints, signals, reasons, places).image.end();
   places.fields = places.of(places.hashing);
   const ImageParts made = lay_out(constraints, signals, reasons, places);

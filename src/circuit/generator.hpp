@@ -11,10 +11,10 @@
 
 namespace vcp::circuit {
 
-/// An input signal by the name that whoever calculates a witness knows it by.
+/// An input signal, with the name that callers of the witness generator use for it.
 struct InputSignal {
-  /// One of its values: where it is in the witness, and how many bits it has; 0 for any number of
-  /// the field. It may be given as a number with a sign, too.
+  /// One value of the signal: its witness index and its width in bits, or 0 for any field element.
+  /// The generator also accepts the value as a signed number.
   struct Value {
     Wire place;
     unsigned bits;
@@ -23,8 +23,8 @@ struct InputSignal {
   std::vector<Value> values;
 };
 
-/// The witness generator of a circuit: a module with the interface of circom 2's own ones, which is
-/// the same program for all circuits, with the circuit's rules in its memory.
+/// Builds a circuit's witness generator: a module with the same interface as circom 2's generators.
+/// All circuits share the same program, which interprets the rules stored in its memory.
 [[nodiscard]] Result<std::string> make_generator(const Constraints& constraints,
                                                  const std::vector<InputSignal>& signals,
                                                  std::string_view reasons,

@@ -5,30 +5,30 @@
 
 namespace vcp::circuit {
 
-/// Places in the memory of the witness generator, below its data.
+/// Fixed addresses in the witness generator's memory. The circuit's data starts at kData.
 struct GeneratorMemory {
-  static constexpr std::uint32_t kPrime = 32;       ///< r
-  static constexpr std::uint32_t kOneAsIs = 1600;   ///< to leave Montgomery form by
-  static constexpr std::uint32_t kOneTwice = 1632;  ///< to enter it by: its form's form
+  static constexpr std::uint32_t kPrime = 32;       ///< the field order r
+  static constexpr std::uint32_t kOneAsIs = 1600;   ///< 1, the factor to leave Montgomery form
+  static constexpr std::uint32_t kOneTwice = 1632;  ///< 2^512 mod r, the factor to enter it
   static constexpr std::uint32_t kData = 2048;
 };
 
-/// The witness generator in WebAssembly's text format, with what differs between circuits in
-/// braces.
+/// The witness generator in WebAssembly text format. The placeholders in braces differ by circuit.
 ///
-/// Numbers are little-endian. Those of 32 bytes are modulo r. The values of a witness are of 16
-/// bytes with a sign; where the two highest bits differ, the second is flipped, and the value is
-/// the inverse of the number. Those that hashing deals with are of 32 bytes instead, from `fields`
-/// on: the commitment, the salt, and what hashing makes.
+/// Numbers are little-endian, and 32-byte numbers are field elements modulo r. Witness values are
+/// signed 16-byte integers. If the two highest bits differ, the value stands for the inverse of the
+/// integer that results from flipping the second-highest bit. The values involved in hashing are
+/// instead stored as field elements, starting at `fields`: the commitment, the salt, and the
+/// intermediate values.
 constexpr std::string_view kGeneratorProgram = R"wat((module
   (import "runtime" "exceptionHandler" (func $refuse (param i32)))
   (import "runtime" "printErrorMessage" (func $print))
   (memory (export "memory") {pages})
-  (global $rule (mut i32) (i32.const 0))     ;; where the next rule is read
-  (global $value (mut i32) (i32.const 0))    ;; where the next value goes
-  (global $field (mut i32) (i32.const 0))    ;; where the next value of 32 bytes goes
-  (global $missing (mut i32) (i32.const 0))  ;; input values that are not there yet
-  (global $message (mut i32) (i32.const 0))  ;; the next character that the host is told
+  (global $rule (mut i32) (i32.const 0))     ;; the address of the next rule
+  (global $value (mut i32) (i32.const 0))    ;; the address for the next value
+  (global $field (mut i32) (i32.const 0))    ;; the address for the next field element
+  (global $missing (mut i32) (i32.const 0))  ;; the number of input values not yet set
+  (global $message (mut i32) (i32.const 0))  ;; the address of the error message's next character
 
   (func (export "getVersion") (result i32) (i32.const 2))
   (func (export "getMinorVersion") (result i32) (i32.const 2))
@@ -58,16 +58,16 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
       (i32.add (global.get $message) (i32.ne (local.get $character) (i32.const 0))))
     (local.get $character))
 
-  ;; Ends the calculation with the words at $message and circom's code for what was wrong.
+  ;; Aborts the calculation with the string at $message and one of circom's error codes.
   (func $fail (param $message i32) (param $code i32)
     (global.set $message (local.get $message))
     (call $print)
     (call $refuse (local.get $code))
     (unreachable))
 
-  ;; Signals are told apart by a hash of their names, in two halves. Of each there is in memory: the
-  ;; halves, its number of values, where these are described; and of each value where it goes and how
-  ;; many bits it has.
+  ;; Returns the address of the signal whose name has the given hash, or 0. A signal's entry holds
+  ;; the two halves of the hash, the number of values, and the address of their descriptors. Each
+  ;; descriptor holds the value's address and its width in bits.
   (func $find (param $high i32) (param $low i32) (result i32)
     (local $signal i32)
     (local.set $signal (i32.const {signals}))
@@ -99,7 +99,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
     (global.set $missing (i32.sub (global.get $missing) (i32.const 1)))
     (if (i32.eqz (global.get $missing)) (then (call $run) (call $hash))))
 
-  ;; Takes the number that the host has put into the shared memory; r - x is -x.
+  ;; Stores the input that the host has put into the shared buffer. r - x is read as -x.
   (func $set (param $to i32) (param $bits i32)
     (local $low i64) (local $rest i64)
     (if (i32.eqz (local.get $bits))
@@ -133,7 +133,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
     (i64.store (local.get $to) (local.get $low))
     (i64.store offset=8 (local.get $to) (i64.const 0)))
 
-  ;; What of a number of 32 bytes does not fit the first 8.
+  ;; Returns non-zero if a 32-byte number does not fit in 8 bytes.
   (func $upper (param $at i32) (result i64)
     (i64.or (i64.load offset=8 (local.get $at))
             (i64.or (i64.load offset=16 (local.get $at)) (i64.load offset=24 (local.get $at)))))
@@ -180,7 +180,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
         (drop (call $subtract (i32.const 64) (i32.const 0)))
         (call $copy (i32.const 0) (i32.const 64)))))
 
-  ;; Rules: see rules.hpp.
+  ;; The interpreter for the rules. The C++ enumeration Rule describes their encoding.
 
   (func $byte (result i32)
     (local $at i32)
@@ -199,7 +199,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
       (br_if $next (i32.and (local.get $byte) (i32.const 128))))
     (local.get $number))
 
-  ;; Where the value of a wire is.
+  ;; Reads a wire and returns the address of its value.
   (func $wire (result i32)
     (local $ago i32)
     (local.set $ago (call $number))
@@ -379,12 +379,12 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
       (call $check)
       (br $next)))
 
-  ;; Numbers of 32 bytes.
+  ;; Arithmetic on 32-byte numbers.
 
   (func $copy (param $to i32) (param $from i32)
     (memory.copy (local.get $to) (local.get $from) (i32.const 32)))
 
-  ;; What is carried past the end is none of ours: sums stay below 2^256.
+  ;; Adds in place. The final carry is discarded, so the sum is modulo 2^256.
   (func $add (param $to i32) (param $by i32)
     (local $end i32) (local $sum i64) (local $carry i64) (local $limb i64)
     (local.set $end (i32.add (local.get $to) (i32.const 32)))
@@ -401,7 +401,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
       (local.set $to (i32.add (local.get $to) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $to) (local.get $end)))))
 
-  ;; Gives 1 if the difference is negative, and then 2^256 more.
+  ;; Subtracts in place, modulo 2^256. Returns the borrow: 1 if the difference is negative.
   (func $subtract (param $from i32) (param $by i32) (result i64)
     (local $end i32) (local $limb i64) (local $difference i64) (local $borrow i64)
     (local $before i64)
@@ -436,7 +436,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
     (i64.eqz (i64.or (i64.xor (i64.load (local.get $at)) (i64.const 1))
                      (call $upper (local.get $at)))))
 
-  ;; Halves a number while it is even, and another one modulo r as often.
+  ;; Halves the number at $at until it is odd. Each time, also halves the one at $with modulo r.
   (func $make_odd (param $at i32) (param $with i32)
     (block $done
       (loop $next
@@ -451,8 +451,8 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
     (if (i64.ne (call $subtract (local.get $from) (local.get $by)) (i64.const 0))
       (then (call $add (local.get $from) (i32.const 32)))))
 
-  ;; The shared number's inverse, in its place, by the binary method (Menezes and others, 14.61): x is
-  ;; the number times that at 128, and r is the number times that at 160, modulo r, all along.
+  ;; Inverts the number n in the shared buffer in place, by the binary method (Menezes et al.,
+  ;; 14.61). With [a] for the number at address a, [64] = n·[128] and [96] = n·[160] modulo r.
   (func $invert
     (call $copy (i32.const 64) (i32.const 0))
     (call $copy (i32.const 96) (i32.const 32))
@@ -473,7 +473,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
           (call $subtract_modulo (i32.const 160) (i32.const 128))))
       (br $next)))
 
-  ;; a·b/2^256 modulo r, by limbs of 32 bits from 192 on, each in 8 bytes.
+  ;; Computes a·b/2^256 modulo r. The accumulator is at address 192, with 8 bytes per 32-bit limb.
   (func $multiply (param $to i32) (param $a i32) (param $b i32)
     (local $i i32) (local $j i32) (local $at i32) (local $factor i64) (local $sum i64)
     (memory.fill (i32.const 192) (i32.const 0) (i32.const 80))
@@ -492,7 +492,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
         (local.set $j (i32.add (local.get $j) (i32.const 4)))
         (br_if $next (i32.lt_u (local.get $j) (i32.const 32))))
       (i64.store (i32.const 256) (i64.add (i64.load (i32.const 256)) (local.get $sum)))
-      ;; Adds the multiple of r that makes the lowest limb zero, and drops that.
+      ;; Add the multiple of r that makes the lowest limb zero, then drop that limb.
       (local.set $factor
         (i64.and (i64.mul (i64.load (i32.const 192)) (i64.const 0xefffffff))
                  (i64.const 0xffffffff)))
@@ -528,7 +528,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
   (func $reduce (param $at i32)
     (call $subtract_modulo (local.get $at) (i32.const 32)))
 
-  ;; Poseidon's state is from 512 on, and the next one from 1056 on, in Montgomery form.
+  ;; Poseidon. The state is at address 512 and the next state at 1056, both in Montgomery form.
 
   (func $keep_field (param $at i32)
     (call $multiply (global.get $field) (local.get $at) (i32.const 1600))
@@ -542,9 +542,9 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
     (call $multiply (local.get $at) (i32.const 64) (local.get $at))
     (call $keep_field (local.get $at)))
 
-  ;; Hashes as it is written in memory: how many numbers the state has, how many rounds there are, and
-  ;; where their constants and the matrix are; then where the inputs are, with 1 added to those of 32
-  ;; bytes. A zero ends it.
+  ;; Runs the hash steps. Each step holds the state width, the number of rounds, the addresses of
+  ;; the round constants and of the matrix, and then the address of each input, plus 1 if the input
+  ;; is a 32-byte number. A width of zero ends the list.
   (func $hash
     (local $step i32) (local $width i32) (local $rounds i32) (local $round i32)
     (local $constant i32) (local $factor i32) (local $i i32) (local $j i32) (local $from i32)
@@ -604,7 +604,7 @@ constexpr std::string_view kGeneratorProgram = R"wat((module
         (memory.copy (i32.const 512) (i32.const 1056) (local.get $width))
         (local.set $round (i32.add (local.get $round) (i32.const 1)))
         (br_if $rounds (i32.lt_u (local.get $round) (local.get $rounds))))
-      ;; The last hash is the commitment, which has its own place.
+      ;; The last hash is the commitment, which is stored at a fixed address.
       (local.set $step
         (i32.add (local.get $step)
                  (i32.add (i32.const 12) (i32.shr_u (local.get $width) (i32.const 3)))))

@@ -10,7 +10,7 @@ namespace {
 
 using OriginKind = Inference::Origin::Kind;
 
-/// The words that one query visits, and how far a condition is traced back.
+/// Limits on the words that one query visits, and on how far back a condition is traced.
 constexpr unsigned kMostVisits = 16;
 constexpr unsigned kDeepestTrace = 6;
 
@@ -19,8 +19,8 @@ constexpr std::ptrdiff_t kLatestBounds = 16;
 constexpr std::size_t kMostBounds = 40;
 constexpr std::size_t kMostRelations = 3;
 
-/// Intersects two ranges of one word. They are disjoint only on a path that no run takes, where
-/// either will do.
+/// Intersects two ranges of the same word. They can be disjoint only on an unreachable path, where
+/// either range will do.
 Range tighter(const Range& a, const Range& b) { return a.intersect(b).value_or(a); }
 
 std::int64_t with_sign(Word constant) {
@@ -120,7 +120,7 @@ Range Inference::look_up(const Affine& sum, const Knowledge& known) {
   return total.plus(Range::only(sum.constant, sum.width));
 }
 
-/// Computes the range of a word again, since its operands may have been bounded in the meantime.
+/// Recomputes a word's range, because its operands may have been bounded since it was defined.
 Range Inference::recompute(Word word, const Knowledge& known) {
   const Origin& made = origin(word);
   if (made.kind == OriginKind::opaque) return Range::all(word.width);
@@ -216,7 +216,7 @@ bool Inference::confine_operands(Word word, const Range& result, Knowledge& know
 bool Inference::confine_comparison(const Origin& comparison, bool holds, Knowledge& known) {
   const Word a = comparison.a;
   const Word b = comparison.b;
-  if (comparison.operation <= Operation::ne) {  // eqz has 0 for b
+  if (comparison.operation <= Operation::ne) {  // for eqz, b is 0
     const bool is_equal = holds == (comparison.operation != Operation::ne);
     const auto limit = [&](Integer value) {
       return is_equal ? Range::only(value, a.width) : Range::all_but(value, a.width);

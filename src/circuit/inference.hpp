@@ -12,13 +12,13 @@
 
 namespace vcp::circuit {
 
-/// What the conditions that lead to a path imply for its words.
+/// The bounds and relations on words that follow from the conditions leading to a path.
 struct Knowledge {
   struct Bound {
     Affine::Parts sum;
     Range range;
   };
-  /// An order of two unknown words. It is kept because a later bound on one also bounds the other.
+  /// An ordering of two unknown words, kept because a later bound on one also bounds the other.
   struct Relation {
     Word less;
     Word more;
@@ -30,24 +30,24 @@ struct Knowledge {
 
   std::vector<Bound> bounds = {};
   std::vector<Relation> relations = {};
-  /// The ranges recorded for words from this one on already take all of the above into account.
+  /// Words with at least this index have recorded ranges that already reflect all of the above.
   std::uint32_t fresh = 0;
 };
 
 /// Infers the ranges of words from how they were computed and from the conditions of a path.
 ///
 /// A range holds only in runs that take the path. Unlike the bounds of a Linear, it says nothing
-/// about other witnesses, so it must never size a decomposition into bits. A word belongs to the
-/// path that computed it and to the paths that continue that one; a merge makes a new word.
+/// about other witnesses, so it must never determine the size of a bit decomposition. A word
+/// belongs to the path that computed it and to its continuations; a merge creates a new word.
 class Inference {
  public:
-  /// How a word was computed.
+  /// A description of how a word was computed.
   struct Origin {
     enum class Kind : std::uint8_t {
-      opaque,     ///< nothing is recorded but its range
+      opaque,     ///< only the range is recorded
       affine,     ///< `sum`
-      operation,  ///< `operation` of `a` and `b`
-      selection,  ///< `a` unless `condition` is zero, else `b`
+      operation,  ///< `operation` applied to `a` and `b`
+      selection,  ///< `a` if `condition` is non-zero, otherwise `b`
       extension,  ///< the lowest `from` bits of `a`
     };
     Kind kind = Kind::opaque;
@@ -62,21 +62,22 @@ class Inference {
 
   Inference(Network& network, const Words& words) : network_(network), words_(words) {}
 
-  /// Records the origin and the range of a word that has just been made.
+  /// Records the origin and the range of a newly created word.
   void define(Word word, Origin origin, const Range& range);
 
-  /// Describes an instruction as an affine form if it is one.
+  /// Returns the origin of an instruction's result, as an affine form if possible.
   [[nodiscard]] Origin origin_of(Operation operation, Word a, Word b) const;
-  /// Returns a + factor * b as an affine form, if that is short enough.
+  /// Returns a + factor * b as an affine form, or nothing if the form would be too large.
   [[nodiscard]] std::optional<Affine> combine(Word a, Word b, std::int64_t factor) const;
   [[nodiscard]] const Origin& origin(Word word) const;
 
   Range range(Word word, const Knowledge& known);
   Range range(const Affine& sum, const Knowledge& known);
 
-  /// Returns what is known if the word is true, or zero. Returns nothing if it cannot be.
+  /// Returns `known` extended by the assumption that `condition` is non-zero (if `is_true`) or
+  /// zero. Returns nothing if the assumption leads to a contradiction.
   std::optional<Knowledge> assume(Word condition, bool is_true, Knowledge known);
-  /// Returns what is known after two paths have met.
+  /// Returns the knowledge that still holds after two paths merge.
   Knowledge join(const Knowledge& a, const Knowledge& b);
 
  private:
@@ -87,14 +88,14 @@ class Inference {
 
   [[nodiscard]] Affine form(Word word) const;
   [[nodiscard]] Range recorded(Word word) const;
-  /// Counts a step against `fuel_`. Returns false if none is left.
+  /// Consumes one unit of `fuel_`. Returns false if none is left.
   bool spend();
 
   Range look_up(Word word, const Knowledge& known);
   Range look_up(const Affine& sum, const Knowledge& known);
   Range recompute(Word word, const Knowledge& known);
 
-  // Each of these adds to what is known, and returns false on finding a contradiction.
+  // Each of these functions adds to `known`, and returns false if it finds a contradiction.
   bool confine(Word word, const Range& allowed, Knowledge& known);
   bool confine(const Affine& sum, const Range& allowed, Knowledge& known);
   bool confine_operands(Word word, const Range& result, Knowledge& known);
@@ -104,9 +105,9 @@ class Inference {
 
   Network& network_;
   const Words& words_;
-  std::unordered_map<std::uint32_t, Definition> definitions_;  ///< by Word::unknown
-  unsigned fuel_ = 0;   ///< words that the current query may still visit
-  unsigned depth_ = 0;  ///< of calls of `confine`
+  std::unordered_map<std::uint32_t, Definition> definitions_;  ///< keyed by Word::unknown
+  unsigned fuel_ = 0;   ///< the number of words that the current query may still visit
+  unsigned depth_ = 0;  ///< the recursion depth of confine()
 };
 
 }  // namespace vcp::circuit

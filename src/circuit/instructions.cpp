@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the instructions do that only change variables, memory and numbers.
+// Implements the variable, memory and numeric instructions.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 namespace vcp::circuit {
 namespace {
 
-/// Bytes that a bulk instruction may move if their number depends on the inputs.
+/// The maximum size of a bulk memory instruction if that size depends on the inputs.
 constexpr std::uint64_t kMostUnknownBytes = 4'096;
 
 constexpr std::string_view kOutOfBounds = "memory access out of bounds";
@@ -24,7 +24,8 @@ struct Access {
   bool is_signed;
 };
 
-/// i32.load to i64.load32_u, and i32.store to i64.store32. Floats move as what they are made of.
+/// The loads (i32.load to i64.load32_u), followed by the sizes of the stores (i32.store to
+/// i64.store32). Floats are moved as bit patterns.
 constexpr std::array<Access, 14> kLoads = {{{4, 32, false},
                                             {8, 64, false},
                                             {4, 32, false},
@@ -41,12 +42,12 @@ constexpr std::array<Access, 14> kLoads = {{{4, 32, false},
                                             {4, 64, false}}};
 constexpr std::array<std::uint8_t, 9> kStores = {4, 8, 4, 8, 1, 2, 1, 2, 4};
 
-/// Requires an instruction that has no proof.
+/// Returns whether an opcode operates on floats. Requires an opcode that cannot be proved.
 bool is_on_floats(std::uint16_t opcode) {
   return (opcode >= 0x5b && opcode <= 0xbb) || (opcode >= 0xfc00 && opcode <= 0xfc07);
 }
 
-/// The name of an instruction that has no proof.
+/// Returns a name, for error messages, of an instruction that cannot be proved.
 std::string name_of(std::uint16_t opcode) {
   constexpr std::array<std::string_view, 6> kComparisons = {"eq", "ne", "lt", "gt", "le", "ge"};
   constexpr std::array<std::string_view, 14> kArithmetic = {
@@ -60,8 +61,8 @@ std::string name_of(std::uint16_t opcode) {
     const unsigned index = opcode - 0x8bU;
     return fmt::format("f{}.{}", index < 14 ? 32 : 64, kArithmetic[index % 14]);
   }
-  if (is_on_floats(opcode)) return "a conversion of floats";
-  if (opcode == 0x25 || opcode == 0x26 || opcode >= 0xfc0c) return "an instruction on tables";
+  if (is_on_floats(opcode)) return "a floating-point conversion";
+  if (opcode == 0x25 || opcode == 0x26 || opcode >= 0xfc0c) return "a table instruction";
   if (opcode >= 0xd0 && opcode <= 0xd2) return "a reference to a function";
   return fmt::format("the instruction {:#x}", opcode);
 }
@@ -135,8 +136,9 @@ bool Activation::memory(const Instruction& next) {
 void Activation::grow() {
   const Word pages = pop_settled();
   if (!pages.known()) {
-    wasm::refuse(fmt::format("memory.grow by what depends on the inputs cannot be proved. {}",
-                             advice::kAllocation));
+    wasm::refuse(
+        fmt::format("memory.grow by an amount that depends on the inputs cannot be proved. {}",
+                    advice::kAllocation));
   }
   const std::uint64_t more = pages.value;
   const std::uint64_t before = now_->memory.size() / Memory::kPageBytes;
@@ -184,11 +186,12 @@ void Activation::initialize(Word to, Word from, Word size, const DataSegment& se
   copy(source, machine_.network_.choose(is_dropped, 0, Integer{bytes.size()}), to, from, size);
 }
 
-/// From the first `bytes` of a memory, which may be this one as it was.
+/// Copies from `source`, of which the first `bytes` bytes are valid. `source` may be a snapshot of
+/// the current memory.
 void Activation::copy(const Memory& source, const Linear& bytes, Word to, Word from, Word size) {
   check({{machine_.access_.is_outside(bytes, from, size), kOutOfBounds}});
   if (!now_) return;
-  if (to.known() && from.known() && size.known()) {  // words stay whole
+  if (to.known() && from.known() && size.known()) {  // copy the cells, so words stay intact
     check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
     machine_.network_.count_steps(size.value);
     for (std::uint64_t i = 0; now_ && i < size.value; ++i) {
@@ -198,13 +201,13 @@ void Activation::copy(const Memory& source, const Linear& bytes, Word to, Word f
   }
   const Word first = narrow(from);
   write(to, size, [&](std::uint64_t i) {
-    std::vector<Trap> beyond;  // where it does not matter what is there
+    std::vector<Trap> beyond;  // ignored: a byte that is out of bounds is never written
     return machine_.access_.load(source, {machine_.words_.number(first) + Integer{i}}, 1, 32,
                                  beyond);
   });
 }
 
-/// Visits each byte that may be written once, which is cheaper than `write` if `to` is not known.
+/// Fills memory. If `to` is unknown, visiting each candidate byte once is cheaper than write().
 void Activation::fill(Word to, Word size, Word value) {
   const Integer begin = path_.range(to, now_->known).ends().low;
   const Integer end = end_of(to, size);
@@ -234,7 +237,7 @@ Integer Activation::end_of(Word to, Word size) {
                   Integer{now_->memory.size()});
 }
 
-/// Gives the bytes from `to` on their values, as many as `size` says.
+/// Writes `value(i)` to the address `to + i` for each i below `size`.
 void Activation::write(Word to, Word size, const std::function<Word(std::uint64_t)>& value) {
   check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
   if (!now_) return;
@@ -242,7 +245,7 @@ void Activation::write(Word to, Word size, const std::function<Word(std::uint64_
   if (!size.known() && most > kMostUnknownBytes) {
     wasm::refuse(
         Code::too_large,
-        fmt::format("a copy of up to {} bytes, as many as depends on the inputs; at most {} "
+        fmt::format("a copy whose length depends on the inputs can be up to {} bytes; at most {} "
                     "are allowed. Compare the length with a constant just before the copy",
                     static_cast<std::uint64_t>(most), kMostUnknownBytes));
   }
@@ -284,7 +287,7 @@ void Activation::number(const Instruction& next) {
   if (opcode >= 0x50 && opcode <= 0x5a) return apply(opcode - 0x50, 64);
   if (opcode >= 0x67 && opcode <= 0x78) return apply(opcode - 0x67 + kFirstCount, 32);
   if (opcode >= 0x79 && opcode <= 0x8a) return apply(opcode - 0x79 + kFirstCount, 64);
-  if (opcode >= 0xbc && opcode <= 0xbf) return;  // floats are kept as what they are made of
+  if (opcode >= 0xbc && opcode <= 0xbf) return;  // reinterpret: floats are already bit patterns
   if (opcode == 0xa7) return push(path_.wrap(pop(), known));
   if (opcode == 0xac || opcode == 0xad)
     return push(path_.extend(pop(), 32, opcode == 0xac, 64, known));
@@ -305,7 +308,7 @@ Address Activation::pop_address(std::uint64_t offset, std::vector<Trap>& traps) 
   if (!path_.infers() || word.known()) return {words.bounded(word, now_->facts) + Integer{offset}};
   const Integer size{now_->memory.size()};
   Range range = path_.range(word, now_->known);
-  if (range.ends().high > size) {  // The trap enforces the bound that is then relied on.
+  if (range.ends().high > size) {  // The trap enforces the bound that the range assumes.
     traps.push_back(
         {machine_.network_.is_negative(Linear(size) - words.number(word)), kOutOfBounds});
     range = range.intersect(Range(0, size, 1, 32)).value_or(Range::only(size, 32));

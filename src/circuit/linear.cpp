@@ -8,7 +8,7 @@
 namespace vcp::circuit {
 namespace {
 
-/// Sorts by wires and adds up what is of the same one.
+/// Sorts the terms by wire, combines those with the same wire, and drops those that cancel out.
 void collect(std::vector<Term>& terms) {
   std::ranges::sort(terms, {}, &Term::wire);
   std::size_t kept = 0;
@@ -103,7 +103,7 @@ Linear add_multiple(const Linear& a, const Linear& b, Integer factor) {
   }
   sum.low_ = a.low_ + (factor < 0 ? b.high_ : b.low_) * factor;
   sum.high_ = a.high_ + (factor < 0 ? b.low_ : b.high_) * factor;
-  if (sum.unknowns() == 0) sum.low_ = sum.high_ = sum.constant();  // such as x - x
+  if (sum.unknowns() == 0) sum.low_ = sum.high_ = sum.constant();  // for example, x - x
   return sum;
 }
 

@@ -6,22 +6,22 @@
 
 namespace vcp::circuit {
 
-/// Whole numbers. What a circuit computes with stays far below the field's order, so that equations
-/// modulo r are equations of whole numbers.
+/// A signed integer. All values in a circuit stay far below the field order r, so an equation that
+/// holds modulo r also holds over the integers.
 __extension__ using Integer = __int128;
 
 [[nodiscard]] constexpr Integer power(unsigned exponent) { return Integer{1} << exponent; }
 
-/// The number of bits of a number that is not negative.
+/// Returns the number of bits needed to represent a non-negative number.
 [[nodiscard]] unsigned bit_length(Integer value);
 
-/// A place in the witness.
+/// The index of a value in a network or in the witness.
 using Wire = std::uint32_t;
 
-/// Its value is always one: constants are multiples of it.
+/// The wire whose value is always one. Constants are multiples of it.
 constexpr Wire kOne = 0;
 
-/// A wire that is zero or one, or the negation of such a wire. The constants are those of kOne.
+/// A wire whose value is zero or one, or the negation of such a wire. Constant bits use kOne.
 class Bit {
  public:
   constexpr explicit Bit(bool value) : code_(value ? 0 : 1) {}
@@ -30,7 +30,7 @@ class Bit {
   [[nodiscard]] constexpr Wire wire() const { return code_ >> 1U; }
   [[nodiscard]] constexpr bool negated() const { return (code_ & 1U) != 0; }
   [[nodiscard]] constexpr bool known() const { return wire() == kOne; }
-  /// Of a known one.
+  /// Returns the value of a constant bit. Requires known().
   [[nodiscard]] constexpr bool value() const { return !negated(); }
 
   constexpr Bit operator!() const { return Bit(code_ ^ 1U, 0); }
@@ -42,7 +42,7 @@ class Bit {
   std::uint32_t code_;
 };
 
-using Bits = std::vector<Bit>;  ///< of a number, the lowest first
+using Bits = std::vector<Bit>;  ///< the bits of a number, least significant first
 
 struct Term {
   Wire wire;
@@ -51,36 +51,36 @@ struct Term {
   friend bool operator==(const Term&, const Term&) = default;
 };
 
-/// A linear combination of wires, with bounds that its value keeps in every witness.
+/// A linear combination of wires, with bounds on its value that hold in every witness.
 class Linear {
  public:
   Linear() = default;
-  explicit(false) Linear(Integer constant);  // NOLINT: a constant is one
-  explicit(false) Linear(Bit bit);           // NOLINT: so is a bit
+  explicit(false) Linear(Integer constant);  // NOLINT: a constant is a linear combination
+  explicit(false) Linear(Bit bit);           // NOLINT: a bit is a linear combination
   Linear(Wire wire, Integer low, Integer high);
-  /// The number that the bits write, times 2^shift.
+  /// Creates the number represented by `bits`, times 2^shift.
   explicit Linear(const Bits& bits, unsigned shift = 0);
-  /// Of terms in any order, of different wires, with bounds that say nothing.
+  /// Creates a sum from unsorted terms with distinct wires. The bounds of the sum are meaningless.
   [[nodiscard]] static Linear of_terms(std::vector<Term> terms);
 
-  [[nodiscard]] const std::vector<Term>& terms() const { return terms_; }  ///< by rising wires
+  [[nodiscard]] const std::vector<Term>& terms() const { return terms_; }  ///< sorted by wire
   [[nodiscard]] Integer low() const { return low_; }
   [[nodiscard]] Integer high() const { return high_; }
 
-  /// Whether it is the same in every witness; then it is `low()`.
+  /// Returns whether the value is the same in every witness, in which case it equals `low()`.
   [[nodiscard]] bool known() const { return low_ == high_; }
   [[nodiscard]] Integer constant() const;  ///< the coefficient of kOne
 
-  /// How many of the terms are not constant.
+  /// Returns the number of non-constant terms.
   [[nodiscard]] std::size_t unknowns() const { return terms_.size() - (constant() == 0 ? 0 : 1); }
 
-  /// Without the terms that are multiples of 2^width.
+  /// Returns the sum without the terms whose coefficients are multiples of 2^width.
   [[nodiscard]] Linear modulo(unsigned width) const;
 
-  /// The same with closer bounds, where more is known than the terms tell.
+  /// Returns the same sum with tighter bounds, for callers that know more than the terms imply.
   [[nodiscard]] Linear within(Integer low, Integer high) const;
 
-  /// A 2^shift-th of a number whose terms are all multiples of that.
+  /// Divides by 2^shift. Every coefficient must be a multiple of 2^shift.
   [[nodiscard]] Linear shifted_down(unsigned shift) const;
 
   friend Linear operator+(const Linear& a, const Linear& b);

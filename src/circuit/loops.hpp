@@ -9,22 +9,22 @@
 
 namespace vcp::circuit {
 
-/// Decides how many rounds of each loop go into a circuit, and records which loops were cut. A loop
-/// is named by its offset in the module.
+/// Decides how many rounds (iterations) of each loop are unrolled into a circuit, and records which
+/// loops were cut short. A loop is identified by its offset in the module.
 class Loops {
  public:
   struct Policy {
-    /// A loop that runs may leave at different times is cut after this many rounds.
+    /// The number of rounds after which a loop is cut if its exit depends on the inputs.
     std::uint32_t most_rounds = 0;
     /// Revision 1 counts only the rounds in which a path leaves the loop. Revision 2 counts every
-    /// round from the first such one on.
+    /// round from the first of those onwards.
     bool counts_every_round = false;
-    /// Unless this is 0, a loop that looks bounded is followed past `most_rounds`, up to this many.
+    /// A loop that looks bounded is followed past `max_rounds`, up to this limit. 0 disables this.
     std::uint32_t most_followed = 0;
-    std::set<std::uint32_t> unbounded = {};  ///< loops that an earlier attempt followed in vain
+    std::set<std::uint32_t> unbounded = {};  ///< loops that did not end in an earlier attempt
   };
 
-  /// Thrown when a loop exceeds `most_followed`.
+  /// Thrown when a loop exceeds `max_followed`.
   struct GivenUp {
     std::uint32_t loop;
   };
@@ -38,13 +38,13 @@ class Loops {
 
   struct Record {
     std::uint32_t function = 0;
-    std::uint64_t most_repeats = 0;  ///< jumps back to its beginning, in any one execution
+    std::uint64_t most_repeats = 0;  ///< the most jumps back to the start in any one execution
     bool is_cut = false;
   };
 
   explicit Loops(Policy policy) : policy_(std::move(policy)) {}
 
-  /// Returns whether a loop gets another round. If not, the caller must forbid that it needs one.
+  /// Returns whether a loop gets another round. If not, the caller must make the extra round trap.
   bool repeat(std::uint32_t function, std::uint32_t loop, Rounds& rounds, bool some_path_left,
               bool looks_bounded);
   void leave(const Rounds& rounds);
@@ -58,7 +58,7 @@ class Loops {
   [[nodiscard]] std::uint32_t most_rounds() const { return policy_.most_rounds; }
   [[nodiscard]] const std::map<std::uint32_t, Record>& records() const { return records_; }
   [[nodiscard]] bool has_followed() const { return has_followed_; }
-  /// Returns the outermost loop that is being followed past `most_rounds`.
+  /// Returns the outermost loop that is being followed past `max_rounds`.
   [[nodiscard]] std::optional<std::uint32_t> followed() const {
     return followed_depth_ > 0 ? std::optional(outermost_followed_) : std::nullopt;
   }

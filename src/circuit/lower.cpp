@@ -19,7 +19,7 @@ using wasm::ValueType;
 
 constexpr std::uint32_t kMostBytes = 65'536;
 
-/// For compiling: 1 GiB for a million constraints, and never more than 4.
+/// Returns the compiler's memory limit: 1 GiB for a million constraints, and never more than 4 GiB.
 std::uint64_t most_memory(std::uint32_t constraints) {
   constexpr std::uint64_t kGiB = std::uint64_t{1} << 30;
   return std::min(4 * kGiB, kGiB / 2 + std::uint64_t{512} * constraints);
@@ -27,7 +27,7 @@ std::uint64_t most_memory(std::uint32_t constraints) {
 
 unsigned integer_width(ValueType type, std::string_view what) {
   if (type != ValueType::i32 && type != ValueType::i64) {
-    wasm::refuse(fmt::format("{} is no integer, and only integers can be proved. {}", what,
+    wasm::refuse(fmt::format("{} is not an integer, and only integers can be proved. {}", what,
                              advice::kFloats));
   }
   return type == ValueType::i32 ? 32 : 64;
@@ -80,8 +80,7 @@ class Lowering {
     for (const std::uint32_t one : options_.private_arguments) {
       if (one >= arguments) {
         wasm::refuse(
-            fmt::format("there is no argument {} to keep private: {} takes {}, and the "
-                        "first is 0",
+            fmt::format("there is no argument {} to keep private: {} takes {}, numbered from 0",
                         one, options_.function, arguments));
       }
     }
@@ -90,8 +89,8 @@ class Lowering {
   void run_on_numbers() {
     const auto index = module_.find_export(options_.function);
     if (!index) {
-      wasm::refuse(fmt::format("the module exports no function {}, but {}", options_.function,
-                               list_functions(info_)));
+      wasm::refuse(fmt::format("the module exports no function {}; it exports {}",
+                               options_.function, list_functions(info_)));
     }
     const wasm::FunctionType& type = module_.function_type(*index);
     check_private(type.params.size());
@@ -127,7 +126,7 @@ class Lowering {
   void run_on_bytes() {
     check_private(1);
     if (std::max(options_.input_bytes, options_.output_bytes) > kMostBytes) {
-      wasm::refuse(fmt::format("more than {} bytes of input or output", kMostBytes));
+      wasm::refuse(fmt::format("--input-bytes and --output-bytes must be at most {}", kMostBytes));
     }
     const bool hidden = is_private(0);
     if (hidden) add_salt();
@@ -145,7 +144,7 @@ class Lowering {
 
     InputSignal all{.name = "input", .values = {}};
     std::vector<Word> bytes;
-    Linear is_past;  // the end of the input
+    Linear is_past;  // 1 if the current byte is past the end of the input
     for (std::uint32_t i = 0; i < options_.input_bytes; ++i) {
       const Wire wire = network.given();
       made_.signals.private_inputs.push_back(wire);
@@ -171,7 +170,7 @@ class Lowering {
     }
   }
 
-  /// Whether the byte `i` comes after the end of so many, given the same of the byte before.
+  /// Returns 1 if byte `i` is past the end, and 0 otherwise. `before` is the result for byte i - 1.
   Linear past_end(Word length, std::uint64_t i, const Linear& before) {
     constexpr std::size_t kMostTerms = 16;
     Network& network = made_.network;
@@ -180,13 +179,14 @@ class Lowering {
     return sum.unknowns() < kMostTerms ? sum : network.shortened(sum);
   }
 
-  /// Asks the module for room, as the sandbox does, and copies the input there.
+  /// Copies the input to a buffer from `alloc`, as the sandbox does, and returns its address.
   std::uint64_t put_input(Word length, const std::vector<Word>& bytes) {
     const Word room = call("alloc", {length}).front();
     if (!room.known()) {
-      wasm::refuse(fmt::format(
-          "where alloc puts the input depends on its length, which cannot be proved. {}",
-          advice::kInputBuffer));
+      wasm::refuse(
+          fmt::format("the address that alloc returns depends on the input's length, which cannot "
+                      "be proved. {}",
+                      advice::kInputBuffer));
     }
     Memory& memory = machine_.memory();
     if (room.value + bytes.size() > memory.size()) {
@@ -213,9 +213,10 @@ class Lowering {
     const Word length = path.wrap(result, known);
     if (!place.known()) {
       wasm::refuse(
-          "where the output is depends on the input, which cannot be proved. Write it to a static "
-          "array rather than to memory from malloc or a Vec, and return that address in every "
-          "case");
+          "the address of the output depends on the input, which cannot be proved. Write the "
+          "output "
+          "to a static array rather than to memory from malloc or a Vec, and always return that "
+          "address");
     }
     Network& network = made_.network;
     const Memory& memory = machine_.memory();
@@ -228,7 +229,7 @@ class Lowering {
       network.forbid(1, network.is_negative(Integer{most} - words.number(length)),
                      "the output is longer than the circuit has room for");
     } else if (most > kMostBytes) {
-      wasm::refuse(fmt::format("more than {} bytes of output", kMostBytes));
+      wasm::refuse(fmt::format("the function returns more than {} bytes of output", kMostBytes));
     }
     std::vector<Word> bytes;
     Linear is_past;
@@ -246,7 +247,7 @@ class Lowering {
     publish("output", length, bytes);
   }
 
-  /// The length, then the bytes, the first being the lowest of a number.
+  /// Returns the signals for a byte string: its length, then its bytes, packed little-endian.
   std::vector<Linear> packed(Word length, const std::vector<Word>& bytes) {
     std::vector<Linear> parts{machine_.words().number(length)};
     for (std::size_t i = 0; i < bytes.size(); ++i) {

@@ -15,22 +15,22 @@
 
 namespace vcp::circuit {
 
-/// A function as a network, before it is laid out.
+/// A function translated to a network, before it is laid out as constraints.
 struct Lowered {
   Network network;
   Signals signals;
-  /// By wires of the network.
+  /// The input signals. Their `place` members are network wires, not yet witness indexes.
   std::vector<InputSignal> inputs = {};
-  /// What each public signal means, for people and programs: members of a JSON object.
+  /// The manifest's description of each public signal, as the members of a JSON object.
   std::vector<std::string> meanings = {};
   bool may_cut_output = false;  ///< the function may return more than Options::output_bytes
 };
 
-/// Of compiling, about an instruction run each: some seconds' worth.
+/// The limit on compilation steps. A step is about one executed instruction, so this takes seconds.
 constexpr std::uint64_t kMostSteps = 20'000'000;
 
-/// Runs a function of a module that has passed `inspect` and was type-checked on arguments that are
-/// not known. The options name a revision. Throws wasm::Refusal and Loops::GivenUp.
+/// Runs a function on unknown arguments. The module must have passed `inspect` and type checking,
+/// and `options.revision` must not be 0. Throws wasm::Refusal and Loops::LimitExceeded.
 [[nodiscard]] Lowered lower(Module& module, const wasm::ModuleInfo& info, const Options& options,
                             Loops& loops, std::uint64_t most_steps);
 

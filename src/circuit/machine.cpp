@@ -70,8 +70,8 @@ std::vector<Word> Machine::call(std::uint32_t function, std::vector<Word> argume
 std::optional<State> Machine::run(std::uint32_t function, State state) {
   if (++depth_ > kDeepestCall) {
     wasm::refuse(
-        fmt::format("calls more than {} deep: recursion must end by what is known when compiling. "
-                    "Write it as a loop",
+        fmt::format("calls are nested more than {} deep: the recursion depth must be bounded at "
+                    "compile time. Write the recursion as a loop",
                     kDeepestCall));
   }
   const std::uint32_t caller = network_.origin();
@@ -98,7 +98,7 @@ void Machine::merge(State& state, const State& other) {
   }
   access_.merge(state.memory, other.memory, choose);
   state.active = network_.either(state.active, other.active);
-  const auto differ = std::ranges::mismatch(state.facts, other.facts);  // both go on from the same
+  const auto differ = std::ranges::mismatch(state.facts, other.facts);  // keep the common prefix
   state.facts.erase(differ.in1, state.facts.end());
   state.known = path_words_.join(state.known, other.known);
 }

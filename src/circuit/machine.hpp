@@ -16,28 +16,28 @@
 
 namespace vcp::circuit {
 
-/// What a run goes on from.
+/// The machine's state on one path through the program.
 struct State {
   Bit active{true};           ///< whether the run takes this path
-  Facts facts = {};           ///< that hold if it does
-  Knowledge known = {};       ///< likewise, from revision 2 on
-  std::vector<Word> globals;  ///< and for each passive data segment, whether it was dropped
+  Facts facts = {};           ///< upper bounds that hold on this path
+  Knowledge known = {};       ///< ranges that hold on this path; unused in revision 1
+  std::vector<Word> globals;  ///< the globals, then a "dropped" flag for each passive data segment
   Memory memory;
   std::vector<Word> locals = {};
   std::vector<Word> stack = {};
 };
 
-/// Runs WebAssembly on words that may be unknown. Where a branch depends on one, each side is run
-/// on a copy of the state, and what differs then is chosen between. That a run does not trap
-/// becomes a condition on the inputs.
+/// Executes WebAssembly symbolically, on words that may be unknown. If a branch depends on an
+/// unknown word, each side runs on a copy of the state, and the copies are merged afterwards. Each
+/// possible trap becomes a constraint on the inputs.
 class Machine {
  public:
-  /// Of memory.
+  /// The maximum size of the linear memory, in pages.
   static constexpr std::uint64_t kMostPages = 4'096;
 
   Machine(Module& module, Network& network, Loops& loops, std::uint32_t revision);
 
-  /// Puts the module where a host finds it: data in memory, start function run.
+  /// Instantiates the module: initialises globals and memory, and runs the start function.
   void start();
 
   /// Calls a function and returns its results.
@@ -45,7 +45,7 @@ class Machine {
 
   [[nodiscard]] Words& words() { return words_; }
   [[nodiscard]] PathWords& path_words() { return path_words_; }
-  /// For what a host does between calls.
+  /// The state between calls, for callers that act as the host.
   [[nodiscard]] const Knowledge& known() const { return state_.known; }
   [[nodiscard]] Memory& memory() { return state_.memory; }
   [[nodiscard]] MemoryAccess& access() { return access_; }
@@ -53,11 +53,11 @@ class Machine {
  private:
   friend class Activation;
 
-  /// Nothing if the run cannot come back from there.
+  /// Runs a function and returns the final state, or nothing if no path returns.
   std::optional<State> run(std::uint32_t function, State state);
-  /// Gives `state` what `other` has, if the run takes that path.
+  /// Merges `other` into `state`. Each value comes from `other` in runs that take its path.
   void merge(State& state, const State& other);
-  /// Names the cause of a refusal if the calls that led to it show one: an allocator or recursion.
+  /// Adds the cause to a refusal's message if the call stack shows one: an allocator or recursion.
   void explain(wasm::Refusal& refusal) const;
 
   struct Call {
@@ -74,7 +74,7 @@ class Machine {
   MemoryAccess access_;
   State state_;
   std::uint32_t depth_ = 0;
-  std::vector<Call> calls_;  ///< that have not returned, the outermost first
+  std::vector<Call> calls_;  ///< the call stack, outermost call first
 };
 
 }  // namespace vcp::circuit

@@ -7,14 +7,14 @@
 namespace vcp::circuit {
 namespace {
 
-/// More signals than any proof of a call has.
+/// The limit on counts in a manifest. No proof of a call has this many signals.
 constexpr std::size_t kMostSignals = 65'536;
 
 std::size_t groups(std::size_t bytes) { return (bytes + kBytesInSignal - 1) / kBytesInSignal; }
 
 std::unexpected<Error> wrong(std::string_view member) {
-  return fail(Code::invalid, "the manifest has no good " + std::string(member) +
-                                 ": give the .json that vcp circuits compile has written");
+  return fail(Code::invalid, "the manifest has no valid " + std::string(member) +
+                                 ": use the .json file written by vcp circuits compile");
 }
 
 std::optional<std::string> text_at(const json::Value& object, std::string_view name) {
@@ -39,7 +39,7 @@ std::optional<std::uint32_t> bits_of(const std::optional<std::string>& type) {
   return type == "i64" ? std::optional(64U) : std::nullopt;
 }
 
-/// What the public signals are called, in their order.
+/// Returns the names of the public signals, in order.
 std::vector<std::string_view> signal_names(const ProvedFunction& function) {
   std::vector<std::string_view> names(function.results.size(), "result");
   const auto add_bytes = [&names](std::string_view length, std::string_view bytes,
@@ -57,8 +57,8 @@ std::vector<std::string_view> signal_names(const ProvedFunction& function) {
   return names;
 }
 
-/// Finds out of the public signals what the function gives. False if there are others than a
-/// function of such arguments has.
+/// Derives the function's results from the public signals. Returns false if the signals are
+/// inconsistent with the function's arguments.
 bool read_signals(const json::Value& signals, ProvedFunction& function) {
   std::vector<std::string> names;
   for (const auto& item : signals) {

@@ -12,12 +12,12 @@
 namespace vcp::circuit {
 namespace {
 
-/// Places that an unknown address can be at.
+/// The maximum number of values that an unknown address may have.
 constexpr std::uint64_t kMostPlaces = 65'536;
 
 Word word_of(Cell cell) { return {.unknown = cell.unknown, .width = cell.width}; }
 
-/// Whether the cells from `address` on are bytes of one word, from its lowest on, or all known.
+/// Returns whether the cells at `address` are all known, or are one word's low bytes in order.
 bool is_run(const Memory& memory, std::uint64_t address, unsigned bytes) {
   const Cell first = memory[address];
   if (!first.known() && first.value != 0) return false;
@@ -128,7 +128,8 @@ MemoryAccess::Places MemoryAccess::locate(const Memory& memory, const Address& a
   if (outside == Bit(true)) return {.count = 0};
   if (place.known()) return {.first = static_cast<std::uint64_t>(place.low())};
 
-  // All that it can be are the same modulo the least factor of what is unknown in it.
+  // All possible addresses are congruent modulo the largest power of two that divides the
+  // coefficient of every unknown term.
   unsigned shift = 32;
   for (const auto& [wire, factor] : place.terms()) {
     if (wire == kOne) continue;
@@ -141,14 +142,14 @@ MemoryAccess::Places MemoryAccess::locate(const Memory& memory, const Address& a
   const Integer count = ((std::min(place.high(), most) - first) >> shift) + 1;
   if (count > kMostPlaces) {
     wasm::refuse(Code::too_large,
-                 fmt::format("an address that can be any of {}; at most {} are looked through: "
+                 fmt::format("an address has {} possible values, but at most {} are supported: "
                              "mask the index, as in table[i & 255], or compare it with constants "
-                             "just before it is used. Or is it in allocated memory? {}",
+                             "just before it is used. Is the address in allocated memory? {}",
                              static_cast<std::uint64_t>(count), kMostPlaces, advice::kAllocation));
   }
-  network_.count_steps(4 * static_cast<std::uint64_t>(count));  // each is loaded and chosen from
+  network_.count_steps(4 * static_cast<std::uint64_t>(count));  // a load and a choice for each
   Bits index = network_.bits((place - first).shifted_down(shift));
-  // On a path that is not taken it may be past the last.
+  // On a path that is not taken, the index may be out of range.
   index.resize(std::min<std::size_t>(index.size(), bit_length(count - 1)), Bit(false));
   return {.first = static_cast<std::uint64_t>(first),
           .step = static_cast<std::uint64_t>(step),
@@ -193,7 +194,7 @@ void MemoryAccess::store_at(Memory& memory, std::uint64_t address, unsigned byte
 void MemoryAccess::merge(Memory& memory, const Memory& other,
                          const std::function<Word(Word others, Word own)>& choose) {
   for (std::uint64_t at = 0; (at = Memory::next_difference(memory, other, at)) < memory.size();) {
-    // As many bytes at once as are one word on both sides.
+    // Merge up to 8 bytes at a time if they form a single word in both memories.
     unsigned bytes = 8;
     while (bytes > 1 &&
            (at % bytes != 0 || !is_run(memory, at, bytes) || !is_run(other, at, bytes))) {

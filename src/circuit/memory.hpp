@@ -13,18 +13,18 @@
 
 namespace vcp::circuit {
 
-/// A byte of memory: its value, or which byte it is of which word, the lowest being 0.
+/// A byte of memory: either a constant, or a reference to one byte of an unknown word.
 struct Cell {
   std::uint32_t unknown = 0;
-  std::uint8_t value = 0;  ///< or the place in the word
-  std::uint8_t width = 0;  ///< of the word
+  std::uint8_t value = 0;  ///< the constant, or the byte's index in the word (0 is the lowest)
+  std::uint8_t width = 0;  ///< the word's width in bits
 
   [[nodiscard]] bool known() const { return unknown == 0; }
   friend bool operator==(const Cell&, const Cell&) = default;
 };
 
-/// A linear memory. Copies share what neither has written since, so that each side of a branch can
-/// have its own. What they take is counted for a network, which must outlive them.
+/// A copy-on-write linear memory, so that each side of a branch can have its own copy. Allocations
+/// count against the memory limit of a network, which must outlive all copies.
 class Memory {
  public:
   static constexpr std::uint64_t kPageBytes = 65'536;
@@ -38,8 +38,8 @@ class Memory {
   void set(std::uint64_t address, Cell cell);
   void set(std::uint64_t address, std::string_view bytes);
 
-  /// From `begin` on, the first address at which two memories of one size may differ; its size if
-  /// there is none.
+  /// Returns the first address at or after `begin` at which two memories of equal size may differ,
+  /// or their size if there is none.
   [[nodiscard]] static std::uint64_t next_difference(const Memory& a, const Memory& b,
                                                      std::uint64_t begin);
 
@@ -49,7 +49,7 @@ class Memory {
   using Page = std::array<std::shared_ptr<Block>, kPageBytes / kBlockBytes>;
   using Pages = std::vector<std::shared_ptr<Page>, Counted<std::shared_ptr<Page>>>;
 
-  /// Each gives a part that no other memory has, made if need be.
+  /// Returns a part that is not shared with another memory, creating or copying it if necessary.
   template <class Part>
   Part& own(std::shared_ptr<Part>& part);
   Pages& own_pages();
@@ -58,47 +58,47 @@ class Memory {
     return std::allocate_shared<Part>(pages_->get_allocator(), part);
   }
 
-  /// Null where all are zero.
+  /// Returns the block that contains `address`, or null if it was never written and is all zeros.
   [[nodiscard]] const Block* block(std::uint64_t address) const;
 
-  std::shared_ptr<Pages> pages_;  ///< likewise
+  std::shared_ptr<Pages> pages_;  ///< a null page is all zeros
 };
 
-/// Where a load or a store goes.
+/// The address of a load or a store.
 struct Address {
   Linear sum;
-  Integer most = power(64);  ///< in runs that take the path; `sum` may be greater in others
+  Integer most = power(64);  ///< bounds `sum`, but only in runs that take the path
 };
 
-/// Loads and stores. Addresses that are known cost nothing; one that is not is looked for among all
-/// that it can be.
+/// Compiles loads and stores. An access at a known address costs nothing. An access at an unknown
+/// address selects among all the addresses that are possible.
 class MemoryAccess {
  public:
   MemoryAccess(Network& network, Words& words) : network_(network), words_(words) {}
 
-  /// The number that so many bytes write, of `width` bits.
+  /// Loads `bytes` bytes and zero-extends them to a word of `width` bits.
   Word load(const Memory& memory, const Address& address, unsigned bytes, unsigned width,
             std::vector<Trap>& traps);
   void store(Memory& memory, const Address& address, unsigned bytes, Word value,
              std::vector<Trap>& traps);
 
-  /// Whether some of the `size` bytes from `address` on are not among the first `bytes`.
+  /// Returns a bit that is set if `address + size` exceeds `bytes`.
   Bit is_outside(const Linear& bytes, Word address, Word size);
 
   [[nodiscard]] Word load_at(const Memory& memory, std::uint64_t address, unsigned bytes,
                              unsigned width);
   static void store_at(Memory& memory, std::uint64_t address, unsigned bytes, Word value);
 
-  /// Chooses between the words in which two memories of the same size differ.
+  /// Merges `other` into a memory of the same size, calling `choose` for each word that differs.
   void merge(Memory& memory, const Memory& other,
              const std::function<Word(Word others, Word own)>& choose);
 
  private:
-  /// The addresses `first`, `first` + `step`, … that an unknown one can be, and which it is.
+  /// The possible values of an address (`first`, `first + step`, …) and the index that selects one.
   struct Places {
     std::uint64_t first = 0;
     std::uint64_t step = 1;
-    std::uint64_t count = 1;  ///< 0 if it traps in any case
+    std::uint64_t count = 1;  ///< 0 if the access always traps
     Bits index = {};
   };
   Places locate(const Memory& memory, const Address& address, unsigned bytes,

@@ -46,7 +46,7 @@ std::uint64_t read_bytes(Reader& in, unsigned count) {
   return value;
 }
 
-/// A signed number of up to 64 bits.
+/// Reads a signed LEB128 number of up to 64 bits.
 std::uint64_t read_s64(Reader& in) {
   std::uint64_t value = 0;
   for (unsigned shift = 0;; shift += 7) {
@@ -60,10 +60,10 @@ std::uint64_t read_s64(Reader& in) {
 
 std::uint64_t read_s32(Reader& in) { return static_cast<std::uint32_t>(in.s32()); }
 
-/// Of a function's name, as traps in the sandbox have it.
+/// Function names are truncated to this length, as in the sandbox's trap messages.
 constexpr std::size_t kLongestName = 200;
 
-/// In the bodies of all functions that are called.
+/// The limit on the total number of instructions in all called functions.
 constexpr std::size_t kMostInstructions = 4'000'000;
 
 struct Limits {
@@ -105,7 +105,7 @@ Module::Module(std::string_view binary) : binary_(binary) {
 void Module::read_types(Reader in) {
   types_.resize(in.u32());
   for (wasm::FunctionType& type : types_) {
-    in.byte();  // a function's
+    in.byte();  // the tag of a function type
     type.params = read_types_of_values(in);
     type.results = read_types_of_values(in);
   }
@@ -115,7 +115,7 @@ void Module::read_imports(Reader in) {
   for (std::uint32_t left = in.u32(); left > 0; --left) {
     std::string name(in.take(in.u32()));
     name.append(".").append(in.take(in.u32()));
-    in.byte();  // a function, or the module would have been refused
+    in.byte();  // the kind: always a function, or the module would have been refused
     functions_.push_back(in.u32());
     imports_.push_back(std::move(name));
   }
@@ -138,7 +138,7 @@ void Module::read_memories(Reader in) {
 void Module::read_globals(Reader in) {
   for (std::uint32_t left = in.u32(); left > 0; --left) {
     const ValueType type = read_type(in);
-    in.byte();  // whether it can change
+    in.byte();  // mutability
     const bool is_wide = type != ValueType::i32 && type != ValueType::f32;
     const std::uint64_t value = constant(in);
     globals_.push_back({.width = is_wide ? 64U : 32U, .value = value});
@@ -154,17 +154,18 @@ void Module::read_exports(Reader in) {
   }
 }
 
-/// Bit 0: passive or declarative; bit 1: a table index, or declarative; bit 2: expressions.
+/// Reads the element segments. Bit 0 of a segment's flags means passive or declarative, bit 1 means
+/// a table index or declarative, and bit 2 means that the elements are expressions.
 void Module::read_elements(Reader in) {
   for (std::uint32_t left = in.u32(); left > 0; --left) {
     const std::uint32_t flags = in.u32();
     const bool active = (flags & 1U) == 0;
     const std::uint32_t table = active && (flags & 2U) != 0 ? in.u32() : 0;
     const std::uint64_t begin = active ? static_cast<std::uint32_t>(constant(in)) : 0;
-    if ((flags & 3U) != 0) in.byte();  // the kind of its elements
+    if ((flags & 3U) != 0) in.byte();  // the element kind
     const std::uint32_t count = in.u32();
     if (active && begin + count > tables_[table].size()) {
-      wasm::refuse("an element segment that does not fit its table: the module traps at its start");
+      wasm::refuse("an element segment does not fit in its table, so the module traps at startup");
     }
     for (std::uint32_t i = 0; i < count; ++i) {
       const auto function = (flags & 4U) != 0 ? static_cast<std::uint32_t>(constant(in)) : in.u32();
@@ -187,12 +188,12 @@ void Module::read_data(Reader in) {
     segment.bytes = in.take(in.u32());
     if (segment.is_active() &&
         *segment.address + segment.bytes.size() > memory_pages_ * std::uint64_t{65'536}) {
-      wasm::refuse("a data segment that does not fit the memory: the module traps at its start");
+      wasm::refuse("a data segment does not fit in memory, so the module traps at startup");
     }
   }
 }
 
-/// The names of functions from the custom section `name`, where there is a good one.
+/// Reads function names from the custom section `name`, if there is a valid one.
 void Module::read_names(std::string_view binary) {
   constexpr std::uint8_t kFunctionNames = 1;
   Reader in(binary);
@@ -213,12 +214,12 @@ void Module::read_names(std::string_view binary) {
         }
       }
     }
-  } catch (const wasm::Refusal&) {  // names are for people, and nothing is wrong without them
+  } catch (const wasm::Refusal&) {  // names are optional, so ignore a damaged section
     return;
   }
 }
 
-/// The value of a constant expression, read to its end. A function is its index.
+/// Reads and evaluates a constant expression. A function reference yields the function's index.
 std::uint64_t Module::constant(Reader& in) const {
   std::vector<std::uint64_t> stack;
   const auto pop = [&stack] {
@@ -268,7 +269,7 @@ std::uint64_t Module::constant(Reader& in) const {
         break;
       }
       default:
-        wasm::refuse("a constant that is a vector");
+        wasm::refuse("a vector constant (SIMD) cannot be proved");
     }
   }
 }
@@ -416,7 +417,7 @@ void Module::read_instruction(Reader& in, Function& function, std::uint32_t inde
       refuse("an exception");
       break;
     case 0xfd:
-      refuse("a vector instruction (SIMD), which clang makes only with -msimd128,");
+      refuse("a vector instruction (SIMD), which clang emits only with -msimd128,");
       break;
     case 0xd0:  // ref.null
       in.byte();

@@ -15,28 +15,28 @@
 
 namespace vcp::circuit {
 
-/// A refusal that says already where in the module its reason is.
+/// A refusal whose message already includes the location in the module.
 struct LocatedRefusal : wasm::Refusal {};
 
-/// One instruction with its operands read.
+/// A decoded instruction.
 struct Instruction {
-  std::uint16_t opcode = 0;  ///< those with the prefix 0xfc from 0xfc00 on
-  std::uint32_t offset = 0;  ///< where it stands in the module
-  /// A constant, an index or the offset of an address; of br_table, where its labels begin.
+  std::uint16_t opcode = 0;  ///< opcodes with the prefix 0xfc are numbered from 0xfc00
+  std::uint32_t offset = 0;  ///< the byte offset in the module
+  /// A constant, an index or a memory offset. For br_table, the index of its first label.
   std::uint64_t immediate = 0;
-  /// Of a block, the index of its end; of an else, that of the same; of br_table, how many labels
-  /// it has before the default.
+  /// For a block or an else, the index of the matching end. For br_table, the number of labels
+  /// before the default. For call_indirect, the table index.
   std::uint32_t end = 0;
-  std::uint32_t otherwise = 0;  ///< of an if, the index of its else or else its end
-  std::uint16_t params = 0;     ///< of a block
+  std::uint32_t otherwise = 0;  ///< for an if, the index of its else, or of its end if it has none
+  std::uint16_t params = 0;     ///< the number of parameters of a block
   std::uint16_t results = 0;
 };
 
 struct Function {
   const wasm::FunctionType* type = nullptr;
-  std::vector<wasm::ValueType> locals;  ///< the parameters aside
-  std::vector<Instruction> code;        ///< its last is an end
-  std::vector<std::uint32_t> labels;    ///< of all its br_tables
+  std::vector<wasm::ValueType> locals;  ///< excludes the parameters
+  std::vector<Instruction> code;        ///< the last instruction is always an end
+  std::vector<std::uint32_t> labels;    ///< the labels of all br_table instructions, concatenated
 };
 
 struct Global {
@@ -46,34 +46,34 @@ struct Global {
 
 struct DataSegment {
   std::string_view bytes;
-  std::optional<std::uint64_t> address;  ///< none if it is passive
-  std::size_t dropped = 0;               ///< of a passive one: see State::globals
+  std::optional<std::uint64_t> address;  ///< empty for a passive segment
+  std::size_t dropped = 0;  ///< the index of a passive segment's flag in State::globals
 
   [[nodiscard]] bool is_active() const { return address.has_value(); }
 };
 
-/// A module that has passed `inspect` and was type-checked, read as far as running it needs. A view
-/// of the binary, which must outlive it.
+/// A module, parsed as far as is needed to run it. The binary must have passed `inspect` and type
+/// checking, and must outlive this object.
 class Module {
  public:
   static constexpr std::uint32_t kNull = UINT32_MAX;
 
   explicit Module(std::string_view binary);
 
-  /// The body of a function that is not imported, read at the first call.
+  /// Returns the body of a function that is not imported. Decodes it on first use.
   const Function& function(std::uint32_t index);
-  /// "env.abort" of an imported function; empty for others.
+  /// Returns an imported function's name, such as "env.abort", or "" if it is not imported.
   [[nodiscard]] std::string_view import_name(std::uint32_t index) const;
   [[nodiscard]] const wasm::FunctionType& function_type(std::uint32_t index) const;
   [[nodiscard]] const wasm::FunctionType& type(std::uint64_t index) const { return types_[index]; }
-  /// "function 3 (score)", as traps in the sandbox name it.
+  /// Returns a description such as "function 3 (score)", as in the sandbox's trap messages.
   [[nodiscard]] std::string describe(std::uint32_t index) const;
-  /// "function 3 (score) at byte 123", and the line of the source if the module tells it.
+  /// Returns a location such as "function 3 (score) at byte 123", plus the source line if known.
   [[nodiscard]] std::string place(std::uint32_t function, std::uint32_t offset);
-  /// The same for a block or a loop, which often has no line itself: that of the first instruction
-  /// in it that has one.
+  /// Returns the location of a block or loop. These often have no source line, so this uses the
+  /// first instruction inside that has one.
   [[nodiscard]] std::string place_of_block(std::uint32_t function, std::uint32_t offset);
-  /// Its name, or "function 3".
+  /// Returns the function's name, or a fallback such as "function 3".
   [[nodiscard]] std::string name(std::uint32_t index) const;
   [[nodiscard]] std::optional<std::uint32_t> find_export(std::string_view name) const;
 
@@ -81,7 +81,7 @@ class Module {
   [[nodiscard]] std::uint64_t most_memory_pages() const { return most_memory_pages_; }
   [[nodiscard]] const std::vector<Global>& globals() const { return globals_; }
   [[nodiscard]] const std::vector<DataSegment>& data() const { return data_; }
-  /// Functions by their places in a table, as it begins; kNull for none.
+  /// Returns a table's initial contents: a function index for each slot, or kNull if it is empty.
   [[nodiscard]] const std::vector<std::uint32_t>& table(std::size_t index) const {
     return tables_[index];
   }
@@ -104,9 +104,9 @@ class Module {
   void read_block_type(wasm::Reader& in, Instruction& block) const;
 
   std::string_view binary_;
-  std::optional<SourceLines> lines_;  ///< read when somebody asks
+  std::optional<SourceLines> lines_;  ///< parsed on first use
   std::vector<wasm::FunctionType> types_;
-  std::vector<std::uint32_t> functions_;  ///< their types, imported ones first
+  std::vector<std::uint32_t> functions_;  ///< the type index of each function, imports first
   std::vector<std::string> imports_;
   std::vector<wasm::Reader> bodies_;
   std::vector<Global> globals_;
@@ -118,7 +118,7 @@ class Module {
   std::map<std::string, std::uint32_t, std::less<>> exports_;
   std::map<std::uint32_t, std::string> names_;
   std::map<std::uint32_t, Function> read_;
-  std::size_t instructions_ = 0;  ///< in those
+  std::size_t instructions_ = 0;  ///< the total in all functions decoded so far
 };
 
 }  // namespace vcp::circuit

@@ -13,7 +13,8 @@
 namespace vcp::circuit {
 namespace {
 
-/// In place of the power of two that most coefficients are: 16 bytes follow.
+/// Most coefficients are powers of two and are stored as an exponent. This code marks any other
+/// coefficient, which follows in 16 bytes.
 constexpr std::uint8_t kWhole = 0x7f;
 
 unsigned trailing_zeros(Integer value) {
@@ -56,7 +57,7 @@ std::vector<Term> read_sum(wasm::Reader& in) {
   return terms;
 }
 
-/// FNV-1a: the same on every machine, as what is found again must be.
+/// The initial value of FNV-1a. A fixed hash function keeps deduplication the same on all machines.
 constexpr std::uint64_t kHashOfNothing = 0xcbf29ce484222325;
 constexpr std::uint64_t hash(std::uint64_t before, std::uint64_t next) {
   return (before ^ next) * 0x100000001b3;
@@ -68,10 +69,10 @@ Bits known_bits(Integer value) {
   return bits;
 }
 
-/// Up to three wires by which a gate looks up its value.
+/// The up to three wires that index a gate's truth table, in ascending order.
 class Leaves {
  public:
-  /// False if there is no room.
+  /// Adds a wire unless it is constant or already present. Returns false if there is no room.
   bool add(Wire wire) {
     if (wire == kOne || contains(wire)) return true;
     if (count_ == wires_.size()) return false;
@@ -97,13 +98,13 @@ class Leaves {
   unsigned count_ = 0;
 };
 
-/// The table without the input at `place`, or nothing if it depends on it. Inputs past the last are
-/// such that it does not depend on.
+/// Returns the truth table without the input at `place`, or nothing if the table depends on that
+/// input. The later inputs move down by one, and the result ignores its last input.
 std::optional<std::uint8_t> without(std::uint8_t table, unsigned place) {
   constexpr std::array<unsigned, 3> kWhereZero = {0x55, 0x33, 0x0f};
   const unsigned where_zero = table & kWhereZero.at(place);
   if (where_zero != (table >> (1U << place) & kWhereZero.at(place))) return std::nullopt;
-  unsigned half = where_zero;  // its four bits move together
+  unsigned half = where_zero;  // pack its four bits into the low half
   if (place == 0) half = (half | half >> 1U) & 0x33U;
   if (place <= 1) half = (half | half >> 2U) & 0x0fU;
   return static_cast<std::uint8_t>(half | half << 4U);
@@ -111,7 +112,7 @@ std::optional<std::uint8_t> without(std::uint8_t table, unsigned place) {
 
 }  // namespace
 
-/// Looking so many bytes up takes about as long as an instruction.
+/// Looking up this many bytes takes about as long as one instruction.
 constexpr std::size_t kBytesInStep = 256;
 
 void Network::count_steps(std::uint64_t steps) {
@@ -156,15 +157,15 @@ Linear Network::shortened(const Linear& sum) {
   return {add(Kind::product, {&sum, &one, &nothing}), sum.low(), sum.high()};
 }
 
-/// Gates of gates are looked up by the leaves of these where three are enough: then what is between
-/// costs nothing, unless something else needs it.
+/// An input that is itself a gate is "opened", that is, replaced by its leaves, if the total stays
+/// within three leaves. The intermediate gate then costs nothing unless something else needs it.
 Bit Network::gate(std::uint8_t table, const std::array<Bit, 3>& inputs) {
   const auto is_open = [&](unsigned opened, unsigned i) {
     return (opened >> i & 1U) != 0 && nodes_[inputs[i].wire()].kind == Kind::gate;
   };
   Leaves leaves;
   unsigned opened = 8;
-  for (bool fits = false; !fits;) {  // with none opened they fit
+  for (bool fits = false; !fits;) {  // the leaves always fit if no input is opened
     --opened;
     leaves = Leaves();
     fits = true;
@@ -175,7 +176,7 @@ Bit Network::gate(std::uint8_t table, const std::array<Bit, 3>& inputs) {
     for (unsigned i = 0; i < 3; ++i) {
       const Wire wire = inputs[i].wire();
       if (is_open(opened, i)) continue;
-      // One that stays closed though it is a gate must not be there for itself alone.
+      // If any input is opened, a gate that stays closed must be a leaf already.
       const bool there = wire == kOne || leaves.contains(wire);
       if (opened != 0 && nodes_[wire].kind == Kind::gate && !there) fits = false;
       fits = leaves.add(wire) && fits;
@@ -211,7 +212,7 @@ Bit Network::gate(std::uint8_t table, const std::array<Bit, 3>& inputs) {
 }
 
 Bit Network::add_gate(std::uint8_t table, const std::array<Wire, 3>& leaves) {
-  const bool negated = (table & 1U) != 0;  // all gates are zero where all leaves are
+  const bool negated = (table & 1U) != 0;  // normalise so that all-zero leaves give zero
   if (negated) table = static_cast<std::uint8_t>(~table);
   const auto signed_bit = [negated](Bit bit) { return negated ? !bit : bit; };
   if (leaves[0] == kOne) return Bit(negated);
@@ -232,7 +233,7 @@ Bit Network::add_gate(std::uint8_t table, const std::array<Wire, 3>& leaves) {
 
 Bits Network::bits(const Linear& value) {
   if (value.known()) return known_bits(value.low());
-  // The number may be a constant and a multiple of a power of two.
+  // If every unknown term is a multiple of a power of two, the low bits are constant.
   unsigned even = 127;
   for (const auto& [wire, coefficient] : value.terms()) {
     if (wire != kOne) even = std::min(even, trailing_zeros(coefficient));
@@ -251,8 +252,8 @@ Bits Network::bits(const Linear& value) {
   return bits;
 }
 
-/// The bits of a sum that writes a binary number already: bits, each times another power of two,
-/// and a constant made of the remaining ones.
+/// Returns the bits of a sum if it is already in binary form: bits with distinct power-of-two
+/// weights, plus a constant that uses only the remaining positions.
 std::optional<Bits> Network::written_bits(const Linear& value) const {
   Bits bits(bit_length(value.high()), Bit(false));
   Integer constant = value.constant();
@@ -314,7 +315,7 @@ void Network::forbid(const Linear& a, const Linear& b, std::string_view reason) 
   if (a.terms().empty() || b.terms().empty()) return;
   const std::size_t before = nodes_.size();
   const Wire check = add(Kind::check, {&a, &b});
-  if (nodes_.size() == before) return;  // it is there already
+  if (nodes_.size() == before) return;  // the same check already exists
   const auto place = static_cast<std::uint32_t>(reasons_.size());
   const auto [found, fresh] = reason_places_.emplace(reason, place);
   if (fresh) reasons_.append(reason).push_back('\0');

@@ -15,67 +15,67 @@
 
 namespace vcp::circuit {
 
-/// What a circuit computes, before it is laid out as constraints: wires, each with the rule by
-/// which those before it give its value. What nothing needs in the end is left out there, so that a
-/// builder may make more than it will use.
+/// A circuit's computation before it is laid out as constraints: a list of wires, each with a rule
+/// that computes it from earlier wires. The layout omits unused wires, so callers may create more
+/// wires than they end up using.
 class Network {
  public:
   enum class Kind : std::uint8_t {
-    given,    ///< from outside
-    gate,     ///< a bit looked up by up to three others
+    given,    ///< an input
+    gate,     ///< a Boolean function of up to three bits, its leaves
     product,  ///< a·b + c
-    split,    ///< the bits of a number; the wire is the first of them
+    split,    ///< the bits of a number; this wire is the first bit
     zero,     ///< whether a number is zero
-    divide,   ///< the bits of a/b, of the remainder r, and of b - 1 - r; the first of them
-    part,     ///< a bit of the split or division that began earlier
-    check,    ///< no wire: that a·b is zero
+    divide,   ///< the bits of a / b, of a % b and of b - 1 - a % b; this wire is the first bit
+    part,     ///< a later bit of the preceding split or division
+    check,    ///< an assertion that a·b is zero; has no value
   };
 
   struct Node {
     Kind kind = Kind::given;
-    std::uint8_t table = 0;            ///< of a gate: its value for each value of its leaves
-    std::uint32_t origin = 0;          ///< see set_origin
-    std::array<Wire, 3> leaves = {};   ///< of a gate, by rising wires; kOne where there are less
-    std::uint32_t sums = 0;            ///< of the others: where their operands are
-    std::array<std::uint8_t, 3> bits;  ///< of a split and a division: how many there are of each
-    std::uint32_t reason = 0;          ///< of a check: where its words are in `reasons`
+    std::uint8_t table = 0;            ///< a gate's truth table
+    std::uint32_t origin = 0;          ///< see set_origin()
+    std::array<Wire, 3> leaves = {};   ///< a gate's inputs, in ascending order, padded with kOne
+    std::uint32_t sums = 0;            ///< the operands' offset in `sums_`, or a part's first wire
+    std::array<std::uint8_t, 3> bits;  ///< the bit count of each result of a split or division
+    std::uint32_t reason = 0;          ///< the offset of a check's message in reasons()
   };
 
-  /// What a program may make of it. Beyond that it is refused, as `too_large`.
+  /// Resource limits for compiling a program. Exceeding one throws a `too_large` wasm::Refusal.
   struct Limits {
     std::size_t wires;
-    std::uint64_t steps;  ///< of work
-    std::uint64_t bytes;  ///< of memory, about
+    std::uint64_t steps;  ///< one step is about one instruction
+    std::uint64_t bytes;  ///< approximate memory use
   };
 
   explicit Network(const Limits& limits) : limits_(limits), nodes_(1) {}
 
-  /// Counts work that is done, and memory that is taken, for the circuit.
+  /// Counts work or memory against the limits.
   void count_steps(std::uint64_t steps);
   void count_bytes(std::uint64_t bytes);
   void release_bytes(std::uint64_t bytes) { bytes_ -= bytes; }
 
-  /// What the wires made from now on are counted for.
+  /// Sets the origin that new wires are charged to: a function's index plus one, or 0 for none.
   void set_origin(std::uint32_t origin) { origin_ = origin; }
   [[nodiscard]] std::uint32_t origin() const { return origin_; }
 
   Wire given();
 
-  /// a·b + c. Bounds must keep within Integer.
+  /// Returns a·b + c. The bounds of the result must fit in an Integer.
   Linear product(const Linear& a, const Linear& b, const Linear& c = 0);
-  /// `yes` if the bit is one, else `no`.
+  /// Returns `yes` if the bit is set, and `no` otherwise.
   Linear choose(Bit bit, const Linear& yes, const Linear& no);
-  /// A wire of its own for a sum that has become long.
+  /// Returns a single wire that equals `sum`. Use it to keep sums from growing too long.
   Linear shortened(const Linear& sum);
 
-  /// The bit of `table` whose number the inputs write, the lowest first.
+  /// Returns the bit of `table` at the index formed by `inputs`, least significant first.
   Bit gate(std::uint8_t table, const std::array<Bit, 3>& inputs);
   Bit both(Bit a, Bit b) { return gate(0x88, {a, b, Bit(false)}); }
   Bit either(Bit a, Bit b) { return gate(0xee, {a, b, Bit(false)}); }
   Bit differ(Bit a, Bit b) { return gate(0x66, {a, b, Bit(false)}); }
   Bit choose(Bit bit, Bit yes, Bit no) { return gate(0xd8, {bit, yes, no}); }
 
-  /// The bits of a number that is not negative, as many as its upper bound has.
+  /// Returns the bits of a non-negative number, as many as its upper bound needs.
   Bits bits(const Linear& value);
   Bit is_zero(const Linear& value);
   Bit is_negative(const Linear& value);
@@ -84,10 +84,11 @@ class Network {
     Bits quotient;
     Bits remainder;
   };
-  /// Of a number that is not negative by one that is positive, both below 2^64.
+  /// Divides a non-negative number by a positive one. Both must be below 2^64.
   Division divide(const Linear& a, const Linear& b);
 
-  /// That there is no witness in which neither is zero, and what is said to whoever looks for one.
+  /// Constrains a·b to be zero. Otherwise, the witness generator fails with the message `reason`.
+  /// The message is part of the generator, so rewording it changes the hash in the manifest.
   void forbid(const Linear& a, const Linear& b, std::string_view reason);
 
   /// Keeps a wire even if nothing needs it.
@@ -96,12 +97,12 @@ class Network {
   [[nodiscard]] const std::vector<Node>& nodes() const { return nodes_; }
   [[nodiscard]] const std::vector<Wire>& kept() const { return kept_; }
   [[nodiscard]] const std::string& reasons() const { return reasons_; }
-  /// The operands of a node that is neither given, gate nor part.
+  /// Returns the operands of a node, which must not be an input, a gate or a part.
   [[nodiscard]] std::vector<std::vector<Term>> sums(const Node& node) const;
 
  private:
   [[nodiscard]] bool is_bit(Wire wire) const;
-  /// The first of new wires of that kind, or of those that are there already.
+  /// Adds a node, or finds an identical one, and returns its first wire.
   Wire add(Kind kind, std::initializer_list<const Linear*> sums,
            const std::array<std::uint8_t, 3>& bits = {});
   Wire add(const Node& node);
@@ -118,7 +119,8 @@ class Network {
   std::string sums_;
   std::string reasons_;
   boost::unordered_flat_map<std::string, std::uint32_t> reason_places_;
-  boost::unordered_flat_map<std::uint64_t, Wire> seen_;  ///< by a hash of what they are
+  boost::unordered_flat_map<std::uint64_t, Wire>
+      seen_;  ///< nodes by content hash, for deduplication
 };
 
 }  // namespace vcp::circuit

@@ -9,7 +9,7 @@ namespace {
 
 using Origin = Inference::Origin;
 
-/// The most values of a counter or a pointer that a loop with a known bound is likely to test.
+/// The largest span that the counter or pointer of a bounded loop is likely to have.
 constexpr Integer kSmallSpan = 65'536;
 
 Word single_value(const Range& range) {
@@ -83,15 +83,15 @@ Range PathWords::range_of(Operation operation, Word a, Word b, const Origin& ori
   return values;
 }
 
-/// Bounds `low + (high - low) / 2` by `high`. Intervals alone would grow with every round of a
-/// binary search.
+/// Bounds `low + (high - low) / 2` by `high`. With interval arithmetic alone, the range would grow
+/// in every iteration of a binary search.
 std::optional<Range> PathWords::range_of_midpoint(Word low, Word step, const Knowledge& known) {
   const Origin& half = inference_.origin(step);
   const bool is_shift = half.operation == Operation::shr_s || half.operation == Operation::shr_u;
   const bool is_quotient = half.operation == Operation::div_s || half.operation == Operation::div_u;
   if (half.kind != Origin::Kind::operation || !(is_shift || is_quotient)) return std::nullopt;
   if (is_quotient && range(half.b, known).ends(true).low < 1) return std::nullopt;
-  // With neither of them negative, their sum does not wrap around.
+  // If neither operand is negative, the sum cannot wrap around.
   const Integer least = range(low, known).ends(true).low;
   if (least < 0 || range(half.a, known).ends(true).low < 0) return std::nullopt;
   const Integer most = range_of_sum(low, half.a, known).ends().high;

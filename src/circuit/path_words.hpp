@@ -10,8 +10,8 @@
 
 namespace vcp::circuit {
 
-/// The operations of Words, on a path about which something is known. A result equals that of Words
-/// in every run that takes the path, and is a constant wherever its range has a single value.
+/// The operations of Words, refined by what is known on a path. Each result equals that of Words in
+/// every run that takes the path, and is a constant if its range contains a single value.
 ///
 /// Revision 1 of the compiler infers nothing: each method then does exactly what Words does.
 class PathWords {
@@ -21,14 +21,14 @@ class PathWords {
 
   [[nodiscard]] bool infers() const { return infers_; }
 
-  /// Notes an upper bound of an input. The caller must enforce it with a constraint.
+  /// Records an upper bound on an input. The caller must enforce it with a constraint.
   void declare_most(Word input, Integer most);
 
   Word apply(Operation operation, Word a, Word b, const Knowledge& known, std::vector<Trap>& traps);
   Word wrap(Word word, const Knowledge& known);
   Word extend(Word word, unsigned from, bool is_signed, unsigned width, const Knowledge& known);
 
-  /// The two ways on from a condition. `bit` is a constant if one of them is impossible.
+  /// The two outcomes of a condition. `bit` is a constant if one of them is impossible.
   struct Fork {
     Bit bit;
     Knowledge yes = {};
@@ -37,7 +37,7 @@ class PathWords {
   Fork fork(Word condition, const Knowledge& known);
   Word select(Word condition, Word yes, Word no, const Knowledge& known);
 
-  /// Chooses between the words of two paths that meet.
+  /// Chooses between the values that a word has on two merging paths.
   Word merge(Bit bit, Word yes, const Knowledge& if_yes, Word no, const Knowledge& if_no);
   Knowledge join(const Knowledge& a, const Knowledge& b) { return inference_.join(a, b); }
 
@@ -46,15 +46,16 @@ class PathWords {
   Range range(Word word, const Knowledge& known);
   Range range_of_sum(Word a, Word b, const Knowledge& known);
 
-  /// Returns a word that equals the given one where that is in `range`. It is made of only as many
-  /// bits as the range needs, so it stays near the range in every witness.
+  /// Returns a word that equals `word` whenever `word` is in `range`. The result has only as many
+  /// bits as the range needs, so it stays close to the range in every witness.
   Word narrow(Word word, const Range& range);
 
-  /// Returns whether a condition tests numbers with so few values that a loop may run through them.
+  /// Returns whether a condition's operands have so few values that a loop could iterate over them.
   bool tests_small_numbers(Word condition, const Knowledge& known);
 
  private:
-  /// Defines `word` unless it is older than `first_new`. Returns a constant if the range is one.
+  /// Records the origin and range of `word` unless it is older than `first_new`. Returns the word,
+  /// or a constant if the range contains a single value.
   Word define(Word word, std::uint32_t first_new, Inference::Origin origin, const Range& range);
   Range range_of(Operation operation, Word a, Word b, const Inference::Origin& origin,
                  const Knowledge& known);

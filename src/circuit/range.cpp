@@ -17,7 +17,7 @@ Integer common_divisor(Integer a, Integer b) {
   return absolute(a);
 }
 
-/// Shrinks an interval to the numbers `origin + k * stride` in it. It may become empty.
+/// Shrinks an interval so that both ends have the form `origin + k * stride`. It may become empty.
 Ends aligned(Ends ends, Integer origin, Integer stride) {
   if (stride <= 1) return ends;
   const auto excess = [&](Integer value) { return ((value % stride) + stride) % stride; };
@@ -30,7 +30,7 @@ Integer alignment(const Range& range) {
   return bits & -bits;
 }
 
-/// Returns the least number of the form 2^k - 1 that is not below `value`.
+/// Returns the smallest number of the form 2^k - 1 that is at least `value`.
 Integer ones_up_to(Integer value) { return power(bit_length(value)) - 1; }
 
 Range between(Integer low, Integer high, unsigned width) { return {low, high, 1, width}; }
@@ -40,7 +40,7 @@ Range truth(bool is_certain, bool is_impossible) {
 }
 
 Range compared(Operation operation, const Range& a, const Range& b) {
-  if (operation <= Operation::ne) {  // eqz has 0 for b
+  if (operation <= Operation::ne) {  // for eqz, b is 0
     const bool same = a.is_single() && a == b;
     const bool apart = !a.intersect(b);
     return operation == Operation::ne ? truth(apart, same) : truth(same, apart);
@@ -74,8 +74,8 @@ Range remainder_range(const Range& a, const Range& b, bool is_signed) {
   const Ends x = a.ends(is_signed);
   const Ends y = b.ends(is_signed);
   const Integer divisor = std::max(absolute(y.low), absolute(y.high));
-  // A bound that fell by one with each division would make Euclid's algorithm on bytes look like a
-  // loop of 255 rounds.
+  // Tighten the bound only for a constant divisor. If it shrank by one with each division, Euclid's
+  // algorithm on bytes would look like a loop of 255 iterations.
   const Integer most = b.is_single() && divisor > 0 ? divisor - 1 : divisor;
   return between(std::clamp(x.low, -most, Integer{0}), std::clamp(x.high, Integer{0}, most),
                  a.width());
@@ -98,7 +98,7 @@ Range masked(const Range& a, const Range& b) {
   const Ends x = a.ends();
   const Integer step = std::max(alignment(a), alignment(b));
   if (b.is_single()) {
-    // Where the mask has ones in all the bits that vary, except the lowest, it keeps the order.
+    // The mask is monotonic if it keeps all the bits that vary, except for some of the lowest.
     const Integer mask = b.low();
     const Integer varying = ones_up_to(x.low ^ x.high);
     if (((mask | (alignment(b) - 1)) & varying) == varying) {
@@ -108,7 +108,7 @@ Range masked(const Range& a, const Range& b) {
   return {0, std::min(x.high, b.ends().high), step, a.width()};
 }
 
-/// Returns the results of both `or` and `xor`.
+/// Returns a range that contains the results of both `or` and `xor`.
 Range mixed(const Range& a, const Range& b) {
   if (b.ends().high < alignment(a) || a.ends().high < alignment(b)) return a.plus(b);
   const Ends x = a.ends(true);

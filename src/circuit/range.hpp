@@ -9,8 +9,8 @@
 namespace vcp::circuit {
 
 /// A strided interval that may wrap around: the values `low`, `low + stride`, … `high`, each modulo
-/// 2^width. It is never empty. Every operation returns a range that holds all possible results, and
-/// maybe more.
+/// 2^width. It is never empty. Every operation returns a range that contains all possible results,
+/// and possibly other values.
 class Range {
  public:
   /// Requires low <= high. A `high` between two strides is rounded down.
@@ -43,7 +43,7 @@ class Range {
   [[nodiscard]] Range plus(const Range& other) const;
   /// Requires a factor from -2^32 to 2^32.
   [[nodiscard]] Range times(Integer factor) const;
-  /// Reads the lowest `from` bits with or without a sign, as a number of `width` bits.
+  /// Sign-extends or zero-extends the lowest `from` bits to `width` bits.
   [[nodiscard]] Range extend(unsigned from, bool is_signed, unsigned width) const;
 
   friend bool operator==(const Range&, const Range&) = default;
@@ -55,18 +55,18 @@ class Range {
   unsigned width_;
 };
 
-/// Returns the results of an instruction for the operands that it does not trap on.
+/// Returns the range of an instruction's result, ignoring operands that make it trap.
 [[nodiscard]] Range result_range(Operation operation, const Range& a, const Range& b);
 
-/// Returns the first operands for which an instruction with a constant second one can give a result
-/// in `result`.
+/// Returns the range of an instruction's first operand, given that the second operand is `constant`
+/// and that the result is in `result`.
 [[nodiscard]] Range operand_range(Operation operation, const Range& result, Word constant);
 
-/// A comparison other than for equality, as "less is below more".
+/// An ordering comparison, normalised to `less + gap <= more`.
 struct Order {
   bool is_signed;
-  bool is_swapped;  ///< `less` is the second operand
-  Integer gap;      ///< the least difference: 1 for <, 0 for <=
+  bool is_swapped;  ///< true if `less` is the second operand
+  Integer gap;      ///< the minimum difference: 1 for <, 0 for <=
 
   /// Requires an operation from lt_s to ge_u.
   [[nodiscard]] static Order of(Operation operation);

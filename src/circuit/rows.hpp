@@ -11,20 +11,20 @@
 
 namespace vcp::circuit {
 
-/// A sum over the field, of places in a witness.
+/// One term of a linear combination of witness values, with a coefficient in the field.
 struct FieldTerm {
   Wire place;
   zk::Fr coefficient;
 };
 using FieldSum = std::vector<FieldTerm>;
 
-/// The constraints of a circuit, (A·w)(B·w) = C·w each, in the bytes of a `.r1cs`.
+/// A circuit's constraints, each of the form (A·w)(B·w) = C·w, encoded as in an `.r1cs` file.
 class Rows {
  public:
-  /// What one takes on average, at most.
+  /// The limit on the average size of a row.
   static constexpr std::size_t kMostBytes = 512;
 
-  /// Refuses, as `too_large`, more than that many.
+  /// Creates an empty set of rows. Adding more than `max` throws a `too_large` wasm::Refusal.
   explicit Rows(std::size_t most) : most_(most) {}
 
   void add(const Linear& a, const Linear& b, const Linear& c);

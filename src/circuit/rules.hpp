@@ -5,19 +5,21 @@
 
 namespace vcp::circuit {
 
-/// How a witness generator computes its values, one rule after the other, each a byte and what it
-/// needs. Numbers are unsigned LEB128. A wire is told by how many values ago it was made, the one
-/// by 0. A sum is its number of terms, and for each the wire and a byte: the power of two that it
-/// is times, with 0x80 to subtract it.
+/// An instruction for the witness generator, which runs the rules in order. A rule is encoded as
+/// one byte followed by its operands:
+/// - Bit counts and truth tables are single bytes. Other numbers are unsigned LEB128.
+/// - A wire is its distance back from the next value to be computed, or 0 for the constant one.
+/// - A sum is its number of terms, then a wire and a byte for each term. The byte is the exponent
+///   of the term's power-of-two coefficient, plus 0x80 if the term is subtracted.
 enum class Rule : std::uint8_t {
-  end,      ///< the witness is complete
-  product,  ///< sums a, b, c: makes a·b + c
-  gate,     ///< a table, three wires: makes the bit of the table whose number they write
-  split,    ///< a count, a sum: makes that many bits of it, the lowest first
-  zero,     ///< a sum: makes 1 if it is zero, else 0; and its inverse modulo r
-  divide,   ///< three counts, sums a, b: makes so many bits of a / b, the remainder r, b - 1 - r
-  assign,   ///< the place of an output, a sum: gives it that value
-  check,    ///< where words are, sums a, b: refuses the inputs with these words unless a·b is zero
+  end,      ///< no operands: ends the rules
+  product,  ///< sums a, b, c: appends a·b + c
+  gate,    ///< a truth table, three wires: appends the table's bit at the index that the wires form
+  split,   ///< a count, a sum: appends that many bits of the sum, least significant first
+  zero,    ///< a sum: appends 1 if it is zero and 0 otherwise, then its inverse modulo r
+  divide,  ///< three counts, sums a, b: appends the bits of a / b, of a % b and of b - 1 - a % b
+  assign,  ///< the witness index of an output, a sum: sets the output to the sum
+  check,   ///< the offset of a message, sums a, b: fails with that message unless a·b is zero
 };
 
 }  // namespace vcp::circuit

@@ -15,7 +15,7 @@ namespace {
 
 using wasm::Reader;
 
-/// More than any program has that can be proved; beyond them lines are not told.
+/// Limits that no provable program reaches. If a module exceeds one, no lines are reported.
 constexpr std::size_t kMostFiles = 100'000;
 constexpr std::size_t kMostRows = 4'000'000;
 
@@ -38,7 +38,7 @@ std::uint64_t fixed(Reader& in, unsigned bytes) {
   return value;
 }
 
-/// Up to the zero that ends it.
+/// Reads a null-terminated string.
 std::string_view text(Reader& in) {
   Reader rest = in;
   const std::string_view all = rest.take(rest.remaining());
@@ -57,7 +57,7 @@ struct Strings {
   std::string_view all;
 };
 
-/// An attribute of a file: text, or nothing for those of other kinds.
+/// Reads an attribute of a file entry. Returns its text, or an empty string if it is not a string.
 std::string_view read_form(Reader& in, std::uint64_t form, const Strings& strings) {
   switch (form) {
     case 0x08:  // string
@@ -99,17 +99,17 @@ class SourceLines::Unit {
  public:
   Unit(Reader in, const Strings& strings, SourceLines& lines) : in_(in), lines_(lines) {
     version_ = static_cast<unsigned>(fixed(in_, 2));
-    if (version_ >= 5) in_.take(2);  // sizes of addresses and segments
+    if (version_ >= 5) in_.take(2);  // address_size and segment_selector_size
     const auto header = static_cast<std::size_t>(fixed(in_, 4));
     Reader program = in_;
     program.take(header);
     least_length_ = in_.byte();
-    if (version_ >= 4) in_.byte();  // operations in an instruction
-    in_.byte();                     // whether rows are statements at first
+    if (version_ >= 4) in_.byte();  // maximum_operations_per_instruction
+    in_.byte();                     // default_is_stmt
     line_base_ = static_cast<std::int8_t>(in_.byte());
     line_range_ = in_.byte();
     opcode_base_ = in_.byte();
-    if (line_range_ == 0 || opcode_base_ == 0) in_.malformed("a line program that is none");
+    if (line_range_ == 0 || opcode_base_ == 0) in_.malformed("an invalid line program");
     for (unsigned i = 1; i < opcode_base_; ++i) operands_.push_back(in_.byte());
     first_file_ = lines.files_.size();
     if (version_ >= 5) {
@@ -148,7 +148,7 @@ class SourceLines::Unit {
   void read_old_files() {
     while (!text(in_).empty()) {
     }
-    lines_.files_.emplace_back();  // they are counted from 1
+    lines_.files_.emplace_back();  // files are numbered from 1
     for (std::string_view name = text(in_); !name.empty(); name = text(in_)) {
       if (lines_.files_.size() >= kMostFiles) in_.malformed("too many files");
       lines_.files_.push_back(name);
@@ -239,7 +239,7 @@ SourceLines::SourceLines(std::string_view binary) {
       if (size >= kLongestUnit) break;
       Unit(in.part(size), strings, *this).run();
     }
-  } catch (const wasm::Refusal&) {  // lines are for people, and nothing is wrong without them
+  } catch (const wasm::Refusal&) {  // source lines are optional, so ignore damaged tables
     rows_.clear();
   }
   std::ranges::sort(rows_, {}, [](const Row& row) { return std::pair(row.address, row.number); });

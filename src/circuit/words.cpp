@@ -10,14 +10,14 @@
 namespace vcp::circuit {
 namespace {
 
-/// Sums are reduced before they outgrow this many bits, or get longer than that many terms.
+/// A sum is reduced when it exceeds this many bits or terms.
 constexpr unsigned kMostSumBits = 118;
 constexpr std::size_t kMostSumTerms = 256;
 
-/// A sum of so few terms is kept when its bits are there, too.
+/// A sum with at most this many terms is kept even when the word's bits are available.
 constexpr std::size_t kShortSumTerms = 4;
 
-/// The bits of the larger bound.
+/// Returns the bit length of the largest absolute value that the sum can have.
 unsigned magnitude_bits(const Linear& sum) { return bit_length(std::max(sum.high(), -sum.low())); }
 
 bool is_within(const Linear& sum, Integer low, Integer end) {
@@ -43,7 +43,7 @@ Word evaluated(Operation operation, Word a, Word b) {
   return Words::constant(value, operation <= Operation::ge_u ? 32 : a.width);
 }
 
-/// -1 for a one, 1 for a zero.
+/// Returns -1 if the bit is set, and 1 otherwise.
 Linear sign_of(Bit negative) { return Linear(1) - Linear(negative) * 2; }
 
 }  // namespace
@@ -101,7 +101,7 @@ Linear Words::congruent(Word word) {
   return *form.sum;
 }
 
-/// Whether `number` makes no new wires.
+/// Returns whether number() can return the word's value without adding wires.
 bool Words::is_number(Word word) const {
   if (word.known()) return true;
   const Form& form = forms_[word.unknown];
@@ -184,8 +184,8 @@ std::optional<Fact> Words::implied(Bit condition) const {
   return fact.most < most(fact.word) ? std::optional(fact) : std::nullopt;
 }
 
-/// Takes from the sum what is a multiple of a bounded word, and puts the bits that are left of that
-/// in its place.
+/// Finds multiples of bounded words in the sum, and replaces each such word with only as many of
+/// its bits as its bound needs.
 Linear Words::bounded(Word word, const Facts& facts) {
   Linear rest = congruent(word);
   Linear found;
@@ -205,8 +205,8 @@ Linear Words::bounded(Word word, const Facts& facts) {
   return !found.terms().empty() && is_within(closer, 0, power(word.width)) ? closer : number(word);
 }
 
-/// The larger of two words is written as one choice and the smaller as another, each with its own
-/// comparison. Where they are equal it does not matter which is taken, so that one is enough.
+/// Programs write max(a, b) and min(a, b) as two selections, each with its own comparison. If a and
+/// b are equal, either may be selected, so a fixed operand order lets both share one comparison.
 Bit Words::as_seen_before(Bit bit, Word yes, Word no) {
   const auto found = comparisons_.find(bit.wire());
   if (found == comparisons_.end()) return bit;
@@ -223,7 +223,7 @@ Word Words::choose(Bit bit, Word yes, Word no) {
   if (most(yes) <= 1 && most(no) <= 1) {
     return of(Bits{network_.choose(bit, is_true(yes), is_true(no))}, yes.width);
   }
-  for (const Word side : {yes, no}) {  // a choice among choices would be settled by recursion
+  for (const Word side : {yes, no}) {  // resolve nested choices now, to avoid deep recursion later
     if (!side.known() && forms_[side.unknown].choice) (void)congruent(side);
   }
   if (yes.known() && no.known()) {
@@ -256,8 +256,8 @@ Word Words::look_up(const Bits& index, const std::vector<Word>& table) {
   return left.front();
 }
 
-/// A table of constants is a polynomial in the bits of the index. Written as one in the upper half
-/// of them, whose coefficients are polynomials in the lower half, it takes few products.
+/// Evaluates a table of constants as a polynomial in the bits of the index. To save products, it is
+/// a polynomial in the upper half of the bits whose coefficients are polynomials in the lower half.
 Linear Words::table_sum(const Bits& index, const std::vector<Word>& table) {
   std::vector<Integer> terms(std::size_t{1} << index.size(), Integer{table.back().value});
   std::ranges::transform(table, terms.begin(), [](Word word) { return Integer{word.value}; });
@@ -438,7 +438,7 @@ Word Words::divide(Operation operation, Word a, Word b, std::vector<Trap>& traps
   const Bit by_zero = network_.is_zero(y.size);
   if (by_zero != Bit(false)) traps.push_back({by_zero, kByZero});
   if (by_zero == Bit(true)) return constant(0, b.width);
-  // On a path that is not taken there may be a zero, and the rows must hold all the same.
+  // The divisor may be zero on a path that is not taken, and the constraints must still hold.
   const Linear divisor =
       (y.size + Linear(by_zero)).within(std::max(y.size.low(), Integer{1}), y.size.high());
   const auto [quotient, remainder] = network_.divide(x.size, divisor);
@@ -506,16 +506,16 @@ Word Words::shift_known(Operation operation, Word a, unsigned by) {
   return of(std::move(made), width);
 }
 
-/// All are read off a product with a power of two.
+/// Shifts or rotates by an unknown amount. Each result is taken from a product with a power of two.
 Word Words::shift(Operation operation, Word a, Word b) {
   const unsigned width = a.width;
   Bits by = slice(bits(b), 0, static_cast<std::size_t>(std::countr_zero(width)));
   if (operation == Operation::shl) return multiply(a, of(power_of_two(by), width));
   if (operation != Operation::rotl) {
-    for (Bit& bit : by) bit = !bit;  // width - 1 less it
+    for (Bit& bit : by) bit = !bit;  // by = width - 1 - by
   }
   const Linear factor = power_of_two(by);
-  if (operation == Operation::shr_s) {  // of the number from 0 on, and back
+  if (operation == Operation::shr_s) {  // bias to unsigned; the bias is subtracted again below
     Bits moved = bits(a);
     moved.back() = !moved.back();
     a = of(std::move(moved), width);
@@ -542,7 +542,7 @@ Linear Words::power_of_two(const Bits& exponent) {
   return product;
 }
 
-/// a·b for a b up to 2^(width - 1), in parts that stay small.
+/// Returns a·b for b <= 2^(width - 1). Splits a 64-bit `a` in half to keep the products small.
 Linear Words::wide_product(Word a, const Linear& b) {
   if (a.width == 32) return network_.product(number(a), b);
   const Bits all = bits(a);

@@ -12,7 +12,7 @@
 
 namespace vcp::circuit {
 
-/// An i32 or i64: its value, or where Words keeps what it knows of it.
+/// An i32 or i64 value: either a constant, or an index under which Words stores an unknown value.
 struct Word {
   std::uint64_t value = 0;
   std::uint32_t unknown = 0;
@@ -22,7 +22,7 @@ struct Word {
   friend bool operator==(const Word&, const Word&) = default;
 };
 
-/// WebAssembly's instructions on integers, each for i32 and i64, in the order of their opcodes.
+/// WebAssembly's integer instructions, in opcode order. Each applies to both i32 and i64.
 enum class Operation : std::uint8_t {
   eqz,
   eq,
@@ -55,16 +55,16 @@ enum class Operation : std::uint8_t {
   rotr,
 };
 
-/// Choosing between two words takes about as long as so many instructions.
+/// The cost of choosing between two words, in steps. One step is about one instruction.
 constexpr std::uint64_t kStepsToChoose = 8;
 
-/// An instruction that would have to trap if a bit is one.
+/// A trap that occurs if the bit `when` is set.
 struct Trap {
   Bit when;
   std::string_view reason;
 };
 
-/// What is known of a word on a path, by the conditions that lead there.
+/// An upper bound on a word, implied by the conditions that lead to a path.
 struct Fact {
   Word word;
   Integer most;
@@ -73,49 +73,50 @@ struct Fact {
 };
 using Facts = std::vector<Fact>;
 
-/// Integers of WebAssembly over a network. Each is kept in the form in which it came, as a sum that
-/// is congruent to it or as bits, and changes form when an instruction needs the other one.
+/// WebAssembly's integer arithmetic on a network. Each word stays in the form in which it was
+/// computed, a congruent sum or bits, until an instruction needs the other form.
 class Words {
  public:
   explicit Words(Network& network) : network_(network), forms_(1) {}
 
   [[nodiscard]] static Word constant(std::uint64_t value, unsigned width);
   Word of(const Linear& congruent, unsigned width);
-  Word of(Bits bits, unsigned width);  ///< of at most `width` bits
+  Word of(Bits bits, unsigned width);  ///< requires at most `width` bits
   Word of(Bit bit) { return of(Bits{bit}, 32); }
-  /// A number from outside, which is made sure to have no more bits.
+  /// Creates a word from an input wire, and constrains the input to fit in `bits` bits.
   Word given(Wire wire, unsigned bits, unsigned width);
 
-  /// From 0 to 2^width - 1.
+  /// Returns the unsigned value, from 0 to 2^width - 1.
   Linear number(Word word);
-  /// From -2^(width-1) on.
+  /// Returns the signed value, from -2^(width-1) to 2^(width-1) - 1.
   Linear signed_number(Word word);
   Bits bits(Word word);
   Bit is_true(Word word);
-  /// Not under what `number` can be; found out without new wires.
+  /// Returns an upper bound on number(word), without adding wires.
   [[nodiscard]] Integer most(Word word) const;
-  /// Returns the sum that is congruent to an unknown word, or null if it has none so far.
+  /// Returns the sum that is congruent to an unknown word, or null if there is none yet.
   [[nodiscard]] const Linear* sum_if_any(Word word) const {
     const std::optional<Linear>& sum = forms_[word.unknown].sum;
     return sum ? &*sum : nullptr;
   }
-  /// Returns Word::unknown of the next word to be made.
+  /// Returns the Word::unknown index that the next new word will get.
   [[nodiscard]] std::uint32_t count() const { return static_cast<std::uint32_t>(forms_.size()); }
-  /// What follows where a condition holds.
+  /// Returns the bound that `condition` implies, if there is one.
   [[nodiscard]] std::optional<Fact> implied(Bit condition) const;
-  /// A sum that is the same as `number` where the facts hold, and stays in closer bounds anywhere.
+  /// Returns a sum that equals number(word) if the facts hold. Its bounds may be tighter, and they
+  /// hold in every witness.
   Linear bounded(Word word, const Facts& facts);
 
   Word choose(Bit bit, Word yes, Word no);
-  /// The entry of a table whose index the bits write; any for an index past its end.
+  /// Returns the table entry that `index` selects, or an arbitrary entry if it is out of range.
   Word look_up(const Bits& index, const std::vector<Word>& table);
 
-  /// An instruction of one operand has it in `a`.
+  /// Applies an instruction and appends its possible traps to `traps`. Unary instructions use `a`.
   Word apply(Operation operation, Word a, Word b, std::vector<Trap>& traps);
   Word wrap(Word word);  ///< i32.wrap_i64
-  /// The lowest `from` bits as a number with a sign, or without.
+  /// Sign-extends or zero-extends the lowest `from` bits to `width` bits.
   Word extend(Word word, unsigned from, bool is_signed, unsigned width);
-  /// The number that `count` bits from `begin` on write.
+  /// Returns the number formed by the `count` bits that start at bit `begin`.
   Linear part(Word word, unsigned begin, unsigned count);
 
  private:
@@ -124,18 +125,18 @@ class Words {
     Word yes;
     Word no;
   };
-  /// What is known of a word; one of them at least.
+  /// The available representations of a word. At least one is present.
   struct Form {
-    std::optional<Linear> sum = {};  ///< congruent modulo 2^width
-    std::optional<Bits> bits = {};   ///< all, but for zeros at the end
+    std::optional<Linear> sum = {};  ///< congruent to the word modulo 2^width
+    std::optional<Bits> bits = {};   ///< without leading zeros
     std::optional<Choice> choice = {};
   };
 
-  /// That a word is less than another one, without signs.
+  /// The unsigned comparison `less < more` that a wire represents.
   struct Comparison {
     Word less;
     Word more;
-    bool negated;  ///< in place of the wire's being one, that of its being zero
+    bool negated;  ///< true if the comparison holds when the wire is zero
   };
 
   Word add_form(Form form, unsigned width);
@@ -164,7 +165,7 @@ class Words {
   Linear table_sum(const Bits& index, const std::vector<Word>& table);
 
   Network& network_;
-  std::deque<Form> forms_;  ///< by Word::unknown; the first is not used
+  std::deque<Form> forms_;  ///< indexed by Word::unknown; element 0 is unused
   std::unordered_map<Wire, Comparison> comparisons_;
 };
 

@@ -13,26 +13,27 @@
 #include "vcp/base/result.hpp"
 #include "vcp/zk/field.hpp"
 
-// Between a call of a WebAssembly function and the signals of the circuit that was made of it.
+// Converts a call of a WebAssembly function to the signals of the function's circuit.
 
 namespace vcp::circuit {
 
-/// Bytes in one public signal: what is known of a sum stays within 128 bits.
+/// Bytes packed into one public signal. With 15, the bounds of the sum fit in a 128-bit integer.
 inline constexpr std::size_t kBytesInSignal = 15;
 
-/// What the manifest of a circuit says of its function, as far as calls of it need that.
+/// The parts of a circuit's manifest that are needed to call its function.
 struct ProvedFunction {
   Digest module = {};
   std::string name = {};
-  std::vector<std::uint32_t> arguments = {};  ///< the bits of each, 32 or 64
-  std::vector<std::uint32_t> results = {};    ///< likewise
-  bool takes_bytes = false;                   ///< a reactor's `run`: neither of them, but bytes
-  std::uint32_t input_bytes = 0;              ///< at most
+  std::vector<std::uint32_t> arguments = {};  ///< the width of each argument: 32 or 64 bits
+  std::vector<std::uint32_t> results = {};    ///< the width of each result
+  bool takes_bytes = false;       ///< true for a reactor's `run`, whose input and output are bytes
+  std::uint32_t input_bytes = 0;  ///< the maximum length of the input
   std::uint32_t output_bytes = 0;
-  /// Arguments that only a commitment tells, the first being 0; of bytes 0, the input.
+  /// The sorted, zero-based indexes of the arguments that are hidden behind the commitment. If
+  /// `takes_bytes` is true, index 0 stands for the input.
   std::vector<std::uint32_t> private_arguments = {};
-  Digest r1cs = {};  ///< the SHA-256 of these files
-  Digest witness_generator = {};
+  Digest r1cs = {};               ///< the SHA-256 of the R1CS file
+  Digest witness_generator = {};  ///< the SHA-256 of the witness generator
 
   [[nodiscard]] bool is_private(std::size_t argument) const;
   [[nodiscard]] std::size_t public_signals() const;
@@ -46,28 +47,28 @@ void describe(Visitor& visit, Is<ProvedFunction> auto& r) {
         r.private_arguments, r.r1cs, r.witness_generator);
 }
 
-/// Reads the manifest that `compile` has written; `invalid` if it is none.
+/// Parses a manifest written by compile(). Fails with `invalid` if a member is missing or wrong.
 [[nodiscard]] Result<ProvedFunction> read_manifest(std::string_view json);
 
-/// A call of such a function, which must outlive it.
+/// One call of a ProvedFunction. The function must outlive the call.
 class Call {
  public:
-  /// `args` is a JSON array as tasks have it, `input` what a reactor reads. `invalid`, with a
-  /// pointer, for what the circuit has no signals for.
+  /// Parses the arguments of a call. `args` is a JSON array, as in a task, and `input` is a
+  /// reactor's input. Fails with `invalid` and a JSON pointer if they do not fit the circuit.
   [[nodiscard]] static Result<Call> read(const ProvedFunction& function, std::string_view args,
                                          std::string_view input);
 
-  /// What the circuit commits to the private arguments with, if there are any.
+  /// Returns the commitment to the private arguments, or nothing if all arguments are public.
   [[nodiscard]] std::optional<zk::Fr> commitment(const zk::Fr& salt) const;
 
-  /// The circuit's input signals as a JSON object, but for those that the bytes of an input are.
+  /// Returns the circuit's input signals as a JSON object, except those for a reactor's input.
   [[nodiscard]] std::string signals(const zk::Fr& salt) const;
 
-  /// The arguments as they were given, with null for the private ones.
+  /// Returns the arguments as a JSON array, with null in place of the private ones.
   [[nodiscard]] const std::string& public_args() const { return public_args_; }
 
-  /// The public signals of a proof that the call gives this output; `invalid` for an output that no
-  /// proof can be of. The commitment is what it is said to be.
+  /// Returns the public signals of a proof that the call produces `output`. Fails with `invalid` if
+  /// the circuit cannot represent that output. `commitment` is included without being checked.
   [[nodiscard]] Result<std::vector<zk::Fr>> public_signals(const std::optional<zk::Fr>& commitment,
                                                            std::string_view output) const;
 
@@ -75,7 +76,7 @@ class Call {
   explicit Call(const ProvedFunction& function) : function_(&function) {}
 
   const ProvedFunction* function_;
-  std::vector<zk::Fr> numbers_;  ///< the arguments; or the input's length and its packed bytes
+  std::vector<zk::Fr> numbers_;  ///< the arguments, or the input's length and its packed bytes
   std::string public_args_;
 };
 
