@@ -26,7 +26,7 @@ vcp_module(
   PUBLIC Threads::Threads
   PRIVATE PkgConfig::SODIUM)
 
-# The same bits on every machine: no multiply-add is fused.
+# Disable fused multiply-add, so that results are bit-identical on every machine.
 target_compile_options(vcp_fl PRIVATE -ffp-contract=off)
 # The loops over parameters are vectorised in every build.
 set_source_files_properties(kernels.cpp noise.cpp PROPERTIES COMPILE_OPTIONS -O3)

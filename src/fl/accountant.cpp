@@ -15,7 +15,7 @@ constexpr double kInfinity = std::numeric_limits<double>::infinity();
 
 bool positive(double value) { return std::isfinite(value) && value > 0; }
 
-/// ln Φ(t). Below -30 by the first terms of the asymptotic series.
+/// Returns ln Φ(t). Below -30, uses the first terms of the asymptotic series.
 long double log_normal_cdf(long double t) {
   using std::numbers::pi_v;
   if (t > -30) return std::log(std::erfc(-t / std::sqrt(2.0L)) / 2);
@@ -24,8 +24,8 @@ long double log_normal_cdf(long double t) {
          std::log1p(-inverse_square + 3 * inverse_square * inverse_square);
 }
 
-/// The least x at which the decreasing `excess` is no longer positive, from above; infinity if
-/// there is none below 2^1000.
+/// Returns the smallest x, rounded up, for which `excess(x)` is false, or infinity if there is none
+/// below 2^1000. `excess` must be true below some threshold and false above it.
 double bisect(double start, const std::function<bool(double)>& excess) {
   double low = 0;
   double high = start;
@@ -72,7 +72,7 @@ Result<double> gaussian_multiplier(double epsilon, std::uint64_t releases, doubl
   const double z = bisect(1, [&](double multiplier) {
     return gaussian_epsilon(multiplier, releases, delta) > epsilon;
   });
-  if (!positive(z)) return fail(Code::invalid, "no noise is enough for this epsilon");
+  if (!positive(z)) return fail(Code::invalid, "no amount of noise can achieve this epsilon");
   return z;
 }
 
@@ -82,7 +82,7 @@ Result<double> laplace_multiplier(double epsilon, std::uint64_t releases) {
   }
   double z = static_cast<double>(releases) / epsilon;
   while (positive(z) && laplace_epsilon(z, releases) > epsilon) z = std::nextafter(z, kInfinity);
-  if (!positive(z)) return fail(Code::invalid, "no noise is enough for this epsilon");
+  if (!positive(z)) return fail(Code::invalid, "no amount of noise can achieve this epsilon");
   return z;
 }
 

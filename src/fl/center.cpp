@@ -10,7 +10,7 @@
 namespace vcp::fl {
 namespace {
 
-/// A sum of files, each times a coefficient, over a divisor: all rules that average are one.
+/// A weighted sum of model files, divided by a constant. Used by every rule that averages.
 class WeightedMean final : public Center {
  public:
   WeightedMean(const CohortFiles& files, const Weighting& weighting)
@@ -49,8 +49,8 @@ class WeightedMean final : public Center {
     double coefficient;
   };
 
-  /// Makes the coefficients' magnitudes add up to less than ½, by a power of two, which is exact:
-  /// so no partial sum overflows.
+  /// Scales the coefficients so that their magnitudes sum to less than ½, which keeps partial sums
+  /// from overflowing. The factor is a power of two, so the scaling is exact.
   void bring_into_range() {
     double total = 0;
     for (const Term& term : terms_) total += std::fabs(term.coefficient);

@@ -14,26 +14,26 @@
 
 namespace vcp::fl {
 
-/// Computes w̄, tile by tile, from a cohort. Any thread.
+/// Computes the aggregate w̄ of a cohort, one tile at a time. Thread-safe.
 class Center {
  public:
   virtual ~Center() = default;
 
-  /// The tiles that it works best on.
+  /// Returns the preferred number of elements per tile.
   [[nodiscard]] virtual std::size_t tile_elements() const { return kTileElements; }
 
-  /// w̄ of a tile, where the round's model is `w`.
+  /// Writes w̄ for `tile` to `center`. `w` holds the current model's values for the tile.
   [[nodiscard]] virtual Result<> compute(const Tile& tile, std::span<const double> w,
                                          std::span<double> center, Workspace& workspace) const = 0;
 };
 
-/// The weighted mean that the rule's weights ask for, or its statistic of each coordinate. Both
-/// arguments outlive what is returned.
+/// Creates the Center for `rule`: a weighted mean or a coordinate-wise statistic. `files` and
+/// `rule` must outlive the result.
 [[nodiscard]] Result<std::unique_ptr<Center>> make_center(const CohortFiles& files,
                                                           const Rule& rule,
                                                           const ParallelFor& parallel);
 
-/// w + (Σ clip(Δ_k) + noise) / m, and what a private round tells beside it.
+/// The center w + (Σ clip(Δ_k) + noise) / m and the other outputs of a private round.
 struct PrivateCenter {
   std::unique_ptr<Center> center;
   std::optional<double> next_clip;

@@ -12,12 +12,12 @@
 namespace vcp::fl {
 namespace {
 
-constexpr std::size_t kDistanceRuns = 8;  // each holds a number for every two clients
+constexpr std::size_t kDistanceRuns = 8;  // each run needs an n × n matrix for n clients
 
 auto order_of(const Update& update) { return std::tie(update.client_id, update.staleness); }
 
 Result<> check_updates(const std::vector<Update>& sorted) {
-  if (sorted.empty()) return fail(Code::invalid, "a round needs an update");
+  if (sorted.empty()) return fail(Code::invalid, "a round needs at least one update");
   for (const Update& update : sorted) {
     if (update.num_samples < 1 || update.num_samples > kMaxSamples) {
       return fail(Code::invalid, "num_samples is not between 1 and 2^53");
@@ -25,7 +25,7 @@ Result<> check_updates(const std::vector<Update>& sorted) {
   }
   const auto twice = std::ranges::adjacent_find(sorted, {}, order_of);
   if (twice == sorted.end()) return {};
-  return fail(Code::invalid, "two updates of the client " + json::quote(twice->client_id));
+  return fail(Code::invalid, "two updates from client " + json::quote(twice->client_id));
 }
 
 bool has_base(const Update& update) { return update.kind == Kind::weights && update.staleness > 0; }
@@ -42,7 +42,7 @@ Result<CohortFiles::Client> open_client(Update update, const Layout& layout) {
   return CohortFiles::Client{std::move(update), std::move(*file), std::move(base)};
 }
 
-/// The distances of a tile's rows, added to `squares`.
+/// Adds the pairwise squared distances between a tile's rows to `squares`.
 void add_distances(const Rows& rows, std::vector<double>& squares) {
   const std::size_t n = rows.size();
   for (std::size_t i = 0; i < n; ++i) {
@@ -133,7 +133,7 @@ Result<Rows> CohortFiles::read_rows(const Tile& tile, std::span<const double> w,
 
 std::size_t row_tile_elements(std::size_t clients) {
   constexpr std::size_t kTargetBytes = 1 << 20;
-  constexpr std::size_t kLeast = 1'024;  // below this the reads get too small
+  constexpr std::size_t kLeast = 1'024;  // smaller tiles would make reads inefficient
   return std::clamp(kTargetBytes / (clients * sizeof(double)), kLeast, kTileElements);
 }
 

@@ -12,7 +12,7 @@
 
 namespace vcp::fl {
 
-/// Buffers of one thread, which keep their memory from tile to tile.
+/// Per-thread buffers that are reused from one tile to the next.
 struct Workspace {
   std::vector<char> raw;
   std::vector<double> row;
@@ -20,33 +20,33 @@ struct Workspace {
   std::vector<double> rows;
 };
 
-/// The files of a round, open, in the order of client ids. Any thread.
+/// The open files of a round, sorted by client id. Thread-safe.
 class CohortFiles {
  public:
   struct Client {
     Update update;
     ModelFile file;
-    std::optional<ModelFile> base;  ///< the model it started from, if not the round's
+    std::optional<ModelFile> base;  ///< the client's starting model, if not the current one
   };
 
   [[nodiscard]] static Result<CohortFiles> open(const std::filesystem::path& model,
                                                 std::vector<Update> updates);
 
-  /// The tensors in the order in which they are written and tiles are numbered.
+  /// Returns the layout of the next model. Tiles refer to tensors by their index in it.
   [[nodiscard]] const Layout& layout() const { return layout_; }
   [[nodiscard]] const ModelFile& model() const { return model_; }
   [[nodiscard]] const std::vector<Client>& clients() const { return clients_; }
   [[nodiscard]] Dtype dtype(const Tile& tile) const { return layout_.tensors[tile.tensor].dtype; }
 
-  /// The elements of a tile of a file, as they are there; in `workspace.raw`.
+  /// Reads the undecoded elements of `tile` into `workspace.raw` and returns a pointer to them.
   [[nodiscard]] Result<const char*> raw(const ModelFile& file, const Tile& tile,
                                         Workspace& workspace) const;
 
-  /// w of a tile.
+  /// Reads the current model's values w for `tile`.
   [[nodiscard]] Result<> read_model(const Tile& tile, std::span<double> out,
                                     Workspace& workspace) const;
 
-  /// Client k's Δ or model of a tile, where the round's model is `w`.
+  /// Reads a client's Δ or weights for `tile`. `w` holds the current model's values for the tile.
   [[nodiscard]] Result<> read_delta(const Client& client, const Tile& tile,
                                     std::span<const double> w, std::span<double> out,
                                     Workspace& workspace) const;
@@ -54,7 +54,7 @@ class CohortFiles {
                                       std::span<const double> w, std::span<double> out,
                                       Workspace& workspace) const;
 
-  /// Every client's model of a tile; in `workspace.rows`.
+  /// Reads every client's weights for `tile` into `workspace.rows`.
   [[nodiscard]] Result<Rows> read_rows(const Tile& tile, std::span<const double> w,
                                        Workspace& workspace) const;
 
@@ -69,18 +69,18 @@ class CohortFiles {
   std::vector<Client> clients_;
 };
 
-/// The norms of every client's Δ.
+/// Computes the norms of every client's Δ.
 [[nodiscard]] Result<std::vector<Norms>> measure_norms(const CohortFiles& files,
                                                        const ParallelFor& parallel);
 
-/// The distances between every two clients' models.
+/// Computes the pairwise squared distances between the clients' models.
 [[nodiscard]] Result<Distances> measure_distances(const CohortFiles& files,
                                                   const ParallelFor& parallel);
 
-/// Elements of a tile of which only a few rows are held: both fit into a core's own cache.
+/// The tile size when only a few rows are in memory at once, chosen to fit in a per-core cache.
 inline constexpr std::size_t kTileElements = 16'384;
 
-/// Elements of a tile of which every client's row is held.
+/// Returns the tile size to use when every client's row is in memory at once.
 [[nodiscard]] std::size_t row_tile_elements(std::size_t clients);
 
 }  // namespace vcp::fl

@@ -10,7 +10,8 @@
 namespace vcp::fl {
 namespace {
 
-/// Moves bytes from the front of `bytes` to `pending` until that has `size`; whether it has.
+/// Moves bytes from the front of `bytes` to `pending` until `pending` holds `size` bytes. Returns
+/// false if the input runs out first.
 bool fill(std::string& pending, std::string_view& bytes, std::size_t size) {
   const std::size_t count = std::min(bytes.size(), size - std::min(size, pending.size()));
   pending.append(bytes.substr(0, count));

@@ -36,10 +36,11 @@ VCP_FL_INLINE void store(char* raw, std::size_t i, T value) {
   std::memcpy(raw + i * sizeof value, &value, sizeof value);
 }
 
-// Each format: its word, the bits that make a NaN or an infinity if all are set, and its values.
+// Each format defines its word type, the bits that are all set in a NaN or an infinity, and the
+// conversions to and from its values.
 
-/// A format narrower than a float: its bits, `shift` places further up, are a float of the same
-/// digits whose exponent is too small by the difference of the biases.
+/// A format narrower than float. Shifting its bits left by `shift` gives a float with the same
+/// significand, whose exponent is too small by `bias_difference`.
 template <class W, int shift, int bias_difference, W not_finite, int digits, double greatest>
 struct Narrow {
   using Word = W;
@@ -129,13 +130,13 @@ VCP_FL_INLINE auto with_format(Dtype dtype, Work work) {
   }
 }
 
-/// Rounds to the narrow type at once: by way of a float it would be rounded twice. Adding and
-/// taking away a number whose last place is the narrow type's rounds there, to nearest even.
+/// Rounds directly to the narrow type, because going through float would round twice. Adding and
+/// then subtracting a number whose last place matches the narrow type's rounds to nearest even.
 template <class Half>
 VCP_FL_INLINE typename Half::Word encode_narrow(double value) {
   const auto exponent_bits = std::bit_cast<std::uint64_t>(value) >> 52 & 0x7ff;
   const auto least = static_cast<std::uint64_t>(1023 + Half::kMinExponent);
-  const auto most = static_cast<std::uint64_t>(1023 + 200);  // infinite in any case
+  const auto most = static_cast<std::uint64_t>(1023 + 200);  // larger values overflow anyway
   std::uint64_t exponent = exponent_bits < least ? least : exponent_bits;
   exponent = exponent > most ? most : exponent;
   const double power = std::bit_cast<double>(exponent << 52);
@@ -200,12 +201,13 @@ VCP_FL_INLINE void add_scaled(const char* __restrict raw, double coefficient,
   }
 }
 
-/// The upper 26 of a double's 53 bits; what is left has at most 27.
+/// Returns the upper 26 of a double's 53 significant bits. The remainder has at most 27.
 VCP_FL_INLINE double upper_half(double value) {
   return std::bit_cast<double>(std::bit_cast<std::uint64_t>(value) & ~0x7ffffffULL);
 }
 
-/// Dot2: `sum` takes the product and the sum as rounded, `error` what both roundings lost.
+/// Performs one step of Dot2: adds the rounded products to `sum`, and the rounding errors of both
+/// the multiplication and the addition to `error`.
 VCP_FL_INLINE void add_scaled_twofold(const char* __restrict raw, double coefficient,
                                       double* __restrict sum, double* __restrict error,
                                       std::size_t count) {
@@ -277,7 +279,7 @@ VCP_FL_CLONES void divide(Dtype dtype, Sums sums, double divisor) {
   constexpr double kMost = std::numeric_limits<double>::max();
   for (std::size_t i = 0; i < sums.sum.size(); ++i) {
     const double quotient = (twofold ? sum[i] + error[i] : sum[i]) / divisor;
-    // A mean of finite numbers is finite, but its rounding may not be.
+    // The mean of finite numbers is finite, but rounding may make it overflow.
     sum[i] = quotient > kMost ? kMost : quotient < -kMost ? -kMost : quotient;
   }
 }

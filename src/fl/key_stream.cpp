@@ -36,7 +36,7 @@ void KeyStream::refill() {
 }
 
 std::uint32_t KeyStream::below(std::uint32_t bound) {
-  // Of 2^32 words, the lowest 2^32 mod bound would make some remainders more frequent.
+  // Reject the lowest 2^32 mod bound words, which would make some remainders more likely.
   const std::uint32_t biased = (0 - bound) % bound;
   std::uint32_t word = next();
   while (word < biased) word = next();

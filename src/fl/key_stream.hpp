@@ -9,7 +9,7 @@
 
 namespace vcp::fl {
 
-/// A secret that noise is expanded from; wiped when dropped.
+/// The secret key from which noise is generated. Wiped on destruction.
 class NoiseKey {
  public:
   static constexpr std::size_t kBytes = 32;
@@ -25,9 +25,9 @@ class NoiseKey {
   std::array<unsigned char, kBytes> bytes_{};
 };
 
-/// Uniform words from ChaCha20 (Bernstein 2008) under the key. Streams of different numbers are
-/// independent, so that what a part of the model gets does not depend on who computes it. The key
-/// outlives the stream. One thread at a time.
+/// A stream of uniform random words from ChaCha20 (Bernstein 2008). Streams with different numbers
+/// are independent, so the noise for a tile does not depend on which thread computes it. The key
+/// must outlive the stream. Not thread-safe.
 class KeyStream {
  public:
   KeyStream(const NoiseKey& key, std::uint64_t number) : key_(&key), number_(number) {}
@@ -40,7 +40,7 @@ class KeyStream {
     return words_[used_++];
   }
 
-  /// Uniform in [0, bound), without bias; `bound` is at least 1.
+  /// Returns an unbiased random number in [0, bound). `bound` must be at least 1.
   [[nodiscard]] std::uint32_t below(std::uint32_t bound);
 
  private:

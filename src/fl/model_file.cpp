@@ -59,7 +59,7 @@ Result<ModelFile> ModelFile::open(const std::filesystem::path& path) {
   const Result<std::uint64_t> size = file->size();
   if (!size) return std::unexpected(size.error());
   if (*size != layout->file_bytes()) {
-    return fail(Code::invalid, path.string() + " is not as long as its header says");
+    return fail(Code::invalid, path.string() + " does not have the size that its header specifies");
   }
   return ModelFile(std::move(*file), std::move(*layout));
 }

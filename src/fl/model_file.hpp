@@ -16,46 +16,47 @@
 
 namespace vcp::fl {
 
-/// Consecutive parameters of one tensor: what is worked on at a time.
+/// A range of consecutive parameters in one tensor, processed as a unit.
 struct Tile {
-  std::size_t tensor;   ///< its place in the layout of the global model
-  std::uint64_t first;  ///< element within the tensor
+  std::size_t tensor;   ///< index of the tensor in the global model's layout
+  std::uint64_t first;  ///< index of the first element within the tensor
   std::size_t count;
-  std::size_t index;  ///< its place among all tiles
+  std::size_t index;  ///< position among all tiles
 };
 
-/// Which tensors something is done with.
+/// Selects either the tensors that are averaged or those that are copied unchanged.
 enum class Part : std::uint8_t { averaged, carried_along };
 
-/// Cuts every such tensor into tiles of at most `max_count` elements.
+/// Splits the tensors selected by `part` into tiles of at most `max_count` elements.
 [[nodiscard]] std::vector<Tile> cut_into_tiles(const Layout& layout, std::size_t max_count,
                                                Part part = Part::averaged);
 
-/// Tiles are handed to threads in at most this many runs of consecutive ones. Fixed, so that sums
-/// over a run, added in the order of the runs, do not depend on the number of threads.
+/// The maximum number of runs (groups of consecutive tiles) that are distributed to threads. It is
+/// fixed so that per-run sums, added in order, do not depend on the number of threads.
 inline constexpr std::size_t kMaxRuns = 64;
 
 using RunBody = std::function<Result<>(std::size_t run, std::span<const Tile> tiles)>;
 
-/// Calls `body` for each of at most `max_runs` runs, in parallel; the error of the first run, in
-/// their order, that had one.
+/// Splits `tiles` into at most `max_runs` runs and calls `body` for each, in parallel. If any fail,
+/// returns the error of the lowest-numbered one.
 [[nodiscard]] Result<> for_each_run(const ParallelFor& parallel, std::span<const Tile> tiles,
                                     std::size_t max_runs, const RunBody& body);
 
-/// A safetensors file whose tensors are those of `expected` in any order; of those that are carried
-/// along some may be missing, which are not to be read. Any thread.
+/// Reads tiles from a safetensors file, whose tensors may be in any order. Tensors that are not
+/// averaged may be missing from the file, and must not be read in that case. Thread-safe.
 class ModelFile {
  public:
-  /// Whatever the file holds.
+  /// Opens a file with any layout.
   [[nodiscard]] static Result<ModelFile> open(const std::filesystem::path& path);
 
-  /// `invalid` unless it has the tensors of `expected`, in whose order tiles are then numbered.
+  /// Opens a file that must have the tensors of `expected`, or fails with `invalid`. Tiles then
+  /// refer to tensors by their index in `expected`.
   [[nodiscard]] static Result<ModelFile> open(const std::filesystem::path& path,
                                               const Layout& expected);
 
   [[nodiscard]] const Layout& layout() const { return layout_; }
 
-  /// The elements of a tile as they are in the file.
+  /// Reads the undecoded elements of `tile`.
   [[nodiscard]] Result<> read(const Tile& tile, std::span<char> out) const;
 
  private:
@@ -66,8 +67,8 @@ class ModelFile {
   std::vector<std::uint64_t> begins_;  // where each tensor of the expected layout starts
 };
 
-/// Writes a safetensors file in any order of tiles; it has its name once it is whole and synced,
-/// and is gone if dropped before. Writes may overlap in time.
+/// Writes a safetensors file tile by tile, in any order and from several threads. The file gets its
+/// final name only once commit() has synced it, and is deleted if this object is destroyed earlier.
 class NewModelFile {
  public:
   [[nodiscard]] static Result<NewModelFile> create(const std::filesystem::path& path,

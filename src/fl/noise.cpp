@@ -9,7 +9,7 @@
 namespace vcp::fl {
 namespace {
 
-/// A uniform real in (0, 1), of which only the digits that were needed are known. Base 2^32.
+/// A uniform real in (0, 1) whose base-2^32 digits are drawn only when they are needed.
 class LazyUniform {
  public:
   static LazyUniform half() {
@@ -19,7 +19,7 @@ class LazyUniform {
     return value;
   }
 
-  /// Whether this is less than `other`, looking at more digits of both while they agree.
+  /// Returns true if this is less than `other`. Draws more digits of both until they differ.
   bool less(LazyUniform& other, KeyStream& stream) {
     for (std::size_t i = 0; i < digits_.size(); ++i) {
       const std::uint32_t mine = digit(i, stream);
@@ -29,7 +29,7 @@ class LazyUniform {
     return false;
   }
 
-  /// ⌊x · 2^bits + ½⌋ for at most 63 bits.
+  /// Returns ⌊x · 2^bits + ½⌋. `bits` must be at most 63.
   std::uint64_t round(int bits, KeyStream& stream) {
     const std::uint64_t upper = digit(0, stream);
     const std::uint64_t leading = upper << 32 | digit(1, stream);
@@ -46,7 +46,8 @@ class LazyUniform {
   std::size_t known_ = 0;
 };
 
-/// Whether the longest run x > u₁ > u₂ > … is even, where it also ends once `goes_on` says no.
+/// Returns true if the longest descending run x > u₁ > u₂ > … has an even number of uᵢ. The run
+/// also ends when `may_continue` returns false.
 template <class Condition>
 bool even_run(LazyUniform& x, KeyStream& stream, Condition goes_on) {
   LazyUniform last;
@@ -59,18 +60,19 @@ bool even_run(LazyUniform& x, KeyStream& stream, Condition goes_on) {
   }
 }
 
-/// True with probability e^-x (von Neumann). May learn more digits of x, as all of these may.
+/// Returns true with probability e^-x (von Neumann). Like the functions below, it may draw more
+/// digits of x.
 bool bernoulli_exp(LazyUniform& x, KeyStream& stream) {
   return even_run(x, stream, [] { return true; });
 }
 
-/// True with probability e^-½ (algorithm H).
+/// Returns true with probability e^-½ (algorithm H).
 bool bernoulli_exp_half(KeyStream& stream) {
   LazyUniform half = LazyUniform::half();
   return bernoulli_exp(half, stream);
 }
 
-/// True with probability (2k + x) / (2k + 2) (algorithm C).
+/// Returns true with probability (2k + x) / (2k + 2) (algorithm C).
 bool below_fraction(std::uint32_t k, LazyUniform& x, KeyStream& stream) {
   const std::uint32_t part = stream.below(2 * k + 2);
   if (part != 2 * k) return part < 2 * k;
@@ -78,12 +80,12 @@ bool below_fraction(std::uint32_t k, LazyUniform& x, KeyStream& stream) {
   return fraction.less(x, stream);
 }
 
-/// True with probability e^(-x(2k + x) / (2k + 2)) (algorithm B).
+/// Returns true with probability e^(-x(2k + x) / (2k + 2)) (algorithm B).
 bool bernoulli_exp_step(std::uint32_t k, LazyUniform& x, KeyStream& stream) {
   return even_run(x, stream, [&] { return below_fraction(k, x, stream); });
 }
 
-/// Whether all of `count` trials, each true with probability e^-½, are true.
+/// Returns true if `count` trials, each with success probability e^-½, all succeed.
 bool all_exp_half(std::uint64_t count, KeyStream& stream) {
   for (std::uint64_t i = 0; i < count; ++i) {
     if (!bernoulli_exp_half(stream)) return false;
@@ -91,7 +93,7 @@ bool all_exp_half(std::uint64_t count, KeyStream& stream) {
   return true;
 }
 
-/// Algorithm N without its sign: one attempt; false if it is to be made again.
+/// Makes one attempt at algorithm N, without the sign. Returns false if the sample is rejected.
 bool try_normal(std::uint32_t& k, LazyUniform& x, KeyStream& stream) {
   k = 0;
   while (bernoulli_exp_half(stream)) ++k;
@@ -103,7 +105,7 @@ bool try_normal(std::uint32_t& k, LazyUniform& x, KeyStream& stream) {
   return true;
 }
 
-/// ±(k + x), rounded to the grid.
+/// Returns k + x rounded to the grid, with a random sign.
 std::int64_t signed_on_grid(std::uint64_t k, LazyUniform& x, int grid_bits, KeyStream& stream) {
   VCP_CHECK(grid_bits >= 1 && grid_bits <= kMaxGridBits);
   const auto magnitude = static_cast<std::int64_t>((k << grid_bits) + x.round(grid_bits, stream));

@@ -48,7 +48,7 @@ Result<> check(const Privacy& privacy, const Strategy& strategy) {
   FieldChecks checks;
   const auto info = find_strategy(strategy.name);
   if (info && !info->allows_privacy) {
-    checks.add("", strategy.name + " does not combine with privacy");
+    checks.add("", strategy.name + " cannot be combined with privacy");
   }
   if (!privacy.noise_multiplier && !privacy.epsilon) {
     checks.add("/epsilon", "missing: give epsilon, noise_multiplier or both");
@@ -72,13 +72,14 @@ Result<double> choose_multiplier(const Privacy& privacy, std::uint64_t rounds) {
                                ? gaussian_multiplier(*privacy.epsilon, rounds, *privacy.delta)
                                : laplace_multiplier(*privacy.epsilon, rounds);
   if (z && kMultiplier.contains(*z)) return z;
-  return fail_field("/epsilon",
-                    "no noise_multiplier in " + kMultiplier.to_string() + " makes all rounds fit");
+  return fail_field("/epsilon", "no noise_multiplier in " + kMultiplier.to_string() +
+                                    " keeps all rounds within the budget");
 }
 
-/// What is left for the sum when the count has taken its share, so that both together cost what z
-/// does. The count has the sensitivity ½. Gaussian: Andrew et al. 2021, theorem 1; for Laplace,
-/// whose scale at σ_b is σ_b/√2, the pure ε of both add up to 1/z.
+/// Returns the noise multiplier for the sum, chosen so that the sum and the count together cost as
+/// much privacy as one release with multiplier z. The count has sensitivity ½. For Gaussian noise,
+/// see Andrew et al. 2021, theorem 1. For Laplace noise, the count's scale is σ_b/√2 and the two
+/// pure ε add up to 1/z.
 double sum_multiplier(Mechanism mechanism, double z, double count_stddev) {
   if (mechanism == Mechanism::laplace) {
     return 1 / (1 / z - 1 / (std::numbers::sqrt2 * count_stddev));
@@ -103,7 +104,8 @@ Result<PrivacyPlan> PrivacyPlan::make(const Privacy& privacy, const Strategy& st
     if (!kMultiplier.contains(for_sum)) {
       return fail_field(
           "/adaptive/count_stddev",
-          "too small: nothing is left for the sum at a noise_multiplier of " + text_of(*z));
+          "too small: no privacy budget is left for the sum at a noise_multiplier of " +
+              text_of(*z));
     }
   }
   PrivacyPlan plan(privacy, *z);

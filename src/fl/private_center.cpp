@@ -14,21 +14,20 @@ namespace {
 
 bool is_scale(double value) { return std::isfinite(value) && value > 0; }
 
-/// What clipping and every rounding after it could add to a norm is taken away beforehand.
+/// Shrinks each update slightly, so that rounding errors cannot push its norm above the clip.
 constexpr double kRoundingMargin = 1 - 0x1p-30;
 
-/// Noise of the scale σ, on the grid σ/2^bits, and numbers of at most `sensitivity` on the same
-/// grid.
+/// A grid with step σ/2^bits, shared by noise of scale σ and by values of at most `sensitivity`.
 class Grid {
  public:
-  /// As fine as a sum of `terms` numbers, held exactly in a double, allows.
+  /// Chooses the finest grid on which a sum of `terms` values is still exact in a double.
   Grid(double sensitivity, double sigma, double terms) {
     const double levels = std::log2(0x1p52 / terms * (sigma / sensitivity));
     bits_ = static_cast<int>(std::min<double>(kMaxGridBits, std::floor(levels)));
     step_ = std::ldexp(sigma, -bits_);
   }
 
-  /// Coarser than this the noise would no longer be hidden in what it is rounded to.
+  /// Returns false if the grid is so coarse that rounding to it would distort the noise.
   [[nodiscard]] bool is_fine() const { return bits_ >= 10 && is_scale(step_); }
   [[nodiscard]] double step() const { return step_; }
 
@@ -37,7 +36,7 @@ class Grid {
                                             : sample_laplace(stream, bits_);
   }
 
-  /// (whole + noise) in units of the original numbers.
+  /// Adds noise to `whole`, which is in grid steps, and returns the sum in the original units.
   [[nodiscard]] double release(double whole, Mechanism mechanism, KeyStream& stream) const {
     const std::int64_t noised = static_cast<std::int64_t>(whole) + sample(mechanism, stream);
     return static_cast<double>(noised) * step_;
@@ -48,8 +47,9 @@ class Grid {
   double step_;
 };
 
-/// Each client's clipped Δ is cut off towards zero on the grid, which lengthens no norm; whole
-/// numbers are added exactly, then the noise. Everything after that is post-processing.
+/// The noisy mean of the clipped updates. Each clipped Δ is truncated towards zero onto the grid,
+/// which cannot increase its norm. The resulting integers are summed exactly, and then the noise is
+/// added. Everything after that is post-processing.
 class NoisedSum final : public Center {
  public:
   NoisedSum(const CohortFiles& files, const PrivateRound& round, const Grid& grid,
@@ -75,7 +75,7 @@ class NoisedSum final : public Center {
     return {};
   }
 
-  /// A stream that no tile has.
+  /// Returns a key stream that no tile uses.
   [[nodiscard]] KeyStream other_stream() const {
     return {key_, std::numeric_limits<std::uint64_t>::max()};
   }
@@ -88,8 +88,8 @@ class NoisedSum final : public Center {
   NoiseKey key_;
 };
 
-/// b̃ = ½ + (Σ(b_k − ½) + noise)/m with b_k = 1 if Δ_k is within the clip, then
-/// C ← C·exp(−η(b̃ − γ)). Andrew et al. 2021, algorithm 1, with the sensitivity ½.
+/// Returns the next clipping norm, C·exp(−η(b̃ − γ)), where b̃ = ½ + (Σ(b_k − ½) + noise)/m and b_k
+/// = 1 if Δ_k was not clipped (Andrew et al. 2021, algorithm 1, with sensitivity ½).
 Result<double> adapt_clip(const PrivateRound& round, std::span<const double> norms,
                           double max_terms, KeyStream& stream) {
   const AdaptiveClipping& adaptive = *round.adaptive;
@@ -140,7 +140,7 @@ Result<PrivateCenter> make_private_center(const CohortFiles& files, const Privat
     const double norm = round.mechanism == Mechanism::gaussian ? both.l2 : both.l1;
     if (!std::isfinite(norm)) made.discarded.push_back(files.clients()[k].update.client_id);
     if (std::isfinite(norm)) kept.push_back(norm);
-    const double clip = norm <= round.clip ? 1 : round.clip / norm;  // 0 for a discarded one
+    const double clip = norm <= round.clip ? 1 : round.clip / norm;  // unused if discarded
     factors.push_back(std::isfinite(norm) ? clip * kRoundingMargin / grid.step() : 0);
   }
   auto sum = std::make_unique<NoisedSum>(files, round, grid, std::move(factors), random);

@@ -15,11 +15,11 @@
 namespace vcp::fl {
 namespace {
 
-/// What a rule keeps between rounds, in a file: a flat F64 tensor for each slot, its parameters in
-/// the order of the model's tensors as they are written.
+/// The state that a rule keeps between rounds. Its file has one flat F64 tensor per slot, with the
+/// parameters in the same order as in the written model.
 class ServerState {
  public:
-  /// Reads from `previous`, if there is one, and writes to `next`.
+  /// Opens the state for reading from `previous`, if given, and for writing to `next`.
   static Result<ServerState> open(const Layout& model, std::vector<Slot> slots,
                                   const std::optional<std::filesystem::path>& previous,
                                   const std::filesystem::path& next) {
@@ -78,12 +78,12 @@ class ServerState {
   }
 
   std::vector<Slot> slots_;
-  std::vector<std::uint64_t> firsts_;  // of each tensor of the model, its first parameter
+  std::vector<std::uint64_t> firsts_;  // index of each model tensor's first parameter
   std::optional<ModelFile> previous_;
   std::optional<NewModelFile> next_;
 };
 
-/// Takes the model a step from w towards w̄, tile by tile.
+/// Moves the model one step from w towards w̄, tile by tile.
 class Stepper {
  public:
   Stepper(const CohortFiles& files, const Rule& rule, const Center& center, ServerState& state,
@@ -155,8 +155,8 @@ class Stepper {
   NewModelFile& next_;
 };
 
-/// Copies what is not averaged from the round's model, and from no client's: nothing that a client
-/// sends for it gets into a model, whatever the rule, and none of the privacy is spent on it.
+/// Copies the tensors that are not averaged from the current model. The clients' values for them
+/// are ignored under every rule, so they cost no privacy budget.
 Result<> carry_along(const CohortFiles& files, NewModelFile& next) {
   constexpr std::size_t kPartBytes = std::size_t{1} << 20;
   std::string bytes;
@@ -176,17 +176,18 @@ Result<PrivateCenter> choose_center(const Round& round, const CohortFiles& files
   return PrivateCenter{.center = std::move(*center), .next_clip = {}, .discarded = {}};
 }
 
-/// The parts of a round that only some strategies have.
+/// Checks that the strategy supports stale updates and privacy, if the round uses them.
 Result<> check_strategy(const Round& round) {
   const auto info = find_strategy(round.strategy.name);
   if (!info) return fail(Code::invalid, "there is no such strategy");
   const bool stale =
       std::ranges::any_of(round.updates, [](const Update& update) { return update.staleness > 0; });
   if (stale && !info->takes_stale_updates) {
-    return fail(Code::invalid, round.strategy.name + " takes no updates of earlier versions");
+    return fail(Code::invalid,
+                round.strategy.name + " does not accept updates based on earlier model versions");
   }
   if (round.privacy && !info->allows_privacy) {
-    return fail(Code::invalid, round.strategy.name + " does not combine with privacy");
+    return fail(Code::invalid, round.strategy.name + " cannot be combined with privacy");
   }
   return {};
 }

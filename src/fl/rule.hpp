@@ -14,13 +14,13 @@
 
 namespace vcp::fl {
 
-/// What a rule may know of an update before it weighs it.
+/// The properties of an update that a rule can use to weight it.
 struct Member {
   std::uint64_t samples;
-  std::uint64_t staleness;  ///< versions that the model it started from is behind
+  std::uint64_t staleness;  ///< how many versions old the client's starting model is
 };
 
-/// Squared Euclidean distances between the models of a cohort, row by row.
+/// The squared Euclidean distances between the models of a cohort, as a row-major matrix.
 struct Distances {
   std::size_t size;
   std::vector<double> squares;
@@ -30,13 +30,14 @@ struct Distances {
   }
 };
 
-/// The updates of a round, in the order of their client ids.
+/// The updates of a round, sorted by client id.
 struct Cohort {
   std::span<const Member> members;
-  std::function<Result<Distances>()> distances;  ///< reads every update: ask only if needed
+  std::function<Result<Distances>()> distances;  ///< reads every update; call only if needed
 };
 
-/// w̄ = w + Σ coefficients[k] · Δ_k / divisor, of which nothing overflows where w̄ does not.
+/// The weights in w̄ = w + Σ coefficients[k] · Δ_k / divisor. No intermediate value overflows
+/// unless w̄ itself does.
 struct Weighting {
   std::vector<double> coefficients;
   double divisor;
@@ -48,7 +49,7 @@ struct Slot {
   double initial;
 };
 
-/// The same parameters of every client's model: `row(k)` is client k's.
+/// One range of parameters from every client's model. `row(k)` belongs to client k.
 struct Rows {
   std::span<double> values;
   std::size_t width;
@@ -59,25 +60,26 @@ struct Rows {
   }
 };
 
-/// An aggregation rule: how a cohort becomes one model w̄, and how the server moves from w towards
-/// it. FedAvg is what stands here; a rule overrides where it differs. Any thread.
+/// An aggregation rule, which defines how a cohort is combined into one model w̄ and how the server
+/// moves from w towards it. The base class implements FedAvg. Thread-safe.
 class Rule {
  public:
   virtual ~Rule() = default;
 
-  /// What each update counts; by default its samples. Not asked if combines_by_coordinate().
+  /// Returns the weight of each update, by default its sample count. Not called if
+  /// combines_by_coordinate() is true.
   [[nodiscard]] virtual Result<Weighting> weigh(const Cohort& cohort) const;
 
-  /// Whether w̄ is a statistic of each coordinate, by combine(), in place of a weighted mean.
+  /// Returns true if w̄ is a coordinate-wise statistic computed by combine(), not a weighted mean.
   [[nodiscard]] virtual bool combines_by_coordinate() const { return false; }
 
-  /// Computes w̄; may use `rows` as working space.
+  /// Computes w̄. May overwrite `rows`.
   virtual void combine(Rows rows, std::span<double> center) const;
 
-  /// By name, as the file of the state has them.
+  /// Returns the rule's slots sorted by name, which is their order in the state file.
   [[nodiscard]] virtual std::vector<Slot> slots() const { return {}; }
 
-  /// Turns w̄, in `next`, into the new model, and moves the slots on.
+  /// Replaces w̄ in `next` with the new model, and updates the slots.
   virtual void step(std::span<const double> model, std::span<double> next,
                     std::span<const std::span<double>> slots) const;
 };
@@ -92,24 +94,24 @@ class Parameters {
   const Strategy& strategy_;
 };
 
-/// A row of the table of rules: what is public about it, and how it is made.
+/// An entry in the table of rules: a rule's public description, defaults, checks and factory.
 struct RuleType {
   StrategyInfo info;
 
-  /// Defaults, in the order of `info.parameters`, for rounds of at least `min_clients`.
+  /// Returns the defaults, in the order of `info.parameters`, for rounds of at least `min_clients`.
   std::function<std::vector<double>(const Strategy& given, std::uint64_t min_clients)> defaults;
 
-  /// What only several parameters together can break; nothing if all is well.
+  /// Checks constraints that involve several parameters, and returns the violations.
   std::function<std::vector<FieldError>(const Parameters&, std::uint64_t min_clients)> check =
       [](const Parameters&, std::uint64_t) { return std::vector<FieldError>(); };
 
   std::function<std::unique_ptr<Rule>(const Parameters&)> make;
 };
 
-/// The rule that a validated strategy names.
+/// Creates the rule for a validated strategy.
 [[nodiscard]] std::unique_ptr<Rule> make_rule(const Strategy& strategy);
 
-// One function for each file below rules/; src/fl/strategy.cpp lists them.
+// The built-in rules. Each must also be listed in `kRules`.
 [[nodiscard]] RuleType fedavg();
 [[nodiscard]] RuleType fedprox();
 [[nodiscard]] RuleType fedavgm();

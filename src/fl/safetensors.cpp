@@ -17,11 +17,11 @@ constexpr std::string_view kMetadata = "__metadata__";
 
 struct Type {
   std::string_view name;
-  std::uint64_t bits;        ///< of an element
+  std::uint64_t bits;        ///< per element
   std::size_t number_bytes;  ///< 0 if it is not averaged
 };
 
-/// In the order of Dtype.
+/// Indexed by Dtype.
 constexpr std::array<Type, 20> kTypes = {{
     {"BOOL", 8, 0}, {"F4", 4, 0},      {"F6_E2M3", 6, 0}, {"F6_E3M2", 6, 0}, {"U8", 8, 0},
     {"I8", 8, 0},   {"F8_E5M2", 8, 1}, {"F8_E4M3", 8, 1}, {"F8_E8M0", 8, 0}, {"I16", 16, 0},
@@ -46,7 +46,7 @@ std::optional<Dtype> parse_dtype(std::string_view name) {
   return static_cast<Dtype>(found - kTypes.begin());
 }
 
-/// Digits only: JSON would also let 1.0 and 1e2 pass for integers.
+/// Parses a count. Accepts only digits, although JSON would also allow 1.0 and 1e2.
 std::optional<std::uint64_t> parse_count(json::Value value) {
   const bool digits =
       std::ranges::all_of(value.source(), [](char c) { return c >= '0' && c <= '9'; });
@@ -64,7 +64,7 @@ std::optional<std::vector<std::uint64_t>> parse_counts(std::optional<json::Value
   return counts;
 }
 
-/// The bytes of a tensor of that shape; nothing if its bits cannot be counted in 64 bits.
+/// Returns the size of a tensor in bytes, or nullopt if its size in bits overflows 64 bits.
 std::optional<std::uint64_t> byte_size(const std::vector<std::uint64_t>& shape, Dtype dtype) {
   std::uint64_t bits = type_of(dtype).bits;
   for (const std::uint64_t extent : shape) {
@@ -73,12 +73,13 @@ std::optional<std::uint64_t> byte_size(const std::vector<std::uint64_t>& shape, 
   return bits / 8 + (bits % 8 == 0 ? 0 : 1);
 }
 
-/// What people send in place of safetensors, by its first bytes; empty if it is none of these.
+/// Identifies formats that are often uploaded by mistake from their first bytes. Returns an empty
+/// string for anything else.
 std::string_view other_format(std::string_view bytes) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kFormats = {{
-      {"PK\x03\x04", "a zip archive, as torch.save and numpy.savez write"},
-      {"\x93NUMPY", "an array of NumPy"},
-      {"\x89HDF", "HDF5, as Keras writes"},
+      {"PK\x03\x04", "a zip archive, as written by torch.save or numpy.savez"},
+      {"\x93NUMPY", "a NumPy array"},
+      {"\x89HDF", "HDF5, as written by Keras"},
       {"GGUF", "GGUF"},
       {"\x80\x02", "a Python pickle"},
   }};
@@ -102,7 +103,7 @@ Result<Tensor> parse_tensor(std::string_view name, json::Value entry) {
   const auto shape = parse_counts(entry.find("shape"));
   const auto offsets = parse_counts(entry.find("data_offsets"));
   if (!dtype || !dtype->is(json::Kind::string)) return fail_tensor(name, "needs a dtype");
-  if (!shape) return fail_tensor(name, "needs a shape of natural numbers");
+  if (!shape) return fail_tensor(name, "needs a shape of non-negative integers");
   if (!offsets || offsets->size() != 2) return fail_tensor(name, "needs two data_offsets");
 
   const auto known = parse_dtype(dtype->as_string().value_or(""));
@@ -242,7 +243,7 @@ Result<Layout> parse_header(std::string_view json) {
     layout.tensors.push_back(std::move(*tensor));
   }
   std::ranges::sort(layout.tensors, {}, [](const Tensor& tensor) {
-    return std::tie(tensor.begin, tensor.end, tensor.name);  // empty ones before what starts there
+    return std::tie(tensor.begin, tensor.end, tensor.name);  // empty tensors first at equal offsets
   });
   if (auto tiled = check_tiling(layout.tensors); !tiled) return std::unexpected(tiled.error());
   return layout;

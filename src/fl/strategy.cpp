@@ -13,7 +13,7 @@
 namespace vcp::fl {
 namespace {
 
-/// The table of rules, in the order of the contract.
+/// All rules, in the order in which the API lists them.
 constexpr std::array kRules = {fedavg, fedprox,      fedavgm, fedadagrad, fedyogi, fedadam,
                                median, trimmed_mean, krum,    multi_krum, fedbuff};
 

@@ -40,10 +40,10 @@ vcp_module(
   PRIVATE PkgConfig::SODIUM
   INSTALLS curve.hpp field.hpp groth16.hpp verify.hpp)
 
-# The arithmetic is optimised in every configuration: without, each test takes thirty times as long.
-# It works in general registers; GCC would copy what they have just stored through vector registers,
-# which stalls. It has no buffers that a canary could guard. bench/micro and tests/zk instantiate the
-# same templates and so take the same options.
+# The arithmetic is optimised in every configuration, because tests otherwise run thirty times
+# slower. It works in general-purpose registers, and GCC would copy freshly stored limbs through
+# vector registers, which stalls. It has no buffers for a stack canary to protect. The benchmarks
+# and tests that instantiate the same templates use the same options.
 set(arithmetic -O2)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   list(APPEND arithmetic -fno-stack-protector)

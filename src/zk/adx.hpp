@@ -9,7 +9,8 @@ namespace vcp::zk {
 
 // clang-format off
 
-// An operand of four limbs, and one of them. Clang would keep each limb's address in a register.
+// Declares a four-limb operand, and refers to one of its limbs. Clang gets a single base pointer,
+// because it would otherwise use a register for each limb's address.
 #if defined(__clang__)
 #define VCP_LIMBS(name, x) [name] "r"((x).data()), "m"(x)
 #define VCP_LIMB(name, i) "8*" #i "(%[" name "])"
@@ -34,8 +35,8 @@ namespace vcp::zk {
   "adcq %[lo], %[" t3 "]\n\t"                          \
   "adcq $0, %[" t4 "]\n\t"
 
-// t += a·rdx. adcx and adox carry through CF and OF, so that the low and the high halves form two
-// chains side by side. The bounds that mul() and mul_add() ask for keep t within five limbs.
+// t += a·rdx. adcx and adox carry through CF and OF, so the low and high halves form two
+// independent carry chains. The preconditions of mul() and mul_add() keep t within five limbs.
 #define VCP_ADD_ROW(a, t0, t1, t2, t3, t4)     \
   "xorl %k[lo], %k[lo]\n\t"                    \
   "mulxq " VCP_LIMB(a, 0) ", %[lo], %[hi]\n\t" \
@@ -53,7 +54,7 @@ namespace vcp::zk {
   "movl $0, %k[lo]\n\t"                        \
   "adcxq %[lo], %[" t4 "]\n\t"
 
-// t += q·m with the q that makes t0 zero, which then is the top limb of the next row.
+// t += q·m, with q chosen to make t0 zero. t0 then serves as the top limb of the next row.
 #define VCP_REDUCE_ROW(t0, t1, t2, t3, t4) \
   "movq %[inverse], %%rdx\n\t"             \
   "imulq %[" t0 "], %%rdx\n\t"             \
@@ -61,7 +62,7 @@ namespace vcp::zk {
 
 #define VCP_LOAD(x, i) "movq " VCP_LIMB(x, i) ", %%rdx\n\t"
 
-// Four limbs below 2m, reduced; u is free.
+// Reduces a four-limb value below 2m. u is a scratch register.
 #define VCP_SUBTRACT_ONCE(t0, t1, t2, t3, u) \
   "movq %[" t0 "], %[lo]\n\t"                \
   "movq %[" t1 "], %[hi]\n\t"                \
@@ -76,10 +77,10 @@ namespace vcp::zk {
   "cmovncq %[" u "], %[" t2 "]\n\t"          \
   "cmovncq %%rdx, %[" t3 "]\n\t"
 
-/// The arithmetic of Portable with the instructions mulx, adcx and adox, whose two carry chains no
-/// compiler uses by itself. See Portable for the contracts.
+/// Implements the arithmetic of Portable with the mulx, adcx and adox instructions, whose two carry
+/// chains compilers do not generate. See Portable for the contracts.
 struct Adx {
-  /// Whether this machine has the instructions.
+  /// Returns true if this CPU supports the instructions.
   static bool available() {
     return __builtin_cpu_supports("bmi2") != 0 && __builtin_cpu_supports("adx") != 0;
   }

@@ -5,10 +5,10 @@
 
 namespace vcp::zk {
 
-/// A constant of Fp, made at compile time for the fields that the tower is built upon.
+/// A compile-time constant in Fp, in the representations that both Mont and Lanes need.
 struct Constant {
   Limbs montgomery;
-  Limbs montgomery260;  ///< with R = 2^260, as Lanes have it
+  Limbs montgomery260;  ///< with R = 2^260, for Lanes
 
   consteval explicit Constant(std::string_view digits)
       : montgomery(to_montgomery<BasePrime>(hex(digits))),
@@ -16,14 +16,14 @@ struct Constant {
             Portable::mul<BasePrime>(montgomery, to_montgomery<BasePrime>({16, 0, 0, 0}))) {}
 };
 
-/// A constant of Fp2.
+/// A compile-time constant in Fp2.
 struct Constant2 {
   Constant c0;
   Constant c1;
 };
 
-/// ξ^(k(p−1)/6), k = 1 to 5, for ξ = 9 + i: what the Frobenius multiplies the conjugate of the
-/// coefficient of wᵏ by.
+/// ξ^(k(p−1)/6) for k = 1 to 5, where ξ = 9 + i. The Frobenius map conjugates the coefficient of wᵏ
+/// and multiplies it by this factor.
 inline constexpr std::array<Constant2, 5> kFrobenius1 = {{
     {Constant("1284b71c2865a7dfe8b99fdd76e68b605c521e08292f2176d60b35dadcc9e470"),
      Constant("246996f3b4fae7e6a6327cfe12150b8e747992778eeec7e5ca5cf05f80f362ac")},
@@ -60,7 +60,7 @@ inline constexpr std::array<Constant2, 5> kFrobenius3 = {{
      Constant("16db366a59b1dd0b9fb1b2282a48633d3e2ddaea200280211f25041384282499")},
 }};
 
-/// b′ = 3/ξ of the twist y² = x³ + b′, and three times that.
+/// The coefficient b′ = 3/ξ of the twist y² = x³ + b′, and 3b′.
 inline constexpr Constant2 kTwistB = {
     Constant("2b149d40ceb8aaae81be18991be06ac3b5b4c5e559dbefa33267e6dc24a138e5"),
     Constant("009713b03af0fed4cd2cafadeed8fdf4a74fa084e52d1852e4a2bd0685c315d2")};

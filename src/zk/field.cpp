@@ -10,9 +10,9 @@ namespace vcp::zk {
 namespace {
 
 constexpr std::size_t kBytes = 32;
-constexpr std::size_t kMaxDecimalDigits = 77;  // of a number below 2^254
+constexpr std::size_t kMaxDecimalDigits = 77;  // enough for any number below 2^254
 
-/// (m + add)/2^shift, exponents of the kind (p + 1)/4.
+/// Returns ⌊(p + add_to)/2^shift⌋, for exponents such as (p + 1)/4.
 constexpr Limbs shifted_modulus(std::uint64_t add_to, unsigned shift) {
   std::uint64_t carry = 0;
   Limbs e = add(BasePrime::kModulus, {add_to, 0, 0, 0}, carry);
@@ -39,13 +39,13 @@ std::string store_be(const Limbs& value) {
   return bytes;
 }
 
-/// value = value·10 + digit; the digit limit keeps it from overflowing.
+/// Sets value = value·10 + digit. The limit on the number of digits prevents overflow.
 void push_digit(Limbs& value, std::uint64_t digit) {
   std::uint64_t carry = digit;
   for (auto& limb : value) limb = mul_add_carry(limb, 10, 0, carry);
 }
 
-/// value = value/10; gives the remainder.
+/// Divides `value` by 10 and returns the remainder.
 std::uint64_t pop_digit(Limbs& value) {
   std::uint64_t remainder = 0;
   for (std::size_t i = 4; i-- > 0;) {
@@ -177,12 +177,12 @@ std::optional<Fp> sqrt(const Fp& a) {
   return root;
 }
 
-// By the complex method: with a = c0 + c1·i and norm n² = c0² + c1², a root is x + y·i where
-// x² = (c0 ± n)/2 and y = c1/2x.
+// Uses the complex method: for a = c0 + c1·i with norm n² = c0² + c1², a root is x + y·i, where x²
+// = (c0 ± n)/2 and y = c1/2x.
 std::optional<Fp2> sqrt(const Fp2& a) {
   if (a.c1.is_zero()) {
     if (const auto root = sqrt(a.c0)) return Fp2{*root, Fp()};
-    return Fp2{Fp(), *sqrt(-a.c0)};  // −1 is no square, so one of the two has a root
+    return Fp2{Fp(), *sqrt(-a.c0)};  // −1 is not a square, so either c0 or −c0 is
   }
   const auto norm = sqrt(a.c0 * a.c0 + a.c1 * a.c1);
   if (!norm) return std::nullopt;

@@ -11,7 +11,7 @@ constexpr Limbs kLonger = hex("6f4d8248eeb859fd0be4e1541221250b");      // 6x₀
 constexpr Limbs kShortOverR = hex("2d91d232ec7e0b3d7");                 // ⌊2^256·kShort/r⌋
 constexpr Limbs kLongOverR = hex("24ccef014a773d2cf7a7bd9d4391eb18d");  // ⌊2^256·kLong/r⌋
 
-/// The 512 bits of a·b.
+/// Returns the full 512-bit product a·b.
 std::array<std::uint64_t, 8> multiply_wide(const Limbs& a, const Limbs& b) {
   std::array<std::uint64_t, 8> product{};
   for (std::size_t i = 0; i < 4; ++i) {
@@ -29,7 +29,7 @@ Limbs high(const std::array<std::uint64_t, 8>& wide) {
   return {wide[4], wide[5], wide[6], wide[7]};
 }
 
-/// a − b modulo 2^256, taken as a signed number.
+/// Returns a − b as a sign and a magnitude.
 Half difference(const Limbs& a, const Limbs& b) {
   std::uint64_t negative = 0;
   const Limbs d = subtract(a, b, negative);

@@ -4,21 +4,21 @@
 #include "group.hpp"
 #include "recode.hpp"
 
-// Scalars split by the endomorphism φ(x, y) = (βx, y) = [λ](x, y) of G1 (Gallant, Lambert and
-// Vanstone): kP = k₁P + k₂φ(P) with halves of 128 bits.
+// Scalar decomposition using the endomorphism φ(x, y) = (βx, y) = [λ](x, y) of G1 (Gallant, Lambert
+// and Vanstone): kP = k₁P + k₂φ(P), where the halves k₁ and k₂ have 128 bits.
 
 namespace vcp::zk {
 
-/// Digits of a half of a split scalar in width-w form.
+/// The number of digits in the width-w non-adjacent form of one half of a split scalar.
 inline constexpr std::size_t kHalfDigits = 130;
 using HalfDigits = std::array<std::int8_t, kHalfDigits>;
 
-/// ±size, below 2^128 or little above.
+/// One half of a split scalar, as a sign and a magnitude of at most slightly over 2^128.
 struct Half {
   Limbs size;
   bool negative;
 
-  /// The digits of the signed number.
+  /// Returns the width-w digits, with the sign applied.
   [[nodiscard]] HalfDigits digits(unsigned w) const {
     HalfDigits digits = signed_windows<kHalfDigits>(size, w);
     if (negative) {
@@ -33,11 +33,11 @@ struct Split {
   Half k2;
 };
 
-/// k₁ and k₂ with k₁ + k₂λ = k modulo r, for a k below r: subtracts from (k, 0) the vector of the
-/// lattice nearby, in the basis (2x₀+1, −6x₀²−2x₀), (6x₀²+4x₀+1, 2x₀+1).
+/// Returns k₁ and k₂ such that k₁ + k₂λ = k modulo r, for k < r. Subtracts from (k, 0) a nearby
+/// vector of the lattice with basis (2x₀+1, −6x₀²−2x₀), (6x₀²+4x₀+1, 2x₀+1).
 Split split(const Limbs& k);
 
-/// A random scalar a + bλ, split already; the highest bit of a is set.
+/// A random scalar a + bλ, generated in split form. The top bit of a is set.
 struct Weight {
   std::uint64_t a;
   std::uint64_t b;
@@ -54,7 +54,7 @@ Affine<F> phi(const Affine<F>& p) {
   return image;
 }
 
-/// The odd multiples P, 3P, 5P … (2^(w−1) − 1)P, and the same of φ(P).
+/// A table of the odd multiples P, 3P, 5P … (2^(w−1) − 1)P and their images under φ.
 template <class F>
 class OddMultiples {
  public:
@@ -63,7 +63,7 @@ class OddMultiples {
     for (const auto& multiple : p_) phi_.push_back(phi(multiple));
   }
 
-  /// sum + digit·P, and sum + digit·φ(P).
+  /// Adds digit·P or digit·φ(P) to `sum`.
   void add_p(Jacobian<F>& sum, int digit) const { add(p_, sum, digit); }
   void add_phi(Jacobian<F>& sum, int digit) const { add(phi_, sum, digit); }
 
@@ -77,7 +77,7 @@ class OddMultiples {
   std::vector<Affine<F>> phi_;
 };
 
-/// Tables of odd multiples up to 2^(w−1) of each point, for one inversion.
+/// Builds the table of odd multiples below 2^(w−1) for each point, using a single inversion.
 template <class F>
 std::vector<OddMultiples<F>> odd_multiples(std::span<const Affine<F>> points, unsigned w) {
   const std::size_t size = std::size_t{1} << (w - 2);
@@ -97,7 +97,7 @@ std::vector<OddMultiples<F>> odd_multiples(std::span<const Affine<F>> points, un
   return tables;
 }
 
-/// Σ kᵢPᵢ from the tables of the Pᵢ of width w (Straus, with shared doublings).
+/// Returns Σ kᵢPᵢ, given width-w tables for the Pᵢ (Straus's method, with shared doublings).
 template <class F>
 Jacobian<F> straus(std::span<const OddMultiples<F>> tables, std::span<const Split> scalars,
                    unsigned w) {
@@ -115,7 +115,7 @@ Jacobian<F> straus(std::span<const OddMultiples<F>> tables, std::span<const Spli
   return sum;
 }
 
-/// kP for a scalar used once.
+/// Returns kP without a precomputed table.
 template <class F>
 Jacobian<F> multiply(const Fr& k, const Affine<F>& p) {
   static constexpr unsigned kWidth = 5;
@@ -124,7 +124,7 @@ Jacobian<F> multiply(const Fr& k, const Affine<F>& p) {
   return straus(std::span<const OddMultiples<F>>(table), std::span<const Split>(scalar), kWidth);
 }
 
-/// The same on the twist, inside the subgroup or outside, where the scalar cannot be split.
+/// Returns kQ for any point of the twist. Q may be outside the subgroup, so k cannot be split.
 template <class F>
 Jacobian<Ext2<F>> multiply(const Fr& k, const Affine<Ext2<F>>& q) {
   const auto digits = signed_windows<256>(k.value(), 5);

@@ -46,12 +46,12 @@ Result<> check_inputs(const std::vector<G1>& ic) {
   return {};
 }
 
-/// What lets anybody make proofs of anything.
+/// Rejects keys whose γ or δ would let anyone forge proofs.
 Result<> check_forgeable(const VerifyingKey& key) {
   if (key.delta == G2::generator()) {
     return fail(Code::invalid,
-                "nobody has contributed to the key, so anybody can forge proofs: make one that is "
-                "safe with vcp circuits contribute, or snarkjs zkey contribute");
+                "nobody has contributed to the key, so anybody can forge proofs: make it safe with "
+                "vcp circuits contribute or snarkjs zkey contribute");
   }
   if (key.gamma == key.delta || key.gamma == -key.delta) {
     return fail(Code::invalid,
@@ -77,7 +77,7 @@ std::string_view to_string(Verdict verdict) {
     case Verdict::valid:
       return "the proof holds for these public signals";
     case Verdict::signal_count:
-      return "the key asks for another number of public signals";
+      return "the key expects a different number of public signals";
     case Verdict::infinity:
       return "a point of the proof is infinity";
     case Verdict::a_off_curve:

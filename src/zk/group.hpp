@@ -31,7 +31,7 @@ struct Affine {
   }
 };
 
-/// Whether the equation holds, on G1's curve and on the twist; infinity is on both.
+/// Returns true if the point satisfies the equation of its curve (G1 or the twist) or is infinity.
 template <class F>
 bool on_curve(const Affine<F>& p) {
   const F three = F::one().doubled() + F::one();
@@ -42,8 +42,8 @@ bool on_curve(const Affine<Ext2<F>>& q) {
   return q.infinity || q.y.squared() == q.x.squared() * q.x + Ext2<F>::of(kTwistB);
 }
 
-/// (X : Y : Z) for x = X/Z², y = Y/Z³; Z = 0 is infinity. Formulas of the Explicit-Formulas
-/// Database for a = 0: dbl-2009-l, add-2007-bl, madd-2007-bl, with their exceptions handled.
+/// A point (X : Y : Z) with x = X/Z², y = Y/Z³; Z = 0 is infinity. Uses dbl-2009-l, add-2007-bl and
+/// madd-2007-bl from the Explicit-Formulas Database (a = 0), and handles their exceptional cases.
 template <class E>
 struct Jacobian {
   E x;
@@ -78,7 +78,8 @@ struct Jacobian {
     return p.along(h, half_r, zz);
   }
 
-  /// The sum with a point that is not ±this, neither being infinity.
+  /// Returns this + q without checking for exceptional cases. Neither point may be infinity, and q
+  /// must not be ±this.
   [[nodiscard]] Jacobian plus_other(const Affine<E>& q) const {
     const E zz = z.squared();
     return along(q.x * zz - x, q.y * z * zz - y, zz);
@@ -104,7 +105,7 @@ struct Jacobian {
 
   friend Jacobian operator-(const Jacobian& p) { return {p.x, -p.y, p.z}; }
 
-  /// Whether both are the same point.
+  /// Returns true if both represent the same point.
   [[nodiscard]] bool equals(const Jacobian& q) const {
     if (is_infinity() || q.is_infinity()) return is_infinity() && q.is_infinity();
     const E zz = z.squared();
@@ -112,7 +113,7 @@ struct Jacobian {
     return x * qzz == q.x * zz && y * qzz * q.z == q.y * zz * z;
   }
 
-  /// With the inverse of z, if it is known.
+  /// Converts to affine coordinates, given the inverse of z.
   [[nodiscard]] Affine<E> affine(const E& z_inverse) const {
     Affine<E> a(E::zero(), E::zero());
     a.infinity = is_infinity();
@@ -125,7 +126,7 @@ struct Jacobian {
   [[nodiscard]] Affine<E> affine() const { return affine(z.inverse()); }
 
  private:
-  /// The end of madd-2007-bl: the sum with an affine point that is so far away.
+  /// Completes madd-2007-bl, given its intermediate values H, r/2 and Z².
   [[nodiscard]] Jacobian along(const E& h, const E& half_r, const E& zz) const {
     const E hh = h.squared();
     const E i = hh.doubled().doubled();
@@ -137,7 +138,7 @@ struct Jacobian {
   }
 };
 
-/// All points in affine form, for one inversion.
+/// Converts all points to affine coordinates, using a single inversion.
 template <class E>
 std::vector<Affine<E>> to_affine(std::span<const Jacobian<E>> points) {
   std::vector<E> inverses;
@@ -159,7 +160,7 @@ G2 to_public(const Affine<Ext2<F>>& a) {
   return {.x = a.x.residue(), .y = a.y.residue(), .infinity = a.infinity};
 }
 
-/// The scalar multiple by plain doubling and adding, for scalars used once.
+/// Returns k·point by plain double-and-add, without precomputation.
 template <class E>
 Jacobian<E> multiply(const Limbs& k, const Affine<E>& point) {
   unsigned length = 256;
@@ -172,7 +173,7 @@ Jacobian<E> multiply(const Limbs& k, const Affine<E>& point) {
   return sum;
 }
 
-/// ψ = twist ∘ Frobenius ∘ untwist on the twist, which is [p] on G2.
+/// Applies ψ = twist ∘ Frobenius ∘ untwist to a point of the twist. On G2, ψ equals [p].
 template <class F>
 Affine<Ext2<F>> psi(const Affine<Ext2<F>>& q) {
   Affine<Ext2<F>> image(q.x.conjugate() * Ext2<F>::of(kFrobenius1[1]),
@@ -186,7 +187,8 @@ Jacobian<Ext2<F>> psi(const Jacobian<Ext2<F>>& q) {
           q.y.conjugate() * Ext2<F>::of(kFrobenius1[2]), q.z.conjugate()};
 }
 
-/// Whether a point of the twist is of order r: [x₀+1]P + ψ([x₀]P) + ψ²([x₀]P) = ψ³([2x₀]P)
+/// Returns true if a point of the twist has order r, by testing
+/// [x₀+1]P + ψ([x₀]P) + ψ²([x₀]P) = ψ³([2x₀]P)
 /// (Dai, Lin, Zhao and Zhou, eprint 2022/348, section 4.3).
 template <class F>
 bool in_subgroup(const Affine<Ext2<F>>& p) {

@@ -7,13 +7,13 @@
 
 #include "mont.hpp"
 
-// Only what is marked with this is compiled for AVX-512: whoever includes it still runs anywhere.
+// Only functions marked with this are compiled for AVX-512, so other code still runs on any CPU.
 #define VCP_IFMA [[gnu::target("avx512f,avx512ifma")]]
 #define VCP_UNROLL _Pragma("GCC unroll 10")
 
 namespace vcp::zk {
 
-/// A number below 2^260 in limbs of 52 bits, the lowest first.
+/// A number below 2^260 in 52-bit limbs, least significant first.
 using Limbs52 = std::array<std::uint64_t, 5>;
 
 inline constexpr std::uint64_t kLow52 = (std::uint64_t{1} << 52) - 1;
@@ -23,7 +23,7 @@ constexpr Limbs52 limbs52(const Limbs& x) {
           (x[2] >> 28 | x[3] << 36) & kLow52, x[3] >> 16};
 }
 
-/// kp for a k below 64.
+/// Returns kp, for k < 64.
 constexpr Limbs52 multiple_of_p(std::uint64_t k) {
   Limbs52 product = limbs52(BasePrime::kModulus);
   std::uint64_t carry = 0;
@@ -35,11 +35,11 @@ constexpr Limbs52 multiple_of_p(std::uint64_t k) {
   return product;
 }
 
-/// Eight elements of Fp side by side, for eight computations that take the same steps. The tower,
-/// the groups and the Miller loop work over them as over a field; what they form is the ring Fp⁸.
+/// Eight elements of Fp in SIMD lanes, for eight computations that follow the same steps. They form
+/// the ring Fp⁸, which the tower, the groups and the Miller loop use as if it were a field.
 ///
-/// Five limbs of 52 bits in Montgomery form with R = 2^260 > 84p. Values are below 6p, or above by
-/// next to nothing: docs/groth16.md has the bounds.
+/// Each element is five 52-bit limbs in Montgomery form with R = 2^260 > 84p. Values are at most
+/// marginally above 6p; docs/groth16.md derives the bounds.
 class Lanes {
  public:
   using Modulus = BasePrime;
@@ -47,17 +47,17 @@ class Lanes {
   using Public = Fp;
 
   static constexpr std::size_t kCount = 8;
-  /// A bit for each lane.
+  /// One bit per lane.
   using Mask = std::uint8_t;
 
-  /// Whether this machine has the instructions.
+  /// Returns true if this CPU supports the instructions.
   static bool available() {
     return __builtin_cpu_supports("avx512f") != 0 && __builtin_cpu_supports("avx512ifma") != 0;
   }
 
   Lanes() = default;
-  // Not left to the compiler, which would copy 16 bytes at a time, and align temporaries to no
-  // more.
+  // Copying is defined explicitly, because the compiler would copy 16 bytes at a time and align
+  // temporaries to only 16 bytes.
   VCP_IFMA Lanes(const Lanes& other) {
     store(other.limb(0), other.limb(1), other.limb(2), other.limb(3), other.limb(4));
   }
@@ -73,7 +73,7 @@ class Lanes {
     }
     *this = *this * Lanes(kTo260);
   }
-  /// The same in each lane.
+  /// Sets every lane to the same value.
   explicit Lanes(const Fp& x) : Lanes({x, x, x, x, x, x, x, x}) {}
   explicit Lanes(const Constant& c) : Lanes(limbs52(c.montgomery260)) {}
 
@@ -90,7 +90,7 @@ class Lanes {
   }
   [[nodiscard]] Fp residue() const { return lane(0); }
 
-  /// The lanes that are zero. There, and nowhere else, x/R is 0 or p.
+  /// Returns the mask of the lanes that are zero, which are exactly those where x/R is 0 or p.
   VCP_IFMA [[nodiscard]] Mask zeros() const {
     const Lanes x = *this * Lanes(Limbs52{1});
     Mask zero = 0xff;
@@ -105,7 +105,7 @@ class Lanes {
   [[nodiscard]] bool is_unit() const { return zeros() == 0; }
   friend bool operator==(const Lanes& a, const Lanes& b) { return (a - b).is_zero(); }
 
-  /// The lanes of a where the mask is set, else of b.
+  /// Returns a in the lanes where the mask is set, and b in the others.
   VCP_IFMA static Lanes select(Mask mask, const Lanes& a, const Lanes& b) {
     V t[5];
     VCP_UNROLL for (std::size_t i = 0; i < 5; ++i) {
@@ -114,7 +114,7 @@ class Lanes {
     return Lanes(t);
   }
 
-  /// Less 6p where the top limb says that it is more.
+  /// Adds, then subtracts 6p in the lanes whose top limb shows that the sum exceeds 6p.
   VCP_IFMA friend Lanes operator+(const Lanes& a, const Lanes& b) {
     const Limbs52& p6 = in_memory(k6P);
     V t[5];
@@ -126,7 +126,7 @@ class Lanes {
     return carried(t);
   }
 
-  /// Plus 4p where it may be negative, and 3p more where it is below −3p.
+  /// Subtracts, then adds 4p in the lanes that may be negative, and another 3p in those below −3p.
   VCP_IFMA friend Lanes operator-(const Lanes& a, const Lanes& b) {
     const Limbs52& p3 = in_memory(k3P);
     const Limbs52& p4 = in_memory(k4P);
@@ -150,8 +150,8 @@ class Lanes {
     return power(*this, zk::subtract(BasePrime::kModulus, {2, 0, 0, 0}, borrow));
   }
 
-  /// Σ aₙbₙ with one reduction: below p + Σ aₙbₙ/84p. The columns of the products first; then each
-  /// of the lower five is made zero by a multiple of p.
+  /// Returns Σ aₙbₙ with one reduction; the result is below p + Σ aₙbₙ/84p. Accumulates the columns
+  /// of all products, then clears each of the lower five by adding a multiple of p.
   template <std::size_t N>
   VCP_IFMA static Lanes sum_of_products(const Lanes* const (&a)[N], const Lanes* const (&b)[N]) {
     const Limbs52& p = in_memory(kP);
@@ -168,7 +168,7 @@ class Lanes {
     }
     VCP_UNROLL for (std::size_t i = 0; i < 5; ++i) {
       const V q = _mm512_madd52lo_epu64(all(0), t[i], all(BasePrime::kNegativeInverse & kLow52));
-      // The low half of q·p₀ would fill the column up to a multiple of 2^52.
+      // Adding the low half of q·p₀ would just round the column up to a multiple of 2^52.
       t[i + 1] += (t[i] + all(kLow52)) >> 52;
       t[i + 1] = _mm512_madd52hi_epu64(t[i + 1], q, all(p[0]));
       VCP_UNROLL for (std::size_t j = 1; j < 5; ++j) {
@@ -179,7 +179,7 @@ class Lanes {
     return carried(t + 5);
   }
 
-  // As those of Mont.
+  // These functions have the same contracts as in Mont.
   static Lanes mul_add(const Lanes& a0, const Lanes& b0, const Lanes& a1, const Lanes& b1) {
     return sum_of_products({&a0, &a1}, {&b0, &b1});
   }
@@ -194,7 +194,8 @@ class Lanes {
     VCP_UNROLL for (std::size_t i = 0; i < 5; ++i) t[i] = all(p7[i]) - limb(i);
     return carried(t);
   }
-  /// Less the multiple of 4p that the top limb tells: 21/2^52 is little below 1 over that of 4p.
+  /// Returns 9a + b minus a multiple of 4p estimated from the top limb. 21/2^52 is slightly less
+  /// than the reciprocal of the top limb of 4p.
   VCP_IFMA static Lanes nine_times_plus(const Lanes& a, const Lanes& b) {
     V t[5];
     VCP_UNROLL for (std::size_t i = 0; i < 5; ++i) {
@@ -225,7 +226,7 @@ class Lanes {
     return limbs;
   }();
   static constexpr Limbs52 kOne = limbs52(power_of_two(260, BasePrime::kModulus));
-  /// Factors from Montgomery form with 2^256 to that with 2^260, and back.
+  /// Factors that convert Montgomery form from R = 2^256 to R = 2^260, and back.
   static constexpr Limbs52 kTo260 = limbs52(power_of_two(264, BasePrime::kModulus));
   static constexpr Limbs52 kTo256 = limbs52(power_of_two(256, BasePrime::kModulus));
 
@@ -248,14 +249,15 @@ class Lanes {
   VCP_IFMA [[gnu::always_inline]] static V all(std::uint64_t x) {
     return _mm512_set1_epi64(static_cast<std::int64_t>(x));
   }
-  /// Hides that this is a constant: all() of what is in memory costs nothing, of others a shuffle.
+  /// Hides a constant's value from the compiler. Broadcasting from memory with all() is free,
+  /// whereas broadcasting from a register costs a shuffle.
   static const Limbs52& in_memory(const Limbs52& constant) {
     const Limbs52* address = &constant;
     asm("" : "+r"(address));
     return *address;
   }
 
-  /// The same number from limbs that may have more than 52 bits or be negative.
+  /// Propagates carries through limbs that may be negative or wider than 52 bits.
   VCP_IFMA [[gnu::always_inline]] static Lanes carried(V* t) {
     VCP_UNROLL for (std::size_t i = 0; i < 4; ++i) {
       t[i + 1] += t[i] >> 52;

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-// Numbers below 2^256 as four 64-bit limbs, the lowest first.
+// Numbers below 2^256 as four 64-bit limbs, least significant first.
 
 namespace vcp::zk {
 
@@ -14,21 +14,21 @@ using Limbs = std::array<std::uint64_t, 4>;
 
 __extension__ using Uint128 = unsigned __int128;
 
-/// The low half of a + b + carry; the high half becomes the carry.
+/// Returns the low half of a + b + carry, and stores the high half in `carry`.
 constexpr std::uint64_t add_carry(std::uint64_t a, std::uint64_t b, std::uint64_t& carry) {
   const Uint128 sum = Uint128{a} + b + carry;
   carry = static_cast<std::uint64_t>(sum >> 64);
   return static_cast<std::uint64_t>(sum);
 }
 
-/// a − b − borrow modulo 2^64; borrow becomes 1 if that was negative, else 0.
+/// Returns a − b − borrow modulo 2^64. Sets `borrow` to 1 on underflow, and to 0 otherwise.
 constexpr std::uint64_t sub_borrow(std::uint64_t a, std::uint64_t b, std::uint64_t& borrow) {
   const Uint128 difference = Uint128{a} - b - borrow;
   borrow = static_cast<std::uint64_t>(difference >> 64) & 1;
   return static_cast<std::uint64_t>(difference);
 }
 
-/// The low half of a·b + c + carry; the high half becomes the carry. Cannot overflow.
+/// Returns the low half of a·b + c + carry, and stores the high half in `carry`. Cannot overflow.
 constexpr std::uint64_t mul_add_carry(std::uint64_t a, std::uint64_t b, std::uint64_t c,
                                       std::uint64_t& carry) {
   const Uint128 sum = Uint128{a} * b + c + carry;
@@ -36,7 +36,7 @@ constexpr std::uint64_t mul_add_carry(std::uint64_t a, std::uint64_t b, std::uin
   return static_cast<std::uint64_t>(sum);
 }
 
-/// a + b modulo 2^256; `carry` becomes 1 if it overflowed, else 0.
+/// Returns a + b modulo 2^256. Sets `carry` to 1 on overflow, and to 0 otherwise.
 constexpr Limbs add(const Limbs& a, const Limbs& b, std::uint64_t& carry) {
   Limbs sum{};
   carry = 0;
@@ -44,7 +44,7 @@ constexpr Limbs add(const Limbs& a, const Limbs& b, std::uint64_t& carry) {
   return sum;
 }
 
-/// a − b modulo 2^256; `borrow` becomes 1 if a < b, else 0.
+/// Returns a − b modulo 2^256. Sets `borrow` to 1 if a < b, and to 0 otherwise.
 constexpr Limbs subtract(const Limbs& a, const Limbs& b, std::uint64_t& borrow) {
   Limbs difference{};
   borrow = 0;
@@ -58,7 +58,7 @@ constexpr bool less(const Limbs& a, const Limbs& b) {
   return borrow != 0;
 }
 
-/// a if a < m, else a − m.
+/// Returns a if a < m, and a − m otherwise.
 constexpr Limbs reduce_once(const Limbs& a, const Limbs& m) {
   std::uint64_t borrow = 0;
   const Limbs difference = subtract(a, m, borrow);
@@ -69,7 +69,7 @@ constexpr bool bit(const Limbs& a, unsigned index) {
   return ((a[index / 64] >> (index % 64)) & 1) != 0;
 }
 
-/// Reads up to 64 hexadecimal digits of a constant.
+/// Parses a constant of up to 64 hexadecimal digits.
 consteval Limbs hex(std::string_view digits) {
   Limbs value{};
   for (const char c : digits) {

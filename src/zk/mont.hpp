@@ -10,9 +10,9 @@
 
 namespace vcp::zk {
 
-/// A residue modulo `Prime`, always reduced, whose arithmetic is that of the instruction set `Isa`
-/// (Portable or Adx). The whole tower, the curves and the pairing are templates over such a field,
-/// so that the choice of instructions is made once, above them.
+/// A residue modulo `Prime`, always reduced, that uses the instruction set `Isa` (Portable or Adx).
+/// The tower, the curves and the pairing are all templates over this type, so the instruction set
+/// is selected only once, at the top level.
 template <class Prime, class Isa>
 class Mont {
  public:
@@ -34,7 +34,7 @@ class Mont {
   [[nodiscard]] bool is_zero() const {
     return (limbs_[0] | limbs_[1] | limbs_[2] | limbs_[3]) == 0;
   }
-  /// Whether it has an inverse; of a field, what is not zero.
+  /// Returns true if the element is invertible, which in a field means nonzero.
   [[nodiscard]] bool is_unit() const { return !is_zero(); }
 
   friend bool operator==(const Mont&, const Mont&) = default;
@@ -55,36 +55,37 @@ class Mont {
   [[nodiscard]] Mont doubled() const { return *this + *this; }
   [[nodiscard]] Mont squared() const { return *this * *this; }
 
-  /// a + b, not reduced: only as a factor of one multiplication, beside one other such factor.
+  /// Returns a + b without reduction. The result may only be used as a factor in a multiplication,
+  /// whose other factor may also be such a sum.
   static Mont add_loose(const Mont& a, const Mont& b) {
     return Mont(Isa::add_loose(a.limbs_, b.limbs_));
   }
 
-  /// a0·b0 + a1·b1 with one reduction.
+  /// Returns a0·b0 + a1·b1, using one reduction.
   [[gnu::always_inline]] static Mont mul_add(const Mont& a0, const Mont& b0, const Mont& a1,
                                              const Mont& b1) {
     return Mont(Isa::template mul_add<Prime>(a0.limbs_, b0.limbs_, a1.limbs_, b1.limbs_));
   }
 
-  /// m − a, which is m for zero: only as a factor of a multiplication or as what nine_times_plus
-  /// adds.
+  /// Returns m − a without reduction, so zero gives m. The result may only be used as a factor in a
+  /// multiplication or as the second argument of nine_times_plus().
   [[nodiscard]] Mont negated_loose() const {
     return Mont(Isa::template negate_loose<Prime>(limbs_));
   }
 
-  /// 9a + b: what multiplication by ξ = 9 + i needs.
+  /// Returns 9a + b, which is needed to multiply by ξ = 9 + i.
   [[gnu::always_inline]] static Mont nine_times_plus(const Mont& a, const Mont& b) {
     return Mont(Isa::template nine_times_plus<Prime>(a.limbs_, b.limbs_));
   }
 
-  /// 1/x by Fermat; zero for zero.
+  /// Returns 1/x by Fermat's little theorem, or zero if x is zero.
   [[nodiscard]] Mont inverse() const;
 
  private:
   Limbs limbs_;
 };
 
-/// x^e for an e of up to 256 bits, four bits at a time.
+/// Returns x^e for an exponent of up to 256 bits, using four-bit windows.
 template <class F>
 F power(const F& x, const Limbs& e) {
   std::array<F, 16> powers;
@@ -106,8 +107,8 @@ Mont<Prime, Isa> Mont<Prime, Isa>::inverse() const {
   return power(*this, zk::subtract(Prime::kModulus, kTwo, borrow));
 }
 
-/// Replaces each element that has an inverse by it, for one inversion and three multiplications
-/// each (Montgomery's trick).
+/// Inverts every invertible element in place, using one inversion in total and three
+/// multiplications per element (Montgomery's trick).
 template <class F>
 void invert_all(std::span<F> elements) {
   std::vector<F> before(elements.size());

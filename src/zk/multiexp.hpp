@@ -8,8 +8,8 @@
 
 namespace vcp::zk {
 
-/// Σ kᵢPᵢ for short scalars, by buckets (Pippenger; Bernstein, Doumen, Lange and Oosterwijk, eprint
-/// 2012/549, section 4).
+/// Returns Σ kᵢPᵢ for 64-bit scalars, using the bucket method (Pippenger; Bernstein, Doumen, Lange
+/// and Oosterwijk, eprint 2012/549, section 4).
 template <class F>
 Jacobian<F> short_multiexp(std::span<const Affine<F>> points, std::span<const std::uint64_t> k) {
   const auto log_size = static_cast<unsigned>(std::bit_width(points.size()));

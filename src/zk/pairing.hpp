@@ -13,7 +13,7 @@
 
 namespace vcp::zk {
 
-/// The digits of 6x₀ + 2 in non-adjacent form, the lowest first; the highest is 1.
+/// The digits of 6x₀ + 2 in non-adjacent form, least significant first. The top digit is 1.
 inline constexpr std::size_t kLoopDigits = 66;
 inline constexpr std::array<std::int8_t, kLoopDigits> kLoop = [] {
   std::array<std::int8_t, kLoopDigits> digits{};
@@ -37,9 +37,9 @@ struct Line {
   [[nodiscard]] LineValue<F> at(const F& x, const F& y) const { return {a0 * y, a1 * x, a2}; }
 };
 
-/// The running multiple of Q in a Miller loop, in homogeneous coordinates, x = X/Z, y = Y/Z, with
-/// the formulas of Costello, Lange and Naehrig (eprint 2009/615) as Aranha et al. have them for the
-/// twist (eprint 2010/526, section 4), scaled so that nothing is halved.
+/// The running multiple of Q in a Miller loop, in homogeneous coordinates x = X/Z, y = Y/Z. Uses
+/// the formulas of Costello, Lange and Naehrig (eprint 2009/615), as adapted to the twist by Aranha
+/// et al. (eprint 2010/526, section 4), and scaled to avoid halving.
 template <class F>
 class TwistPoint {
  public:
@@ -47,7 +47,7 @@ class TwistPoint {
 
   explicit TwistPoint(const Affine<E>& q) : x_(q.x), y_(q.y), z_(E::one()) {}
 
-  /// Doubles; gives the tangent.
+  /// Doubles this point and returns the tangent line.
   Line<F> doubling() {
     const E b = y_.squared();
     const E c = z_.squared();
@@ -63,7 +63,7 @@ class TwistPoint {
     return {-h, j.doubled() + j, e - b};
   }
 
-  /// Adds Q; gives the line through both.
+  /// Adds Q to this point and returns the line through both.
   Line<F> addition(const Affine<E>& q) {
     const E theta = y_ - q.y * z_;
     const E lambda = x_ - q.x * z_;
@@ -78,8 +78,8 @@ class TwistPoint {
     return {lambda, -theta, theta * q.x - lambda * q.y};
   }
 
-  /// Whether this is the point q; false if an exceptional case was met on the way, which leaves
-  /// Z = 0 for good.
+  /// Returns true if this point equals q. Returns false if any earlier step hit an exceptional
+  /// case, because Z stays 0 from then on.
   [[nodiscard]] bool is(const Affine<E>& q) const {
     return z_.is_unit() && x_ == q.x * z_ && y_ == q.y * z_;
   }
@@ -90,8 +90,8 @@ class TwistPoint {
   E z_;
 };
 
-/// ψ(Q) and −ψ²(Q), which the loop adds at its end, and −ψ³(Q), which is what it then has come to
-/// if and only if Q is of order r: see in_subgroup() of MillerLoop.
+/// The points ψ(Q) and −ψ²(Q), which the loop adds last, and −ψ³(Q), which equals the final sum if
+/// and only if Q has order r. See MillerLoop::in_subgroup().
 template <class F>
 struct LoopEnd {
   Affine<Ext2<F>> psi1;
@@ -102,8 +102,8 @@ struct LoopEnd {
       : psi1(psi(q)), minus_psi2(-psi(psi1)), minus_psi3(psi(minus_psi2)) {}
 };
 
-/// Lines that do not depend on P, for a Q that is used often (Costello and Stebila, eprint
-/// 2010/342). Each is divided by its a0, so that the product of two costs less.
+/// The precomputed lines for a frequently used Q, which do not depend on P (Costello and Stebila,
+/// eprint 2010/342). Each is divided by its a0, which makes multiplying two lines cheaper.
 template <class F>
 class FixedLines {
  public:
@@ -141,31 +141,31 @@ class FixedLines {
   std::vector<Scaled> lines_;
 };
 
-/// A point of G1 as fixed lines are evaluated at it.
+/// A point of G1 in the form needed to evaluate fixed lines.
 template <class F>
 struct ScaledPoint {
   F x_over_y;
   F y_inverse;
 
-  /// Of a point that is not infinity, with the inverse of its Jacobian Y.
+  /// Converts a point other than infinity, given the inverse of its Jacobian Y.
   static ScaledPoint of(const Jacobian<F>& p, const F& inverse) {
     return {p.x * p.z * inverse, p.z.squared() * p.z * inverse};
   }
 };
 
-/// The product of the Miller loops of some pairs, with the squarings shared and the lines
-/// multiplied two by two.
+/// Computes the product of the Miller loops of several pairs. The squarings are shared, and lines
+/// are multiplied two at a time.
 template <class F>
 class MillerLoop {
  public:
   using E = Ext2<F>;
 
-  /// Neither point may be infinity.
+  /// Adds a pair. Neither point may be infinity.
   void add(const Affine<F>& p, const Affine<E>& q) {
     variable_.push_back({p.x, p.y, q, -q, LoopEnd<F>(q), TwistPoint<F>(q)});
   }
 
-  /// `lines` must outlive the loop.
+  /// Adds a pair with precomputed lines, which must outlive the loop.
   void add(const ScaledPoint<F>& p, const FixedLines<F>& lines) { fixed_.push_back({p, &lines}); }
 
   Ext12<F> run() {
@@ -182,10 +182,11 @@ class MillerLoop {
     return f_;
   }
 
-  /// After run(): whether the Q of the variable pair `index` is of order r. The loop has computed
-  /// [6x₀+2]Q + ψ(Q) − ψ²(Q), so one comparison tells whether W(ψ)Q = 0 for W = 6x₀+2 + X − X² +
-  /// X³. An order of Q divides the resultant of W and ψ's characteristic polynomial, whose greatest
-  /// common divisor with the order r·(2p − r) of the twist is r: docs/groth16.md.
+  /// Returns true if the Q of variable pair `index` has order r. Call it after run(), which has
+  /// computed [6x₀+2]Q + ψ(Q) − ψ²(Q), so one comparison decides whether W(ψ)Q = 0 for
+  /// W = 6x₀+2 + X − X² + X³. If so, the order of Q divides the resultant of W and the
+  /// characteristic polynomial of ψ, whose greatest common divisor with the twist's order r·(2p −
+  /// r) is r. See docs/groth16.md.
   [[nodiscard]] bool in_subgroup(std::size_t index) const {
     return variable_[index].t.is(variable_[index].end.minus_psi3);
   }
@@ -228,7 +229,7 @@ class MillerLoop {
     return {E::one(), line.a1 * fixed.p.x_over_y, line.a2 * fixed.p.y_inverse};
   }
 
-  /// The product of two lines whose l0 is one.
+  /// Returns the product of two fixed lines, using the fact that their l0 is one.
   LinePair<F> pair(const Fixed& one, const Fixed& other) const {
     const LineValue<F> a = value(one);
     const LineValue<F> b = value(other);
@@ -245,8 +246,8 @@ class MillerLoop {
   std::size_t step_ = 0;
 };
 
-/// f^x₀ of an element of the cyclotomic subgroup, by signed windows: there, inverting is
-/// conjugating.
+/// Returns f^x₀ for f in the cyclotomic subgroup. Uses signed windows, because inversion in that
+/// subgroup is just conjugation.
 template <class F>
 Ext12<F> power_of_parameter(const Ext12<F>& f) {
   static constexpr auto kDigits = signed_windows<64>({kCurveParameter, 0, 0, 0}, 4);
@@ -266,8 +267,8 @@ Ext12<F> power_of_parameter(const Ext12<F>& f) {
   return *result;
 }
 
-/// f to the power of 2x₀(6x₀² + 3x₀ + 1)·(p¹² − 1)/r: Fuentes-Castañeda, Knapp and
-/// Rodríguez-Henríquez, "Faster hashing to G2", section 6. The factor is prime to r.
+/// Raises f to the power 2x₀(6x₀² + 3x₀ + 1)·(p¹² − 1)/r (Fuentes-Castañeda, Knapp and
+/// Rodríguez-Henríquez, "Faster hashing to G2", section 6). The extra factor is coprime to r.
 template <class F>
 Ext12<F> final_exponentiation(const Ext12<F>& f) {
   const Ext12<F> easy = f.conjugate() * f.inverse();

@@ -5,15 +5,15 @@
 
 namespace vcp::zk {
 
-/// Modular arithmetic in plain C++, and at compile time: one of the two instruction sets that
-/// Mont may be made of; Adx is the other.
+/// Modular arithmetic in plain C++, also usable at compile time. Mont uses either this or Adx as
+/// its instruction set.
 struct Portable {
   template <class Prime>
   static constexpr Limbs add(const Limbs& a, const Limbs& b) {
     return reduce_once(add_loose(a, b), Prime::kModulus);
   }
 
-  /// a + b without reduction: only for factors of mul and mul_add.
+  /// Returns a + b without reduction. The result may only be a factor in mul() or mul_add().
   static constexpr Limbs add_loose(const Limbs& a, const Limbs& b) {
     std::uint64_t carry = 0;
     return zk::add(a, b, carry);
@@ -27,8 +27,8 @@ struct Portable {
     return borrow != 0 ? zk::add(difference, Prime::kModulus, carry) : difference;
   }
 
-  /// a·b/R, reduced, where a·b < R·m and a < 3m: CIOS without the carry word, for the modulus
-  /// leaves two bits free (Acar; gnark-crypto's "no-carry").
+  /// Returns a·b/R, reduced. Requires a·b < R·m and a < 3m. Uses CIOS without the carry word,
+  /// because the modulus leaves two bits free (Acar; gnark-crypto's "no-carry").
   template <class Prime>
   static constexpr Limbs mul(const Limbs& a, const Limbs& b) {
     Row t{};
@@ -39,8 +39,8 @@ struct Portable {
     return reduce_once({t[0], t[1], t[2], t[3]}, Prime::kModulus);
   }
 
-  /// (a0·b0 + a1·b1)/R, reduced once for both products (Longa, eprint 2022/367), where the sum is
-  /// below R·m and a0 + a1 at most 4m.
+  /// Returns (a0·b0 + a1·b1)/R with one reduction for both products (Longa, eprint 2022/367).
+  /// Requires the sum of the products to be below R·m, and a0 + a1 ≤ 4m.
   template <class Prime>
   static constexpr Limbs mul_add(const Limbs& a0, const Limbs& b0, const Limbs& a1,
                                  const Limbs& b1) {
@@ -53,15 +53,15 @@ struct Portable {
     return reduce_once({t[0], t[1], t[2], t[3]}, Prime::kModulus);
   }
 
-  /// m − a.
+  /// Returns m − a without reduction.
   template <class Prime>
   static constexpr Limbs negate_loose(const Limbs& a) {
     std::uint64_t borrow = 0;
     return zk::subtract(Prime::kModulus, a, borrow);
   }
 
-  /// 9a + b, reduced, for a below m and b at most m. The multiple of m to be subtracted is
-  /// estimated from the top bits: 21/256 is below 2^250/m by so little that the quotient is at most
+  /// Returns 9a + b, reduced. Requires a < m and b ≤ m. The multiple of m to subtract is estimated
+  /// from the top bits: 21/256 is only slightly below 2^250/m, so the estimated quotient is at most
   /// one too small.
   template <class Prime>
   static constexpr Limbs nine_times_plus(const Limbs& a, const Limbs& b) {
@@ -76,14 +76,14 @@ struct Portable {
  private:
   using Row = std::array<std::uint64_t, 5>;
 
-  /// t += a·b.
+  /// Computes t += a·b.
   static constexpr void accumulate(Row& t, const Limbs& a, std::uint64_t b) {
     std::uint64_t carry = 0;
     for (std::size_t i = 0; i < 4; ++i) t[i] = mul_add_carry(a[i], b, t[i], carry);
     t[4] += carry;
   }
 
-  /// t = (t + q·m)/2^64 with the q that makes this exact.
+  /// Computes t = (t + q·m)/2^64, with q chosen to make the division exact.
   template <class Prime>
   static constexpr void shift(Row& t) {
     accumulate(t, Prime::kModulus, t[0] * Prime::kNegativeInverse);
@@ -91,13 +91,13 @@ struct Portable {
   }
 };
 
-/// x·R mod m of an x below m.
+/// Returns x·R mod m, for x < m.
 template <class Prime>
 constexpr Limbs to_montgomery(const Limbs& x) {
   return Portable::mul<Prime>(x, Prime::kR2);
 }
 
-/// The inverse of to_montgomery().
+/// Reverses to_montgomery().
 template <class Prime>
 constexpr Limbs from_montgomery(const Limbs& x) {
   return Portable::mul<Prime>(x, {1, 0, 0, 0});

@@ -11,13 +11,13 @@ namespace {
 
 constexpr unsigned kFieldBits = 254;
 
-/// Rounds between the full ones, by the number of inputs (eprint 2019/458, table 2, and a margin).
+/// The number of partial rounds for each input count (eprint 2019/458, table 2, plus a margin).
 constexpr std::array<unsigned, Poseidon::kMostInputs> kPartialRounds = {
     56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65, 70, 60, 64, 68};
 
-/// The generator of the parameters (eprint 2019/458, appendix E): Grain, an 80-bit shift register
-/// that begins with the description of the instance, of whose bits every second one counts if the
-/// one before it is set.
+/// The parameter generator Grain (eprint 2019/458, appendix E), an 80-bit shift register seeded
+/// with a description of the instance. Its bits are read in pairs, and the second bit of a pair is
+/// output only if the first is set.
 class Grain {
  public:
   Grain(std::size_t width, unsigned partial_rounds) {
@@ -31,7 +31,7 @@ class Grain {
     for (int i = 0; i < 160; ++i) step();
   }
 
-  /// The next number; its highest bit comes first.
+  /// Returns the next number, generated most significant bit first.
   Fr::Limbs number() {
     Fr::Limbs limbs{};
     for (unsigned i = kFieldBits; i-- > 0;) limbs[i / 64] |= std::uint64_t{bit()} << (i % 64);

@@ -4,15 +4,14 @@
 #include "limbs.hpp"
 #include "vcp/zk/field.hpp"
 
-// BN254 (Ethereum's alt_bn128): the two primes and what Montgomery arithmetic needs of them.
+// The two primes of BN254 (Ethereum's alt_bn128) and their constants for Montgomery arithmetic.
 
 namespace vcp::zk {
 
-/// The parameter x₀ that the curve is made from: p = 36x₀⁴ + 36x₀³ + 24x₀² + 6x₀ + 1 and
-/// r = p − 6x₀².
+/// The curve parameter x₀: p = 36x₀⁴ + 36x₀³ + 24x₀² + 6x₀ + 1 and r = p − 6x₀².
 inline constexpr std::uint64_t kCurveParameter = 4965661367192848881;
 
-/// 2^bits modulo m, for an m of at most 254 bits.
+/// Returns 2^bits modulo m. m must have at most 254 bits.
 consteval Limbs power_of_two(unsigned bits, const Limbs& m) {
   Limbs value = {1, 0, 0, 0};
   std::uint64_t carry = 0;
@@ -20,14 +19,14 @@ consteval Limbs power_of_two(unsigned bits, const Limbs& m) {
   return value;
 }
 
-/// −1/m modulo 2^64 for odd m, by Newton's iteration.
+/// Returns −1/m modulo 2^64 for odd m, by Newton's iteration.
 consteval std::uint64_t negative_inverse(std::uint64_t m) {
   std::uint64_t inverse = 1;
   for (int i = 0; i < 6; ++i) inverse *= 2 - m * inverse;
   return ~inverse + 1;
 }
 
-/// 0 to 9 times m, modulo 2^256.
+/// Returns 0·m to 9·m, modulo 2^256.
 consteval std::array<Limbs, 10> multiples(const Limbs& m) {
   std::array<Limbs, 10> products{};
   std::uint64_t carry = 0;

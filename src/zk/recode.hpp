@@ -5,9 +5,9 @@
 
 namespace vcp::zk {
 
-/// The width-w non-adjacent form of k, the lowest digit first: each digit is zero or odd and below
-/// 2^(w−1) in size, of any w digits in a row at most one is not zero. k must fit, with a carry,
-/// into `Digits` bits.
+/// Returns the width-w non-adjacent form of k, least significant digit first. Each digit is zero,
+/// or odd with a magnitude below 2^(w−1), and at most one of any w consecutive digits is nonzero. k
+/// must fit in `Digits` bits with room for a carry.
 template <std::size_t Digits>
 constexpr std::array<std::int8_t, Digits> signed_windows(Limbs k, unsigned w) {
   std::array<std::int8_t, Digits> digits{};

@@ -32,7 +32,7 @@ Affine<Ext2<Lanes>> pack_q(Eight pairs) {
            pack(pairs, [](const ScaledPair& pair) { return pair.q->y.c1; })}};
 }
 
-/// Bit `index` of one word of each coefficient.
+/// Returns a mask with bit `index` of the given word of each pair's weight.
 Lanes::Mask bits(Eight pairs, std::uint64_t Weight::* word, unsigned index) {
   unsigned mask = 0;
   for (std::size_t i = 0; i < pairs.size(); ++i) {
@@ -41,9 +41,10 @@ Lanes::Mask bits(Eight pairs, std::uint64_t Weight::* word, unsigned index) {
   return static_cast<Lanes::Mask>(mask);
 }
 
-/// [a + bλ]P from the highest bits down: a bit of a stands for P, of b for φ(P), of both for their
-/// sum, which is −φ²(P). No sum has an exception: what is doubled has even coefficients, what is
-/// added has not, and small coefficients differ only if the multiples do.
+/// Computes [a + bλ]P by double-and-add. Each step adds P if only a's bit is set, φ(P) if only b's
+/// is, and their sum −φ²(P) if both are. No addition hits an exceptional case: the doubled point
+/// has even coefficients, the added point does not, and distinct small coefficients give distinct
+/// points.
 Jacobian<Lanes> scaled_p(Eight pairs) {
   const Affine<Lanes> p = pack_p(pairs);
   const Affine<Lanes> p1 = phi(p);

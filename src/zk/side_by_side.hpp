@@ -10,22 +10,22 @@
 
 namespace vcp::zk {
 
-/// The pair ([k]p, q); p on the curve, q on the twist, neither infinity.
+/// The pair ([k]p, q). p must be on the curve and q on the twist, and neither may be infinity.
 struct ScaledPair {
   Weight k;
   const G1* p;
   const G2* q;
 };
 
-/// The coefficients of an element of Fp12: those of 1, v, v² and of w, vw, v²w.
+/// An element of Fp12, as the coefficients of 1, v, v², w, vw and v²w.
 using Fp12 = std::array<Fp2, 6>;
 
-/// The product of the Miller loops of pairs, a multiple of eight, as Lanes: nothing if a q is not
-/// of order r.
+/// A function that returns the product of the Miller loops of `pairs`, or nullopt if some q does
+/// not have order r. The number of pairs must be a multiple of eight.
 using SideBySide = std::optional<Fp12>(std::span<const ScaledPair> pairs);
 
 #if defined(__x86_64__)
-/// Where Lanes::available().
+/// Computes eight loops at a time. Requires Lanes::available().
 SideBySide miller_loops_by_eight;
 #endif
 

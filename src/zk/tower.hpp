@@ -3,7 +3,7 @@
 
 #include "constants.hpp"
 
-// The extensions of Fp that the pairing takes its values in, over a field F of any instruction set:
+// The tower of extension fields for the pairing, over a base field F for any instruction set:
 // Fp2 = Fp[i]/(i² + 1), Fp6 = Fp2[v]/(v³ − ξ) with ξ = 9 + i, Fp12 = Fp6[w]/(w² − v).
 
 namespace vcp::zk {
@@ -27,7 +27,7 @@ struct Ext2 {
   friend Ext2 operator-(const Ext2& a, const Ext2& b) { return {a.c0 - b.c0, a.c1 - b.c1}; }
   friend Ext2 operator-(const Ext2& a) { return {-a.c0, -a.c1}; }
 
-  /// Two sums of products, each reduced once (Longa, eprint 2022/367).
+  /// Multiplies using two sums of products, each reduced once (Longa, eprint 2022/367).
   [[gnu::noinline]] friend Ext2 operator*(const Ext2& a, const Ext2& b) {
     return {F::mul_add(a.c0, b.c0, a.c1.negated_loose(), b.c1), F::mul_add(a.c0, b.c1, a.c1, b.c0)};
   }
@@ -66,7 +66,7 @@ struct Ext6 {
   }
   friend Ext6 operator-(const Ext6& a) { return {-a.c0, -a.c1, -a.c2}; }
 
-  /// Karatsuba: Devegili et al., eprint 2006/471, section 4.
+  /// Multiplies by Karatsuba's method (Devegili et al., eprint 2006/471, section 4).
   friend Ext6 operator*(const Ext6& a, const Ext6& b) {
     if constexpr (requires { F::sum_of_products({&a.c0.c0}, {&b.c0.c0}); }) return by_sums(a, b);
     const E v0 = a.c0 * b.c0;
@@ -78,7 +78,7 @@ struct Ext6 {
   }
   friend Ext6 operator*(const Ext6& a, const E& b) { return {a.c0 * b, a.c1 * b, a.c2 * b}; }
 
-  /// The product with b0 + b1·v.
+  /// Returns the product with b0 + b1·v.
   [[nodiscard]] Ext6 times_01(const E& b0, const E& b1) const {
     const E v0 = c0 * b0;
     const E v1 = c1 * b1;
@@ -96,7 +96,7 @@ struct Ext6 {
   }
 
  private:
-  /// Each coefficient is a sum of six products, reduced once (Longa, eprint 2022/367).
+  /// Computes each coefficient as a sum of six products, reduced once (Longa, eprint 2022/367).
   static Ext6 by_sums(const Ext6& a, const Ext6& b) {
     const E x1 = b.c1.times_xi();
     const E x2 = b.c2.times_xi();
@@ -120,7 +120,7 @@ struct LineValue {
   Ext2<F> l2;
 };
 
-/// A product of two lines: a full c0 and a c1 without v².
+/// The product of two lines: a full c0, and c1 = b0 + b1·v, which has no v² term.
 template <class F>
 struct LinePair {
   Ext6<F> c0;
@@ -169,13 +169,13 @@ struct Ext12 {
     return {v0 + v1.times_v(), (a.c0 + a.c1) * sum - v0 - v1};
   }
 
-  /// By complex squaring.
+  /// Returns the square, using complex squaring.
   [[nodiscard]] Ext12 squared() const {
     const Ext6<F> v = c0 * c1;
     return {(c0 + c1) * (c0 + c1.times_v()) - v - v.times_v(), v + v};
   }
 
-  /// The p⁶-power; the inverse, for elements whose norm to Fp6 is one.
+  /// Returns the p⁶-th power, which is the inverse if the element's norm over Fp6 is one.
   [[nodiscard]] Ext12 conjugate() const { return {c0, -c1}; }
 
   [[nodiscard]] Ext12 inverse() const {
@@ -183,7 +183,7 @@ struct Ext12 {
     return {c0 * norm, -(c1 * norm)};
   }
 
-  /// The p-, p²- and p³-power.
+  /// Returns the p-th, p²-th and p³-th power, respectively.
   [[nodiscard]] Ext12 frobenius() const { return conjugate_times(kFrobenius1); }
   [[nodiscard]] Ext12 frobenius2() const {
     const auto& k = kFrobenius2;
@@ -192,7 +192,7 @@ struct Ext12 {
   }
   [[nodiscard]] Ext12 frobenius3() const { return conjugate_times(kFrobenius3); }
 
-  /// The square of an element of the cyclotomic subgroup, by three squarings in Fp4 = Fp2[s]/(s²−ξ)
+  /// Squares an element of the cyclotomic subgroup, using three squarings in Fp4 = Fp2[s]/(s²−ξ)
   /// (Granger and Scott, eprint 2009/565, section 3.2).
   [[nodiscard]] Ext12 cyclotomic_squared() const {
     const Pair a = square_fp4(c0.c0, c1.c1);
@@ -213,7 +213,7 @@ struct Ext12 {
     const Ext2<F> bb = b.squared();
     return {aa + bb.times_xi(), (a + b).squared() - aa - bb};
   }
-  /// 3a − 2b and 3a + 2b.
+  /// Returns 3a − 2b and 3a + 2b, respectively.
   static Ext2<F> minus(const Ext2<F>& a, const Ext2<F>& b) { return (a - b).doubled() + a; }
   static Ext2<F> plus(const Ext2<F>& a, const Ext2<F>& b) { return (a + b).doubled() + a; }
 

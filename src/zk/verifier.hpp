@@ -9,7 +9,7 @@
 
 namespace vcp::zk {
 
-/// A prepared key together with the instructions that its proofs are verified with. Immutable.
+/// Verifies proofs under one prepared key, using one instruction set. Immutable.
 class Verifier {
  public:
   virtual ~Verifier() = default;
@@ -20,12 +20,12 @@ class Verifier {
                                                           Random& random) const = 0;
 };
 
-/// For a key that prepare() has checked.
+/// Creates a verifier that runs on any CPU. `key` must have passed the checks in prepare().
 std::shared_ptr<const Verifier> make_portable_verifier(const VerifyingKey& key);
 
 #if defined(__x86_64__)
-/// The same where Adx::available(); with `lanes`, where Lanes::available() too, it verifies batches
-/// eight proofs at a time.
+/// Creates a verifier that requires Adx::available(). If `lanes` is set, it also requires
+/// Lanes::available(), and verifies batches eight proofs at a time.
 std::shared_ptr<const Verifier> make_adx_verifier(const VerifyingKey& key, bool lanes);
 #endif
 

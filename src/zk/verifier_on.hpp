@@ -12,11 +12,11 @@
 
 namespace vcp::zk {
 
-/// Verifies with the arithmetic of one instruction set, in which everything below is inlined.
+/// Implements Verifier with the arithmetic of the instruction set `Isa` inlined.
 template <class Isa>
 class VerifierOn final : public Verifier {
  public:
-  /// `by_eight` may be null: then batches are verified without.
+  /// If `by_eight` is null, batches are verified without SIMD.
   VerifierOn(const VerifyingKey& key, SideBySide* by_eight)
       : by_eight_(by_eight),
         filler_{.a = key.alpha, .b = key.beta, .c = {}},
@@ -62,12 +62,12 @@ class VerifierOn final : public Verifier {
   using Point = Affine<F>;
   using TwistAffine = Affine<Ext2<F>>;
 
-  /// The widths of the tables of odd multiples: of the key's points and of a proof's A.
+  /// The window widths of the tables of odd multiples, for the key's points and for a proof's A.
   static constexpr unsigned kTableWidth = 7;
   static constexpr unsigned kOnceWidth = 5;
-  /// A batch of fewer is verified one by one.
+  /// Smaller batches are verified one proof at a time.
   static constexpr std::size_t kSmallestBatch = 2;
-  /// Fewer are faster without `by_eight_`.
+  /// Smaller batches are faster without `by_eight_`.
   static constexpr std::size_t kFewestForEights = 4;
 
   struct FixedTerm {
@@ -90,7 +90,7 @@ class VerifierOn final : public Verifier {
     return final_exponentiation(loop.run());
   }
 
-  /// All checks that need no pairing.
+  /// Runs all checks that need no pairing.
   [[nodiscard]] Verdict inspect(const Proof& proof, std::span<const Fr> signals) const {
     if (signals.size() != public_signals()) return Verdict::signal_count;
     if (proof.a.infinity || proof.b.infinity || proof.c.infinity) return Verdict::infinity;
@@ -100,7 +100,7 @@ class VerifierOn final : public Verifier {
     return Verdict::valid;
   }
 
-  /// IC₀ + Σ sᵢ·ICᵢ₊₁.
+  /// Returns IC₀ + Σ sᵢ·ICᵢ₊₁.
   [[nodiscard]] Jacobian<F> input_sum(std::span<const Fr> signals) const {
     std::vector<Split> scalars;
     scalars.reserve(signals.size() + 1);
@@ -110,7 +110,7 @@ class VerifierOn final : public Verifier {
                   kTableWidth);
   }
 
-  /// Adds the terms that are not one, with one inversion for all.
+  /// Adds `terms` to the loop, using a single inversion. Skips infinity, whose pairing is one.
   static void add_fixed(MillerLoop<F>& loop, std::span<const FixedTerm> terms) {
     std::vector<F> inverses;
     for (const auto& term : terms) {
@@ -123,8 +123,8 @@ class VerifierOn final : public Verifier {
     }
   }
 
-  /// Finds the verdicts of the claims of these numbers: all valid if their combination holds, else
-  /// by halves.
+  /// Sets the verdicts of the claims with the indices in `numbers`. All are valid if their
+  /// combination holds; otherwise each half is verified recursively.
   void settle(std::span<const Claim> claims, std::span<const std::size_t> numbers,
               std::span<Verdict> verdicts, Random& random) const {
     if (numbers.size() < kSmallestBatch) {
@@ -137,9 +137,10 @@ class VerifierOn final : public Verifier {
     settle(claims, numbers.subspan(half), verdicts, random);
   }
 
-  /// Whether Π e(rᵢAᵢ, Bᵢ) = e(Σrᵢ·α, β) · e(Σrᵢ·Lᵢ, γ) · e(Σrᵢ·Cᵢ, δ) for random rᵢ, Lᵢ being a
-  /// claim's input sum, and every Bᵢ is of order r. There are more rᵢ than claims if the left side
-  /// is filled up with (rᵢα, β), which the first sum on the right makes up for.
+  /// Returns true if every Bᵢ has order r and, for random rᵢ,
+  /// Π e(rᵢAᵢ, Bᵢ) = e(Σrᵢ·α, β) · e(Σrᵢ·Lᵢ, γ) · e(Σrᵢ·Cᵢ, δ),
+  /// where Lᵢ is the input sum of claim i. The left side may be padded with pairs (rᵢα, β), whose
+  /// extra rᵢ are then included in the first sum on the right.
   [[nodiscard]] bool combination_holds(std::span<const Claim> claims,
                                        std::span<const std::size_t> numbers, Random& random) const {
     const bool eights = by_eight_ != nullptr && numbers.size() >= kFewestForEights;
@@ -167,7 +168,8 @@ class VerifierOn final : public Verifier {
     return r;
   }
 
-  /// The product of the Miller loops of (rᵢAᵢ, Bᵢ); nothing if a Bᵢ is not of order r.
+  /// Returns the product of the Miller loops of (rᵢAᵢ, Bᵢ), or nullopt if some Bᵢ does not have
+  /// order r.
   static std::optional<Ext12<F>> product(std::span<const Claim> claims,
                                          std::span<const std::size_t> numbers,
                                          std::span<const Weight> r) {
@@ -183,7 +185,7 @@ class VerifierOn final : public Verifier {
     return f;
   }
 
-  /// The same by eights, filled up with pairs (rᵢα, β).
+  /// Computes product() eight pairs at a time, padding the last group with pairs (rᵢα, β).
   [[nodiscard]] std::optional<Ext12<F>> product_by_eight(std::span<const Claim> claims,
                                                          std::span<const std::size_t> numbers,
                                                          std::span<const Weight> r) const {
@@ -228,7 +230,7 @@ class VerifierOn final : public Verifier {
     return short_multiexp(std::span<const Point>(points), std::span<const std::uint64_t>(scalars));
   }
 
-  /// The scalars of IC₀, IC₁, … and, last, α.
+  /// Returns the scalars for IC₀, IC₁, …, followed by the scalar for α.
   [[nodiscard]] std::vector<Split> combined_scalars(std::span<const Claim> claims,
                                                     std::span<const std::size_t> numbers,
                                                     std::span<const Weight> r) const {
@@ -248,12 +250,12 @@ class VerifierOn final : public Verifier {
   }
 
   SideBySide* by_eight_;
-  Proof filler_;  ///< (α, β) as A and B
+  Proof filler_;  ///< padding, with A = α and B = β
   Ext12<F> alpha_beta_;
   FixedLines<F> beta_;
   FixedLines<F> gamma_;
   FixedLines<F> delta_;
-  std::vector<OddMultiples<F>> bases_;  ///< of IC and, last, α
+  std::vector<OddMultiples<F>> bases_;  ///< tables for the IC points, followed by α
 };
 
 }  // namespace vcp::zk

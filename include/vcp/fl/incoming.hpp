@@ -12,21 +12,21 @@
 
 namespace vcp::fl {
 
-/// Checks a model or an update while its bytes arrive, so that nothing has to hold all of it: the
-/// header as parse_header() does, then that every value is finite, then the length. Keeps the
-/// header and at most seven bytes of data. The first refusal is final. One thread at a time.
+/// Validates a model or an update as its bytes arrive, without holding all of it in memory. Checks
+/// the header with parse_header(), then that every value is finite, and finally the length. Buffers
+/// only the header and at most seven bytes of data. The first error is final. Not thread-safe.
 class IncomingModel {
  public:
-  /// A first global model: any tensors, at least one parameter.
+  /// Expects an initial global model, which may have any tensors but needs at least one parameter.
   IncomingModel() = default;
 
-  /// An update: the tensors of `expected`, in any order.
+  /// Expects an update with the tensors of `expected`, in any order.
   explicit IncomingModel(Layout expected) : expected_(std::move(expected)) {}
 
-  /// The next bytes, in portions of any size.
+  /// Validates the next chunk, which may have any size.
   [[nodiscard]] Result<> append(std::string_view bytes);
 
-  /// To be called after the last byte: `invalid` if some are missing.
+  /// Returns the layout. Call it after the last chunk; fails with `invalid` if bytes are missing.
   [[nodiscard]] Result<Layout> finish();
 
  private:
@@ -37,9 +37,9 @@ class IncomingModel {
 
   std::optional<Layout> expected_;
   std::optional<Layout> layout_;
-  std::string pending_;         // of the header, or of a value that is cut by the end of a portion
-  std::uint64_t position_ = 0;  // bytes of data that have been checked
-  std::size_t tensor_ = 0;      // the one that holds `position_`
+  std::string pending_;         // a partial header, or a value split between two chunks
+  std::uint64_t position_ = 0;  // data bytes checked so far
+  std::size_t tensor_ = 0;      // index of the tensor that contains `position_`
 };
 
 }  // namespace vcp::fl

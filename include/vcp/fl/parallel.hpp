@@ -6,15 +6,15 @@
 
 namespace vcp::fl {
 
-/// Runs `body(0)` … `body(count - 1)`, each once, in any order and on any threads, and returns when
-/// all have ended. `body` does not throw. Whoever owns the threads passes one in.
+/// Runs `body(0)` … `body(count - 1)` once each, in any order and on any threads, and returns when
+/// all have finished. `body` must not throw. Supplied by the caller, which owns the threads.
 using ParallelFor =
     std::function<void(std::size_t count, const std::function<void(std::size_t)>& body)>;
 
-/// Everything on the calling thread.
+/// Returns a ParallelFor that runs everything on the calling thread.
 [[nodiscard]] ParallelFor serial();
 
-/// The calling thread and `threads - 1` more for the time of each call.
+/// Returns a ParallelFor that uses the calling thread and starts `threads - 1` more for each call.
 [[nodiscard]] ParallelFor on_threads(std::size_t threads);
 
 }  // namespace vcp::fl

@@ -10,8 +10,8 @@
 #include "vcp/base/result.hpp"
 #include "vcp/fl/strategy.hpp"
 
-/// Differential privacy of the clients of a job, by a trusted server: what a job asks for, and what
-/// follows from it. Neighbouring cohorts differ by one client, added or removed.
+/// Client-level differential privacy with a trusted server: a job's settings and the noise derived
+/// from them. Neighbouring cohorts differ by adding or removing one client.
 namespace vcp::fl {
 
 enum class Mechanism : std::uint8_t {
@@ -21,8 +21,8 @@ enum class Mechanism : std::uint8_t {
 
 [[nodiscard]] std::span<const std::string_view> names_of(Mechanism);
 
-// What a job may ask for. With clipping norms far below, squares of values would vanish, and with
-// them the norm that is to be clipped.
+// The allowed ranges of a job's settings. With a much smaller clipping norm, the squares of values
+// would underflow, and so would the norm being clipped.
 inline constexpr Interval kClip = {1e-9, 1e9};
 inline constexpr Interval kMultiplier = {1e-6, 1e6};
 inline constexpr Interval kEpsilon = {0, 1e6, true};
@@ -30,12 +30,12 @@ inline constexpr Interval kProbability = {0, 1, true, true};
 inline constexpr Interval kLearningRate = {0, 10, true};
 inline constexpr Interval kStddev = {0, 1e9, true};
 
-/// The clipping norm follows a quantile of the updates' norms. Andrew et al. 2021, arXiv
-/// 1905.03871.
+/// Settings that make the clipping norm track a quantile of the update norms (Andrew et al. 2021,
+/// arXiv 1905.03871).
 struct AdaptiveClipping {
   double target_quantile = 0.5;  ///< γ
   double learning_rate = 0.2;
-  double count_stddev = 0;  ///< σ_b, of the noise on the number of updates that were not clipped
+  double count_stddev = 0;  ///< σ_b, for the noise added to the count of unclipped updates
 };
 
 template <class Visitor>
@@ -45,13 +45,13 @@ void describe(Visitor& visit, Is<AdaptiveClipping> auto& r) {
   visit(r.count_stddev, within(kStddev, {.name = "count_stddev", .required = true}));
 }
 
-/// What a job asks for.
+/// The privacy settings of a job.
 struct Privacy {
   Mechanism mechanism = Mechanism::gaussian;
-  double clip = 0;                              ///< of the first round, if it adapts
-  std::optional<double> noise_multiplier = {};  ///< z: noise scale over clipping norm
-  std::optional<double> epsilon = {};           ///< the budget; alone, it also sets z
-  std::optional<double> delta = {};             ///< needed for gaussian
+  double clip = 0;                              ///< clipping norm; the initial one if adaptive
+  std::optional<double> noise_multiplier = {};  ///< z: noise scale divided by clipping norm
+  std::optional<double> epsilon = {};           ///< the budget; determines z if z is not given
+  std::optional<double> delta = {};             ///< required for gaussian
   std::optional<AdaptiveClipping> adaptive = {};
 };
 
@@ -65,20 +65,21 @@ void describe(Visitor& visit, Is<Privacy> auto& r) {
   visit(r.adaptive, {.name = "adaptive"});
 }
 
-/// What one round needs to know. Everything in it is public.
+/// The privacy parameters of one round. All of them are public.
 struct PrivateRound {
   Mechanism mechanism;
   double clip;
-  double sum_multiplier;  ///< noise scale of the sum over `clip`
-  std::uint64_t cohort;   ///< m: what the sum is divided by, however many report
+  double sum_multiplier;  ///< noise scale of the sum, divided by `clip`
+  std::uint64_t cohort;   ///< m: the divisor of the sum, however many clients report
   std::optional<AdaptiveClipping> adaptive;
 };
 
-/// A privacy that was found good, with the noise that it takes.
+/// Validated privacy settings and the noise multiplier that they require.
 class PrivacyPlan {
  public:
-  /// `invalid` with all bad fields, as JSON pointers relative to the privacy, and at "" if the
-  /// strategy does not combine with privacy. `rounds` is at least 1.
+  /// Validates `privacy` for a job of `rounds` rounds (at least 1). Fails with `invalid` and lists
+  /// all bad fields as JSON pointers relative to `privacy`. The pointer is "" if the strategy does
+  /// not support privacy.
   [[nodiscard]] static Result<PrivacyPlan> make(const Privacy& privacy, const Strategy& strategy,
                                                 std::uint64_t rounds);
 
@@ -86,13 +87,13 @@ class PrivacyPlan {
   [[nodiscard]] double first_clip() const { return privacy_.clip; }
   [[nodiscard]] std::optional<double> budget() const { return privacy_.epsilon; }
 
-  /// How many of the planned rounds the budget lasts for: all of them without one.
+  /// Returns how many of the planned rounds fit in the budget, or all if there is no budget.
   [[nodiscard]] std::uint64_t affordable_rounds() const { return affordable_rounds_; }
 
-  /// The ε that so many rounds spend, at the job's δ.
+  /// Returns the ε spent after `rounds` rounds, at the job's δ.
   [[nodiscard]] double epsilon_after(std::uint64_t rounds) const;
 
-  /// To be asked before a round: `conflict`, with the reason, if it would spend past the budget.
+  /// Fails with `conflict` if another round would exceed the budget. Call it before each round.
   [[nodiscard]] Result<> admit(std::uint64_t rounds_done) const;
 
   [[nodiscard]] PrivateRound round(double clip, std::uint64_t cohort) const;

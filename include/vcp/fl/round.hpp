@@ -17,62 +17,64 @@
 
 namespace vcp::fl {
 
-/// Samples that one update may stand for: so many a double counts.
+/// The maximum sample count of an update. A double holds every integer up to this exactly.
 inline constexpr std::uint64_t kMaxSamples = 1ULL << 53;
 
-/// What an update's file holds.
+/// The contents of an update's file.
 enum class Kind : std::uint8_t {
   weights,  ///< the client's model
-  delta,    ///< its difference from the model that it started from
+  delta,    ///< the client's model minus the model that it started from
 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Kind);
 
-/// An accepted update, checked by IncomingModel, on disk.
+/// An accepted update that has been validated by IncomingModel and stored on disk.
 struct Update {
   std::string client_id;
   std::filesystem::path file;
   std::uint64_t num_samples = 1;  ///< 1 to 2^53
   Kind kind = Kind::weights;
-  std::uint64_t staleness = 0;      ///< versions behind; other than 0 for fedbuff only
-  std::filesystem::path base = {};  ///< the model it started from, if stale and of kind weights
+  std::uint64_t staleness = 0;      ///< model versions behind; nonzero only for fedbuff
+  std::filesystem::path base = {};  ///< the starting model, for a stale update of kind weights
 };
 
-/// A round that is to be closed.
+/// The inputs and output paths for closing a round.
 struct Round {
-  Strategy strategy;  ///< as validate_strategy() gave it
+  Strategy strategy;  ///< as returned by validate_strategy()
   std::filesystem::path model;
   std::vector<Update> updates;                 ///< in any order
-  std::optional<std::filesystem::path> state;  ///< what the round before left, if it did
+  std::optional<std::filesystem::path> state;  ///< the previous round's optimizer state, if any
   std::optional<PrivateRound> privacy;
-  std::filesystem::path next_model;  ///< where to write
-  std::filesystem::path next_state;  ///< where to write, if the strategy keeps any state
+  std::filesystem::path next_model;  ///< output path
+  std::filesystem::path next_state;  ///< output path, used only if the strategy keeps state
 };
 
 struct RoundOutcome {
-  bool has_state = false;              ///< whether `next_state` was written
-  std::optional<double> next_clip;     ///< for adaptive clipping
-  std::vector<std::string> discarded;  ///< client ids, private rounds only: not for publication
+  bool has_state = false;           ///< whether `next_state` was written
+  std::optional<double> next_clip;  ///< for adaptive clipping
+  std::vector<std::string>
+      discarded;  ///< client ids, in private rounds only; must not be published
 };
 
-/// Computes the next global model and writes it, and the state of the server's optimizer, each
-/// whole or not at all and synced; the model is last. The same round gives the same bytes, whatever
-/// the order of the updates and the threads (a private round if `random` repeats). Holds a few
-/// megabytes a thread, whatever the size of the model; keeps one file open for each update.
+/// Computes the next global model. Writes the server optimizer's state and then the model; each
+/// file is written atomically and synced. The output is deterministic, regardless of the order of
+/// the updates and the number of threads (for a private round, given the same `random` bytes). Uses
+/// a few megabytes per thread for a model of any size, and keeps one file open per update.
 ///
-/// `invalid` if a file does not fit the model, if there is no update or two of one client for one
-/// version, or if the next model would not be finite; nothing is published then. A private round
-/// needs a scale of noise that is finite and positive. `random` is the cryptographic generator.
+/// Fails with `invalid`, and writes nothing, if a file does not match the model, if there are no
+/// updates, if a client has two updates for one version, or if the next model would not be finite.
+/// A private round needs a finite, positive noise scale. `random` must be cryptographically secure.
 [[nodiscard]] Result<RoundOutcome> close_round(const Round& round, Random& random,
                                                const ParallelFor& parallel);
 
-/// Norms of an update's Δ over the whole model; not finite only where an F64 model's overflow.
+/// The norms of an update's Δ over the whole model. Finite unless an F64 model overflows them.
 struct Norms {
   double l1;
   double l2;
 };
 
-/// For the moment an update is accepted: a private job refuses one whose norm is not finite.
+/// Computes the norms of `update`, so that a private job can reject it on upload if they are not
+/// finite.
 [[nodiscard]] Result<Norms> update_norms(const std::filesystem::path& model, const Update& update,
                                          const ParallelFor& parallel);
 

@@ -14,13 +14,13 @@
 /// https://github.com/huggingface/safetensors#format
 namespace vcp::fl {
 
-/// The longest header that is read (the format itself allows 100,000,000 bytes).
+/// The maximum header size that we accept. The format itself allows 100,000,000 bytes.
 inline constexpr std::uint64_t kMaxHeaderBytes = 1 << 20;
 
-/// Bytes of the header's length, which begin every file.
+/// The size of the header length field at the start of every file.
 inline constexpr std::size_t kLengthBytes = 8;
 
-/// The types of elements, in the order of the format's own list.
+/// The element types, in the order in which the format lists them.
 enum class Dtype : std::uint8_t {
   boolean,
   f4,
@@ -44,18 +44,19 @@ enum class Dtype : std::uint8_t {
   u64,
 };
 
-/// Whether tensors of that type are averaged: those of floating-point numbers, which are what is
-/// trained. All others (counters, masks, indices, packed weights) are carried along: every model of
-/// a job has them as its first model does, whatever clients send.
+/// Returns true if tensors of this type are averaged, which is the case for trainable
+/// floating-point types. All other tensors (counters, masks, indices, packed weights) are copied
+/// unchanged from the job's initial model, regardless of what clients send.
 [[nodiscard]] bool is_averaged(Dtype dtype);
 
-/// Bytes of one number, of which a complex element has two; 1 for a type that is carried along,
-/// whose bytes are only copied.
+/// Returns the size of one number in bytes; a complex element consists of two numbers. Returns 1
+/// for types that are not averaged, because they are copied as raw bytes.
 [[nodiscard]] std::size_t size_of(Dtype dtype);
 
-[[nodiscard]] std::string_view to_string(Dtype dtype);  ///< as the format names it: "BF16"
+[[nodiscard]] std::string_view to_string(
+    Dtype dtype);  ///< the format's name for it, such as "BF16"
 
-/// One tensor: its data are the bytes [begin, end) of the file's data, row-major, little-endian.
+/// A tensor, stored row-major and little-endian in bytes [begin, end) of the file's data section.
 struct Tensor {
   std::string name;
   Dtype dtype = Dtype::f32;
@@ -63,42 +64,44 @@ struct Tensor {
   std::uint64_t begin = 0;
   std::uint64_t end = 0;
 
-  /// In the unit of size_of().
+  /// Returns the size of the tensor in units of size_of(dtype).
   [[nodiscard]] std::uint64_t elements() const { return (end - begin) / size_of(dtype); }
 
   friend bool operator==(const Tensor&, const Tensor&) = default;
 };
 
-/// What a header says.
+/// The parsed contents of a header.
 struct Layout {
-  std::vector<Tensor> tensors;                  ///< in the order of their data
-  std::map<std::string, std::string> metadata;  ///< the member `__metadata__`
-  std::uint64_t header_bytes = 0;               ///< of the JSON, padding included
+  std::vector<Tensor> tensors;                  ///< sorted by data offset
+  std::map<std::string, std::string> metadata;  ///< the `__metadata__` member
+  std::uint64_t header_bytes = 0;               ///< size of the JSON, including padding
 
   [[nodiscard]] std::uint64_t data_begin() const { return kLengthBytes + header_bytes; }
   [[nodiscard]] std::uint64_t data_bytes() const;
   [[nodiscard]] std::uint64_t file_bytes() const { return data_begin() + data_bytes(); }
-  [[nodiscard]] std::uint64_t parameters() const;  ///< numbers of all tensors that are averaged
+  [[nodiscard]] std::uint64_t parameters() const;  ///< total elements of all averaged tensors
 };
 
-/// Reads the length of the header from the first eight bytes; `too_large` over kMaxHeaderBytes.
+/// Reads the header length from the first eight bytes. Fails with `too_large` if it exceeds
+/// kMaxHeaderBytes.
 [[nodiscard]] Result<std::uint64_t> parse_header_length(std::string_view bytes);
 
-/// Reads the JSON of a header. Refuses offsets that do not tile the data without gap or overlap, a
-/// size that is not the product of shape and type, a type that is not in the list, a repeated key,
-/// members that the format does not know. What is wrong with a tensor is said with its name.
+/// Parses the JSON of a header. Rejects gaps and overlaps in the data, sizes that do not match the
+/// shape and type, unknown types, duplicate keys and unknown members. An error about a tensor
+/// includes its name.
 [[nodiscard]] Result<Layout> parse_header(std::string_view json);
 
-/// Orders the tensors as the format's own writer does (wider types first, then by name) and gives
-/// them their offsets from their shapes, which must fit into 64 bits.
+/// Sorts the tensors like the reference implementation (wider types first, then by name) and
+/// assigns their offsets. The sizes computed from their shapes must fit in 64 bits.
 [[nodiscard]] Layout make_layout(std::vector<Tensor> tensors,
                                  std::map<std::string, std::string> metadata);
 
-/// All that stands before the data: the length and the JSON, padded with spaces to a multiple of 8.
+/// Returns the bytes that precede the data: the length, then the JSON padded with spaces to a
+/// multiple of 8 bytes.
 [[nodiscard]] std::string write_header(const Layout& layout);
 
-/// `invalid`, naming the tensor, unless both have the same names, shapes and types, in any order.
-/// `given` may lack what is carried along.
+/// Checks that both layouts have the same tensor names, shapes and types, in any order. `given` may
+/// omit tensors that are not averaged. Fails with `invalid` and names the mismatched tensor.
 [[nodiscard]] Result<> check_same_tensors(const Layout& expected, const Layout& given);
 
 }  // namespace vcp::fl

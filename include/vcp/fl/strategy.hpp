@@ -15,8 +15,8 @@
 
 namespace vcp::fl {
 
-/// An aggregation rule by its name, and its parameters by theirs. docs/federated-learning.md has
-/// the formulas.
+/// The name of an aggregation rule and its named parameters. See docs/federated-learning.md for the
+/// formulas.
 struct Strategy {
   std::string name;
   std::map<std::string, double, std::less<>> parameters = {};
@@ -24,7 +24,7 @@ struct Strategy {
   friend bool operator==(const Strategy&, const Strategy&) = default;
 };
 
-/// The names of all rules, in the order of the contract.
+/// Returns the names of all rules, in the order in which the API lists them.
 [[nodiscard]] std::span<const std::string_view> strategy_names();
 
 template <class Visitor>
@@ -33,7 +33,7 @@ void describe(Visitor& visit, Is<Strategy> auto& r) {
   visit(r.parameters, Flat{});
 }
 
-/// The numbers that a parameter may take; a limit that is left out is written with a round bracket.
+/// The allowed range of a parameter. An open bound is excluded, and printed as a parenthesis.
 struct Interval {
   double low;
   double high;
@@ -44,7 +44,7 @@ struct Interval {
   [[nodiscard]] std::string to_string() const;  ///< "[0, 1)"
 };
 
-/// A member that must be within the interval.
+/// Returns `about` with its value restricted to `interval`.
 [[nodiscard]] constexpr About within(const Interval& interval, About about) {
   about.least = interval.low;
   about.greatest = interval.high;
@@ -53,27 +53,27 @@ struct Interval {
   return about;
 }
 
-/// What a rule says of one of its parameters.
+/// The name and allowed values of a rule's parameter.
 struct Parameter {
   std::string_view name;
   Interval interval;
   bool integer = false;
 };
 
-/// What is fixed about a rule by its name alone.
+/// The properties of a rule that do not depend on its parameter values.
 struct StrategyInfo {
   std::string_view name;
   std::vector<Parameter> parameters;
-  bool takes_stale_updates = false;  ///< trained from earlier versions of the model
+  bool takes_stale_updates = false;  ///< updates trained from earlier model versions
   bool allows_privacy = true;
 };
 
-/// The rule of that name; `invalid` with the names that there are.
+/// Looks up a rule by name. Fails with `invalid` and lists the known names if there is none.
 [[nodiscard]] Result<StrategyInfo> find_strategy(std::string_view name);
 
-/// The strategy with every parameter that was left out at its default; `invalid` with all bad
-/// fields, as JSON pointers relative to the strategy. A round has at least `min_clients` updates,
-/// at least 1.
+/// Validates `strategy` and returns it with defaults for all omitted parameters. Fails with
+/// `invalid` and lists all bad fields as JSON pointers relative to the strategy. `min_clients` is
+/// the minimum number of updates in a round, and must be at least 1.
 [[nodiscard]] Result<Strategy> validate_strategy(Strategy strategy, std::uint64_t min_clients);
 
 }  // namespace vcp::fl

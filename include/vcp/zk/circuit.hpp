@@ -17,42 +17,42 @@
 #include "vcp/zk/groth16.hpp"
 #include "vcp/zk/receipts.hpp"
 
-// Circuits and proofs as users have them: files of stock tools, and zkVM receipts. From JSON of a
-// request to a verdict in words. docs/proof-formats.md has each format to the byte.
+// Reads and verifies circuits and proofs in the formats of common tools and zkVMs, from the JSON of
+// a request to a readable verdict. docs/proof-formats.md specifies each format.
 
 namespace vcp::zk {
 
-/// Who wrote the key and the proofs.
+/// The tool that produced a key and its proofs.
 enum class Format : std::uint8_t { snarkjs, gnark, arkworks, risc0, sp1 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Format);
 [[nodiscard]] std::string_view to_string(Format format);
 [[nodiscard]] std::optional<Format> parse_format(std::string_view name);
 
-/// Whether its proofs are receipts of a zkVM: that a program wrote an output.
+/// Returns true if proofs in this format are zkVM receipts, which attest to a program's output.
 [[nodiscard]] bool is_receipt(Format format);
 
-/// The member of a request that says, beside `proof`, what is proved: `public_signals`, of risc0
-/// `journal`, of sp1 `public_values`.
+/// Returns the name of the request member that holds the statement being proved: `journal` for
+/// risc0, `public_values` for sp1, and `public_signals` otherwise.
 [[nodiscard]] std::string_view statement_member(Format format);
 
-/// What proofs are verified against: a checked and prepared Groth16 key, or a program of a zkVM.
-/// Copies share it; any thread may use it.
+/// A validated and prepared Groth16 key, or a zkVM program, against which proofs are verified.
+/// Copies share their state. Thread-safe.
 class Circuit {
  public:
   struct State;
   explicit Circuit(std::shared_ptr<const State> state) : state_(std::move(state)) {}
 
-  /// The SHA-256 of `canonical`: the same for the same key however it was written down, but another
-  /// for another format, as its proofs are read otherwise.
+  /// Returns the SHA-256 of canonical(). It does not depend on how the key was encoded, but does
+  /// depend on the format, because that determines how proofs are parsed.
   [[nodiscard]] const Digest& id() const;
   [[nodiscard]] Format format() const;
-  /// Of a zkVM, those of its latest release.
+  /// Returns the number of public signals. For a zkVM, this is the number in its latest release.
   [[nodiscard]] std::size_t public_signals() const;
-  /// What the key says and nothing else, as bytes to keep; `restore_circuit` reads them back.
+  /// Returns the canonical encoding for storage, which `restore_circuit` reads back.
   [[nodiscard]] const std::string& canonical() const;
 
-  /// Whether this is the key that its proofs are verified with; false for a program of a zkVM.
+  /// Returns true if this circuit's verifying key is `key`. Always false for a zkVM program.
   [[nodiscard]] bool has(const VerifyingKey& key) const;
 
   [[nodiscard]] const State& state() const { return *state_; }
@@ -61,25 +61,25 @@ class Circuit {
   std::shared_ptr<const State> state_;
 };
 
-/// Reads the body of POST /circuits: a snarkjs key as it is, or `{format, key}`, `{format,
-/// image_id}`, `{format, program_vkey}`. `invalid` with the fields that are wrong; for an unsafe
-/// key, with the reason. Takes a few milliseconds, and some microseconds for each public signal.
+/// Parses the body of POST /circuits: a plain snarkjs key, `{format, key}`, `{format, image_id}` or
+/// `{format, program_vkey}`. Fails with `invalid` and lists the bad fields, or explains why the key
+/// is unsafe. Takes a few milliseconds, plus a few microseconds per public signal.
 [[nodiscard]] Result<Circuit> read_circuit(const json::Value& body,
                                            std::shared_ptr<const ReceiptVerifiers> verifiers);
 
-/// Reads what `canonical` gave; `corrupt` if it is not that.
+/// Restores a circuit from its canonical() bytes. Fails with `corrupt` on any other input.
 [[nodiscard]] Result<Circuit> restore_circuit(std::string_view canonical,
                                               std::shared_ptr<const ReceiptVerifiers> verifiers);
 
-/// A proof as somebody presents it, read and ready to verify.
+/// A submitted proof, parsed and ready to verify.
 struct Presentation {
-  std::optional<PreparedKey> key;  ///< the circuit's, or of the zkVM's release; none if flawed
+  std::optional<PreparedKey> key;  ///< the circuit's or zkVM release's key; may be empty if flawed
   Proof proof;
-  std::vector<Fr> signals;  ///< the public signals; of a receipt, computed from the statement
-  std::string flaw;         ///< why it cannot be valid, if reading it has shown that
+  std::vector<Fr> signals;  ///< the public signals; for a receipt, computed from the statement
+  std::string flaw;         ///< why the proof is invalid, if parsing already showed that
 
-  /// Where the text of a receipt's output spells other bytes in another encoding: the same receipt
-  /// for those, and what to tell whoever sent it if it holds for them only.
+  /// Set if the text of a receipt's output is valid as both base64 and hexadecimal. Holds the
+  /// receipt under the other decoding, and the advice to give if only that one verifies.
   struct Otherwise;
   std::shared_ptr<const Otherwise> otherwise = {};
 };
@@ -89,29 +89,29 @@ struct Presentation::Otherwise {
   FieldError advice;
 };
 
-/// Reads the members `proof` and `statement_member` of `object`, which stands at `pointer` in the
-/// request; other members are the caller's affair. `invalid`, with pointers, only for JSON of the
-/// wrong shape or type and for bad base64: everything else that is wrong is a flaw.
+/// Parses the members `proof` and statement_member() of `object`, which is at `pointer` in the
+/// request. Other members are left to the caller. Fails with `invalid` only for JSON of the wrong
+/// shape or type and for bad base64. Any other problem is reported in `flaw`.
 ///
-/// With `output`, a receipt is about these bytes, and its statement's member is not looked at.
+/// If `output` is given, a receipt is checked against it and the statement member is ignored.
 [[nodiscard]] Result<Presentation> read_presentation(
     const Circuit& circuit, const json::Value& object, const std::string& pointer = "",
     std::optional<std::string_view> output = std::nullopt);
 
-/// Whether a proof holds, and if not, why, for a person.
+/// The result of verifying a proof, with a readable reason if it is invalid.
 struct Outcome {
   bool valid = false;
   std::string reason;  ///< empty if valid
 
-  /// A good receipt whose output was not in the encoding that its text is read in: at which member,
-  /// and what to write there. The request is wrong then, not the receipt.
+  /// Set if the receipt is valid but its output was sent in the wrong encoding. Names the member
+  /// and explains how to fix it. In this case the request is at fault, not the receipt.
   std::optional<FieldError> misread = {};
 };
 
-/// Verifies one proof: the pairings, half a millisecond.
+/// Verifies one proof. The pairings take about half a millisecond.
 [[nodiscard]] Outcome verify(const Presentation& presentation);
 
-/// Verifies many at a fraction of the time each, as `verify_batch` of groth16.hpp does.
+/// Verifies many proofs at a fraction of the cost per proof, using Groth16 batch verification.
 [[nodiscard]] std::vector<Outcome> verify_batch(std::span<const Presentation> presentations,
                                                 Random& random);
 

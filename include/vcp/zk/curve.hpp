@@ -17,7 +17,7 @@ struct G1 {
   friend bool operator==(const G1&, const G1&) = default;
 
   [[nodiscard]] static G1 at_infinity() { return {.x = {}, .y = {}, .infinity = true}; }
-  /// (1, 2).
+  /// Returns the generator (1, 2).
   [[nodiscard]] static G1 generator();
 };
 
@@ -30,19 +30,19 @@ struct G2 {
   friend bool operator==(const G2&, const G2&) = default;
 
   [[nodiscard]] static G2 at_infinity() { return {.x = {}, .y = {}, .infinity = true}; }
-  /// The generator of EIP-197.
+  /// Returns the generator specified in EIP-197.
   [[nodiscard]] static G2 generator();
 };
 
-/// Whether the point is on its curve. Infinity is.
+/// Returns true if the point is on its curve or is infinity.
 [[nodiscard]] bool on_curve(const G1& point);
 [[nodiscard]] bool on_curve(const G2& point);
 
-/// Whether the point is in the subgroup of order r. False for points off the curve.
+/// Returns true if the point is in the subgroup of order r, and false for points off the curve.
 [[nodiscard]] bool in_subgroup(const G2& point);
 
-/// The point with this x and the larger (see is_larger_root) or smaller y, or
-/// nothing if there is none. In G2, the point may be outside the subgroup.
+/// Returns the point with this x and the larger (see is_larger_root) or smaller y, or nullopt if
+/// there is none. In G2, the point may be outside the subgroup.
 [[nodiscard]] std::optional<G1> g1_from_x(const Fp& x, bool larger);
 [[nodiscard]] std::optional<G2> g2_from_x(const Fp2& x, bool larger);
 
@@ -51,7 +51,7 @@ struct G2 {
 [[nodiscard]] G1 operator+(const G1& a, const G1& b);
 [[nodiscard]] G2 operator+(const G2& a, const G2& b);
 
-/// Scalar multiplication. The point must be on its curve.
+/// Multiplies a point by a scalar. The point must be on its curve.
 [[nodiscard]] G1 operator*(const Fr& k, const G1& a);
 [[nodiscard]] G2 operator*(const Fr& k, const G2& a);
 
@@ -61,8 +61,8 @@ struct PairingTerm {
   G2 q;
 };
 
-/// Whether the product of the optimal ate pairings is one, as EIP-197 checks after decoding.
-/// A factor with infinity is one. The points must be on their curves and in their subgroups.
+/// Returns true if the product of the optimal ate pairings is one, as in EIP-197. A pairing with
+/// infinity counts as one. The points must be on their curves and in their subgroups.
 [[nodiscard]] bool pairing_product_is_one(std::span<const PairingTerm> terms);
 
 }  // namespace vcp::zk

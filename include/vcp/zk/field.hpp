@@ -26,7 +26,7 @@ class Residue {
   constexpr Residue() = default;
   explicit Residue(std::uint64_t value);
 
-  /// Reads 32 big-endian (or little-endian) bytes. Returns nothing if not below the prime.
+  /// Reads 32 big-endian (or little-endian) bytes. Returns nullopt unless they are below the prime.
   [[nodiscard]] static std::optional<Residue> from_be(std::string_view bytes);
   [[nodiscard]] static std::optional<Residue> from_le(std::string_view bytes);
 
@@ -36,19 +36,19 @@ class Residue {
   /// Reduces any number below 2^256, such as a hash.
   [[nodiscard]] static Residue reduce(const Limbs& value);
 
-  /// Takes limbs in Montgomery form. Returns nothing if they are not below the prime.
+  /// Wraps limbs in Montgomery form. Returns nullopt unless they are below the prime.
   [[nodiscard]] static std::optional<Residue> from_montgomery(const Limbs& limbs);
 
   [[nodiscard]] std::string to_be() const;
   [[nodiscard]] std::string to_le() const;
   [[nodiscard]] std::string to_decimal() const;
 
-  /// The number itself, and its Montgomery form.
+  /// Returns the limbs in plain form and in Montgomery form, respectively.
   [[nodiscard]] Limbs value() const;
   [[nodiscard]] constexpr const Limbs& montgomery() const { return limbs_; }
 
   [[nodiscard]] constexpr bool is_zero() const { return limbs_ == Limbs{}; }
-  /// 1/x, or zero for zero.
+  /// Returns 1/x, or zero if x is zero.
   [[nodiscard]] Residue inverse() const;
 
   friend bool operator==(const Residue&, const Residue&) = default;
@@ -83,12 +83,12 @@ struct Fp2 {
   friend bool operator==(const Fp2&, const Fp2&) = default;
 };
 
-/// One of the two square roots, or nothing if there is none.
+/// Returns one of the two square roots, or nullopt if there is none.
 [[nodiscard]] std::optional<Fp> sqrt(const Fp& a);
 [[nodiscard]] std::optional<Fp2> sqrt(const Fp2& a);
 
-/// Whether y is larger than −y, which is how compressed points tell
-/// them apart. Compares integers; in Fp2 by c1, or by c0 if c1 is zero.
+/// Returns true if y is larger than −y as an integer, which is how compressed points distinguish
+/// the two. In Fp2, compares c1, or c0 if c1 is zero.
 [[nodiscard]] bool is_larger_root(const Fp& y);
 [[nodiscard]] bool is_larger_root(const Fp2& y);
 

@@ -38,7 +38,7 @@ struct VerifyingKey {
   friend bool operator==(const VerifyingKey&, const VerifyingKey&) = default;
 };
 
-/// The most public signals that a key can have.
+/// The maximum number of public signals in a key.
 inline constexpr std::size_t kMaxPublicSignals = 4096;
 
 /// The result of a verification.
@@ -53,10 +53,10 @@ enum class Verdict : std::uint8_t {
   equation_fails,      ///< the points are valid, but do not prove this statement
 };
 
-/// The verdict as a message for people: "the proof does not hold for these public signals".
+/// Returns a readable message, such as "the proof does not hold for these public signals".
 [[nodiscard]] std::string_view to_string(Verdict verdict);
 
-/// A proof of a batch and its public signals, both owned by the caller.
+/// One proof in a batch and its public signals, both owned by the caller.
 struct Claim {
   const Proof* proof;
   std::span<const Fr> signals;
@@ -64,8 +64,8 @@ struct Claim {
 
 class Verifier;
 
-/// A checked key with everything precomputed that is the same for all proofs: about
-/// 45 kB, and 5 kB for each public signal. Copies share the data. Thread-safe.
+/// A validated key with the precomputed values that all its proofs share: about 45 kB, plus 5 kB
+/// per public signal. Copies share the data. Thread-safe.
 class PreparedKey {
  public:
   explicit PreparedKey(std::shared_ptr<const Verifier> verifier) : verifier_(std::move(verifier)) {}
@@ -77,18 +77,19 @@ class PreparedKey {
   std::shared_ptr<const Verifier> verifier_;
 };
 
-/// Checks a key and prepares it. Fails with `invalid` and the reason if proofs under it
-/// could be forged: a point off its curve or outside its subgroup, infinity in α, β, γ, δ
-/// or IC₀, γ = ±δ, δ = the generator (nobody contributed to the setup), no IC or too many.
+/// Validates and prepares a key. Fails with `invalid` and the reason if the key is malformed or
+/// would allow forged proofs: a point off its curve or outside its subgroup; infinity as α, β, γ, δ
+/// or IC₀; γ = ±δ; δ equal to the generator (a setup without contributions); or no IC points. Fails
+/// with `too_large` if it has more than kMaxPublicSignals public signals.
 [[nodiscard]] Result<PreparedKey> prepare(const VerifyingKey& key);
 
 /// Verifies one proof.
 [[nodiscard]] Verdict verify(const PreparedKey& key, const Proof& proof,
                              std::span<const Fr> signals);
 
-/// Verifies many proofs under one key by a random linear combination, which an invalid proof
-/// passes with a probability of at most 2^-127 if `random` is unpredictable (SystemRandom). If
-/// it fails, its halves are tested, down to single proofs. Returns a verdict for each claim.
+/// Verifies many proofs under one key using a random linear combination, and returns a verdict for
+/// each claim. An invalid proof passes with probability at most 2^-127 if `random` is unpredictable
+/// (SystemRandom). A batch that fails is bisected to find the invalid proofs.
 [[nodiscard]] std::vector<Verdict> verify_batch(const PreparedKey& key,
                                                 std::span<const Claim> claims, Random& random);
 

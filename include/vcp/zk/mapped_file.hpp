@@ -9,10 +9,10 @@
 
 namespace vcp::zk {
 
-/// A memory-mapped file. If anyone truncates it, this process is killed.
+/// A memory-mapped file. Truncating the file while it is mapped can kill this process.
 class MappedFile {
  public:
-  /// Fails with `io` if it cannot be read, or `invalid` if it is not a regular file.
+  /// Maps a file. Fails with `io` if it cannot be read, or `invalid` if it is not a regular file.
   [[nodiscard]] static Result<MappedFile> open(const std::filesystem::path& path);
 
   MappedFile(MappedFile&& other) noexcept : bytes_(std::exchange(other.bytes_, {})) {}

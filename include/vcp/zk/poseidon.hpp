@@ -14,22 +14,22 @@ namespace vcp::zk {
 class Poseidon {
  public:
   static constexpr std::size_t kMostInputs = 16;
-  static constexpr std::size_t kFullRounds = 8;  ///< half of them first, half last
+  static constexpr std::size_t kFullRounds = 8;  ///< half before the partial rounds, half after
 
   explicit Poseidon(std::size_t inputs);
 
   [[nodiscard]] Fr hash(std::span<const Fr> inputs) const;
 
-  /// The size of the state, one more than the number of inputs.
+  /// Returns the size of the state, which is one more than the number of inputs.
   [[nodiscard]] std::size_t width() const { return width_; }
   [[nodiscard]] std::size_t rounds() const { return constants_.size() / width_; }
-  /// Whether the round applies the S-box to the whole state, not just its first element.
+  /// Returns true if the round applies the S-box to the whole state, not just its first element.
   [[nodiscard]] bool is_full(std::size_t round) const {
     return round < kFullRounds / 2 || round >= rounds() - kFullRounds / 2;
   }
-  /// The round constants, round by round.
+  /// Returns the round constants, round by round.
   [[nodiscard]] const std::vector<Fr>& constants() const { return constants_; }
-  /// The MDS matrix, row by row.
+  /// Returns the MDS matrix in row-major order.
   [[nodiscard]] const std::vector<Fr>& matrix() const { return matrix_; }
 
  private:

@@ -14,8 +14,8 @@
 #include "vcp/base/result.hpp"
 #include "vcp/zk/groth16.hpp"
 
-// Groth16 proofs from the files of circom and snarkjs. docs/proving.md
-// has the formulas, what is secret, and what the timing reveals.
+// Creates Groth16 proofs from circom and snarkjs files. docs/proving.md gives the formulas, and
+// explains what is secret and what timing reveals.
 
 namespace vcp::zk {
 
@@ -25,21 +25,21 @@ struct Proven {
   std::vector<Fr> signals;
 };
 
-/// A checked `.zkey`, ready for proving. The file stays mapped: if anyone
-/// truncates it, this process is killed. Thread-safe; proofs can run in parallel.
+/// A validated `.zkey`, ready for proving. The file stays mapped, so truncating it can kill this
+/// process. Thread-safe; proofs can run in parallel.
 class Prover {
  public:
-  /// Maps a snarkjs Groth16 `.zkey` and checks every index and point, which takes some tenths
-  /// of a second for 50,000 wires. Files that passed are recorded by their SHA-256 in the
-  /// directory `checked`, which must belong to this user alone, and are then only hashed.
+  /// Maps a snarkjs Groth16 `.zkey` and checks every index and point, which takes a few tenths of a
+  /// second for 50,000 wires. A file that passes is recorded by its SHA-256 in the directory
+  /// `checked`, so later calls only hash it. That directory must be private to this user.
   ///
-  /// Fails with `io` if it cannot be read, `invalid` if it is damaged or allows forged
-  /// proofs (such as a key without contributions), and `unavailable` if memory runs out.
+  /// Fails with `io` if the file cannot be read, `invalid` if it is damaged or allows forged proofs
+  /// (such as a key without contributions), and `unavailable` if memory runs out.
   [[nodiscard]] static Result<Prover> open(const std::filesystem::path& zkey,
                                            const std::filesystem::path& checked, unsigned threads,
                                            Random& random);
 
-  /// The same for bytes that stay in place as long as `owner` exists.
+  /// Opens a `.zkey` in memory, as above. The bytes must remain valid while `owner` exists.
   [[nodiscard]] static Result<Prover> open(std::string_view zkey, std::shared_ptr<const void> owner,
                                            const std::filesystem::path& checked, unsigned threads,
                                            Random& random);
@@ -47,22 +47,22 @@ class Prover {
   Prover& operator=(Prover&&) noexcept;
   ~Prover();
 
-  /// The SHA-256 of the file.
+  /// Returns the SHA-256 of the file.
   [[nodiscard]] const Digest& digest() const;
-  /// Compare it with the circuit's registered key.
+  /// Returns the verifying key, which callers should compare with the circuit's registered key.
   [[nodiscard]] const VerifyingKey& verifying_key() const;
 
-  /// The most memory that this object and one `prove` need, without the mapped file.
+  /// Returns the peak memory of this object and one call to prove(), excluding the mapped file.
   [[nodiscard]] std::uint64_t memory_bytes(unsigned threads) const;
 
-  /// The number of values in this key's witnesses, and the size of their `.wtns`.
+  /// Returns the number of values in a witness and the size of its `.wtns`, respectively.
   [[nodiscard]] std::uint64_t witness_values() const;
   [[nodiscard]] std::uint64_t witness_bytes() const;
 
-  /// Proves the witness in a `.wtns`, and verifies the proof. `random` must be unpredictable
-  /// (SystemRandom), because it alone hides the witness. Fails with `invalid` if the file is
-  /// damaged, belongs to another circuit, or does not satisfy this one, and with `unavailable`
-  /// if memory runs out or after `stop`, which takes effect after the current sum.
+  /// Creates a proof from the witness in a `.wtns`, and verifies it. `random` must be unpredictable
+  /// (SystemRandom), because nothing else hides the witness. Fails with `invalid` if the file is
+  /// damaged, belongs to another circuit, or does not satisfy this one. Fails with `unavailable` if
+  /// memory runs out or `stop` is requested, which is checked between multiexponentiations.
   [[nodiscard]] Result<Proven> prove(std::string_view wtns, unsigned threads, Random& random,
                                      const std::stop_token& stop = {}) const;
 
@@ -73,11 +73,11 @@ class Prover {
   std::unique_ptr<const State> state_;
 };
 
-/// The `.wtns` for a witness, as snarkjs writes it:
-/// the value of each wire as 32 little-endian bytes.
+/// Returns the `.wtns` file for a witness, as snarkjs writes it. `values` holds the value of each
+/// wire as 32 little-endian bytes.
 [[nodiscard]] std::string to_wtns(std::string_view values);
 
-/// proof.json and public.json, byte for byte as snarkjs writes them.
+/// Returns the contents of proof.json or public.json, byte for byte as snarkjs writes them.
 [[nodiscard]] std::string to_snarkjs_json(const Proof& proof);
 [[nodiscard]] std::string to_snarkjs_json(const std::vector<Fr>& signals);
 

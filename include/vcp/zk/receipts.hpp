@@ -17,7 +17,7 @@ namespace vcp::zk {
 /// they are allowed by name: "risc0 2.0", "risc0 2.1", "sp1 6.0".
 class ReceiptVerifiers {
  public:
-  /// Fails with `invalid` for any other name.
+  /// Creates the verifiers. Fails with `invalid` if a name is not that of a withdrawn release.
   [[nodiscard]] static Result<std::shared_ptr<const ReceiptVerifiers>> make(
       std::span<const std::string> allowed_withdrawn = {});
 

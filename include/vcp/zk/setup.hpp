@@ -8,9 +8,9 @@
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 
-// Creates a circuit's Groth16 keys, in the files of circom and snarkjs: a first
-// `.zkey` from powers of tau, then contributions, of which a single honest one
-// makes it safe. docs/proving.md says what is checked and what is assumed.
+// Creates a circuit's Groth16 keys in the file formats of circom and snarkjs. An initial `.zkey` is
+// derived from powers of tau, and then receives contributions; one honest contribution makes it
+// safe. docs/proving.md explains what is checked and what is assumed.
 
 namespace vcp::zk {
 
@@ -24,31 +24,30 @@ struct CircuitSize {
   std::uint32_t constraints = 0;
 };
 
-/// Writes a `.r1cs`. Each of the `constraints` is three sums: a u32 number of
-/// terms, and for each the u32 wire and its coefficient as 32 little-endian bytes.
+/// Returns a `.r1cs` file. Each constraint in `constraints` is three linear combinations, each
+/// encoded as a u32 term count and then, per term, a u32 wire and a 32-byte little-endian
+/// coefficient.
 [[nodiscard]] std::string to_r1cs(const CircuitSize& size, std::string_view constraints);
 
 /// A proving key that may still need contributions.
 struct NewKey {
-  std::string zkey;  ///< the file
-  /// A BLAKE2b-512 hash for people to compare: of the
-  /// circuit's first key, or of one contribution.
+  std::string zkey;  ///< the file's contents
+  /// The BLAKE2b-512 hash of the initial key or of one contribution, for participants to compare.
   std::string hash;
 };
 
-/// Creates a key without contributions, byte for byte like
-/// `snarkjs groth16 setup`. Anyone could forge proofs under
-/// it, so Prover::open refuses it until someone contributes.
+/// Creates a key without contributions, byte for byte like `snarkjs groth16 setup`. Such a key
+/// allows forged proofs, so Prover::open rejects it until it has a contribution.
 ///
-/// Takes the bytes of a `.r1cs` and of a `.ptau` prepared for phase 2. Fails with `invalid`
-/// if either is damaged, if the points do not share one τ, or if the circuit is too large for
-/// them, and with `unavailable` if memory runs out. Needs a few times the memory of the key.
+/// `r1cs` and `ptau` are file contents; the `.ptau` must be prepared for phase 2. Fails with
+/// `invalid` if either is damaged, if the points do not share one τ, or if the circuit is too large
+/// for them, and with `unavailable` if memory runs out. Needs a few times the key's size in memory.
 [[nodiscard]] Result<NewKey> set_up(std::string_view r1cs, std::string_view ptau, unsigned threads,
                                     Random& random);
 
-/// Multiplies the δ of a `.zkey` by a secret number and forgets it. `snarkjs zkey
-/// verify` can check that this was done correctly. `random` must be unpredictable
-/// (SystemRandom). `name`, up to 64 bytes, identifies the contributor, and may be empty.
+/// Multiplies the δ of a `.zkey` by a secret random number, which is then wiped. The result can be
+/// checked with `snarkjs zkey verify`. `random` must be unpredictable (SystemRandom). `name`
+/// identifies the contributor; it has up to 64 bytes and may be empty.
 ///
 /// Fails with `invalid` if the key is damaged or its contributions
 /// do not form a chain, and with `unavailable` if memory runs out.

@@ -8,7 +8,7 @@
 
 namespace vcp::zk {
 
-/// Whether a proof is valid, and if not, why.
+/// The result of verifying a proof, with the reason if it is invalid.
 struct Finding {
   bool valid = false;
   std::string reason = {};  ///< empty if valid

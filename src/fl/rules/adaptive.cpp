@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // FedAdagrad, FedYogi and FedAdam: adaptive server optimisers. Reddi et al. 2021, arXiv 2003.00295,
-// algorithm 2, with v₋₁ = τ², m₋₁ = 0 and no correction of the bias. They differ in how v moves.
+// algorithm 2, with v₋₁ = τ², m₋₁ = 0 and no bias correction. They differ in how they update v.
 #include <cmath>
 
 #include "rule.hpp"

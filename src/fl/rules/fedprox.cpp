@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// FedProx: the clients add (μ/2)‖w_k − w‖² to their loss; the server does as FedAvg does. Li et al.
-// 2020, arXiv 1812.06127, algorithm 2.
+// FedProx: the clients add (μ/2)‖w_k − w‖² to their loss, and the server aggregates as in FedAvg.
+// Li et al. 2020, arXiv 1812.06127, algorithm 2.
 #include "rule.hpp"
 
 namespace vcp::fl {

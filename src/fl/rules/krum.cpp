@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Krum and Multi-Krum: the models with the least sum of squared distances to their n − f − 2
-// nearest neighbours, unweighted; among equals the lower client id. Blanchard et al. 2017, arXiv
-// 1703.02757, sections 4 and 5.
+// Krum and Multi-Krum: the unweighted mean of the models with the smallest sum of squared distances
+// to their n − f − 2 nearest neighbours. Ties go to the lower client id. Blanchard et al. 2017,
+// arXiv 1703.02757, sections 4 and 5.
 #include <algorithm>
 #include <numeric>
 #include <tuple>
@@ -61,7 +61,7 @@ std::vector<FieldError> check_f(const Parameters& p, std::uint64_t min_clients) 
 std::vector<FieldError> check_f_and_m(const Parameters& p, std::uint64_t min_clients) {
   std::vector<FieldError> errors = check_f(p, min_clients);
   if (p["m"] < 1 || p["m"] > static_cast<double>(min_clients) - p["f"]) {
-    errors.push_back({"/m", "not between 1 and min_clients - f"});
+    errors.push_back({"/m", "must be between 1 and min_clients - f"});
   }
   return errors;
 }

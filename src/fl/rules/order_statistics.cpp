@@ -13,8 +13,8 @@
 namespace vcp::fl {
 namespace {
 
-/// Sorts every column by Batcher's merge exchange (Knuth, volume 3, 5.2.2, algorithm M): the same
-/// exchanges whatever the values, so that each works on two rows at once as vectors.
+/// Sorts every column with Batcher's merge exchange (Knuth, volume 3, 5.2.2, algorithm M). Its
+/// comparisons do not depend on the values, so each can be vectorised across two whole rows.
 void sort_columns(Rows rows) {
   const std::size_t n = rows.size();
   if (n < 2) return;
@@ -56,7 +56,7 @@ class TrimmedMean final : public Rule {
     const std::size_t n = rows.size();
     const std::size_t drop = dropped(n);
     const double kept = static_cast<double>(n - 2 * drop);
-    // A power of two that keeps the sum in range.
+    // Scale by a power of two to keep the sum from overflowing.
     const double scale = 1 / static_cast<double>(std::bit_ceil(n));
     std::vector<double> error(center.size());
     std::ranges::fill(center, 0);
@@ -68,7 +68,7 @@ class TrimmedMean final : public Rule {
   }
 
  private:
-  /// ⌊βn⌋ of the decimal fraction that was written: 0.29 · 100 is 29, not 28.999….
+  /// Returns ⌊βn⌋, treating β as the decimal that the user wrote: 0.29 · 100 is 29, not 28.999….
   [[nodiscard]] std::size_t dropped(std::size_t n) const {
     return static_cast<std::size_t>(std::floor(beta_ * static_cast<double>(n) + 1e-9));
   }

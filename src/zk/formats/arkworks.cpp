@@ -5,8 +5,7 @@
 namespace vcp::zk {
 namespace {
 
-/// Nothing in a key says whether its points are compressed: its length, given its count of IC,
-/// does.
+/// Infers whether a key is compressed from its length and IC count, since no flag says so.
 PointFormat format_of_key(std::string_view bytes) {
   constexpr std::size_t kCountAt = 32 + 3 * 64;
   constexpr std::size_t kHead = kCountAt + 8;

@@ -7,24 +7,25 @@
 #include "vcp/base/result.hpp"
 #include "vcp/zk/groth16.hpp"
 
-// Keys and proofs as bytes. Every reader refuses, as `invalid` with the reason, what its library
-// would not write: see PointReader. None checks a key for safety: that is `prepare`.
+// Binary formats of keys and proofs. Each reader fails with `invalid` and the reason on input that
+// the corresponding library would not write; see PointReader. Only `prepare` checks whether a key
+// is safe.
 
 namespace vcp::zk {
 
-/// gnark's WriteTo and WriteRawTo. Keys and proofs with commitments are refused by name.
+/// Reads the output of gnark's WriteTo or WriteRawTo. Commitments are reported as unsupported.
 [[nodiscard]] Result<VerifyingKey> read_gnark_key(std::string_view bytes);
-/// Also proofs from before gnark had commitments, which in full are EIP-197 words.
+/// Also accepts proofs from gnark versions without commitments, whose raw form is EIP-197 words.
 [[nodiscard]] Result<Proof> read_gnark_proof(std::string_view bytes);
 
-/// ark-groth16's serialize_compressed and serialize_uncompressed.
+/// Reads the output of ark-groth16's serialize_compressed or serialize_uncompressed.
 [[nodiscard]] Result<VerifyingKey> read_arkworks_key(std::string_view bytes);
 [[nodiscard]] Result<Proof> read_arkworks_proof(std::string_view bytes);
 
-/// EIP-197 words of A, B, C, as Ethereum's contracts take them.
+/// Reads A, B and C as EIP-197 words, the form that Ethereum contracts accept.
 [[nodiscard]] Result<Proof> read_words_proof(std::string_view bytes);
 
-/// EIP-197 words of α, β, γ, δ and each IC: how we keep a key.
+/// Reads and writes our storage format for keys: α, β, γ, δ and each IC as EIP-197 words.
 [[nodiscard]] Result<VerifyingKey> read_words_key(std::string_view bytes);
 [[nodiscard]] std::string to_words(const VerifyingKey& key);
 

@@ -13,16 +13,16 @@ constexpr std::uint32_t kMaxSections = 64;
 Result<BinFile> BinFile::parse(std::string_view bytes, std::string_view magic,
                                std::uint32_t version) {
   ByteReader in(bytes, "the file");
-  in.expect(in.take(magic.size()) == magic, "is no ." + std::string(magic));
-  in.expect(in.u32() == version, "has a version that is not known");
+  in.expect(in.take(magic.size()) == magic, "is not a ." + std::string(magic));
+  in.expect(in.u32() == version, "has an unknown version");
   const std::uint32_t count = in.u32();
   in.expect(count <= kMaxSections, "has too many sections");
   BinFile file;
   for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
     const std::uint32_t id = in.u32();
     const std::uint64_t size = in.u64();
-    in.expect(size <= in.remaining(), "ends within a section");
-    in.expect(!file.section(id), "has a section twice");
+    in.expect(size <= in.remaining(), "ends in the middle of a section");
+    in.expect(!file.section(id), "has a duplicate section");
     file.sections_.emplace_back(id, in.take(size));
   }
   if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
@@ -39,8 +39,8 @@ Result<std::string_view> BinFile::section(std::uint32_t id) const {
 Result<> BinFile::expect_only(std::initializer_list<std::uint32_t> known) const {
   for (const auto& [id, bytes] : sections_) {
     if (std::ranges::find(known, id) != known.end()) continue;
-    return fail(Code::invalid, "the file has a section " + std::to_string(id) +
-                                   ", whose meaning is not known here");
+    return fail(Code::invalid,
+                "the file has a section " + std::to_string(id) + ", which is not supported");
   }
   return {};
 }
@@ -76,7 +76,8 @@ bool ByteReader::expect(bool holds, std::string_view otherwise) {
 Result<> ByteReader::finish() const {
   if (!error_.empty()) return fail(Code::invalid, error_);
   if (!rest_.empty()) {
-    return fail(Code::invalid, name_ + " has " + std::to_string(rest_.size()) + " bytes too many");
+    return fail(Code::invalid,
+                name_ + " has " + std::to_string(rest_.size()) + " unexpected bytes at the end");
   }
   return {};
 }

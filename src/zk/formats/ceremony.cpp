@@ -13,13 +13,13 @@ constexpr std::size_t kHashBytes = 64;
 Result<std::uint32_t> read_power(ByteReader in) {
   expect_prime(in, BasePrime::kModulus);
   const std::uint32_t power = in.u32();
-  in.expect(power >= 1 && power <= Ptau::kMaxPower, "has a power that is not 1 to 28");
+  in.expect(power >= 1 && power <= Ptau::kMaxPower, "has a power that is not between 1 and 28");
   in.expect(in.u32() >= power, "has a greater power than its ceremony");
   if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
   return power;
 }
 
-/// A single point of an array.
+/// Reads the point at byte offset `at`. Records an error in `status` unless it already holds one.
 template <class Point>
 Point point_at(std::string_view points, std::size_t at, Point (*read)(ByteReader&),
                std::uint32_t section, Result<>& so_far) {
@@ -30,8 +30,9 @@ Point point_at(std::string_view points, std::size_t at, Point (*read)(ByteReader
   return point;
 }
 
-/// What a record may say beside its points: 1 a name, 2 and 3 how a beacon was made; each once, in
-/// this order, and all but 2 with their length.
+/// Validates the optional parameters of a contribution: type 1 is a name, and types 2 and 3
+/// describe a beacon. Each may appear once, in this order, and all except type 2 have a length
+/// prefix.
 bool are_parameters(std::string_view bytes) {
   unsigned last = 0;
   while (bytes.size() >= 2) {
@@ -51,7 +52,7 @@ Contribution read_contribution(ByteReader& in) {
   contribution.sx = read_g1(in);
   contribution.spx = read_g2(in);
   contribution.transcript = in.take(kHashBytes);
-  in.expect(in.u32() <= 1, "has a contribution of a kind that is not known");
+  in.expect(in.u32() <= 1, "has a contribution of an unknown kind");
   in.expect(are_parameters(in.take(in.u32())), "has a contribution with unknown parameters");
   return contribution;
 }
@@ -111,7 +112,7 @@ std::string to_record(const Contribution& contribution, std::string_view name) {
   if (!name.empty()) parameters.append("\1").append(little_endian(name.size(), 1)).append(name);
   return packed(contribution.delta) + packed(contribution.s) + packed(contribution.sx) +
          packed(contribution.spx) + contribution.transcript +
-         little_endian(0) +  // by somebody, not by a beacon
+         little_endian(0) +  // type 0: a contributor, not a beacon
          little_endian(parameters.size()) + parameters;
 }
 

@@ -13,8 +13,7 @@
 namespace vcp::zk {
 namespace {
 
-constexpr std::uint32_t kMaxDomainSize = 1U
-                                         << 27;  // the coset needs the next root, of 2^28 | r − 1
+constexpr std::uint32_t kMaxDomainSize = 1U << 27;  // 2^28 | r − 1; the coset needs a 2n-th root
 
 // .r1cs
 
@@ -31,7 +30,7 @@ Result<R1csHeader> read_r1cs_header(ByteReader in) {
   circuit.public_outputs = in.u32();
   circuit.public_inputs = in.u32();
   circuit.private_inputs = in.u32();
-  in.u64();  // labels, which are names for people
+  in.u64();  // the number of labels, which we do not need
   header.constraints = in.u32();
   const std::uint64_t named =
       std::uint64_t{1} + circuit.public_outputs + circuit.public_inputs + circuit.private_inputs;
@@ -43,26 +42,26 @@ Result<R1csHeader> read_r1cs_header(ByteReader in) {
 void read_row(ByteReader& in, std::uint32_t wires, SparseMatrix& matrix) {
   const std::uint32_t count = in.u32();
   in.expect(count <= in.remaining() / (4 + kNumberBytes),
-            "announces more terms than there are bytes");
+            "declares more terms than fit in the remaining bytes");
   for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
     const std::uint32_t wire = in.u32();
-    in.expect(wire < wires, "has a wire that is not there");
+    in.expect(wire < wires, "has a wire that does not exist");
     const Fr coefficient = read_number(in);
     matrix.add({.wire = wire, .coefficient = coefficient});
   }
   matrix.end_row();
 }
 
-/// Sections 4 and 5 list the custom gates and where they are used. circom writes them, empty, also
-/// where `pragma custom_templates` stands and no gate is used.
+/// Fails if the circuit uses custom gates. Sections 4 and 5 list the gates and their uses. circom
+/// also writes them, empty, if the source has `pragma custom_templates` but uses no gate.
 Result<> refuse_custom_gates(const BinFile& file) {
   for (const std::uint32_t id : {4U, 5U}) {
     if (!file.section(id)) continue;
     ByteReader in = open_section(file, id);
     if (in.u32() == 0 && in.finish()) continue;
     return fail(Code::invalid,
-                "it uses custom gates, which Groth16 does not constrain: with a key of it false "
-                "statements could be proved");
+                "it uses custom gates, which Groth16 does not constrain: a key for it could prove "
+                "false statements");
   }
   return {};
 }
@@ -79,7 +78,7 @@ Result<Zkey> read_zkey_header(ByteReader in) {
   in.expect(key.public_signals < key.wires, "has more public signals than wires");
   in.expect(key.public_signals <= kMaxPublicSignals, "has too many public signals");
   in.expect(std::has_single_bit(key.domain_size) && key.domain_size <= kMaxDomainSize,
-            "has a domain that is no power of two up to 2^27");
+            "has a domain size that is not a power of two up to 2^27");
   key.verifying.alpha = read_g1(in);
   key.beta = read_g1(in);
   key.verifying.beta = read_g2(in);
@@ -91,7 +90,7 @@ Result<Zkey> read_zkey_header(ByteReader in) {
 }
 
 Result<std::vector<G1>> read_ic(ByteReader in, std::size_t count) {
-  in.expect(in.remaining() == count * kG1Bytes, "has another number of points");
+  in.expect(in.remaining() == count * kG1Bytes, "has the wrong number of points");
   std::vector<G1> points(in.failed() ? 0 : count);
   for (G1& point : points) point = read_g1(in);
   if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
@@ -103,7 +102,7 @@ Result<std::string_view> view_coefficients(const BinFile& file) {
   const std::string_view section = file.section(4).value_or("");
   const std::uint32_t count = in.u32();
   in.expect(in.remaining() == std::uint64_t{count} * Zkey::kCoefficientBytes,
-            "has another number of coefficients");
+            "has the wrong number of coefficients");
   in.take(in.remaining());
   if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
   return section;
@@ -130,7 +129,7 @@ Result<R1cs> read_r1cs(std::string_view file) {
   }
   ByteReader labels = open_section(*parsed, 3);
   labels.expect(labels.take(labels.remaining()).size() == std::uint64_t{circuit.wires} * 8,
-                "has another number of labels than there are wires");
+                "does not have one label for each wire");
   for (const ByteReader& section : {in, labels}) {
     if (auto whole = section.finish(); !whole) return std::unexpected(std::move(whole.error()));
   }
@@ -160,14 +159,14 @@ Result<std::string_view> view_wtns(std::string_view file) {
 
   ByteReader in = open_section(*parsed, 2);
   in.expect(count > 0 && in.remaining() == std::uint64_t{count} * kNumberBytes,
-            "has another number of values");
+            "has the wrong number of values");
   const std::string_view values = in.take(in.remaining());
   if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
   for (std::size_t i = 0; i < count; ++i) {
     const auto value = Fr::from_le(values.substr(i * kNumberBytes, kNumberBytes));
     if (!value) return fail(Code::invalid, "section 2 has a number that is not below r");
     if (i == 0 && *value != Fr(1)) {
-      return fail(Code::invalid, "section 2 does not begin with one");
+      return fail(Code::invalid, "section 2 does not begin with the value 1");
     }
   }
   return values;
@@ -193,7 +192,7 @@ Result<Zkey> read_zkey(std::string_view file) {
   const auto parsed = BinFile::parse(file, "zkey", 1);
   if (!parsed) return std::unexpected(parsed.error());
   ByteReader protocol = open_section(*parsed, 1);
-  protocol.expect(protocol.u32() == 1, "is of another protocol than Groth16");
+  protocol.expect(protocol.u32() == 1, "specifies a protocol other than Groth16");
   if (auto whole = protocol.finish(); !whole) return std::unexpected(std::move(whole.error()));
   if (auto known = parsed->expect_only({1, 2, 3, 4, 5, 6, 7, 8, 9, 10}); !known) {
     return std::unexpected(known.error());
@@ -223,9 +222,9 @@ Result<> check_coefficients(const Zkey& key) {
   };
   for (std::size_t i = 0; i < key.coefficient_count(); ++i) {
     const Coefficient entry = key.coefficient(i);
-    if (entry.matrix > 1) return wrong("a coefficient of neither A nor B");
-    if (entry.constraint >= key.domain_size) return wrong("a constraint that is not there");
-    if (entry.wire >= key.wires) return wrong("a wire that is not there");
+    if (entry.matrix > 1) return wrong("a coefficient that belongs to neither A nor B");
+    if (entry.constraint >= key.domain_size) return wrong("a constraint that does not exist");
+    if (entry.wire >= key.wires) return wrong("a wire that does not exist");
     if (!Fr::from_montgomery(entry.value)) return wrong("a number that is not reduced");
   }
   return {};

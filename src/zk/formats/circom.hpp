@@ -15,10 +15,10 @@
 #include "vcp/zk/field.hpp"
 #include "vcp/zk/groth16.hpp"
 
-// The binary files of circom and snarkjs. Each reader takes time and memory in proportion to the
-// bytes that it is given, and refuses as `invalid`, with the reason, what these tools do not write:
-// another prime, an index out of range, a number that is not reduced, a count that does not agree
-// with the bytes.
+// The binary files of circom and snarkjs. Each reader uses time and memory proportional to the size
+// of its input. It fails with `invalid` and the reason on anything that these tools would not
+// write: a different prime, an index out of range, an unreduced number, or a count that does not
+// match the data.
 
 namespace vcp::zk {
 
@@ -28,7 +28,7 @@ struct Term {
   Fr coefficient;
 };
 
-/// A linear combination a row.
+/// A matrix in which each row is a linear combination of wires.
 class SparseMatrix {
  public:
   [[nodiscard]] std::size_t rows() const { return ends_.size(); }
@@ -45,8 +45,8 @@ class SparseMatrix {
   std::vector<std::size_t> ends_;
 };
 
-/// A circuit: (A·w)(B·w) = C·w for each row. Wire 0 is one; outputs follow, then public inputs,
-/// then private ones.
+/// A circuit: (A·w)(B·w) = C·w for each row. Wire 0 is the constant one, followed by the outputs,
+/// the public inputs and the private inputs.
 struct R1cs {
   std::uint32_t wires;
   std::uint32_t public_outputs;
@@ -57,14 +57,14 @@ struct R1cs {
   SparseMatrix c;
 };
 
-/// circom's `.r1cs`, version 1.
+/// Reads a circom `.r1cs`, version 1.
 [[nodiscard]] Result<R1cs> read_r1cs(std::string_view file);
 
-/// snarkjs' `.wtns`, version 2: the value of each wire, the first one.
+/// Reads a snarkjs `.wtns`, version 2, and returns the value of each wire. Wire 0 must be one.
 [[nodiscard]] Result<std::vector<Fr>> read_wtns(std::string_view file);
 
-/// The values of a `.wtns`, 32 bytes each, the lowest first, as views into the file; checked as
-/// `read_wtns` does.
+/// Validates a `.wtns` like `read_wtns`, and returns a view of its values, each of which is 32
+/// little-endian bytes.
 [[nodiscard]] Result<std::string_view> view_wtns(std::string_view file);
 
 /// An entry of A or B.
@@ -72,12 +72,12 @@ struct Coefficient {
   std::uint32_t matrix;  ///< 0 is A, 1 is B
   std::uint32_t constraint;
   std::uint32_t wire;
-  /// value·R² modulo r for R = 2^256: a Montgomery product with a plain number gives Montgomery
-  /// form.
+  /// value·R² modulo r, with R = 2^256, so that its Montgomery product with a plain number is in
+  /// Montgomery form.
   Fr::Limbs value;
 };
 
-/// A Groth16 proving key: what it says of itself, and its arrays where they are in the file.
+/// A Groth16 proving key: its header fields, and views of its arrays in the file.
 struct Zkey {
   static constexpr std::size_t kCoefficientBytes = 3 * 4 + 32;
 
@@ -87,13 +87,13 @@ struct Zkey {
   std::uint32_t wires;
   std::uint32_t public_signals;
   std::uint32_t domain_size;      ///< a power of two, at most 2^27
-  std::string_view coefficients;  ///< their u32 count, then what `coefficient` reads
-  // Points as in elements.hpp.
-  std::string_view a;   ///< one of G1 for each wire
-  std::string_view b1;  ///< likewise
-  std::string_view b2;  ///< one of G2 for each wire
-  std::string_view c;   ///< one of G1 for each wire that is not public
-  std::string_view h;   ///< one of G1 for each element of the domain
+  std::string_view coefficients;  ///< a u32 count, then the entries; see coefficient()
+  // Arrays of packed points.
+  std::string_view a;   ///< one G1 point per wire
+  std::string_view b1;  ///< one G1 point per wire
+  std::string_view b2;  ///< one G2 point per wire
+  std::string_view c;   ///< one G1 point per private wire
+  std::string_view h;   ///< one G1 point per element of the domain
 
   [[nodiscard]] std::size_t coefficient_count() const {
     return (coefficients.size() - 4) / kCoefficientBytes;
@@ -109,12 +109,12 @@ struct Zkey {
   }
 };
 
-/// snarkjs' Groth16 `.zkey`, version 1. Looks at the header and the sizes only:
-/// `check_coefficients` and KeyProver::check (prover/key_prover.hpp) look at the arrays.
+/// Reads a snarkjs Groth16 `.zkey`, version 1. Checks only the header and the sizes;
+/// `check_coefficients` and KeyProver::check validate the arrays.
 [[nodiscard]] Result<Zkey> read_zkey(std::string_view file);
 
-/// `invalid` if an entry is of neither matrix, of a constraint or wire that is not there, or not
-/// reduced.
+/// Fails with `invalid` if an entry's matrix, constraint or wire is out of range, or if its value
+/// is not reduced.
 [[nodiscard]] Result<> check_coefficients(const Zkey& key);
 
 }  // namespace vcp::zk

@@ -18,8 +18,8 @@ using json::Value;
 
 constexpr std::array<std::string_view, 5> kNames = {"snarkjs", "gnark", "arkworks", "risc0", "sp1"};
 
-/// Canonical bytes begin with this, then a byte for the format; EIP-197 words of the key follow, or
-/// the 32 bytes of the program.
+/// The prefix of the canonical encoding. It is followed by one byte for the format, and then the
+/// key as EIP-197 words or the 32-byte program id.
 constexpr std::string_view kMagic = "vcp-circuit-1";
 
 std::string canonical_head(Format format) {
@@ -38,7 +38,8 @@ Result<Circuit> make_groth16(Format format, const VerifyingKey& key) {
   return make(canonical_head(format) + to_words(key), format, std::move(*prepared));
 }
 
-/// SP1's program key is a public signal, RISC Zero's image id any digest.
+/// Validates a program id. RISC Zero's can be any digest, but SP1's is a public signal, so it must
+/// be below r.
 bool is_program_id(Format zkvm, std::string_view id) {
   return id.size() == 32 && (zkvm == Format::risc0 || Fr::from_be(id));
 }
@@ -51,7 +52,7 @@ Circuit make_program(Format zkvm, std::string id,
                           .verifiers = std::move(verifiers)});
 }
 
-/// An error of the key as a whole, at the member that holds it.
+/// Attaches an error about the whole key to the member at `pointer`.
 std::unexpected<Error> at(const std::string& pointer, Error error) {
   FieldError field{.pointer = pointer, .detail = error.message};
   return std::unexpected(Error{
@@ -82,10 +83,10 @@ Result<Circuit> read_program(Format zkvm, const std::optional<std::string>& text
   if (text) {
     id = from_hex(std::string_view(*text).substr(text->starts_with("0x") ? 2 : 0));
     if (!id || !is_program_id(zkvm, *id)) {
-      findings.shape(pointer, zkvm == Format::risc0
-                                  ? "must be 64 hexadecimal digits, after 0x or not"
-                                  : "must be 64 hexadecimal digits of a number below r, after 0x "
-                                    "or not");
+      findings.shape(pointer,
+                     zkvm == Format::risc0
+                         ? "must be 64 hexadecimal digits, with or without 0x"
+                         : "must be a number below r as 64 hexadecimal digits, with or without 0x");
     }
   }
   if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
@@ -167,13 +168,13 @@ Result<Circuit> restore_circuit(std::string_view canonical,
   const std::size_t head = kMagic.size() + 1;
   if (!canonical.starts_with(kMagic) || canonical.size() <= head ||
       static_cast<unsigned char>(canonical[kMagic.size()]) >= kNames.size()) {
-    return fail(Code::corrupt, "the stored circuit has no known form");
+    return fail(Code::corrupt, "the stored circuit has an unknown format");
   }
   const auto format = static_cast<Format>(canonical[kMagic.size()]);
   const std::string_view rest = canonical.substr(head);
   if (is_receipt(format)) {
     if (!is_program_id(format, rest)) {
-      return fail(Code::corrupt, "the stored circuit names no program");
+      return fail(Code::corrupt, "the stored circuit has an invalid program id");
     }
     return make_program(format, std::string(rest), std::move(verifiers));
   }

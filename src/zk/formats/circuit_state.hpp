@@ -10,7 +10,7 @@
 
 namespace vcp::zk {
 
-/// A program, and whom its receipts are verified by.
+/// A zkVM program and the verifiers for its receipts.
 struct ZkvmProgram {
   Program program;
   std::shared_ptr<const ReceiptVerifiers> verifiers;

@@ -37,8 +37,8 @@ std::string prime_bytes(const Limbs& prime) {
 }
 
 void expect_prime(ByteReader& in, const Limbs& prime) {
-  in.expect(in.u32() == kNumberBytes, "is not of 32-byte elements");
-  in.expect(in.take(kNumberBytes) == bytes_of(prime), "is of another curve");
+  in.expect(in.u32() == kNumberBytes, "does not use 32-byte elements");
+  in.expect(in.take(kNumberBytes) == bytes_of(prime), "is for a different curve");
 }
 
 Fr read_number(ByteReader& in) {
@@ -74,7 +74,7 @@ ByteReader open_section(const BinFile& file, std::uint32_t id) {
 std::string_view view_points(const BinFile& file, std::uint32_t id, std::uint64_t count,
                              std::size_t size, Result<>& so_far) {
   ByteReader in = open_section(file, id);
-  in.expect(in.remaining() == count * size, "has another number of points");
+  in.expect(in.remaining() == count * size, "has the wrong number of points");
   const std::string_view bytes = in.take(in.remaining());
   if (auto whole = in.finish(); so_far && !whole) so_far = std::move(whole);
   return bytes;

@@ -9,8 +9,8 @@
 #include "primes.hpp"
 #include "vcp/zk/curve.hpp"
 
-// What the binary files of circom and snarkjs are made of: primes, numbers and points. Points are
-// affine, little-endian, in Montgomery form, c0 before c1; infinity is all zero.
+// The primes, numbers and points in the binary files of circom and snarkjs. A packed point is
+// affine, little-endian and in Montgomery form, with c0 before c1. Infinity is all zeros.
 
 namespace vcp::zk {
 
@@ -18,11 +18,11 @@ inline constexpr std::uint32_t kNumberBytes = 32;
 inline constexpr std::size_t kG1Bytes = 64;
 inline constexpr std::size_t kG2Bytes = 128;
 
-/// A prime as it stands in a file, the size of its elements before it.
+/// Encodes a prime for a file header, preceded by its size in bytes.
 [[nodiscard]] std::string prime_bytes(const Limbs& prime);
 void expect_prime(ByteReader& in, const Limbs& prime);
 
-/// A number below r as it is.
+/// Reads a number below r that is not in Montgomery form.
 Fr read_number(ByteReader& in);
 
 G1 read_g1(ByteReader& in);
@@ -31,11 +31,11 @@ G2 read_g2(ByteReader& in);
 [[nodiscard]] std::string packed(const G1& point);
 [[nodiscard]] std::string packed(const G2& point);
 
-/// The section of that id; none reads as an empty one.
+/// Returns a reader for the section with this id. A missing section is treated as empty.
 [[nodiscard]] ByteReader open_section(const BinFile& file, std::uint32_t id);
 
-/// The whole of a section, which must be `count` points of that size; else notes that in `so_far`,
-/// unless something was wrong already.
+/// Returns a section that must consist of `count` points of `size` bytes each. If it does not,
+/// records the error in `status`, unless that already holds one.
 [[nodiscard]] std::string_view view_points(const BinFile& file, std::uint32_t id,
                                            std::uint64_t count, std::size_t size, Result<>& so_far);
 

@@ -26,7 +26,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(kWhiteSpace) - first + 1);
 }
 
-/// Names the file that an error is about.
+/// Prefixes the error message with the file that it refers to.
 std::unexpected<Error> in_file(std::string_view file, Error error) {
   error.message = std::string(file) + ": " + error.message;
   return std::unexpected(std::move(error));
@@ -46,7 +46,7 @@ std::string key_body(Format format, std::string_view bytes) {
   return body;
 }
 
-/// A key file, and how a request would say the same.
+/// A parsed key file and the equivalent request body.
 struct KeyFile {
   Circuit circuit;
   std::string body;
@@ -64,20 +64,20 @@ Result<KeyFile> read_key_file(std::string_view key, const Verifiers& verifiers) 
     std::string body = key_body(format, key);
     auto circuit = read_circuit_text(body, verifiers);
     if (circuit) return KeyFile{.circuit = std::move(*circuit), .body = std::move(body)};
-    tried += ", nor of " + std::string(to_string(format)) + " (" + circuit.error().message + ")";
+    tried += ", nor " + std::string(to_string(format)) + " (" + circuit.error().message + ")";
   }
   return fail(Code::invalid, "the key: neither JSON" + tried);
 }
 
-/// The digits of a file that has nothing else but white space and a 0x before them; empty if it
-/// has.
+/// Returns the hexadecimal digits in `file`, ignoring surrounding white space and a 0x prefix.
+/// Returns an empty view if the file contains anything else.
 std::string_view hex_digits(std::string_view file) {
   std::string_view text = trimmed(file);
   if (text.starts_with("0x")) text.remove_prefix(2);
   return from_hex(text) ? text : std::string_view();
 }
 
-/// The member `proof` of a request, as JSON.
+/// Converts a proof file to the JSON value of a request's `proof` member.
 std::string proof_member(Format format, std::string_view proof) {
   std::string converted;
   const std::string_view text = as_utf8(proof, converted);
@@ -100,8 +100,9 @@ Result<Presentation> present_receipt(const Circuit& circuit, const ProofFiles& f
   return read_presentation(circuit, *object, "", output);
 }
 
-/// The bytes of the output's file are the output. But tools print it as digits, and people save
-/// what is printed: that is said, not taken for a receipt that does not hold.
+/// Verifies a receipt against the raw bytes of the output file. Tools print the output in
+/// hexadecimal, and users often save that text instead. This mistake gets a specific error, so that
+/// it does not look like an invalid receipt.
 Result<Outcome> verify_receipt(const Circuit& circuit, const ProofFiles& files) {
   const auto presentation = present_receipt(circuit, files, files.statement);
   if (!presentation) return std::unexpected(presentation.error());
@@ -112,8 +113,8 @@ Result<Outcome> verify_receipt(const Circuit& circuit, const ProofFiles& files) 
   const auto spelled = present_receipt(circuit, files, from_hex(digits).value());
   if (!spelled || !verify(*spelled).valid) return outcome;
   return fail(Code::invalid, "the " + std::string(statement_member(circuit.format())) +
-                                 ": the file has hexadecimal digits; the receipt holds for the "
-                                 "bytes that they spell. Save those: xxd -r -p FILE BYTES");
+                                 ": the file has hexadecimal digits, but the receipt is valid for "
+                                 "the decoded bytes; convert it with xxd -r -p FILE BYTES");
 }
 
 Result<Presentation> present_groth16(const Circuit& circuit, const ProofFiles& files) {
@@ -138,7 +139,7 @@ Result<Presentation> present_groth16(const Circuit& circuit, const ProofFiles& f
   return read_presentation(circuit, document.parse(body).value());
 }
 
-/// The array of proofs of a batch file.
+/// Returns the array of proofs in a batch file.
 Result<json::Value> find_proofs(const json::Value& batch) {
   const auto member = batch.find("proofs");
   const json::Value proofs = member ? *member : batch;
@@ -148,7 +149,7 @@ Result<json::Value> find_proofs(const json::Value& batch) {
   return proofs;
 }
 
-/// A proof that cannot be read harms no other.
+/// Parses one proof of a batch. A parse error becomes a flaw, so that it affects only this proof.
 Presentation present_or_flaw(const Circuit& circuit, const json::Value& item) {
   auto presentation = read_presentation(circuit, item);
   if (presentation) return std::move(*presentation);

@@ -11,20 +11,20 @@
 
 namespace vcp::zk {
 
-/// What is wrong with JSON from outside, told apart as the contract does: a value of the wrong
-/// shape makes the request invalid, a value of the right shape that no proof has makes the proof
-/// invalid.
+/// Collects the problems found in untrusted JSON. The API distinguishes two kinds: a shape error
+/// makes the request invalid, whereas a flaw (a well-formed value that no valid proof can contain)
+/// only makes the proof invalid.
 class Findings {
  public:
-  /// Missing, unknown, of the wrong type or length.
+  /// Records a shape error: a value that is missing, unknown, or of the wrong type or length.
   void shape(std::string pointer, std::string detail);
-  /// Of the right type, but not what a valid proof says. The first is kept.
+  /// Records a flaw. Only the first one is kept.
   void flaw(std::string pointer, std::string detail);
 
   [[nodiscard]] bool empty() const { return errors_.empty() && flaw_.empty(); }
   [[nodiscard]] const std::string& first_flaw() const { return flaw_; }
 
-  /// `invalid` with every error of shape; nothing if there are none.
+  /// Fails with `invalid` and lists all shape errors, if there are any.
   [[nodiscard]] Result<> shapes() const;
 
  private:
@@ -34,21 +34,22 @@ class Findings {
   std::string flaw_;
 };
 
-/// Members that must be there, and may not, of an object. Notes what is no object.
+/// Reads the members of a JSON object and records shape errors, including one if the value is not
+/// an object.
 class Members {
  public:
   Members(const json::Value& object, std::string pointer, Findings& findings);
 
-  /// The member, noted if missing.
+  /// Returns the member, or records an error if it is missing.
   [[nodiscard]] std::optional<json::Value> required(std::string_view name);
-  /// A member that must be a string; noted if it is none.
+  /// Returns a required string member, or records an error.
   [[nodiscard]] std::optional<std::string> text(std::string_view name);
-  /// The bytes of a key, a proof or a seal: base64, or hexadecimal digits with 0x or without, as
-  /// base64 of so many bytes has other characters too.
+  /// Decodes a key, proof or seal from base64 or hexadecimal. The 0x prefix is optional for long
+  /// values, because base64 of that length also contains characters other than hexadecimal digits.
   [[nodiscard]] std::optional<std::string> bytes(std::string_view name);
   [[nodiscard]] std::optional<json::Value> optional(std::string_view name);
 
-  /// Notes every member that was not asked for.
+  /// Records an error for every member that has not been read.
   void refuse_others();
 
   [[nodiscard]] std::string pointer(std::string_view name) const;

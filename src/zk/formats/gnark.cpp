@@ -5,18 +5,19 @@
 namespace vcp::zk {
 namespace {
 
-/// gnark's flags tell the forms apart, and all points of a file have the same form.
+/// Detects compression from the flags of the first point. All points in a file use the same form.
 PointFormat format_of(std::string_view bytes) {
   const bool raw = bytes.empty() || static_cast<unsigned char>(bytes.front()) >> 6 == 0;
   return raw ? PointFormat::words : PointFormat::gnark_compressed;
 }
 
-/// What follows the points of a key: which signals are committed to, and the keys to check that.
+/// Reads the end of a key, which lists the committed signals and commitment keys. Fails if the key
+/// uses commitments.
 void expect_no_commitments(PointReader& in, PointFormat format) {
   if (in.u32_be("the count of commitments") != 0) {
     return in.fail("keys with commitments are not supported");
   }
-  // gnark 0.8 wrote one key for commitments, without a count, although there are none.
+  // gnark 0.8 wrote one commitment key, without a count, even if there were no commitments.
   const std::size_t key_size = 4 * g1_size(format);
   if (in.remaining() == key_size) {
     in.g2("the commitment key");
@@ -36,7 +37,7 @@ Result<VerifyingKey> read_gnark_key(std::string_view bytes) {
   in.g1("beta in G1");  // only the prover needs it
   key.beta = in.g2("beta");
   key.gamma = in.g2("gamma");
-  in.g1("delta in G1");  // likewise
+  in.g1("delta in G1");  // only the prover needs it
   key.delta = in.g2("delta");
   key.ic = in.g1s(in.u32_be("the count of IC"), "IC");
   expect_no_commitments(in, format);

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kCoordinateBytes = 32;
 constexpr std::string_view kNotReduced = "a coordinate is not below p";
-constexpr std::string_view kBadFlags = "the flags of the point are none of this format";
+constexpr std::string_view kBadFlags = "the flags of the point are invalid for this format";
 constexpr std::string_view kBadInfinity = "infinity is not written as zero";
 constexpr std::string_view kNoPoint = "no point of the curve has this x";
 
@@ -22,13 +22,13 @@ bool is_zero(std::string_view bytes) {
   return std::ranges::all_of(bytes, [](char byte) { return byte == 0; });
 }
 
-/// What the two bits beside a coordinate say.
+/// The two flag bits stored in a coordinate.
 struct Flags {
   bool infinity = false;
   bool larger = false;
 };
 
-/// Takes gnark's flags off the first byte: 10 the smaller y, 11 the larger, 01 infinity.
+/// Removes gnark's flags from the first byte: 10 means the smaller y, 11 the larger, 01 infinity.
 std::optional<Flags> take_gnark_flags(std::string& bytes) {
   const auto first = static_cast<unsigned char>(bytes.front());
   bytes.front() = static_cast<char>(first & 0x3f);
@@ -44,7 +44,8 @@ std::optional<Flags> take_gnark_flags(std::string& bytes) {
   }
 }
 
-/// Takes arkworks' flags off the last byte: bit 7 the larger y, bit 6 infinity, not both.
+/// Removes arkworks' flags from the last byte: bit 7 means the larger y, and bit 6 infinity.
+/// Returns nullopt if both are set.
 std::optional<Flags> take_arkworks_flags(std::string& bytes) {
   const auto last = static_cast<unsigned char>(bytes.back());
   bytes.back() = static_cast<char>(last & 0x3f);
@@ -78,7 +79,7 @@ std::optional<Fp2> read<Fp2>(std::string_view bytes, PointFormat format) {
 std::optional<G1> from_x(const Fp& x, bool larger) { return g1_from_x(x, larger); }
 std::optional<G2> from_x(const Fp2& x, bool larger) { return g2_from_x(x, larger); }
 
-/// A point, or why its bytes are none.
+/// A decoded point, or the reason why its encoding is invalid.
 template <class Point>
 using Decoded = std::expected<Point, std::string_view>;
 
@@ -116,7 +117,7 @@ Decoded<Point> decode_raw(std::string bytes, PointFormat format) {
   const auto x = read<Coordinate>(view.substr(0, view.size() / 2), format);
   const auto y = read<Coordinate>(view.substr(view.size() / 2), format);
   if (!x || !y) return std::unexpected(kNotReduced);
-  // arkworks before 0.4 left the flag of the larger y out of points in full.
+  // Before 0.4, arkworks did not set the larger-y flag on uncompressed points.
   if (flags.larger && !is_larger_root(*y)) return std::unexpected(kBadFlags);
   return Point{.x = *x, .y = *y};
 }
@@ -169,7 +170,7 @@ std::vector<G1> PointReader::g1s(std::uint64_t count, std::string_view name) {
   if (count > kMaxPoints) {
     fail(name, "has more than " + std::to_string(kMaxPoints) + " points");
   } else if (count > rest_.size() / g1_size(format_)) {
-    fail(name, "announces more points than the bytes that remain");
+    fail(name, "declares more points than fit in the remaining bytes");
   }
   std::vector<G1> points(error_.empty() ? count : 0);
   for (G1& point : points) point = g1(name);
@@ -178,7 +179,7 @@ std::vector<G1> PointReader::g1s(std::uint64_t count, std::string_view name) {
 
 std::string_view PointReader::take(std::size_t size, std::string_view name) {
   if (rest_.size() < size) {
-    fail(name, "the bytes end before it");
+    fail(name, "unexpected end of input");
     return {};
   }
   const std::string_view taken = rest_.substr(0, size);
@@ -198,7 +199,7 @@ void PointReader::fail(std::string_view name, std::string_view detail) {
 Result<> PointReader::finish() const {
   if (!error_.empty()) return vcp::fail(Code::invalid, error_);
   if (!rest_.empty()) {
-    return vcp::fail(Code::invalid, std::to_string(rest_.size()) + " bytes follow the end");
+    return vcp::fail(Code::invalid, std::to_string(rest_.size()) + " unexpected bytes at the end");
   }
   return {};
 }

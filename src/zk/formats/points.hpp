@@ -13,7 +13,7 @@
 
 namespace vcp::zk {
 
-/// How the libraries write a point as bytes; docs/proof-formats.md has each.
+/// The binary encodings of a point. docs/proof-formats.md specifies each.
 enum class PointFormat : std::uint8_t {
   words,                ///< EIP-197 and gnark's raw form: big-endian, c1 before c0
   gnark_compressed,     ///< big-endian x, c1 before c0, flags in the first two bits
@@ -21,35 +21,35 @@ enum class PointFormat : std::uint8_t {
   arkworks_compressed,  ///< little-endian x, c0 before c1, flags in the last two bits
 };
 
-/// Bytes of a point of G1; one of G2 has twice as many.
+/// Returns the encoded size of a G1 point in bytes. A G2 point is twice as large.
 [[nodiscard]] std::size_t g1_size(PointFormat format);
 
-/// Reads points and counts one after the other. What is wrong first is kept, and everything read
-/// after it is zero: look at `finish` once, at the end.
+/// Reads points and counts in sequence. The first error is kept and all later reads return zero, so
+/// callers only need to check finish() at the end.
 ///
-/// Only the one way in which a library writes a point is read: coordinates below p, no bit beside
-/// the flags, infinity with no coordinate. A point in full may be off its curve: `prepare` and
-/// `verify` say so.
+/// Accepts only canonical encodings: coordinates below p, no stray flag bits, and zero coordinates
+/// for infinity. An uncompressed point may still be off its curve; `prepare` and `verify` check
+/// that.
 class PointReader {
  public:
   PointReader(std::string_view bytes, PointFormat format) : rest_(bytes), format_(format) {}
 
-  /// `name` is what an error calls the point.
+  /// Reads a point. `name` identifies it in error messages.
   G1 g1(std::string_view name);
   G2 g2(std::string_view name);
 
   std::uint32_t u32_be(std::string_view name);
   std::uint64_t u64_le(std::string_view name);
 
-  /// A list of points of an announced length, which is checked against what remains, and against
-  /// `kMaxPoints`, before anything is reserved.
+  /// Reads `count` points. Checks `count` against the remaining bytes and `kMaxPoints` before
+  /// allocating memory.
   std::vector<G1> g1s(std::uint64_t count, std::string_view name);
 
   [[nodiscard]] std::size_t remaining() const { return rest_.size(); }
 
   void fail(std::string message);
 
-  /// `invalid` with what was wrong first, or with bytes that nobody read.
+  /// Fails with `invalid` if an error was recorded or unread bytes remain.
   [[nodiscard]] Result<> finish() const;
 
  private:

@@ -14,9 +14,9 @@ namespace {
 
 using json::Value;
 
-/// The bytes that a program wrote, from text: hexadecimal after 0x, else base64. They may be any
-/// bytes, chosen by whoever proves, so only one reading counts. But as tools print digits without
-/// 0x too, what the text would spell in the other encoding is kept beside it.
+/// A program's output, decoded from hexadecimal if the text starts with 0x, and from base64
+/// otherwise. The prover can choose any bytes, so only this decoding is authoritative. Because some
+/// tools print hexadecimal without 0x, the other decoding is kept to give a better error message.
 struct Output {
   std::string bytes;
   std::optional<std::string> otherwise = {};
@@ -34,8 +34,8 @@ std::optional<Output> read_output(Members& members, std::string_view name, Findi
     return Output{.bytes = std::move(*hex),
                   .otherwise = std::move(base64),
                   .advice =
-                      "is base64 that looks like 0x and hexadecimal digits: write the bytes "
-                      "as such digits"};
+                      "is base64 that looks like 0x and hexadecimal digits: write the bytes in "
+                      "hexadecimal instead"};
   }
   if (base64) return Output{std::move(*base64), std::move(hex), kIsHex};
   findings.shape(members.pointer(name),
@@ -95,7 +95,7 @@ Outcome outcome_of(Verdict verdict) {
 
 bool is_flawed(const Presentation& presentation) { return !presentation.flaw.empty(); }
 
-/// What to say of a receipt that does not hold as it was read.
+/// Adds advice to the outcome of an invalid receipt if it verifies under the other decoding.
 Outcome explain(const Presentation& presentation, Outcome outcome) {
   if (outcome.valid || !presentation.otherwise) return outcome;
   const auto& [other, advice] = *presentation.otherwise;
@@ -103,7 +103,7 @@ Outcome explain(const Presentation& presentation, Outcome outcome) {
   return {.valid = false, .reason = advice.pointer + ": " + advice.detail, .misread = advice};
 }
 
-/// The presentations without a flaw that are verified under one key.
+/// The presentations that have no flaw and share one key.
 struct KeyGroup {
   PreparedKey key;
   std::vector<std::size_t> members;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/receipt_releases.hpp"
 
-// To add a release: its key, with the source, and a line of the table. A test computes every
-// selector again from the line it stands in.
+// To add a release, add its key, with a note of the source, and an entry in the table. A test
+// recomputes each selector from the other fields of its entry.
 
 namespace vcp::zk {
 namespace {
 
-// From crate risc0-groth16 3.0.5 (the same in 1.2.6 and 2.0.3), src/verifier.rs, here compressed.
+// From crate risc0-groth16 3.0.5 (the same in 1.2.6 and 2.0.3), src/verifier.rs, compressed by us.
 constexpr std::string_view kRisc0Key =
     "e2f26dbea299f5223b646cb1fb33eadb059d9407559d7441dfd902e3a79a4d2dabb73dc17fbc13021e2471e0"
     "c08bd67d8401f52b73d6d07483794cad4778180e0c06f33bbc4c79a9cadef253a68084d382f17788f885c9af"
@@ -113,8 +113,8 @@ constexpr std::string_view kSp1Key61 =
     "cb40c74acd52f3ccfbcba9f7808c7b7c98d78c07a2c4be5f6be7082ba41021611f9a2dfc016f8bbb37d36bee"
     "0000000000000000";
 
-// RISC Zero's control id of the program that wraps into BN254: crates risc0-circuit-recursion, as
-// each release of risc0-ethereum-contracts gives it in src/groth16/ControlID.sol, bytes reversed.
+// The control id of RISC Zero's BN254 wrapper program (crate risc0-circuit-recursion), taken from
+// src/groth16/ControlID.sol in each release of risc0-ethereum-contracts, with the bytes reversed.
 constexpr std::string_view kControlId11 =
     "4e160df1e119ac0e3d658755a9edf38c8feb307b34bc10b57f4538dbe122a005";
 constexpr std::string_view kControlId12 =
@@ -170,8 +170,8 @@ constexpr ReceiptRelease kReleases[] = {
      .key = kRisc0Key,
      .root = "a54dc85ac99f851c92d7c96d7318af41dbe7c0194edfcc37eb4d422a998c1f56",
      .control_id = kControlId12},
-    // Roots of the accepted recursion keys: computed in crate sp1-verifier 6.0.2, src/lib.rs, and
-    // written down there in 6.10.0.
+    // Roots of the accepted recursion keys: from src/lib.rs in crate sp1-verifier, which computes
+    // the root in 6.0.2 and has it as a constant in 6.10.0.
     {.versions = "2.0",
      .zkvm = Format::sp1,
      .layout = SignalLayout::sp1_v2,

@@ -11,24 +11,24 @@ namespace vcp::zk {
 
 /// How a release turns the output of a program into public signals.
 enum class SignalLayout : std::uint8_t {
-  risc0,   ///< control root, claim, control id: five
-  sp1_v2,  ///< program key, hash of the public values: two
-  sp1_v6,  ///< these, exit code, root of the accepted recursion keys, nonce: five
+  risc0,   ///< five signals: control root (two), claim (two), control id
+  sp1_v2,  ///< two signals: program key, hash of the public values
+  sp1_v6,  ///< five signals: those of sp1_v2, exit code, root of the recursion keys, nonce
 };
 
-/// A released verifier of receipts. All hexadecimal.
+/// A released receipt verifier. All binary values are in hexadecimal.
 struct ReceiptRelease {
-  std::string_view versions;  ///< as in the names of `ReceiptVerifiers`
+  std::string_view versions;  ///< as in the names that `ReceiptVerifiers` accepts
   Format zkvm;
   SignalLayout layout;
   std::string_view selector;
-  std::string_view withdrawn;  ///< why, if it is
-  std::string_view key;        ///< RISC Zero's compressed by arkworks, SP1's by gnark
+  std::string_view withdrawn;  ///< why the release was withdrawn; empty if it was not
+  std::string_view key;        ///< compressed: arkworks format for RISC Zero, gnark for SP1
   std::string_view root;       ///< RISC Zero's control root, SP1's vk root
   std::string_view control_id = {};
 };
 
-/// Every release that is known, the latest of each zkVM last.
+/// Returns all known releases. The latest release of each zkVM comes last.
 [[nodiscard]] std::span<const ReceiptRelease> receipt_releases();
 
 }  // namespace vcp::zk

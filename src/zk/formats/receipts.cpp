@@ -28,7 +28,7 @@ std::string config_name(const ReceiptRelease& release) {
 
 std::string bytes_of(std::string_view hex) { return from_hex(hex).value(); }
 
-/// The table's own keys are sound: tests prepare each.
+/// Prepares a built-in key. This cannot fail, because the tests prepare every key in the table.
 PreparedKey prepare_released(const ReceiptRelease& release) {
   const std::string bytes = bytes_of(release.key);
   const auto key = release.zkvm == Format::risc0 ? read_arkworks_key(bytes) : read_gnark_key(bytes);
@@ -37,15 +37,15 @@ PreparedKey prepare_released(const ReceiptRelease& release) {
 
 using Signals = std::expected<std::vector<Fr>, std::string>;
 
-/// 16 bytes of a digest as RISC Zero takes them: least significant first.
+/// Converts half of a digest (16 bytes) to a little-endian number, as RISC Zero does.
 Fr half(std::string_view bytes) {
   return Fr::from_le(std::string(bytes) + std::string(16, '\0')).value();
 }
 
 std::string tag(std::string_view name) { return std::string(sha256(name).view()); }
 
-/// The digest of a RISC Zero ReceiptClaim: the program ran from its start, halted with exit code 0,
-/// and wrote this journal under no assumptions.
+/// Returns the digest of the RISC Zero ReceiptClaim that the program ran from its start, halted
+/// with exit code 0, and wrote this journal under no assumptions.
 Digest claim_digest(std::string_view image_id, std::string_view journal) {
   using namespace std::string_view_literals;
   const std::string none(32, '\0');
@@ -67,14 +67,14 @@ Signals risc0_signals(const ReceiptRelease& release, const Program& program,
                          Fr::from_le(bytes_of(release.control_id)).value()};
 }
 
-/// SHA-256 of the public values with the top three bits cleared, which is below r.
+/// Returns the SHA-256 of the public values, with the top three bits cleared to keep it below r.
 Fr hash_public_values(std::string_view values) {
   Digest digest = sha256(values);
   digest.bytes[0] &= 0x1f;
   return Fr::from_be(digest.view()).value();
 }
 
-/// The words that a seal of SP1 6 has before its proof: exit code, root, nonce.
+/// Parses the words that precede the proof in an SP1 6 seal: exit code, root and nonce.
 Signals sp1_v6_words(const ReceiptRelease& release, std::string_view words) {
   const auto exit_code = Fr::from_be(words.substr(0, kEvmWord));
   const auto root = Fr::from_be(words.substr(kEvmWord, kEvmWord));
@@ -82,7 +82,7 @@ Signals sp1_v6_words(const ReceiptRelease& release, std::string_view words) {
   if (!exit_code || !root || !nonce) return std::unexpected("a word of the seal is not below r");
   if (!exit_code->is_zero()) return std::unexpected("the program's exit code was not 0");
   if (words.substr(kEvmWord, kEvmWord) != bytes_of(release.root)) {
-    return std::unexpected("the receipt rests on recursion keys that are not those of SP1 " +
+    return std::unexpected("the receipt uses recursion keys that do not belong to SP1 " +
                            std::string(release.versions));
   }
   return std::vector<Fr>{*exit_code, *root, *nonce};
@@ -109,14 +109,14 @@ Presentation flawed(std::string flaw) {
 }  // namespace
 
 struct ReceiptVerifiers::State {
-  /// Prepared when first asked for.
+  /// A key that is prepared on first use.
   struct Key {
     std::once_flag once;
     std::optional<PreparedKey> prepared;
   };
 
   std::set<std::string, std::less<>> allowed;
-  mutable std::map<std::string_view, Key> keys;  // by the table's text
+  mutable std::map<std::string_view, Key> keys;  // keyed by the hexadecimal key
 
   PreparedKey key(const ReceiptRelease& release) const {
     Key& key = keys.at(release.key);
@@ -124,7 +124,7 @@ struct ReceiptVerifiers::State {
     return *key.prepared;
   }
 
-  /// Why this release does not serve; empty if it does.
+  /// Returns why receipts from this release are rejected, or an empty string if they are accepted.
   std::string refusal(const ReceiptRelease& release) const {
     if (release.withdrawn.empty() || allowed.contains(config_name(release))) return {};
     return std::string(display_name(release.zkvm)) + " " + std::string(release.versions) +
@@ -154,7 +154,7 @@ Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& prog
   if (seal.size() < kSelectorBytes) return flawed("the seal is shorter than its selector");
   const std::string_view selector = seal.substr(0, kSelectorBytes);
   if (selector == kDevelopmentSelector) {
-    return flawed("a receipt of the development mode proves nothing");
+    return flawed("a receipt from development mode proves nothing");
   }
   const auto release =
       std::ranges::find_if(receipt_releases(), [&](const ReceiptRelease& candidate) {
@@ -171,7 +171,7 @@ Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& prog
   const std::size_t words = words_of(release->layout);
   if (seal.size() != kSelectorBytes + words + kProofBytes) {
     return flawed("the seal has " + std::to_string(seal.size()) +
-                  " bytes, and one of this release " +
+                  " bytes, but this release requires " +
                   std::to_string(kSelectorBytes + words + kProofBytes));
   }
   const auto signals =

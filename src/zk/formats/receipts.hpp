@@ -10,18 +10,18 @@
 
 namespace vcp::zk {
 
-/// A program of a zkVM: RISC Zero's image id, or SP1's program verifying key.
+/// A zkVM program, identified by its RISC Zero image id or SP1 program verifying key.
 struct Program {
   Format zkvm;
   std::string id;  ///< 32 bytes
 };
 
-/// Reads a seal (the selector of a release, its further words, a proof) that is said to show that
-/// the program ended well with this output: RISC Zero's journal, SP1's public values.
+/// Parses a seal, which consists of a release's selector, any extra words, and a proof. The seal
+/// claims that the program succeeded with `output` (RISC Zero's journal or SP1's public values).
 [[nodiscard]] Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& program,
                                         std::string_view seal, std::string_view output);
 
-/// How many public signals the latest release of a zkVM has.
+/// Returns the number of public signals in the latest release of a zkVM.
 [[nodiscard]] std::size_t latest_public_signals(Format zkvm);
 
 }  // namespace vcp::zk

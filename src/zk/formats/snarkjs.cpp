@@ -14,10 +14,10 @@ using json::Value;
 
 constexpr const char* kNoDecimal = "must be a string of decimal digits";
 
-/// Reads the numbers and points of one JSON value, and notes what is wrong with them.
+/// Reads numbers and points from JSON, and records any problems in a Findings.
 class Reader {
  public:
-  /// With `strict`, a wrong value is an error like a wrong shape.
+  /// If `strict` is set, a bad value is recorded as a shape error instead of a flaw.
   Reader(Findings& findings, bool strict) : findings_(findings), strict_(strict) {}
 
   void wrong(std::string pointer, std::string detail) {
@@ -25,11 +25,11 @@ class Reader {
             : findings_.flaw(std::move(pointer), std::move(detail));
   }
 
-  /// The elements of an array of exactly that length, or nothing.
+  /// Returns the elements of an array of length `count`. Records an error for any other value.
   std::vector<Value> elements(const Value& json, const std::string& pointer, std::size_t count) {
     std::vector<Value> elements;
     if (!json.is(Kind::array) || json.size() != count) {
-      findings_.shape(pointer, "must be an array of " + std::to_string(count));
+      findings_.shape(pointer, "must be an array of length " + std::to_string(count));
       return elements;
     }
     elements.reserve(count);
@@ -55,7 +55,7 @@ class Reader {
     return {.c0 = number<Fp>(parts[0], pointer + "/0"), .c1 = number<Fp>(parts[1], pointer + "/1")};
   }
 
-  /// [x, y, "1"], or ["0", "1", "0"] for infinity.
+  /// Reads [x, y, "1"], or ["0", "1", "0"] for infinity.
   G1 g1(const Value& json, const std::string& pointer) {
     const auto parts = elements(json, pointer, 3);
     if (parts.empty()) return {};
@@ -67,7 +67,7 @@ class Reader {
     return {.x = x, .y = y};
   }
 
-  /// The same with pairs.
+  /// Reads a G2 point, which has the same form but with a pair for each coordinate.
   G2 g2(const Value& json, const std::string& pointer) {
     const auto parts = elements(json, pointer, 3);
     if (parts.empty()) return {};
@@ -104,7 +104,7 @@ class Reader {
   bool strict_;
 };
 
-/// The one protocol there is here, as snarkjs calls it since 0.3 and as it did before.
+/// Checks that the protocol is Groth16, which snarkjs called "groth" before version 0.3.
 void expect_groth16(Members& members, Reader& reader, Findings& findings, bool required) {
   const auto value = required ? members.required("protocol") : members.optional("protocol");
   if (!value) return;
@@ -112,11 +112,12 @@ void expect_groth16(Members& members, Reader& reader, Findings& findings, bool r
   if (!name) {
     findings.shape(members.pointer("protocol"), "must be a string");
   } else if (*name != "groth16" && *name != "groth") {
-    reader.wrong(members.pointer("protocol"), "must be \"groth16\", or \"groth\" of old snarkjs");
+    reader.wrong(members.pointer("protocol"),
+                 "must be \"groth16\", or \"groth\" for old snarkjs versions");
   }
 }
 
-/// The one curve; snarkjs named none before it knew others.
+/// Checks that the curve is bn128. Early snarkjs versions had no other curve, and omit the member.
 void expect_bn128(Members& members, Reader& reader, Findings& findings) {
   const auto value = members.optional("curve");
   if (!value) return;
@@ -152,7 +153,7 @@ void expect_signal_count(Members& members, Findings& findings, std::size_t ic_po
   if (!count) {
     findings.shape(members.pointer("nPublic"), "must be a number of public signals");
   } else if (ic_points > 0 && *count != ic_points - 1) {
-    findings.shape(members.pointer("nPublic"), "must be one less than there are points in IC");
+    findings.shape(members.pointer("nPublic"), "must be one less than the number of points in IC");
   }
 }
 
@@ -202,7 +203,7 @@ std::vector<Fr> read_signals(const Value& json, const std::string& pointer, std:
   Reader reader(findings, false);
   if (json.size() != count) {
     findings.flaw(pointer, "there are " + std::to_string(json.size()) +
-                               " public signals, and the circuit has " + std::to_string(count));
+                               " public signals, but the circuit has " + std::to_string(count));
   }
   signals.reserve(count);
   std::size_t index = 0;
@@ -219,7 +220,7 @@ std::vector<Fr> read_signals(const Value& json, const std::string& pointer, std:
 
 namespace {
 
-/// An array as JSON.stringify indents it by one space, within `depth` others.
+/// Formats an array at nesting level `depth`, like JSON.stringify with an indent of one space.
 std::string to_text(const std::vector<std::string>& items, std::size_t depth) {
   if (items.empty()) return "[]";
   const std::string line = "\n" + std::string(depth, ' ');

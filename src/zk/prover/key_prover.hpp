@@ -10,7 +10,7 @@
 
 namespace vcp::zk {
 
-/// What makes a proof zero-knowledge: uniform, used once, wiped.
+/// The random scalars that make a proof zero-knowledge. They are used once and then wiped.
 struct Blinding {
   Fr r;
   Fr s;
@@ -21,40 +21,41 @@ struct Blinding {
   ~Blinding();
 };
 
-/// Uniform: 384 bits reduced are within 2^-130 of it.
+/// Returns a random scalar. It is reduced from 384 bits, so it is within 2^-130 of uniform.
 [[nodiscard]] Fr random_scalar(Random& random);
 
-/// A proving key together with the instructions that it is worked with. Immutable; views into the
-/// file must outlive it. Throws std::bad_alloc and std::system_error where the system has no memory
-/// or thread to give.
+/// Creates proofs with one proving key, using one instruction set. Immutable. The bytes of the key
+/// file must outlive it. Throws std::bad_alloc or std::system_error if the system runs out of
+/// memory or threads.
 class KeyProver {
  public:
   virtual ~KeyProver() = default;
 
-  /// Whether each point of the arrays is reduced, on its curve and of order r: `invalid` with the
-  /// section. Of those of G2 that are on the curve, any outside the subgroup is found but with a
-  /// probability of 2^-130 (docs/proving.md), if `random` cannot be foretold.
+  /// Checks that every point in the key's arrays is reduced, on its curve and of order r. Fails
+  /// with `invalid` and names the section. If `random` is unpredictable, a G2 point outside the
+  /// subgroup is missed with probability 2^-130 (docs/proving.md).
   [[nodiscard]] virtual Result<> check(unsigned threads, Random& random) const = 0;
 
-  /// The proof of a witness, one plain number below r for each wire. It holds only if the witness
-  /// does. Throws `Stopped` between two sums once `stop` is requested.
+  /// Creates a proof from `witness`, which has one number below r per wire, not in Montgomery form.
+  /// The proof is valid only if the witness satisfies the circuit. If `stop` is requested, throws
+  /// `Stopped` before the next multiexponentiation.
   [[nodiscard]] virtual Proof prove(std::string_view witness, const Blinding& blinding,
                                     unsigned threads, const std::stop_token& stop) const = 0;
 };
 
-/// For a key that `read_zkey` gave.
+/// Creates a prover that runs on any CPU. `key` must come from `read_zkey`.
 std::unique_ptr<const KeyProver> make_portable_key_prover(const Zkey& key);
 
 #if defined(__x86_64__)
-/// The same where Adx::available().
+/// Creates a prover that requires Adx::available().
 std::unique_ptr<const KeyProver> make_adx_key_prover(const Zkey& key);
 #endif
 
-/// With the best instructions of this machine.
+/// Creates the fastest prover that this CPU supports.
 std::unique_ptr<const KeyProver> make_key_prover(const Zkey& key);
 
-/// Whether everything in a key is what it should be, but for `verifying`, which `prepare` checks:
-/// `invalid` with what is not.
+/// Validates everything in a key except `verifying`, which `prepare` checks. Fails with `invalid`
+/// and the reason.
 [[nodiscard]] Result<> check_key(const Zkey& key, const KeyProver& prover, unsigned threads,
                                  Random& random);
 

@@ -12,13 +12,13 @@
 
 namespace vcp::zk {
 
-/// Proves with the arithmetic of one instruction set. The equations are those of snarkjs:
+/// Implements KeyProver for the instruction set `Isa`, using the same equations as snarkjs:
 ///
 ///   A = α + Σ wᵢAᵢ + rδ,   B = β + Σ wᵢBᵢ + sδ,
 ///   C = Σ wᵢCᵢ + Σ hⱼHⱼ + sA + rB − rsδ, in G1,
 ///
-/// hⱼ = a·b − c at σω^j, σ² = ω, for the polynomials of least degree that are Σ Aᵢwᵢ, Σ Bᵢwᵢ and
-/// their product at the powers of ω.
+/// where hⱼ is a·b − c evaluated at σω^j, with σ² = ω. Here a, b and c are the lowest-degree
+/// polynomials whose values at the powers of ω are Σ Aᵢwᵢ, Σ Bᵢwᵢ and their product.
 template <class Isa>
 class KeyProverOn final : public KeyProver {
  public:
@@ -75,7 +75,7 @@ class KeyProverOn final : public KeyProver {
     return Msm<F>(key_.h, scalars).run(threads);
   }
 
-  /// The hⱼ as plain numbers.
+  /// Returns the hⱼ, not in Montgomery form.
   [[nodiscard]] SecretVector<S> evaluate_h(std::string_view witness, unsigned threads) const {
     SecretVector<S> a(domain_.size(), S::zero());
     SecretVector<S> b(domain_.size(), S::zero());
@@ -97,8 +97,8 @@ class KeyProverOn final : public KeyProver {
     return a;
   }
 
-  /// The products of A and B with the witness, for these constraints. Every index is looked at once
-  /// more: the file is not this process's alone.
+  /// Multiplies rows [begin, end) of A and B by the witness. Indices are checked again here,
+  /// because another process could have modified the mapped file.
   void multiply_rows(std::string_view witness, std::size_t begin, std::size_t end, std::span<S> a,
                      std::span<S> b) const {
     for (std::size_t i = 0; i < key_.coefficient_count(); ++i) {

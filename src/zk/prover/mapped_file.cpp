@@ -25,7 +25,7 @@ Result<MappedFile> MappedFile::open(const std::filesystem::path& path) {
   struct stat status{};
   if (::fstat(file, &status) != 0 || !S_ISREG(status.st_mode)) {
     ::close(file);
-    return fail(Code::invalid, path.string() + " is no ordinary file");
+    return fail(Code::invalid, path.string() + " is not a regular file");
   }
   const auto size = static_cast<std::size_t>(status.st_size);
   void* address = nullptr;

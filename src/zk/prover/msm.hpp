@@ -12,15 +12,15 @@
 #include "prover/parallel.hpp"
 #include "prover/secret.hpp"
 
-// Σ kᵢPᵢ of many points by buckets (Pippenger; Bernstein, Doumen, Lange and Oosterwijk, eprint
-// 2012/549, section 4), with signed digits, the points of a bucket added in affine coordinates for
-// one inversion a round.
+// Computes Σ kᵢPᵢ for many points using the bucket method (Pippenger; Bernstein, Doumen, Lange and
+// Oosterwijk, eprint 2012/549, section 4) with signed digits. The points in a bucket are added in
+// affine coordinates, with one inversion per round.
 
 namespace vcp::zk {
 
-/// The digits of a scalar, of 254 bits or fewer, to the base 2^w, each of −2^(w−1) to 2^(w−1):
-/// those of k + Σ 2^(wj + w − 1) less 2^(w−1), so that any digit is found without those below. The
-/// top one stays as it is.
+/// Extracts the signed base-2^w digits of a scalar of at most 254 bits, each between −2^(w−1) and
+/// 2^(w−1). A digit is the corresponding digit of k + Σ 2^(wj + w − 1), minus 2^(w−1), so it can be
+/// computed without the lower digits. The top digit is not offset.
 class SignedDigits {
  public:
   explicit constexpr SignedDigits(unsigned width, unsigned scalar_bits = 254)
@@ -50,7 +50,7 @@ class SignedDigits {
   Limbs offset_{};
 };
 
-/// Sums the points of buckets, in affine coordinates, a bounded number at a time.
+/// Sums the points in each bucket in affine coordinates, in batches of bounded size.
 template <class E>
 class BucketSums {
  public:
@@ -64,7 +64,7 @@ class BucketSums {
     runs_.clear();
   }
 
-  /// Adds a point to a bucket. Buckets come in rising order.
+  /// Adds a point to a bucket. Buckets must be filled in ascending order.
   void add(std::size_t bucket, const Packed<E>& point) {
     if (point.is_infinity()) return;
     if (points_.size() == kPoints) settle();
@@ -73,24 +73,24 @@ class BucketSums {
     points_.push_back(point);
   }
 
-  /// To be called after the last `add`.
+  /// Completes the sums. Call it after the last add().
   void finish() {
     settle();
     for (std::size_t i = 0; i < runs_.size(); ++i) sums_[runs_[i].bucket] = points_[i];
   }
 
  private:
-  /// What is added at a time: with its inverses it fills most of a second-level cache.
+  /// The batch size, chosen so that the points and their inverses fill most of an L2 cache.
   static constexpr std::size_t kPoints = (std::size_t{1} << 18) / sizeof(E);
 
-  /// Points of one bucket, which lie one after the other.
+  /// Consecutive points that belong to the same bucket.
   struct Run {
     std::size_t bucket;
     std::size_t length;
   };
 
-  /// Adds the points of each run to one. The last bucket's may go on: its sum stays as the first
-  /// point of the next ones.
+  /// Reduces each run to a single point. The last bucket may receive more points, so its sum is
+  /// kept as the first point of the next batch.
   void settle() {
     while (add_pairs()) {
     }
@@ -103,7 +103,7 @@ class BucketSums {
     runs_.resize(1);
   }
 
-  /// One round: halves the runs. Whether there was anything to add.
+  /// Halves every run by adding its points in pairs. Returns false if there was nothing to add.
   bool add_pairs() {
     denominators_.clear();
     for_pairs([this](const Packed<E>& p, const Packed<E>& q) {
@@ -141,8 +141,8 @@ class BucketSums {
     }
   }
 
-  /// Of the slope of the line through p and q, never zero: 1 where there is none. No point has
-  /// y = 0, for the orders of both curves are odd.
+  /// Returns the denominator of the slope of the line through p and q, or 1 if the line is
+  /// vertical. It is never zero: both curves have odd order, so no point has y = 0.
   static E denominator(const Packed<E>& p, const Packed<E>& q) {
     const E dx = q.x - p.x;
     if (!dx.is_zero()) return dx;
@@ -164,7 +164,7 @@ class BucketSums {
     return {x, slope * (p.x - x) - p.y};
   }
 
-  /// Montgomery's trick, as in invert_all, in memory that is kept.
+  /// Inverts the denominators with Montgomery's trick, like invert_all(), but reuses its buffer.
   void invert() {
     products_.resize(denominators_.size());
     E product = E::one();
@@ -187,15 +187,15 @@ class BucketSums {
   SecretVector<E> products_;
 };
 
-/// The multiexponentiation of packed points with packed scalars, plain numbers below r, as many of
-/// each. Holds views only.
+/// A multiexponentiation of packed points by the same number of packed scalars, which must be below
+/// r and not in Montgomery form. Does not own its inputs.
 template <class E>
 class Msm {
  public:
   Msm(std::string_view points, std::string_view scalars)
       : points_(points), scalars_(scalars), size_(scalars.size() / sizeof(Limbs)) {}
 
-  /// Takes, for each thread, 8 bytes a point and 2^w points for the width w, at most 2^15 of them.
+  /// Computes the sum. Each thread needs 8 bytes per point, plus up to 2^15 buckets.
   [[nodiscard]] Jacobian<E> run(unsigned threads) const {
     const SignedDigits digits(best_width());
     const auto sums = window_sums(digits, threads);
@@ -207,7 +207,7 @@ class Msm {
     return total;
   }
 
-  /// For each digit, the sum of the points times that digit of their scalars.
+  /// Returns, for each digit position, the sum of the points times that digit of their scalars.
   [[nodiscard]] SecretVector<Jacobian<E>> window_sums(const SignedDigits& digits,
                                                       unsigned threads) const {
     const std::size_t parts = std::min(size_ / kSmallestPart + 1, parts_for(digits, threads));
@@ -234,13 +234,13 @@ class Msm {
           digits(points),
           buckets(ends.size()) {}
 
-    SecretVector<std::uint32_t> ends;   ///< of each bucket in `order`
-    SecretVector<std::uint32_t> order;  ///< the points by bucket: twice the number, odd if negative
-    SecretVector<std::int32_t> digits;  ///< of each point
+    SecretVector<std::uint32_t> ends;   ///< where each bucket ends in `order`
+    SecretVector<std::uint32_t> order;  ///< sorted by bucket: 2 · point index, plus 1 if negated
+    SecretVector<std::int32_t> digits;  ///< the current digit of each point's scalar
     BucketSums<E> buckets;
   };
 
-  /// Enough tasks that the threads end at about the same time.
+  /// Returns how many parts to split each window into, so that the threads finish at similar times.
   static std::size_t parts_for(const SignedDigits& digits, unsigned threads) {
     return (2 * threads + digits.count() - 1) / digits.count();
   }
@@ -256,8 +256,9 @@ class Msm {
     return totals;
   }
 
-  /// The width of the least work, in multiplications: six for a point, 27 for a bucket. Digits that
-  /// are zero cost nothing, and those of a witness mostly are: so the lengths of the scalars count.
+  /// Returns the window width that needs the fewest multiplications, counting 6 per point and 27
+  /// per bucket. Uses the actual scalar lengths, because zero digits are free and common in
+  /// witnesses.
   [[nodiscard]] unsigned best_width() const {
     double bits = 0;
     for (std::size_t i = 0; i < size_; ++i) bits += length(unpack<Limbs>(scalars_, i));
@@ -284,7 +285,7 @@ class Msm {
     return reduced(worker.buckets.sums());
   }
 
-  /// Sorts the points by the size of the digit, by counting.
+  /// Sorts the points by the magnitude of their digit, using counting sort.
   void sort(Worker& worker, const SignedDigits& digits, unsigned digit, std::size_t begin,
             std::size_t end) const {
     auto& ends = worker.ends;
@@ -296,7 +297,7 @@ class Msm {
     }
     ends[0] = 0;
     for (std::size_t bucket = 1; bucket < ends.size(); ++bucket) ends[bucket] += ends[bucket - 1];
-    std::shift_right(ends.begin(), ends.end(), 1);  // to the beginnings, which become the ends
+    std::shift_right(ends.begin(), ends.end(), 1);  // start offsets; the loop makes them ends
     ends[0] = 0;
     for (std::size_t i = begin; i < end; ++i) {
       const std::int32_t d = worker.digits[i - begin];
@@ -319,14 +320,14 @@ class Msm {
         __builtin_prefetch(next + sizeof(Packed<E>) - 1);
         const std::uint32_t entry = worker.order[at];
         const auto point = unpack<Packed<E>>(points_, entry / 2);
-        const std::array<E, 2> y = {point.y, -point.y};  // no branch: nobody could foretell it
+        const std::array<E, 2> y = {point.y, -point.y};  // avoids an unpredictable branch
         worker.buckets.add(bucket, {point.x, y[entry % 2]});
       }
     }
     worker.buckets.finish();
   }
 
-  /// Σ b·sums[b], by running sums.
+  /// Returns Σ b·sums[b], using running sums.
   static Jacobian<E> reduced(std::span<const Packed<E>> sums) {
     Jacobian<E> running = Jacobian<E>::infinity();
     Jacobian<E> total = Jacobian<E>::infinity();

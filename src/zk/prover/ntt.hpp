@@ -11,19 +11,19 @@
 
 namespace vcp::zk {
 
-/// The n-th roots of unity of Fr, n = 2^k: the powers of ω = 5^((r−1)/n), 5 being the least number
-/// that is no square modulo r, as snarkjs and gnark have it. S is a Mont<ScalarPrime, …>.
+/// The n-th roots of unity in Fr, for n = 2^k. They are the powers of ω = 5^((r−1)/n), where 5 is
+/// the smallest non-square modulo r, as in snarkjs and gnark. S is a Mont<ScalarPrime, …>.
 ///
-/// Transforms go without a permutation: the inverse one leaves its coefficients in bit-reversed
-/// order, where the forward one takes them up. Both work depth first, so that they stay in the
-/// cache once a part fits. Twiddles are in bit-reversed order, each block of a level having one
-/// (as in Harvey, "Faster arithmetic for number-theoretic transforms", 2014).
+/// The transforms need no permutation step: the inverse transform leaves the coefficients in
+/// bit-reversed order, which the forward transform expects. Both work depth first, so a block stays
+/// in the cache once it fits. Twiddle factors are stored in bit-reversed order, one per block of a
+/// level (as in Harvey, "Faster arithmetic for number-theoretic transforms", 2014).
 template <class S>
 class Domain {
  public:
-  static constexpr unsigned kMaxLog = 27;  ///< 2^28 | r − 1, and the coset needs a root more
+  static constexpr unsigned kMaxLog = 27;  ///< 2^28 | r − 1, and the coset needs a 2n-th root
 
-  /// Takes 48n bytes.
+  /// Precomputes the tables, which need 48n bytes.
   explicit Domain(unsigned log_size)
       : size_(std::size_t{1} << log_size), twiddles_(halved(size_)), shifts_(size_) {
     S root = primitive_root(log_size + 1);
@@ -34,7 +34,7 @@ class Domain {
 
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// ω of the domain of that size.
+  /// Returns ω for the domain of size 2^log_order.
   static S primitive_root(unsigned log_order) {
     Limbs e = ScalarPrime::kModulus;
     e[0] -= 1;
@@ -44,7 +44,7 @@ class Domain {
     return power(S(Residue<ScalarPrime>(5)), e);
   }
 
-  /// Replaces the values of a polynomial at 1, ω, ω², … by those at σ, σω, σω², …, where σ² = ω.
+  /// Replaces the values of a polynomial at 1, ω, ω², … with those at σ, σω, σω², …, where σ² = ω.
   void to_odd_coset(std::span<S> values, unsigned threads) const {
     inverse(values, threads);
     for_ranges(values.size(), threads, [&](std::size_t begin, std::size_t end) {
@@ -53,7 +53,7 @@ class Domain {
     forward(values, threads);
   }
 
-  /// Values at 1, ω, ω², … to n times the coefficients, these in bit-reversed order.
+  /// Transforms the values at 1, ω, ω², … into n times the coefficients, in bit-reversed order.
   void inverse(std::span<S> values, unsigned threads) const {
     const unsigned split = levels_to_split(threads);
     for (unsigned level = 0; level < split; ++level) {
@@ -65,7 +65,7 @@ class Domain {
     });
   }
 
-  /// Coefficients in bit-reversed order to values at 1, ω, ω², ….
+  /// Transforms coefficients in bit-reversed order into the values at 1, ω, ω², ….
   void forward(std::span<S> values, unsigned threads) const {
     const unsigned split = levels_to_split(threads);
     in_parallel(threads, std::size_t{1} << split, [&](unsigned, std::size_t block) {
@@ -78,12 +78,12 @@ class Domain {
   }
 
  private:
-  /// Smaller parts are done level by level: they fit in the first cache.
+  /// Blocks up to this size fit in the L1 cache, and are processed level by level.
   static constexpr std::size_t kLeaf = 512;
 
   static std::size_t halved(std::size_t size) { return size == 1 ? 1 : size / 2; }
 
-  /// table[i] = first·ratio^(i with its bits reversed).
+  /// Sets table[i] = first·ratio^j, where j is i with its bits reversed.
   static void fill_reversed(std::span<S> table, const S& first, S ratio) {
     std::vector<S> factors;
     for (std::size_t n = 1; n < table.size(); n *= 2, ratio = ratio.squared()) {
@@ -104,8 +104,8 @@ class Domain {
     }
   }
 
-  /// (a, b) to (a + b/w, a − b/w) for the twiddle w of the block. 1/w is minus the twiddle of the
-  /// block that mirrors this one among those with as many bits.
+  /// Maps (a, b) to (a + b/w, a − b/w), where w is the block's twiddle factor. 1/w is the negated
+  /// twiddle factor of the mirror-image block among those whose index has the same bit width.
   void inverse_level(std::span<S> a, std::span<S> b, std::size_t block) const {
     if (block == 0) return trivial_level(a, b);
     const S minus_inverse = twiddles_[3 * std::bit_floor(block) - 1 - block];
@@ -116,7 +116,7 @@ class Domain {
     }
   }
 
-  /// (a, b) to (a + b, (a − b)w).
+  /// Maps (a, b) to (a + b, (a − b)w).
   void forward_level(std::span<S> a, std::span<S> b, std::size_t block) const {
     if (block == 0) return trivial_level(a, b);
     const S w = twiddles_[block];
@@ -161,7 +161,7 @@ class Domain {
   static std::span<S> low(std::span<S> part) { return part.first(part.size() / 2); }
   static std::span<S> high(std::span<S> part) { return part.last(part.size() / 2); }
 
-  /// How many levels are done across all threads before each takes parts of its own.
+  /// Returns how many levels all threads process together before each gets separate blocks.
   [[nodiscard]] unsigned levels_to_split(unsigned threads) const {
     if (threads <= 1 || size_ <= kLeaf) return 0;
     return static_cast<unsigned>(std::bit_width(std::min<std::size_t>(4 * threads, size_ / 2) - 1));
@@ -172,7 +172,7 @@ class Domain {
     return values.subspan(block * size, size);
   }
 
-  /// One level, its butterflies shared out evenly.
+  /// Processes one level, dividing its butterflies evenly among the threads.
   template <class Level>
   static void whole_level(std::span<S> values, unsigned level, unsigned threads, const Level& run) {
     for (std::size_t block = 0; block < std::size_t{1} << level; ++block) {
@@ -192,7 +192,7 @@ class Domain {
 
   std::size_t size_;
   std::vector<S> twiddles_;
-  std::vector<S> shifts_;  ///< σ^i/n at i with its bits reversed
+  std::vector<S> shifts_;  ///< σ^i/n, in bit-reversed order
 };
 
 }  // namespace vcp::zk

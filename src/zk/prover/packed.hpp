@@ -8,14 +8,14 @@
 
 #include "group.hpp"
 
-// Points and scalars as snarkjs' files have them, little-endian and at any address: read where they
-// are mapped.
+// Reads points and scalars directly from mapped snarkjs files, where they are little-endian and may
+// be unaligned.
 
 namespace vcp::zk {
 
 static_assert(std::endian::native == std::endian::little);
 
-/// The item at `index` of a packed array.
+/// Returns the item at `index` in a packed array.
 template <class T>
 T unpack(std::string_view bytes, std::size_t index) {
   static_assert(std::is_trivially_copyable_v<T>);

@@ -6,10 +6,10 @@
 
 namespace vcp::zk {
 
-/// Calls `task(worker, number)` for each number below `count`, in order of start, on that many
-/// threads, the caller's among them; `worker` is below `threads` and never runs twice at once.
-/// Returns when all have ended. Tasks must not throw; std::system_error if a thread cannot start,
-/// then after the tasks that had begun.
+/// Calls `task(worker, number)` for each number below `count`, starting them in order on up to
+/// `threads` threads, including the caller's. `worker` is the thread's index, below `threads`.
+/// Returns when all tasks have finished. Tasks must not throw. If a thread cannot be started,
+/// throws std::system_error once the other threads have finished.
 void in_parallel(unsigned threads, std::size_t count,
                  const std::function<void(unsigned worker, std::size_t number)>& task);
 

@@ -10,7 +10,7 @@
 #include "prover/msm.hpp"
 #include "vcp/base/random.hpp"
 
-// Whether whole arrays of packed points, of which anything may be wrong, are what they should be.
+// Validates whole arrays of untrusted packed points.
 
 namespace vcp::zk {
 
@@ -23,7 +23,7 @@ bool is_reduced(const Ext2<F>& x) {
   return is_reduced(x.c0) && is_reduced(x.c1);
 }
 
-/// Whether each point is reduced and on its curve.
+/// Returns true if every point is reduced and on its curve.
 template <class E>
 bool all_on_curve(std::string_view points, unsigned threads) {
   static constexpr std::size_t kPart = 4096;
@@ -39,9 +39,9 @@ bool all_on_curve(std::string_view points, unsigned threads) {
   return good;
 }
 
-/// Whether points of the twist are all of order r: ten sums of them with random digits are, which
-/// any other survives with a probability of 2^-130 (docs/proving.md), if `random` cannot be
-/// foretold.
+/// Returns true if all the points, which must be on the twist, have order r. Tests ten random
+/// linear combinations of them. If `random` is unpredictable, a point outside the subgroup is
+/// missed with probability 2^-130 (docs/proving.md).
 template <class E>
 bool all_in_subgroup(std::string_view points, unsigned threads, Random& random) {
   static constexpr unsigned kScalarBits = 139;

@@ -20,13 +20,14 @@ namespace {
 
 constexpr std::size_t kScalarBytes = 32;
 
-/// A point in G1 and the one in G2 of the same logarithm.
+/// Checks that a point in G1 and a point in G2 have the same discrete logarithm.
 Result<> check_pair(const std::string& name, const G1& in_g1, const G2& in_g2) {
   if (on_curve(in_g1) && same_ratio(G1::generator(), in_g1, G2::generator(), in_g2)) return {};
   return fail(Code::invalid, name + " of the key is not the same in G1 and G2");
 }
 
-/// Notes which files have passed `check_key`. A note that cannot be written is only missed.
+/// A marker file that records that a key has passed `check_key`. If it cannot be written, the key
+/// is simply checked again next time.
 class Marker {
  public:
   Marker(const fs::path& directory, const Digest& digest)
@@ -78,7 +79,7 @@ Result<> check_key(const Zkey& key, const KeyProver& prover, unsigned threads, R
 }
 
 struct Prover::State {
-  std::shared_ptr<const void> owner;  ///< of the file's bytes
+  std::shared_ptr<const void> owner;  ///< keeps the file's bytes alive
   Digest digest;
   Zkey key;
   PreparedKey verifier;
@@ -124,7 +125,7 @@ const VerifyingKey& Prover::verifying_key() const { return state_->key.verifying
 
 std::uint64_t Prover::memory_bytes(unsigned threads) const {
   static constexpr std::uint64_t kThreadBytes = std::uint64_t{6}
-                                                << 20;  // buckets and what they add
+                                                << 20;  // buckets and their buffers
   const std::uint64_t domain = state_->key.domain_size;
   const std::uint64_t points = std::max(state_->key.domain_size, state_->key.wires);
   const std::uint64_t roots = domain * kScalarBytes * 3 / 2;
@@ -143,9 +144,10 @@ Result<Proven> Prover::prove(std::string_view wtns, unsigned threads, Random& ra
     const auto witness = view_wtns(wtns);
     if (!witness) return std::unexpected(witness.error());
     if (witness->size() / kScalarBytes != state_->key.wires) {
-      return fail(Code::invalid, "the witness is of another circuit: it has " +
+      return fail(Code::invalid, "the witness is for another circuit: it has " +
                                      std::to_string(witness->size() / kScalarBytes) +
-                                     " values, the key " + std::to_string(state_->key.wires));
+                                     " values, but the key expects " +
+                                     std::to_string(state_->key.wires));
     }
     Blinding blinding;
     blinding.r = random_scalar(random);

@@ -8,10 +8,10 @@
 
 namespace vcp::zk {
 
-/// Thrown where a proof was asked to stop.
+/// Thrown when the caller has asked the prover to stop.
 struct Stopped {};
 
-/// What `work` gives, or that the system has no memory or thread for it.
+/// Runs `work`. Fails with `unavailable` if it is stopped or runs out of memory or threads.
 template <class Work>
 auto with_resources(const Work& work) -> decltype(work()) {
   try {

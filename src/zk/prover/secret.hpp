@@ -7,7 +7,8 @@
 
 namespace vcp::zk {
 
-/// Wipes what it gives back: the prover's memory holds what the witness follows from.
+/// An allocator that wipes memory before freeing it, because the prover's buffers could reveal the
+/// witness.
 template <class T>
 struct WipingAllocator {
   using value_type = T;

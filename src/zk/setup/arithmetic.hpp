@@ -10,7 +10,7 @@
 
 namespace vcp::zk {
 
-/// The arrays of a key that nobody has contributed to, a point a wire; `mixed` is IC, then C.
+/// The arrays of a key without contributions, with one point per wire. `mixed` is IC followed by C.
 struct Queries {
   std::string a;
   std::string b1;
@@ -18,26 +18,25 @@ struct Queries {
   std::string mixed;
 };
 
-/// What a set-up does with whole arrays of points, by the instructions of one machine. Points are
-/// packed as in elements.hpp. Throws std::bad_alloc and std::system_error where the system has no
-/// memory or thread to give.
+/// The operations on arrays of packed points that a setup needs, for one instruction set. Throws
+/// std::bad_alloc or std::system_error if the system runs out of memory or threads.
 class SetupArithmetic {
  public:
   virtual ~SetupArithmetic() = default;
 
-  /// Whether all that a key over n points is made of is multiples by one τ, α and β: `invalid` with
-  /// the section that is not. docs/proving.md has the equations.
+  /// Checks that all points needed for a domain of size n derive from the same τ, α and β. Fails
+  /// with `invalid` and names the bad section. See docs/proving.md for the equations.
   [[nodiscard]] virtual Result<> check(const Ptau& tau, std::size_t n, unsigned threads,
                                        Random& random) const = 0;
 
-  /// For a circuit of at most n rows, those of its public signals included.
+  /// Computes the arrays for a circuit with at most n rows, including those for its public signals.
   [[nodiscard]] virtual Queries queries(const R1cs& circuit, const Ptau& tau, std::size_t n,
                                         unsigned threads) const = 0;
 
-  /// p[i] − q[i] in G1.
+  /// Returns p[i] − q[i] in G1 for each i.
   [[nodiscard]] virtual std::string differences(std::string_view p, std::string_view q) const = 0;
 
-  /// k·p[i] in G1.
+  /// Returns k·p[i] in G1 for each i.
   [[nodiscard]] virtual std::string multiples(const Fr& k, std::string_view p,
                                               unsigned threads) const = 0;
 };
@@ -45,11 +44,11 @@ class SetupArithmetic {
 std::unique_ptr<const SetupArithmetic> make_portable_setup_arithmetic();
 
 #if defined(__x86_64__)
-/// The same where Adx::available().
+/// Creates an implementation that requires Adx::available().
 std::unique_ptr<const SetupArithmetic> make_adx_setup_arithmetic();
 #endif
 
-/// With the best instructions of this machine.
+/// Creates the fastest implementation that this CPU supports.
 std::unique_ptr<const SetupArithmetic> make_setup_arithmetic();
 
 }  // namespace vcp::zk

@@ -16,7 +16,7 @@
 
 namespace vcp::zk {
 
-/// See SetupArithmetic. The names are those of docs/proving.md.
+/// Implements SetupArithmetic for the instruction set `Isa`. The notation follows docs/proving.md.
 template <class Isa>
 class SetupArithmeticOn final : public SetupArithmetic {
  public:
@@ -35,7 +35,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
       return wrong(13, "has a point outside the subgroup of order r");
     }
     if (!are_powers(powers, tau.tau, threads, random)) {
-      return wrong(2, "has other numbers than the powers of one");
+      return wrong(2, "does not contain the powers of a single tau");
     }
     for (const std::string_view points : {over_2n, over_n.in_g1}) {
       if (!interpolate(points, powers, threads, random)) return wrong(12, kOther);
@@ -65,8 +65,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return pack(std::span<const Jacobian<F>>(results));
   }
 
-  /// All take the same steps, so the tables of a part cost one inversion and the digits are found
-  /// once.
+  /// Computes the digits of k only once, and uses one inversion for all the tables of each part.
   [[nodiscard]] std::string multiples(const Fr& k, std::string_view p,
                                       unsigned threads) const override {
     static constexpr std::size_t kPart = 1024;
@@ -101,7 +100,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
   using E = Ext2<F>;
   using S = Mont<ScalarPrime, Isa>;
 
-  /// The Lagrange polynomials over n points at τ, Lⱼ, and their multiples.
+  /// The values Lⱼ at τ of the Lagrange polynomials over n points, and their multiples by α and β.
   struct Lagrange {
     Lagrange(const Ptau& tau, std::size_t n)
         : in_g1(Ptau::over(n, tau.lagrange, kG1Bytes)),
@@ -115,13 +114,14 @@ class SetupArithmeticOn final : public SetupArithmetic {
     std::string_view beta;
   };
 
-  static constexpr const char* kOther = "is not of the powers of section 2";
+  static constexpr const char* kOther = "does not match the powers in section 2";
 
   static Result<> wrong(int section, const std::string& what) {
     return fail(Code::invalid, "section " + std::to_string(section) + " " + what);
   }
 
-  /// Plain numbers of 128 bits: a random combination of them hides an error with 2^-128.
+  /// Returns random 128-bit scalars, not in Montgomery form. A linear combination that uses them
+  /// misses an error with probability 2^-128.
   static std::vector<S> draw(std::size_t count, Random& random) {
     std::vector<Limbs> limbs(count);
     random.fill(std::as_writable_bytes(std::span(limbs)));
@@ -131,14 +131,14 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return scalars;
   }
 
-  /// Σ k[i]·points[i], over as many as there are scalars.
+  /// Returns Σ k[i]·points[i] over the first k.size() points.
   template <class Coordinate>
   static auto sum(std::string_view points, std::span<const S> k, unsigned threads) {
     const std::string_view scalars(reinterpret_cast<const char*>(k.data()), k.size_bytes());
     return to_public(Msm<Coordinate>(points, scalars).run(threads).affine());
   }
 
-  /// Whether each point is τ times the one before, the first being the generator.
+  /// Returns true if the first point is the generator and the ratio of neighbours is τ.
   static bool are_powers(std::string_view points, const G2& tau, unsigned threads, Random& random) {
     if (!points.starts_with(packed(G1::generator()))) return false;
     const std::vector<S> k = draw(points.size() / kG1Bytes - 1, random);
@@ -146,7 +146,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
                       G2::generator(), tau);
   }
 
-  /// Whether Lⱼ in G2, αLⱼ and βLⱼ are what they should be, given Lⱼ in G1.
+  /// Checks that Lⱼ in G2, αLⱼ and βLⱼ are consistent with Lⱼ in G1.
   static Result<> check_multiples(const Ptau& tau, const Lagrange& l, unsigned threads,
                                   Random& random) {
     const std::vector<S> k = draw(l.in_g1.size() / kG1Bytes, random);
@@ -159,15 +159,16 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return {};
   }
 
-  /// Whether the points are the Lagrange polynomials at τ: Σ f(ωʲ)·Lⱼ = Σ fᵢ·τⁱ for a random
-  /// polynomial f. Of 2N coefficients there is no power for the last: snarkjs takes zero for it.
+  /// Returns true if the points are the Lagrange polynomials at τ, by testing Σ f(ωʲ)·Lⱼ = Σ fᵢ·τⁱ
+  /// for a random polynomial f. With 2N coefficients, the file has no power of τ for the last one,
+  /// and snarkjs treats that power as zero.
   static bool interpolate(std::string_view lagrange, std::string_view powers, unsigned threads,
                           Random& random) {
     const std::size_t n = lagrange.size() / kG1Bytes;
     const auto log_n = static_cast<unsigned>(std::countr_zero(n));
     std::vector<S> f = draw(n, random);
     const G1 from_values = sum<F>(lagrange, f, threads);
-    Domain<S>(log_n).inverse(f, threads);  // linear, so plain numbers stay plain
+    Domain<S>(log_n).inverse(f, threads);  // linear, so it works outside Montgomery form too
     std::vector<S> coefficients(n);
     for (std::size_t i = 0; i < n; ++i) coefficients[reversed(i, log_n)] = f[i];
     coefficients.resize(std::min(n, powers.size() / kG1Bytes));
@@ -179,7 +180,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return result;
   }
 
-  /// For each wire, the sum of coefficient·point of its row, over some matrices.
+  /// Returns, for each wire, the sum of coefficient·points[row] over its entries in the matrices.
   template <class Coordinate>
   static std::string combine(
       std::size_t wires,
@@ -200,7 +201,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return pack(std::span<const Jacobian<Coordinate>>(sums));
   }
 
-  /// sum += k·p. Most coefficients are small or the negative of a small number.
+  /// Adds k·p to `sum`. Optimised for small positive and negative k, which are the most common.
   template <class Coordinate>
   static void add_multiple(Jacobian<Coordinate>& sum, const Fr& k, const Affine<Coordinate>& p) {
     const Limbs value = k.value();

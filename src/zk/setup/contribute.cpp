@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::array<std::uint32_t, 10> kSnarkjsOrder = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10};
 
-/// The factor x that δ is multiplied by. Wiped.
+/// The secret factor x by which δ is multiplied. Wiped on destruction.
 struct Secret {
   explicit Secret(Random& random) : x(random_scalar(random)), inverse(x.inverse()) {}
   Secret(const Secret&) = delete;
@@ -36,7 +36,8 @@ void add(Transcript& transcript, const Contribution& contribution) {
   transcript.add(contribution.transcript);
 }
 
-/// What a contribution's own point follows from: all before it, s and x·s.
+/// Returns the digest from which a contribution's G2 point is derived. It covers the transcript so
+/// far, s and x·s.
 std::string transcript_of(const Transcript& before, const G1& s, const G1& sx) {
   Transcript transcript = before;
   transcript.add(s);
@@ -44,7 +45,7 @@ std::string transcript_of(const Transcript& before, const G1& s, const G1& sx) {
   return transcript.digest();
 }
 
-/// Whether `next` makes δ out of `delta` by a factor that its author knew.
+/// Returns true if `next` proves that its author multiplied `delta` by a factor that they knew.
 bool follows(const Contribution& next, const G1& delta, const Transcript& before) {
   if (!on_curve(next.delta) || !on_curve(next.s) || !on_curve(next.sx)) return false;
   if (!in_subgroup(next.spx)) return false;
@@ -53,8 +54,8 @@ bool follows(const Contribution& next, const G1& delta, const Transcript& before
   return same_ratio(next.s, next.sx, sp, next.spx) && same_ratio(delta, next.delta, sp, next.spx);
 }
 
-/// The transcript after all contributions, if each follows from those before and the last one's δ
-/// is the key's.
+/// Checks that each contribution follows from the previous ones and that the last one's δ is
+/// `delta`. Returns the transcript after all contributions.
 Result<Transcript> check_contributions(const Contributions& contributions, const G1& delta) {
   Transcript transcript;
   transcript.add(contributions.circuit);
@@ -62,19 +63,20 @@ Result<Transcript> check_contributions(const Contributions& contributions, const
   for (std::size_t i = 0; i < contributions.list.size(); ++i) {
     const Contribution& next = contributions.list[i];
     if (!follows(next, last, transcript)) {
-      return fail(Code::invalid, "contribution " + std::to_string(i + 1) +
-                                     " of the key does not follow from what was before it");
+      return fail(Code::invalid,
+                  "contribution " + std::to_string(i + 1) +
+                      " of the key does not follow from the previous state of the key");
     }
     add(transcript, next);
     last = next.delta;
   }
   if (last != delta) {
-    return fail(Code::invalid, "delta of the key is not what its contributions made");
+    return fail(Code::invalid, "delta of the key does not match its contributions");
   }
   return transcript;
 }
 
-/// A point whose logarithm nobody knows.
+/// Returns a random point with an unknown discrete logarithm.
 G1 random_point(Random& random) {
   while (true) {
     Fp::Limbs limbs{};
@@ -127,7 +129,7 @@ Result<NewKey> contribute(Zkey key, const Contributions& before, std::string_vie
 Result<NewKey> contribute(std::string_view zkey, std::string_view name, unsigned threads,
                           Random& random) {
   if (name.size() > kMaxContributorNameBytes || !is_utf8(name)) {
-    return fail(Code::invalid, "the name of a contributor is up to " +
+    return fail(Code::invalid, "the contributor's name must be at most " +
                                    std::to_string(kMaxContributorNameBytes) + " bytes of UTF-8");
   }
   return with_resources([&]() -> Result<NewKey> {

@@ -10,7 +10,7 @@ namespace {
 
 using F = Mont<BasePrime, Portable>;
 
-/// e(p, q), to the same power as snarkjs' final exponentiation.
+/// Returns e(p, q), raised to the same power as in snarkjs' final exponentiation.
 std::array<Fp2, 6> pairing(const G1& p, const G2& q) {
   MillerLoop<F> loop;
   loop.add(Affine<F>(p), Affine<Ext2<F>>(q));

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kMaxDomain = std::size_t{1} << 27;  // as in `Zkey`
 constexpr std::size_t kHashedAtOnce = std::size_t{1} << 14;
 
-/// In which snarkjs writes the sections.
+/// The order in which `snarkjs groth16 setup` writes the sections.
 constexpr std::array<std::uint32_t, 10> kSnarkjsSetupOrder = {1, 2, 4, 3, 9, 8, 5, 6, 7, 10};
 
 Result<> check_secret(const std::string& name, const G1& point) {
@@ -31,7 +31,7 @@ Result<> check_secret(const std::string& name, const G1& point) {
   return {};
 }
 
-/// The points that stand alone; the arrays are SetupArithmetic's.
+/// Checks the individual points. SetupArithmetic checks the arrays.
 Result<> check_secrets(const Ptau& tau) {
   ByteReader powers(tau.powers.substr(kG1Bytes, kG1Bytes), "section 2");
   const G1 first = read_g1(powers);
@@ -47,19 +47,19 @@ Result<> check_secrets(const Ptau& tau) {
   return fail(Code::invalid, "beta is not the same in G1 and G2");
 }
 
-/// The least domain that snarkjs takes for the constraints and the rows of `add_public_rows`.
+/// Returns the domain size that snarkjs uses for the constraints plus the `add_public_rows` rows.
 std::size_t domain_for(const R1cs& circuit) {
   const std::size_t rows = circuit.a.rows() + circuit.public_outputs + circuit.public_inputs + 1;
   return std::max(std::bit_ceil(rows), std::size_t{2});
 }
 
-/// The power of the smallest file that serves a domain of n; see `vanishing_powers`.
+/// Returns the smallest `.ptau` power that supports a domain of size n. See `vanishing_powers`.
 std::uint32_t least_power(std::size_t n) {
   return static_cast<std::uint32_t>(std::countr_zero(n <= kHashedAtOnce ? n : 2 * n));
 }
 
-/// Reads powers of tau that suffice for a domain of n. Every error names the size that does, so
-/// that nobody prepares or downloads a file only to learn that it is too small.
+/// Reads powers of tau for a domain of size n. Every error states the required size, so that users
+/// do not prepare or download another file only to learn that it is too small.
 Result<Ptau> read_powers_for(std::size_t n, std::string_view file) {
   const std::string needs =
       "the circuit needs powers of tau for 2^" + std::to_string(least_power(n)) + " constraints";
@@ -73,7 +73,8 @@ Result<Ptau> read_powers_for(std::size_t n, std::string_view file) {
                   (n > kHashedAtOnce ? " (a circuit this large needs twice its own size)" : ""));
 }
 
-/// Adds a row to A for one and for each public signal, so that no two can stand for each other.
+/// Adds a row to A for the constant one and for each public signal. This makes their polynomials
+/// linearly independent, so that one signal cannot be substituted for another.
 void add_public_rows(R1cs& circuit, std::uint32_t public_signals) {
   for (std::uint32_t wire = 0; wire <= public_signals; ++wire) {
     circuit.a.add({.wire = wire, .coefficient = Fr(1)});
@@ -81,7 +82,7 @@ void add_public_rows(R1cs& circuit, std::uint32_t public_signals) {
   }
 }
 
-/// Section 4: the entries of A and B, row by row.
+/// Returns section 4: the entries of A and B, row by row.
 std::string coefficients(const R1cs& circuit) {
   static const Fr r = Fr::reduce({~0ULL, ~0ULL, ~0ULL, ~0ULL}) + Fr(1);  // 2^256
   std::string entries;
@@ -101,7 +102,7 @@ std::string coefficients(const R1cs& circuit) {
   return entries.insert(0, little_endian(count));
 }
 
-/// Every second point, from the second on.
+/// Returns the points at odd indices.
 std::string odd_points(std::string_view points) {
   std::string odd;
   odd.reserve(points.size() / 2);
@@ -123,9 +124,9 @@ void add_array(Transcript& transcript, std::string_view points, Point (*read)(By
   add_points(transcript, points, read);
 }
 
-/// τⁿ⁺ⁱ − τⁱ, which the hash of a circuit has in place of H: for i < n − 1, or for i < n from 2^15
-/// on, as snarkjs reads whole pieces of 2^14. Then a file for n constraints has one too few, and
-/// snarkjs hashes what comes after them, so we need the next larger file.
+/// Returns τⁿ⁺ⁱ − τⁱ, which the circuit hash covers in place of H. This is for i < n − 1, or for
+/// i < n if n ≥ 2^15, because snarkjs reads whole chunks of 2^14 points. In that case a file for n
+/// constraints is one point short and snarkjs hashes whatever follows, so we require a larger file.
 std::string vanishing_powers(const SetupArithmetic& arithmetic, std::string_view powers,
                              std::size_t n) {
   const std::size_t count = n <= kHashedAtOnce ? n - 1 : n;
@@ -158,7 +159,7 @@ std::vector<G1> read_points(std::string_view points) {
   return list;
 }
 
-/// For a circuit that has its public rows.
+/// Builds the initial key. `circuit` must already have its public rows.
 NewKey make_key(const R1cs& circuit, const Ptau& tau, std::size_t n, std::string_view vanishing,
                 const SetupArithmetic& arithmetic, unsigned threads) {
   const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;

@@ -18,10 +18,10 @@ namespace {
 
 constexpr std::size_t kDigestBytes = 64;
 
-/// 2p − r: points of the twist for each one of G2.
+/// The cofactor of G2 in the twist, 2p − r.
 constexpr Limbs kCofactor = hex("30644e72e131a029b85045b68181585e06ceecda572a2489345f2299c0f9fa8d");
 
-/// Words of ChaCha20 with a counter of 64 bits and no nonce.
+/// A stream of ChaCha20 words, with a 64-bit counter and a zero nonce.
 class WordStream {
  public:
   explicit WordStream(std::string_view key) {
@@ -52,7 +52,7 @@ class WordStream {
   std::uint64_t block_ = 0;
 };
 
-/// Draws 254 bits until they are below p; they are the Montgomery form.
+/// Draws 254-bit numbers until one is below p, and interprets it as being in Montgomery form.
 Fp next_coordinate(WordStream& words) {
   while (true) {
     Limbs limbs;

@@ -10,7 +10,7 @@
 
 namespace vcp::zk {
 
-/// The BLAKE2b-512 (RFC 7693) of what a ceremony has made so far, points as EIP-197 words.
+/// A running BLAKE2b-512 hash (RFC 7693) of a ceremony. Points are hashed as EIP-197 words.
 class Transcript {
  public:
   Transcript();
@@ -18,18 +18,19 @@ class Transcript {
   void add(std::string_view bytes);
   void add(const G1& point);
   void add(const G2& point);
-  /// As four bytes, the highest first.
+  /// Adds `count` as four big-endian bytes.
   void add_count(std::size_t count);
 
-  /// The 64 bytes for what was added; more may follow.
+  /// Returns the 64-byte digest of the input so far. More input can be added afterwards.
   [[nodiscard]] std::string digest() const;
 
  private:
   crypto_generichash_blake2b_state state_;
 };
 
-/// The point of G2 that snarkjs derives from a digest, whose logarithm nobody knows: ChaCha20 under
-/// its first half draws x until there is a point, which the cofactor brings into the subgroup.
+/// Hashes a digest to a point of G2 with an unknown discrete logarithm, as snarkjs does. Draws x
+/// from ChaCha20, keyed with the first half of the digest, until it gives a point on the twist, and
+/// then multiplies by the cofactor.
 [[nodiscard]] G2 point_from(std::string_view digest);
 
 }  // namespace vcp::zk
