@@ -10,8 +10,7 @@
 /// a δ of 1, so that a mistake is never reported as privacy.
 namespace vcp::fl {
 
-/// Returns the exact δ at ε of one Gaussian release (Balle, Wang 2018, arXiv 1805.06530, theorem
-/// 8).
+/// Returns the exact δ at ε of a Gaussian release (Balle, Wang 2018, arXiv 1805.06530, theorem 8).
 [[nodiscard]] double gaussian_delta(double z, double epsilon);
 
 /// Returns the exact ε at δ of `releases` Gaussian releases, rounded up. They may be chosen

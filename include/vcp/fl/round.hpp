@@ -50,10 +50,9 @@ struct Round {
 };
 
 struct RoundOutcome {
-  bool has_state = false;           ///< whether `next_state` was written
-  std::optional<double> next_clip;  ///< for adaptive clipping
-  std::vector<std::string>
-      discarded;  ///< client ids, in private rounds only; must not be published
+  bool has_state = false;              ///< whether `next_state` was written
+  std::optional<double> next_clip;     ///< for adaptive clipping
+  std::vector<std::string> discarded;  ///< client ids in a private round; never publish them
 };
 
 /// Computes the next global model. Writes the server optimizer's state and then the model; each
@@ -73,8 +72,7 @@ struct Norms {
   double l2;
 };
 
-/// Computes the norms of `update`, so that a private job can reject it on upload if they are not
-/// finite.
+/// Computes the norms of `update`, so that a private job can reject non-finite ones on upload.
 [[nodiscard]] Result<Norms> update_norms(const std::filesystem::path& model, const Update& update,
                                          const ParallelFor& parallel);
 

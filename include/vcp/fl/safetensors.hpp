@@ -53,8 +53,7 @@ enum class Dtype : std::uint8_t {
 /// for types that are not averaged, because they are copied as raw bytes.
 [[nodiscard]] std::size_t size_of(Dtype dtype);
 
-[[nodiscard]] std::string_view to_string(
-    Dtype dtype);  ///< the format's name for it, such as "BF16"
+[[nodiscard]] std::string_view to_string(Dtype dtype);  ///< for example, "BF16"
 
 /// A tensor, stored row-major and little-endian in bytes [begin, end) of the file's data section.
 struct Tensor {
