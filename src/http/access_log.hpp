@@ -8,13 +8,13 @@
 
 namespace vcp::http {
 
-/// Writes one line about a request that was answered: at `info` if it failed by our fault or took
-/// a second where it should not, else at `debug`. Neither query nor header fields are in it, so no
-/// token can be.
+/// Logs one line for a finished request. The level is `info` for server errors, traced requests and
+/// requests that unexpectedly took a second or more, and `debug` otherwise. The line omits the
+/// query and the headers, so it cannot leak a token.
 void log_access(const Request& request, std::string_view method, const Route* route,
                 unsigned status, double seconds);
 
-/// A handler threw.
+/// Logs an exception thrown by a handler.
 void log_exception(const Request& request, std::string_view what);
 
 }  // namespace vcp::http

@@ -34,7 +34,7 @@ Response forbidden(Role role) {
                      std::string(kChallenge) + ", error=\"insufficient_scope\"");
 }
 
-/// RateLimit-Policy and RateLimit as draft-ietf-httpapi-ratelimit-headers-11 has them.
+/// Appends RateLimit-Policy and RateLimit as defined in draft-ietf-httpapi-ratelimit-headers-11.
 void append_rate_fields(std::string& fields, std::string_view name, std::uint32_t rate,
                         const Limiter::Verdict& verdict) {
   const std::string quoted = '"' + std::string(name) + '"';
@@ -51,7 +51,7 @@ bool take(std::optional<Limiter>& limiter, std::string_view name, std::uint64_t 
   return verdict.allowed;
 }
 
-/// 429. A request without a good token counts for its address.
+/// Applies the rate limits (429). A request without a valid token counts only against its address.
 Refusal check_rates(Context& context, const Peer& peer, const Request& request,
                     std::string& rate_fields) {
   std::uint32_t wait_ms = 0;
@@ -67,7 +67,7 @@ Refusal check_rates(Context& context, const Peer& peer, const Request& request,
                  (wait_ms + 999) / 1000);
 }
 
-/// 415 and 413 of a request that has a body.
+/// Checks the coding and media type (415) and the length (413) of the body, if there is one.
 Refusal check_body(const Route& route, const Head& head, std::uint64_t content_length,
                    const Request& request) {
   if (!head.chunked && content_length == 0) return {};
@@ -109,7 +109,7 @@ std::optional<Response> check_principal(const Context& context, Peer& peer, cons
     authorization = value;
     ++given;
   }
-  // With several of them nobody can tell which one counts, so none does.
+  // Multiple Authorization headers are ambiguous, so none of them is used.
   std::optional<Digest> token;
   if (given == 1) token = peer.token_hash.of(authorization);
   std::optional<Principal> known = given == 0 || token ? context.authenticate(token) : std::nullopt;

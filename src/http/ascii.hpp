@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-// ASCII alone, whatever the locale: what HTTP's grammar is made of.
+// Locale-independent ASCII functions for parsing HTTP.
 namespace vcp::http {
 
 [[nodiscard]] constexpr char to_lower(char c) {
@@ -18,7 +18,7 @@ namespace vcp::http {
 
 [[nodiscard]] constexpr bool is_alpha(char c) { return to_lower(c) >= 'a' && to_lower(c) <= 'z'; }
 
-/// Letters, digits and some others.
+/// A set of characters: all letters and digits, plus those passed to the constructor.
 class CharSet {
  public:
   explicit constexpr CharSet(std::string_view others) {
@@ -27,7 +27,7 @@ class CharSet {
     }
   }
 
-  /// The beginning of the text, up to the first character that is not in the set.
+  /// Returns the longest prefix of `text` that consists of characters in the set.
   [[nodiscard]] constexpr std::string_view prefix_of(std::string_view text) const {
     const auto has = [this](char c) { return has_[static_cast<std::uint8_t>(c)]; };
     return {text.begin(), std::find_if_not(text.begin(), text.end(), has)};
@@ -41,27 +41,27 @@ class CharSet {
   std::array<bool, 256> has_{};
 };
 
-/// Printable and no space.
+/// Returns true for printable characters other than the space.
 [[nodiscard]] constexpr bool is_visible(char c) { return c > ' ' && c < '\x7f'; }
 
-/// The value of a hexadecimal digit; -1 if it is none.
+/// Returns the value of a hexadecimal digit, or -1 for any other character.
 [[nodiscard]] constexpr int hex_value(char c) {
   if (is_digit(c)) return c - '0';
   const char lower = to_lower(c);
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-/// Equal but for the case of letters.
+/// Compares two strings for equality, ignoring case.
 [[nodiscard]] constexpr bool iequals(std::string_view a, std::string_view b) {
   const auto same = [](char x, char y) { return to_lower(x) == to_lower(y); };
   if (a.size() != b.size()) return false;
-  if (!a.empty() && (a.front() | 0x20) != (b.front() | 0x20)) return false;  // as most names differ
+  if (!a.empty() && (a.front() | 0x20) != (b.front() | 0x20)) return false;  // the common case
   return a == b || std::equal(a.begin(), a.end(), b.begin(), same);
 }
 
 [[nodiscard]] constexpr bool is_blank(char c) { return c == ' ' || c == '\t'; }
 
-/// Without spaces and tabs at both ends.
+/// Removes leading and trailing spaces and tabs.
 [[nodiscard]] constexpr std::string_view trim(std::string_view text) {
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);

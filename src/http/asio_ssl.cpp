@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-// What base/asio.cpp leaves out, because it needs OpenSSL's TLS library.
+// Compiles Asio's TLS support, which the base module omits because it needs OpenSSL's TLS library.
 #include <boost/asio/ssl/impl/src.hpp>

@@ -23,11 +23,11 @@ constexpr std::string_view kIfNoneMatch = "If-None-Match";
 constexpr std::string_view kIfModifiedSince = "If-Modified-Since";
 constexpr std::string_view kIfUnmodifiedSince = "If-Unmodified-Since";
 
-/// What GET shows of a resource.
+/// The state of a resource, as a GET reports it.
 struct Shown {
   bool exists = false;
-  std::string etag = {};      ///< empty if it has none
-  std::string modified = {};  ///< the date of its last change; empty if it is not known
+  std::string etag = {};      ///< empty if the resource has no ETag
+  std::string modified = {};  ///< the Last-Modified date; empty if unknown
 };
 
 bool is_read(const Request& request) {
@@ -38,7 +38,7 @@ std::string_view without_weakness(std::string_view etag) {
   return etag.starts_with("W/") ? etag.substr(2) : etag;
 }
 
-/// Strong comparison: a weak tag equals none.
+/// Returns true if `tags` matches `etag` by strong comparison, in which a weak tag never matches.
 bool has_strong(std::string_view tags, std::string_view etag) {
   bool found = false;
   for_each_in_list(tags, [&](std::string_view given) {
@@ -48,7 +48,7 @@ bool has_strong(std::string_view tags, std::string_view etag) {
   return found;
 }
 
-/// Whether a field of that name has the tag of what is shown, by `compare`, or "*".
+/// Returns true if a header named `field` is "*" or matches the resource's ETag under `compare`.
 bool names(const Request& request, std::string_view field, const Shown& shown,
            bool (*compare)(std::string_view, std::string_view)) {
   return shown.exists && std::ranges::any_of(request.headers, [&](const auto& header) {
@@ -56,8 +56,8 @@ bool names(const Request& request, std::string_view field, const Shown& shown,
          });
 }
 
-/// Whether it has changed after the date in that field; nothing if either date is not known, as the
-/// field does not count then.
+/// Returns whether the resource changed after the date in the header `field`. Returns nullopt if
+/// either date is unknown, in which case the header must be ignored.
 std::optional<bool> changed_since(const Request& request, std::string_view field,
                                   const Shown& shown) {
   const auto since = parse_http_date(request.header(field));
@@ -68,7 +68,7 @@ std::optional<bool> changed_since(const Request& request, std::string_view field
 
 enum class Outcome : std::uint8_t { go_on, not_modified, failed };
 
-/// In the order of section 13.2.2.
+/// Evaluates the preconditions in the order given in section 13.2.2.
 Outcome evaluate(const Request& request, const Shown& shown) {
   if (request.has_header(kIfMatch)) {
     if (!names(request, kIfMatch, shown, has_strong)) return Outcome::failed;
@@ -101,7 +101,7 @@ Shown shown_by(const Response& response) {
           .modified = header_of(response, "Last-Modified")};
 }
 
-/// Takes the head of what a streamed route answers to HEAD, and sends nothing.
+/// An exchange that captures a streamed route's response to HEAD instead of sending it.
 class Glance final : public Exchange {
  public:
   explicit Glance(Request& request) : request_(request) { closing_.set(); }
@@ -140,7 +140,7 @@ Async<Response> answer_of(const Route& route, Request& request) {
   co_return std::move(glance.head);
 }
 
-/// What serves GET for the path of a request, or for the one above it if that is an action.
+/// Finds the GET route for the request's path, or for the parent path if the request is an action.
 const Route* find_reading(const Context& context, Request& request) {
   const auto reading = [&]() -> const Route* {
     const Result<const Endpoint*> endpoint = context.router.find(request.path, request.params);
@@ -203,7 +203,7 @@ Async<bool> may_change(const Context& context, const Request& request) {
       response.headers.emplace_back("ETag", make_etag(response.body));
     }
     shown = shown_by(response);
-    // What is not there is not deleted: the answer is 404, whatever the condition says.
+    // Deleting a missing resource returns 404 regardless of the preconditions.
     if (!shown.exists && request.method == Method::del) co_return true;
   }
   co_return evaluate(request, shown) == Outcome::go_on;

@@ -9,18 +9,18 @@
 
 namespace vcp::http {
 
-/// Whether the request has a precondition at all.
+/// Returns true if the request has any precondition header.
 [[nodiscard]] bool is_conditional(const Request& request);
 
-/// Gives a whole answer to GET its ETag, if the route has them, and puts a 304 or 412 in its place
-/// if the request's preconditions say so.
+/// Adds an ETag to a complete GET response if `with_etag` is set, then replaces the response with a
+/// 304 or 412 if the request's preconditions require it.
 void apply_conditions(const Request& request, bool with_etag, Response& response);
 
-/// Whether the preconditions of a request that changes something hold for what GET shows now, to
-/// who makes it. An action such as /tasks/{id}/cancel is held against the task.
+/// Evaluates the preconditions of a modifying request against what a GET by the same caller would
+/// return now. An action such as /tasks/{id}/cancel is evaluated against the task.
 [[nodiscard]] Async<bool> may_change(const Context& context, const Request& request);
 
-/// The answer if they do not.
+/// Creates the 412 response.
 [[nodiscard]] Response precondition_failed();
 
 }  // namespace vcp::http

@@ -17,7 +17,7 @@
 namespace vcp::http {
 namespace {
 
-/// How long a client that was refused in the middle of its body may take to see why.
+/// Time allowed for a client to read a refusal that was sent while it was still sending its body.
 constexpr std::int64_t kLingerMs = 5'000;
 constexpr std::size_t kHeadRoom = 2 * 1024;
 constexpr std::size_t kKeptBodyBytes = 64 * 1024;
@@ -46,7 +46,7 @@ Connection::Connection(std::shared_ptr<Context> context, std::unique_ptr<Transpo
 Connection::~Connection() { context_->sweeper->leave(watch_); }
 
 Async<void> Connection::run() {
-  watch_.idle = true;  // a drain may end it: nothing has been asked yet
+  watch_.idle = true;  // no request has arrived yet, so draining may close the connection
   const IoResult shaken = co_await transport_->handshake();
   watch_.idle = false;
   if (std::get<0>(shaken) == kPlainHttp) {
@@ -63,8 +63,8 @@ Async<void> Connection::run() {
         if (!open) open = co_await output_.flush();
         if (open) open = begin_read();
         if (open) {
-          // Asio tries a read at once, which right after a response is a system call in vain. Once
-          // the other connections have had their turn, the next request is often there.
+          // Asio attempts a read immediately, which wastes a system call right after a response.
+          // By the time the other connections have run, the next request has often arrived.
           co_await asio::defer(executor, use_async);
           const IoResult got = co_await transport_->read_some(input_.buffer.space());
           open = end_read(got);
@@ -84,7 +84,7 @@ Async<void> Connection::run() {
   co_await close();
 }
 
-/// Answers what is here as far as that needs no waiting.
+/// Handles as many buffered requests as possible without waiting.
 Connection::Next Connection::answer_buffered() {
   while (keep_alive_) {
     if (output_.size() >= Output::kFlushBytes) return Next::flush;
@@ -103,7 +103,7 @@ Connection::Next Connection::answer_buffered() {
   return Next::close;
 }
 
-/// Before (more of) a head is read. False if the connection has to end.
+/// Prepares to read a request head, or more of one. Returns false if the connection must close.
 bool Connection::begin_read() {
   const bool between = input_.buffer.view().empty();
   const ServerOptions& options = context_->options;
@@ -120,7 +120,7 @@ bool Connection::begin_read() {
   return true;
 }
 
-/// After (more of) a head was read. False if the connection has to end.
+/// Handles the result of reading part of a head. Returns false if the connection must close.
 bool Connection::end_read(const IoResult& got) {
   const bool between = watch_.idle.exchange(false);
   watch_.read_by = Watch::kNever;
@@ -161,7 +161,7 @@ void Connection::begin_request() {
   if (admission_.route != nullptr) input_.parser.limit_body(body_limit(*admission_.route));
 }
 
-/// Why no request is taken; null if they are.
+/// Returns the reason why requests are being refused, or null if they are accepted.
 const char* Connection::why_closed() const {
   if (context_->draining) return "the server is shutting down";
   return surplus_ ? "too many connections" : nullptr;
@@ -182,7 +182,7 @@ void Connection::describe_request() {
   request_.traceparent = is_valid_traceparent(traceparent) ? traceparent : std::string_view{};
 }
 
-/// True if the request is done with.
+/// Tries to finish the request without waiting. Returns true on success.
 bool Connection::answer_now() {
   if (admission_.refusal) return refuse_now();
   const auto* reply = std::get_if<Reply>(&admission_.route->handler);
@@ -194,13 +194,13 @@ bool Connection::answer_now() {
   return true;
 }
 
-/// Whether something is to be changed only if it is as the client thinks.
+/// Returns true for a modifying request that has preconditions.
 bool Connection::changes_on_condition() const {
   return request_.method != Method::get && request_.method != Method::head &&
          is_conditional(request_);
 }
 
-/// Whether the answer may take for as long as the client likes. Waits are asked for in the query.
+/// Returns true for streams and for long polls, which request their wait time in the query.
 bool Connection::may_last() const {
   const Route& route = *admission_.route;
   return std::holds_alternative<Stream>(route.handler) ||
@@ -219,7 +219,7 @@ bool Connection::refuse_now() {
   return true;
 }
 
-/// Answers what is no request, and gives the connection up.
+/// Responds to input that is not a valid request, and marks the connection for closing.
 void Connection::refuse_head(unsigned status, std::string_view detail) {
   started_ = std::chrono::steady_clock::now();
   request_.method = Method::other;
@@ -231,7 +231,7 @@ void Connection::refuse_head(unsigned status, std::string_view detail) {
   keep_alive_ = false;
   lingers_ = true;
   Response response = refusal(status, detail);
-  add_instance(response, "*");  // no request, so nothing of ours that it would be about
+  add_instance(response, "*");  // without a valid request, there is no path to report
   respond(std::move(response));
 }
 
@@ -283,8 +283,8 @@ Response Connection::handler_threw(std::string_view what) {
   return problem(Error{.code = Code::internal, .message = "an unexpected error occurred"});
 }
 
-/// Ends in an order that lets the client see the last answer: a socket that is closed with bytes
-/// unread is reset, and what was sent is lost with it.
+/// Closes the connection so that the client still receives the last response. Closing a socket with
+/// unread input resets the connection, which can discard data that was already sent.
 Async<void> Connection::close() {
   const bool sent = co_await output_.flush();
   if (!sent) co_return;

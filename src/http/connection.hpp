@@ -15,14 +15,14 @@
 
 namespace vcp::http {
 
-/// One client: reads requests, answers them in order, and ends.
+/// A client connection. Reads requests and responds to them in order.
 ///
-/// The loop of run() is where the speed is: one read brings any number of requests, those that are
-/// answered from memory are, without a coroutine or a copy of their heads, and all the answers
-/// leave with one write. What has to wait (a body, a handler, a stream) goes through coroutines.
+/// The loop in run() is the fast path: one read can deliver many requests, those served from memory
+/// need neither a coroutine nor a copy of their head, and all responses are sent in one write.
+/// Requests that must wait (for a body, a handler or a stream) go through coroutines.
 class Connection {
  public:
-  /// `surplus`: one more than may be open, which gets 503 and is closed.
+  /// A connection with `over_limit` set exceeds the connection limit. It gets a 503 and is closed.
   Connection(std::shared_ptr<Context> context, std::unique_ptr<Transport> transport, int descriptor,
              Peer peer, bool surplus);
   ~Connection();
@@ -34,7 +34,7 @@ class Connection {
  private:
   enum class Next : std::uint8_t { read, flush, answer, close };
 
-  // Without waiting.
+  // Steps that never wait.
   [[nodiscard]] bool begin_read();
   [[nodiscard]] bool end_read(const IoResult& got);
   [[nodiscard]] Next answer_buffered();
@@ -53,7 +53,7 @@ class Connection {
   [[nodiscard]] Response call_reply(const Reply& reply);
   [[nodiscard]] Response handler_threw(std::string_view what);
 
-  // With waiting.
+  // Steps that may wait.
   [[nodiscard]] Async<void> answer();
   [[nodiscard]] Async<std::optional<Response>> look_at_conditions();
   [[nodiscard]] Async<Result<>> collect_body();
@@ -70,19 +70,19 @@ class Connection {
   Input input_;
   Output output_;
 
-  // Of the request at hand.
+  // State of the current request.
   Request request_;
   Admission admission_;
   std::string request_id_;
   std::string common_fields_;
   std::string body_;
   std::chrono::steady_clock::time_point started_;
-  bool keep_alive_ = true;  ///< after this answer
-  bool answered_ = false;   ///< but its body is still to be read
+  bool keep_alive_ = true;  ///< keep the connection open after this response
+  bool answered_ = false;   ///< a response was sent; the request body may still be unread
 
-  const std::string connection_id_;  ///< what generated request ids begin with
+  const std::string connection_id_;  ///< the prefix of generated request ids
   std::uint64_t requests_ = 0;
-  std::int64_t head_by_ms_;  ///< when a head that has begun must be complete
+  std::int64_t head_by_ms_;  ///< the deadline for completing the current head
   bool lingers_ = false;     ///< the client may still be sending
 };
 

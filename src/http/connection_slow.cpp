@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What of a connection has to wait: for a body, for a handler, or in a stream.
+// The slow path of a connection: requests that wait for a body, a handler or a stream.
 #include "access_log.hpp"
 #include "conditions.hpp"
 #include "connection.hpp"
@@ -7,7 +7,7 @@
 
 namespace vcp::http {
 
-/// The request at hand, by whatever way it has to wait.
+/// Finishes a request that could not be handled without waiting.
 Async<void> Connection::answer() {
   if (!answered_ && changes_on_condition()) {
     admission_.refusal = co_await look_at_conditions();
@@ -58,7 +58,7 @@ Async<void> Connection::answer() {
       } catch (const std::exception& error) {
         handled = handler_threw(error.what());
       }
-      // Who asked for a wait may have lost its token in it.
+      // The token may have expired or been revoked during a long poll.
       if (may_last()) refusal = check_principal(*context_, peer_, route, request_);
       respond(refusal ? std::move(*refusal) : answer_for(std::move(handled)));
     }
@@ -66,7 +66,7 @@ Async<void> Connection::answer() {
   end_request();
 }
 
-/// The refusal of a change whose preconditions do not hold.
+/// Returns the refusal for a modifying request whose preconditions fail, or nullopt if they hold.
 Async<std::optional<Response>> Connection::look_at_conditions() {
   std::string what;
   try {
@@ -79,14 +79,14 @@ Async<std::optional<Response>> Connection::look_at_conditions() {
   co_return handler_threw(what);
 }
 
-/// Lets a client that asked first send its body, as soon as the output is flushed.
+/// Queues "100 Continue" for the next flush if the client is waiting for it.
 void Connection::send_continue() {
   const bool asks = input_.parser.head().expects_continue;
   if (!asks || input_.body_done() || input_.whole_body()) return;
   output_.buffer() += "HTTP/1.1 100 Continue\r\n\r\n";
 }
 
-/// Reads the body into one piece. What was answered before does not wait for it.
+/// Reads the whole body into one buffer. Flushes first, so that earlier responses are not delayed.
 Async<Result<>> Connection::collect_body() {
   body_.clear();
   const bool sent = co_await output_.flush();

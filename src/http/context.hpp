@@ -17,7 +17,7 @@
 
 namespace vcp::http {
 
-/// What the connections of one server share.
+/// State shared by all connections of a server.
 struct Context {
   Context(ServerOptions with, Router routes, Authenticator who,
           std::function<void(const Observation&)> observer, std::shared_ptr<Sweeper> sweeps,
@@ -45,11 +45,11 @@ struct Context {
   std::atomic<bool> draining = false;
 };
 
-/// Who is at the other end of a connection.
+/// The client at the other end of a connection.
 struct Peer {
   std::string text;  ///< the address
   bool loopback = false;
-  std::uint64_t rate_key = 0;  ///< the address, of IPv6 its /64
+  std::uint64_t rate_key = 0;  ///< the IPv4 address, or the /64 prefix of an IPv6 address
   TokenHash token_hash = {};
 };
 

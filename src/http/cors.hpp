@@ -8,8 +8,8 @@
 
 namespace vcp::http {
 
-/// Appends what lets pages of these origins read the answer (the Fetch standard, section 3.3): to
-/// OPTIONS also what they may send. Nothing if there are none.
+/// Appends the headers that let pages from `origins` read the response (Fetch standard, section
+/// 3.3), or for OPTIONS the preflight headers. Does nothing if `origins` is empty.
 void append_cors_fields(std::string& fields, const std::vector<std::string>& origins,
                         const Request& request);
 

@@ -10,7 +10,7 @@
 
 namespace vcp::http {
 
-/// The one request of a streamed route. Its two directions share nothing that either writes.
+/// The exchange for one request to a streamed route. Reading and writing share no mutable state.
 class StreamExchange final : public Exchange {
  public:
   StreamExchange(Request& request, Input& input, Output& output, Watch& watch,
@@ -24,11 +24,11 @@ class StreamExchange final : public Exchange {
   Async<Result<>> write(std::string_view bytes) override;
   Async<void> closing() override;
 
-  /// The handler has returned, or thrown: completes what it began. False if that cannot be done and
-  /// the connection has to end.
+  /// Completes the response after the handler has returned or thrown. Returns false if the
+  /// connection cannot be reused.
   [[nodiscard]] Async<bool> finish(bool threw);
 
-  /// The status that was sent; 0 if none was.
+  /// Returns the status that was sent, or 0 if none has been sent.
   [[nodiscard]] unsigned status() const { return status_; }
 
  private:
@@ -44,7 +44,7 @@ class StreamExchange final : public Exchange {
   unsigned status_ = 0;
   Framing framing_;
   bool bodiless_ = false;   ///< HEAD, or a status without a body
-  std::uint64_t owed_ = 0;  ///< bytes still to come of a told length
+  std::uint64_t owed_ = 0;  ///< bytes of the declared length that remain to be sent
   bool read_failed_ = false;
 };
 

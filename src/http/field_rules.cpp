@@ -15,16 +15,16 @@ bool all_of(std::string_view text, bool (*test)(char)) {
 bool is_hex(char c) { return hex_value(c) >= 0; }
 bool is_lower_hex(char c) { return is_hex(c) && to_lower(c) == c; }
 
-/// unreserved, sub-delims and the percent sign (RFC 3986, section 3.2.2).
+/// The unreserved characters, sub-delims and the percent sign (RFC 3986, section 3.2.2).
 constexpr CharSet kRegName("-._~!$&'()*+,;=%");
 constexpr CharSet kIpLiteral("-._~!$&'()*+,;=%:");
 
 constexpr CharSet kToken68("-._~+/=");
 
-/// What needs no escaping in a log, a header or a page.
+/// Characters that need no escaping in a log, a header or a web page.
 constexpr CharSet kRequestId("-._~:/+=@");
 
-/// Whether parameters say a charset other than UTF-8.
+/// Returns true if the parameters specify a charset other than UTF-8.
 bool has_other_charset(std::string_view parameters) {
   while (!parameters.empty()) {
     const std::size_t end = std::min(parameters.find(';'), parameters.size());

@@ -5,32 +5,32 @@
 #include <string_view>
 #include <vector>
 
-// What the values of single header fields may be.
+// Validation and parsing of individual header values.
 namespace vcp::http {
 
 [[nodiscard]] bool is_digits(std::string_view value);
 
-/// uri-host [":" port] (RFC 9110, section 7.2).
+/// Returns true if `value` has the form uri-host [":" port] (RFC 9110, section 7.2).
 [[nodiscard]] bool is_valid_host(std::string_view value);
 
-/// Whether a Transfer-Encoding lists anything but `chunked`.
+/// Returns true if a Transfer-Encoding value lists any coding other than `chunked`.
 [[nodiscard]] bool names_unknown_coding(std::string_view value);
 
-/// Whether a Content-Type is one of `allowed`, its parameters aside. A charset that is not UTF-8 is
-/// none of them.
+/// Returns true if a Content-Type value is one of `allowed`. Parameters are ignored, except that a
+/// charset other than UTF-8 never matches.
 [[nodiscard]] bool is_media_type_of(std::string_view value,
                                     const std::vector<std::string_view>& allowed);
 
-/// Whether an Accept names HTML itself, as browsers do that open a page; `*/*` does not.
+/// Returns true if an Accept value lists HTML explicitly, as browsers do. `*/*` does not count.
 [[nodiscard]] bool accepts_html(std::string_view accept);
 
-/// The token of `Authorization: Bearer <token>` (RFC 6750, section 2.1); nothing if it is not that.
+/// Extracts the token from `Bearer <token>` (RFC 6750, section 2.1), or returns nullopt.
 [[nodiscard]] std::optional<std::string_view> bearer_token(std::string_view authorization);
 
-/// Whether a client's X-Request-Id is kept: 1 to 128 characters of visible ASCII.
+/// Returns true if a client's X-Request-Id is usable: 1 to 128 letters, digits or "-._~:/+=@".
 [[nodiscard]] bool is_valid_request_id(std::string_view value);
 
-/// `traceparent` of W3C Trace Context, version 00, or what a later one has in common with it.
+/// Validates a W3C Trace Context `traceparent`: version 00, or a later version that extends it.
 [[nodiscard]] bool is_valid_traceparent(std::string_view value);
 
 }  // namespace vcp::http

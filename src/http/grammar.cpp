@@ -42,7 +42,7 @@ void Grammar::on_request_impl(Verb /*verb*/, View method, View raw_target, int v
 }
 
 void Grammar::on_field_impl(FieldName name, View text, View value, ErrorCode& error) {
-  if (head_.complete) return;  // a trailer: checked like any field by Beast, and not used
+  if (head_.complete) return;  // a trailer: Beast has validated it, and it is not used
   const std::string_view field_value = std_view(value);
   if (text.empty()) return refuse({400, "a header field has no name"}, error);
   if (is_folded(std_view(text), field_value)) {
@@ -77,7 +77,7 @@ void Grammar::on_chunk_header_impl(std::uint64_t /*size*/, View extensions, Erro
   }
 }
 
-/// Beast unfolds into a buffer of its own, or skips the empty first line of a folded value.
+/// Detects a folded value: Beast unfolds it into a separate buffer or skips its empty first line.
 bool Grammar::is_folded(std::string_view name, std::string_view value) const {
   const char* after_name = name.data() + name.size();
   const char* end = bytes_.data() + bytes_.size();

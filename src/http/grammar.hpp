@@ -11,21 +11,21 @@
 
 namespace vcp::http {
 
-/// Boost.Beast's parser of one request, which reports to a Head, and the rules of RFC 9112 that
-/// Beast leaves to its user.
+/// Boost.Beast's parser for a single request. Fills in a Head, and enforces the rules of RFC 9112
+/// that Beast leaves to its caller.
 class Grammar final : public boost::beast::http::basic_parser<true> {
  public:
   using ErrorCode = boost::beast::error_code;
 
   Grammar(Head& head, std::size_t max_header_bytes, std::size_t max_target_bytes);
 
-  /// The bytes of the head that have come, where Beast's views lie during the next put().
+  /// Sets the head bytes received so far. Beast's views point into them during the next put().
   void look_at(std::string_view head) { bytes_ = head; }
 
-  /// Why put() failed, if it was for a rule of ours.
+  /// Returns the reason why put() failed, if one of this class's checks caused the failure.
   [[nodiscard]] const std::optional<RequestParser::Refusal>& refusal() const { return refusal_; }
 
-  /// The content that the last put() found.
+  /// Returns and clears the body bytes found by the last put().
   [[nodiscard]] std::string_view take_piece() { return std::exchange(piece_, {}); }
 
  private:

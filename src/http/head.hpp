@@ -12,7 +12,7 @@
 
 namespace vcp::http {
 
-/// In the order of Method, without `other`.
+/// Method names in the order of Method, without `other`.
 inline constexpr std::array<std::string_view, 6> kMethodNames = {"GET", "HEAD",   "POST",
                                                                  "PUT", "DELETE", "OPTIONS"};
 static_assert(static_cast<Method>(kMethodNames.size()) == Method::other);
@@ -21,7 +21,7 @@ static_assert(static_cast<Method>(kMethodNames.size()) == Method::other);
   return static_cast<Method>(std::ranges::find(kMethodNames, name) - kMethodNames.begin());
 }
 
-/// Where something stands in a head. An offset, as the bytes may move while a head comes.
+/// A byte range within a head. Uses an offset because the buffer may move during parsing.
 struct Place {
   std::uint32_t offset = 0;
   std::uint32_t size = 0;
@@ -38,7 +38,7 @@ struct Place {
   }
 };
 
-/// What a request's head says, as places in its bytes.
+/// A parsed request head. Strings are stored as slices of the raw bytes.
 struct Head {
   struct Field {
     Place name;
@@ -51,14 +51,14 @@ struct Head {
   Place path;
   Place query;
   std::vector<Field> fields;
-  unsigned hosts = 0;    ///< fields of that name
-  unsigned lengths = 0;  ///< fields of that name
-  unsigned codings = 0;  ///< fields of that name
+  unsigned hosts = 0;    ///< number of Host fields
+  unsigned lengths = 0;  ///< number of Content-Length fields
+  unsigned codings = 0;  ///< number of Transfer-Encoding fields
   bool chunked = false;
   bool expects_continue = false;
   bool complete = false;
 
-  /// As new, but keeps the memory.
+  /// Resets the head but keeps its allocated memory.
   void clear() {
     std::vector<Field> kept = std::move(fields);
     kept.clear();

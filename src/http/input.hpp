@@ -16,26 +16,26 @@
 
 namespace vcp::http {
 
-/// Bytes that came and are not used up yet, in one piece of memory. While a request is answered its
-/// head stays where it is: only reserve() moves bytes.
+/// A contiguous buffer of received bytes that have not been consumed yet. A request's head stays in
+/// place while the request is handled, because only reserve() relocates the buffer.
 class InputBuffer {
  public:
   [[nodiscard]] std::string_view view() const { return {memory_.get() + begin_, end_ - begin_}; }
 
-  /// Where further bytes go, and how many went there.
+  /// Returns the free space to read into. Call commit() with the number of bytes read.
   [[nodiscard]] asio::mutable_buffer space() { return {memory_.get() + end_, capacity_ - end_}; }
   void commit(std::size_t bytes) { end_ += bytes; }
 
-  /// Makes room for `bytes` in all, counted from the first one of view().
+  /// Makes room for a total of `bytes`, counted from the start of view().
   void reserve(std::size_t bytes);
 
-  /// Takes bytes off the front.
+  /// Removes `bytes` from the front.
   void consume(std::size_t bytes);
 
-  /// Takes `bytes` out at `offset`, and moves up what follows.
+  /// Removes `bytes` at `offset` and closes the gap.
   void erase(std::size_t offset, std::size_t bytes);
 
-  /// Gives back memory that a large request took, if the buffer is empty.
+  /// Frees the memory allocated for a large request, if the buffer is empty.
   void shrink();
 
  private:
@@ -45,10 +45,10 @@ class InputBuffer {
   std::size_t end_ = 0;
 };
 
-/// What comes from the client: heads, and the body that belongs to each.
+/// The receiving side of a connection: request heads and their bodies.
 class Input {
  public:
-  /// A part of a streamed body, at most.
+  /// The maximum size of one piece of a streamed body.
   static constexpr std::size_t kPieceBytes = 64 * 1024;
 
   Input(Transport& transport, Watch& watch, const ServerOptions& options);
@@ -56,25 +56,26 @@ class Input {
   RequestParser parser;
   InputBuffer buffer;
 
-  /// The head is parsed: makes room for its body, and forgets the body of the last one.
+  /// Resets the body state and makes room for a new body. Call after the head has been parsed.
   void begin_body();
 
-  /// The next part of the body, read if need be; empty at its end. The view lives until the next
-  /// call. `too_large`; `malformed`, also if it breaks off; `timed_out`.
+  /// Returns the next piece of the body, reading if necessary, or an empty view at the end. The
+  /// view is valid until the next call. Fails with `too_large`, `timed_out` or `malformed`, which
+  /// includes a truncated body.
   [[nodiscard]] Async<Result<std::string_view>> next_piece();
 
-  /// The next part if it is here already; `more` in `state` if it has to be read.
+  /// Returns the next piece if it is already buffered. The state is `more` if a read is needed.
   [[nodiscard]] RequestParser::Step next_buffered();
 
-  /// The body, if it was told by its length and is here whole: then it stays in the buffer.
+  /// Returns a view of the body if it is not chunked and is already completely in the buffer.
   [[nodiscard]] std::optional<std::string_view> whole_body() const;
 
-  /// The request is answered and its body was read to the end, or is whole_body().
+  /// Discards the request. Its body must have been fully read or be available as whole_body().
   void end_request();
 
   [[nodiscard]] bool body_done() const { return body_done_; }
 
-  /// Whether what is left of the body is known to be so little that it can be read to no purpose.
+  /// Returns true if the rest of the body is known to be small enough to read and discard.
   [[nodiscard]] bool is_skippable() const;
 
  private:
@@ -84,9 +85,9 @@ class Input {
   Transport& transport_;
   Watch& watch_;
   Patience patience_;
-  std::size_t last_step_ = 0;  ///< bytes of the body that the last view may still show
+  std::size_t last_step_ = 0;  ///< body bytes that the last returned view may still refer to
   std::uint64_t body_seen_ = 0;
-  std::atomic<bool> body_done_ = true;  ///< asked by the writing side of a stream too
+  std::atomic<bool> body_done_ = true;  ///< also read by the writing side of a stream
 };
 
 }  // namespace vcp::http

@@ -7,7 +7,7 @@
 namespace vcp::http {
 namespace {
 
-constexpr std::int64_t kGenerationMs = 1'000;  // in which an empty bucket fills
+constexpr std::int64_t kGenerationMs = 1'000;  // time for an empty bucket to refill
 constexpr std::uint64_t kOverflowKey = 0;
 
 }  // namespace

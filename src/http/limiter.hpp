@@ -7,24 +7,24 @@
 
 namespace vcp::http {
 
-/// Token buckets, one a key: `rate` requests a second with a burst of as many. A bucket that was
-/// left alone for a second is full again, as if it had never been: so buckets live in two
-/// generations, the older of which is dropped each second. Any thread.
+/// A rate limiter with one token bucket per key: `rate` requests per second, and a burst of the
+/// same size. A bucket that is unused for a second is full again and can be forgotten, so buckets
+/// are kept in two generations, and the older one is dropped every second. Thread-safe.
 class Limiter {
  public:
-  /// Keys in one generation; those beyond share one bucket.
+  /// The maximum number of keys per generation. Further keys share one bucket.
   static constexpr std::size_t kMaxKeys = 65'536;
 
   struct Verdict {
     bool allowed = true;
-    std::uint32_t remaining = 0;        ///< whole requests left now
-    std::uint32_t milliseconds_to = 0;  ///< until one more is there; 0 if one is
+    std::uint32_t remaining = 0;        ///< requests still allowed right now
+    std::uint32_t milliseconds_to = 0;  ///< time until the next request is allowed; 0 if it is now
   };
 
-  /// `rate` at least 1.
+  /// `rate` must be at least 1.
   explicit Limiter(std::uint32_t rate) : rate_(rate) {}
 
-  /// Takes one request out of the bucket of `key`, if it holds one. `now_ms` never goes back.
+  /// Takes one token from the bucket for `key`, if it has one. `now_ms` must never decrease.
   [[nodiscard]] Verdict take(std::uint64_t key, std::int64_t now_ms);
 
   [[nodiscard]] std::uint32_t rate() const { return rate_; }

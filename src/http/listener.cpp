@@ -21,7 +21,7 @@ namespace {
 using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                          asio::wait_traits<std::chrono::steady_clock>, Executor>;
 
-/// How long accepting rests when the system has no descriptor or memory for one more.
+/// Delay before accepting again after the system has run out of descriptors or memory.
 constexpr std::chrono::milliseconds kRest{100};
 
 Peer describe_peer(const asio::ip::tcp::endpoint& endpoint) {
@@ -39,11 +39,11 @@ Peer describe_peer(const asio::ip::tcp::endpoint& endpoint) {
   return peer;
 }
 
-/// Over TLS even a refusal takes a handshake: beyond the maximum so many clients at a time get one,
-/// and the others are hung up on.
+/// Over TLS, even a refusal needs a handshake. Up to this many connections above the limit get one
+/// at a time; any others are closed without a response.
 constexpr std::size_t kRefusedOverTls = 64;
 
-/// Says 503 as far as that goes without waiting, and closes.
+/// Sends as much of a 503 response as possible without blocking, then closes the socket.
 void turn_away(Socket socket) {
   Response response = problem(Error{.code = Code::unavailable, .message = "too many connections"});
   std::string out;
@@ -56,7 +56,7 @@ void turn_away(Socket socket) {
   socket.non_blocking(true, ignored);
   socket.write_some(asio::buffer(out), ignored);
   socket.shutdown(Socket::shutdown_send, ignored);
-  std::array<char, 4096> scrap;  // bytes left unread would reset the connection
+  std::array<char, 4096> scrap;  // closing with unread input would reset the connection
   socket.read_some(asio::buffer(scrap), ignored);
 }
 
@@ -96,7 +96,7 @@ void Listener::start() {
 void Listener::stop() {
   const std::scoped_lock lock(mutex_);
   if (!std::exchange(stopped_, true) && acceptor_.is_open()) {
-    // Wakes the coroutine, which closes: the acceptor is not to be touched from two threads.
+    // Wake the coroutine and let it close the acceptor, which is not thread-safe.
     ::shutdown(acceptor_.native_handle(), SHUT_RDWR);
   }
 }
@@ -126,7 +126,7 @@ Async<void> Listener::accept(std::shared_ptr<Listener> self) {
 void Listener::serve(Socket socket) {
   boost::system::error_code error;
   const Endpoint remote = socket.remote_endpoint(error);
-  if (error) return;  // gone already
+  if (error) return;  // the client has already disconnected
   const std::shared_ptr<Certificate>& certificate = context_->options.certificate;
   const std::size_t open = context_->sweeper->size();
   const std::size_t most = context_->options.max_connections;

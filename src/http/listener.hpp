@@ -14,20 +14,20 @@
 
 namespace vcp::http {
 
-/// Takes connections in and starts each one's coroutine.
+/// Accepts connections and starts a coroutine for each one.
 class Listener : public std::enable_shared_from_this<Listener> {
  public:
   using Endpoint = asio::ip::tcp::endpoint;
 
   Listener(Executor executor, std::shared_ptr<Context> context);
 
-  /// Binds and listens; `io` with the reason if the address cannot be had.
+  /// Binds and listens. Fails with `io` if the address is unavailable.
   [[nodiscard]] Result<> open();
 
-  /// Starts to accept.
+  /// Starts accepting connections.
   void start();
 
-  /// No connection is taken from now on. Any thread.
+  /// Stops accepting connections. Thread-safe.
   void stop();
 
   [[nodiscard]] Endpoint endpoint() const { return endpoint_; }
@@ -40,7 +40,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   const std::shared_ptr<Context> context_;
   Endpoint endpoint_;
-  std::mutex mutex_;  ///< for what follows
+  std::mutex mutex_;  ///< guards the members below
   Acceptor acceptor_;
   bool stopped_ = false;
 };

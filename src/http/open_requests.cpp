@@ -17,7 +17,7 @@ Result<OpenRequests::Place> OpenRequests::enter(const Principal& principal) {
   std::size_t& open = open_[who];
   if (open >= most) {
     return fail(Code::rate_limited, who + " has " + std::to_string(open) +
-                                        " waits, streams and transfers open, and may have " +
+                                        " waits, streams and transfers open; the limit is " +
                                         std::to_string(most));
   }
   ++open;

@@ -12,13 +12,13 @@
 
 namespace vcp::http {
 
-/// Counts the requests that may last, so that nobody takes all connections: half of them are the
-/// most for one owner, and a few for a node. Administrators are not counted. Any thread.
+/// Limits long-running requests so that no client can occupy all connections. An owner may use half
+/// of the connections, and a node kMaxPerNode. Administrators are exempt. Thread-safe.
 class OpenRequests {
  public:
   static constexpr std::size_t kMostOfNode = 64;
 
-  /// One request, until this is destroyed.
+  /// Counts as one open request until it is destroyed.
   class Place {
    public:
     Place(OpenRequests* of, std::string who) : of_(of), who_(std::move(who)) {}
@@ -36,7 +36,7 @@ class OpenRequests {
 
   explicit OpenRequests(std::size_t max_connections);
 
-  /// `rate_limited` if as many are open as may be.
+  /// Acquires a slot for `principal`. Fails with `rate_limited` if its limit has been reached.
   [[nodiscard]] Result<Place> enter(const Principal& principal);
 
  private:

@@ -11,32 +11,32 @@
 
 namespace vcp::http {
 
-/// What goes to the client. Answers gather in one buffer and leave with one write.
+/// The sending side of a connection. Responses are collected in a buffer and sent in one write.
 class Output {
  public:
-  /// From here on the buffer should be flushed before more goes in.
+  /// The size at which the buffer should be flushed before more is appended.
   static constexpr std::size_t kFlushBytes = 64 * 1024;
 
   Output(Transport& transport, Watch& watch, const ServerOptions& options);
 
-  /// To append to; not after append_large() before a flush.
+  /// Returns the buffer to append to. After append_body() with a large body, flush first.
   [[nodiscard]] std::string& buffer() { return buffer_; }
 
-  /// Appends a body; a large one is not copied.
+  /// Appends a body. A large body is moved instead of copied.
   void append_body(std::string&& body);
 
   [[nodiscard]] std::size_t size() const { return buffer_.size() + large_.size(); }
 
-  /// Writes what the system takes at once. True if that is all.
+  /// Writes as much as possible without blocking. Returns true if everything was written.
   [[nodiscard]] bool try_flush();
 
-  /// Writes everything. False if the client is gone or took too long.
+  /// Writes all buffered output. Returns false if the client disconnected or was too slow.
   [[nodiscard]] Async<bool> flush();
 
-  /// Writes everything and then `bytes`.
+  /// Flushes the buffer, then writes `bytes`.
   [[nodiscard]] Async<bool> send(std::string_view bytes);
 
-  /// A new request: the client's patience starts afresh.
+  /// Restarts the transfer timeout for a new request.
   void begin_request() { patience_.renew(); }
 
   [[nodiscard]] bool failed() const { return failed_; }
@@ -51,7 +51,7 @@ class Output {
   Patience patience_;
   std::string buffer_;
   std::string large_;
-  std::size_t sent_ = 0;  ///< of buffer_
+  std::size_t sent_ = 0;  ///< bytes of `buffer_` already sent
   bool failed_ = false;
 };
 

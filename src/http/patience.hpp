@@ -7,8 +7,8 @@
 
 namespace vcp::http {
 
-/// How long the other side may keep us waiting within one request: `limit_ms` in all for each
-/// kProgressBytes that move. So neither silence nor a byte a minute holds a connection.
+/// Limits the time spent waiting for the peer during a request to `limit_ms` for every
+/// kProgressBytes transferred. Neither a silent nor a very slow client can hold a connection open.
 class Patience {
  public:
   static constexpr std::size_t kProgressBytes = 1024;
@@ -17,7 +17,7 @@ class Patience {
 
   [[nodiscard]] std::int64_t left_ms() const { return left_ms_; }
 
-  /// A wait of `elapsed_ms` brought `bytes`.
+  /// Records that a wait of `elapsed_ms` transferred `bytes`.
   void waited(std::int64_t elapsed_ms, std::size_t bytes) {
     left_ms_ = std::max<std::int64_t>(left_ms_ - elapsed_ms, 0);
     moved_ += bytes;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr CharSet kPlainFieldName("-_");
 
-/// Takes a line of printable ASCII off the front, and its CR LF.
+/// Removes a line of printable ASCII and its CR LF from the front of `rest`, and returns the line.
 std::optional<std::string_view> take_line(std::string_view& rest) {
   const std::string_view line(rest.data(),
                               skip_ascii_except<'\x7f'>(rest.data(), rest.data() + rest.size()));
@@ -41,7 +41,7 @@ bool read_request_line(std::string_view line, std::size_t max_target_bytes, Head
   return head.method != Method::other;
 }
 
-/// False for a field that Grammar has to look at.
+/// Records a header field. Returns false if BeastParser must handle it.
 bool note_field(std::string_view name, std::string_view value, Head& head, PlainHead& plain) {
   if (value.empty() || value.front() == ' ' || value.back() == ' ') return false;
   if (iequals(name, "Host")) return ++head.hosts == 1 && is_valid_host(value);

@@ -15,12 +15,12 @@ struct PlainHead {
   std::uint64_t content_length = 0;
 };
 
-/// Reads a head of the form that nearly all clients send, in a third of Beast's time: HTTP/1.1,
-/// complete in `bytes`, each field `Name: value` in printable ASCII, and nothing that changes the
-/// framing or the connection except Content-Length.
+/// Parses a head of the form that nearly all clients send, in a third of the time that Beast needs.
+/// The head must be HTTP/1.1 and complete in `bytes`, with every field as `Name: value` in
+/// printable ASCII. No field except Content-Length may affect the framing or the connection.
 ///
-/// It refuses nothing. For any other head, valid or not, it returns nothing and leaves `head`
-/// unspecified, and Grammar decides. What it does read, Grammar would read in the same way.
+/// Never rejects a request: for any other head, valid or not, it returns nullopt and leaves `head`
+/// unspecified, and BeastParser decides. Both parsers agree on every head that this one accepts.
 [[nodiscard]] std::optional<PlainHead> read_plain_head(std::string_view bytes,
                                                        std::size_t max_target_bytes, Head& head);
 

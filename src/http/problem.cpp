@@ -10,8 +10,8 @@
 namespace vcp::http {
 namespace {
 
-// Escaping can make six bytes of one, so these keep a problem under 64 KiB whatever it says.
-constexpr std::size_t kMaxMessageBytes = 1024;  // stands twice
+// These limits keep a problem under 64 KiB even if escaping expands every byte to six.
+constexpr std::size_t kMaxMessageBytes = 1024;  // the message appears twice
 constexpr std::size_t kMaxFieldTextBytes = 512;
 constexpr std::size_t kMaxInstanceBytes = 512;
 constexpr std::size_t kMaxFieldsBytes = 40 * 1024;
@@ -64,7 +64,7 @@ const Status* find_status(unsigned number) {
   return found != kStatuses.end() && found->number == number ? found : nullptr;
 }
 
-/// At most `limit` bytes, without half a UTF-8 sequence at the end.
+/// Truncates `text` to at most `limit` bytes without splitting a UTF-8 sequence.
 std::string_view cut(std::string_view text, std::size_t limit) {
   if (text.size() <= limit) return text;
   while (limit > 0 && (static_cast<unsigned char>(text[limit]) & 0xC0U) == 0x80U) --limit;
@@ -85,8 +85,8 @@ void write_fields(json::Writer& writer, const std::vector<FieldError>& fields,
   writer.end_array();
 }
 
-/// The problem object (RFC 9457, section 3). There is no page for each kind of problem, so the type
-/// is "about:blank" and the title the status's phrase; `error` tells the kinds apart.
+/// Renders the problem object (RFC 9457, section 3). Problem types have no documentation URLs, so
+/// `type` is "about:blank" and `title` is the reason phrase. `error` gives the kind of problem.
 std::string render(unsigned status, std::string_view error, const Error& what,
                    std::string_view instance) {
   std::string out;
@@ -104,7 +104,7 @@ std::string render(unsigned status, std::string_view error, const Error& what,
   return out;
 }
 
-/// Whether a text has the absolute path of a file in it.
+/// Returns true if `text` contains an absolute file path.
 bool names_file(std::string_view text) {
   constexpr std::string_view kBefore = " \"'(";
   for (std::size_t at = text.find('/'); at != std::string_view::npos; at = text.find('/', at + 1)) {
@@ -113,8 +113,8 @@ bool names_file(std::string_view text) {
   return false;
 }
 
-/// The error as clients are told of it. Where the server itself is in trouble, the words may be
-/// those of the system, with names of files; these are for the log.
+/// Returns the error to show to clients. The message of a server-side failure may come from the
+/// operating system and contain file paths. Such a message is logged and replaced by a generic one.
 Error without_files(const Error& error) {
   std::string_view told;
   switch (error.code) {

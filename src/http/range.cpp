@@ -9,7 +9,7 @@
 namespace vcp::http {
 namespace {
 
-/// Digits alone. One that does not fit is past the end of anything.
+/// Parses a string of digits. On overflow, returns a position past the end of any content.
 std::optional<std::uint64_t> parse_position(std::string_view text) {
   if (text.empty()) return std::nullopt;
   for (char c : text) {
@@ -25,7 +25,7 @@ std::unexpected<Error> not_satisfiable(std::uint64_t size) {
               "the range is outside the content, which has " + std::to_string(size) + " bytes");
 }
 
-/// "-500": the last 500 bytes.
+/// Parses the count of a suffix range such as "-500", which selects the last 500 bytes.
 Result<std::optional<ByteRange>> parse_suffix(std::string_view count, std::uint64_t size) {
   const std::optional<std::uint64_t> wanted = parse_position(count);
   if (!wanted) return std::nullopt;

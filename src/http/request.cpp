@@ -8,7 +8,7 @@
 namespace vcp::http {
 namespace {
 
-/// Reads one `name=value`; `plain_name` is the name as it may stand in a message.
+/// Parses and decodes one `name=value` pair.
 Result<Request::QueryParam> parse_param(std::string_view piece) {
   const std::size_t equals = std::min(piece.find('='), piece.size());
   const std::string_view raw_name = piece.substr(0, equals);

@@ -4,7 +4,7 @@
 namespace vcp::http {
 namespace {
 
-/// The finalizer of SplitMix64 (Steele, Lea, Flood 2014): one to one, so counts stay distinct.
+/// Applies the SplitMix64 finalizer (Steele, Lea, Flood 2014), a bijection, so ids stay distinct.
 std::uint64_t mix(std::uint64_t z) {
   z = (z ^ (z >> 30U)) * 0xbf58476d1ce4e5b9U;
   z = (z ^ (z >> 27U)) * 0x94d049bb133111ebU;

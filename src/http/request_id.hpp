@@ -9,13 +9,13 @@
 
 namespace vcp::http {
 
-/// Makes request ids that no two requests share: 64 bits for the connection, mixed from a random
-/// start and a count, and the number of the request on it.
+/// Generates unique request ids. An id consists of 64 bits for the connection, derived from a
+/// random seed and a counter, followed by the number of the request on that connection.
 class RequestIds {
  public:
   explicit RequestIds(Random& random) : start_(random.next()) {}
 
-  /// What the ids of a new connection have before the number. Any thread.
+  /// Returns the id prefix for a new connection. Thread-safe.
   [[nodiscard]] std::string next_connection();
 
  private:

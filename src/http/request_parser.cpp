@@ -11,12 +11,12 @@
 namespace vcp::http {
 namespace {
 
-/// Around a target stand a method, a version and what separates them.
+/// Allowance for the method, version and separators that surround the target in a request line.
 constexpr std::size_t kRequestLineRest = 64;
 
 using BeastError = boost::beast::http::error;
 
-/// What a full head that has no end goes over: the target's limit or the whole's.
+/// Returns the refusal for an oversized head: 414 if the target is too long, otherwise 431.
 RequestParser::Refusal too_long(std::string_view head, std::size_t max_target_bytes) {
   if (head.find('\n') > max_target_bytes + kRequestLineRest) {
     return {414, "the request target is too long"};
@@ -24,7 +24,7 @@ RequestParser::Refusal too_long(std::string_view head, std::size_t max_target_by
   return {431, "the header is too large"};
 }
 
-/// Whether the request line ends with a version that is well-formed, if not one of ours.
+/// Returns true if the request line ends with a well-formed version other than HTTP/1.x.
 bool has_other_version(std::string_view head) {
   const std::string_view line = head.substr(0, std::min(head.find("\r\n"), head.size()));
   const std::size_t space = line.rfind(' ');
@@ -59,10 +59,10 @@ struct RequestParser::Parts {
   std::size_t max_header_bytes;
   std::size_t max_target_bytes;
   Head head;
-  std::optional<Grammar> grammar;  ///< none if the head is plain, or has not begun
+  std::optional<Grammar> grammar;  ///< empty if the head is plain or has not started
   std::uint64_t content_length = 0;
-  std::uint64_t body_left = 0;  ///< after a plain head
-  std::size_t head_size = 0;    ///< so far; all of it once done
+  std::uint64_t body_left = 0;  ///< used only after a plain head
+  std::size_t head_size = 0;    ///< bytes of the head parsed so far
   Refusal refusal;
 
   State refuse(const Refusal& why) {
@@ -100,7 +100,7 @@ RequestParser::State RequestParser::parse_head(std::string_view bytes) {
     parts.head.clear();
     parts.grammar.emplace(parts.head, parts.max_header_bytes, parts.max_target_bytes);
   }
-  // One empty line before a request is forgiven (RFC 9112, section 2.2).
+  // One empty line before a request is tolerated (RFC 9112, section 2.2).
   if (bytes == "\r") return State::more;
   if (parts.head_size == 0 && bytes.starts_with("\r\n")) parts.head_size = 2;
   Grammar& grammar = *parts.grammar;

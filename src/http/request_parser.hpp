@@ -10,19 +10,19 @@
 
 namespace vcp::http {
 
-/// Reads requests as RFC 9112 has them and refuses what it forbids: Boost.Beast's parser, with the
-/// checks that it lacks, behind a shortcut for plain heads. It keeps no bytes: of a head only where
-/// its parts stand, of a body nothing.
+/// Parses requests according to RFC 9112 and rejects what it forbids. Uses a fast path for plain
+/// heads, and otherwise Boost.Beast's parser with additional checks. It copies no bytes, and only
+/// stores the offsets of the parts of the head.
 class RequestParser {
  public:
-  /// Chunk extensions of one body together, and its trailers with their chunk's line.
+  /// Size limits for all chunk extensions of a body, and for its last chunk line plus trailers.
   static constexpr std::size_t kMaxExtensionBytes = 4 * 1024;
   static constexpr std::size_t kMaxTrailerBytes = 8 * 1024;
 
-  /// What was sent is refused, and the connection cannot go on.
+  /// The reason why the input was rejected. The connection cannot be used afterwards.
   struct Refusal {
     unsigned status = 400;
-    std::string_view detail;  ///< of static storage
+    std::string_view detail;  ///< has static storage duration
   };
 
   enum class State : std::uint8_t { more, done, refused };
@@ -31,34 +31,34 @@ class RequestParser {
   ~RequestParser();
   RequestParser(RequestParser&&) noexcept;
 
-  /// Ready for the next request.
+  /// Prepares the parser for the next request.
   void reset();
 
-  /// `bytes` begins with the head and holds all that has come. Called again, with more, while it
-  /// says `more`; the bytes may have moved in between.
+  /// Parses the head at the start of `bytes`, which holds all input received so far. If the result
+  /// is `more`, call it again with more input. The buffer may move between calls.
   [[nodiscard]] State parse_head(std::string_view bytes);
 
-  /// Why parse_head() or parse_body() refused.
+  /// Returns the reason why parse_head() or parse_body() rejected the input.
   [[nodiscard]] const Refusal& refusal() const;
 
-  // After parse_head() is done.
+  // Valid once parse_head() has returned `done`.
   [[nodiscard]] const Head& head() const;
   [[nodiscard]] std::size_t head_size() const;
   [[nodiscard]] bool keep_alive() const;
   [[nodiscard]] std::uint64_t content_length() const;  ///< 0 if chunked
 
-  /// Sets method, path, query and headers of `request` to views into `bytes`.
+  /// Sets the method of `request`, and points its path, query and headers into `bytes`.
   void describe(std::string_view bytes, Request& request) const;
 
-  /// Chunks beyond `bytes` in all are refused with 413. A length told beforehand is the caller's
-  /// to compare.
+  /// Rejects a chunked body with 413 once it exceeds `bytes`. The caller must check a declared
+  /// Content-Length itself.
   void limit_body(std::uint64_t bytes);
 
-  /// One step through the body, of which `bytes` holds what has come and was not yet consumed.
+  /// The result of one call to parse_body(), whose argument is the input not yet consumed.
   struct Step {
     State state = State::more;
     std::size_t consumed = 0;
-    std::string_view piece = {};  ///< content, a view into the bytes that were given; may be empty
+    std::string_view piece = {};  ///< body bytes, as a view into the input; may be empty
   };
   [[nodiscard]] Step parse_body(std::string_view bytes);
 

@@ -14,7 +14,7 @@
 namespace vcp::http {
 namespace {
 
-/// What a handler puts into a field must not end the field.
+/// Replaces control characters with spaces, so that a header value cannot end its line early.
 [[gnu::noinline]] void blank_controls(std::span<char> value) {
   const char* const begin = value.data();
   const auto plain = skip_ascii_except<'\x7f'>(begin, begin + value.size()) - begin;
@@ -28,7 +28,7 @@ void append_field(std::string& out, std::string_view name, std::string_view valu
   blank_controls({&out[out.size() - 2 - value.size()], value.size()});
 }
 
-/// Formatted once a second, and valid until the thread calls this again.
+/// Returns the HTTP date, cached per second. The view is valid until this thread's next call.
 std::string_view date_text(std::int64_t seconds) {
   thread_local std::int64_t known = -1;
   thread_local std::string text;

@@ -10,7 +10,7 @@
 
 namespace vcp::http {
 
-/// How the body of an answer is delimited.
+/// The way a response body is delimited.
 struct Framing {
   enum class Kind : std::uint8_t { length, chunked, until_close };
 
@@ -18,19 +18,19 @@ struct Framing {
   std::uint64_t length = 0;
 };
 
-/// What the server says in the head of every answer to one request.
+/// Per-request values that the server adds to the head of any response.
 struct HeadContext {
   std::int64_t date = 0;             ///< seconds since 1970
-  std::string_view request_id = {};  ///< empty if the request had no head to have one
-  std::string_view extra = {};       ///< whole field lines
-  bool keep_alive = true;            ///< whether the connection goes on
-  bool says_keep_alive = false;      ///< HTTP/1.0 wants to be told
+  std::string_view request_id = {};  ///< empty if the request's head could not be parsed
+  std::string_view extra = {};       ///< complete header lines
+  bool keep_alive = true;            ///< whether the connection stays open
+  bool says_keep_alive = false;      ///< send "Connection: keep-alive", for HTTP/1.0
 };
 
-/// Whether a response of that status has a body at all.
+/// Returns true if a response with this status can have a body.
 [[nodiscard]] bool has_body(unsigned status);
 
-/// Appends status line and fields, up to the empty line.
+/// Appends the status line, the header fields and the empty line that ends them.
 void append_head(std::string& out, const Response& response, const Framing& framing,
                  const HeadContext& context);
 

@@ -9,7 +9,7 @@
 namespace vcp::http {
 namespace {
 
-/// Takes "/segment" off the front of a path.
+/// Removes "/segment" from the front of `path` and returns the segment.
 std::string_view take_segment(std::string_view& path) {
   const std::size_t end = std::min(path.find('/', 1), path.size());
   const std::string_view segment = path.substr(1, end - 1);
@@ -21,7 +21,7 @@ bool is_param(std::string_view segment) {
   return segment.size() > 2 && segment.front() == '{' && segment.back() == '}';
 }
 
-/// "{name...}", which stands for one segment or more at the end.
+/// Returns true for "{name...}", which matches one or more segments at the end of a path.
 bool is_rest(std::string_view segment) { return is_param(segment) && segment.ends_with("...}"); }
 
 std::string allowed_methods(const Endpoint& endpoint) {

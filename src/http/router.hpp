@@ -16,38 +16,38 @@ namespace vcp::http {
 
 inline constexpr std::string_view kNothingHere = "there is no such path";
 
-/// All routes of one pattern.
+/// The routes that share a pattern.
 struct Endpoint {
   std::string_view pattern;
   std::vector<std::string_view> param_names;
-  std::array<const Route*, 6> by_method{};  ///< by Method; HEAD is as GET
+  std::array<const Route*, 6> by_method{};  ///< indexed by Method; HEAD uses the GET route
   std::string allow;                        ///< the Allow field's value
   bool for_browsers = false;
 
   [[nodiscard]] const Route* route(Method method) const;
 };
 
-/// Finds the endpoint of a path. A literal segment goes before a parameter, and a parameter is one
-/// segment that is not empty. Segments are compared as sent: dots mean nothing.
+/// Maps paths to endpoints. A literal segment takes precedence over a parameter, which matches one
+/// non-empty segment. Segments are compared as sent, and "." and ".." have no special meaning.
 class Router {
  public:
-  /// Parameters of one pattern.
+  /// The maximum number of parameters in a pattern.
   static constexpr std::size_t kMaxParams = 8;
 
-  /// `internal` if the table is at odds with itself.
+  /// Creates a router. Fails with `internal` if a route is invalid or conflicts with another.
   [[nodiscard]] static Result<Router> make(std::vector<Route> routes);
 
   using Params = std::vector<std::pair<std::string_view, std::string>>;
 
-  /// `not_found`; `malformed` if a parameter is not percent-encoded UTF-8. Sets `params`, whose
-  /// memory is used again.
+  /// Finds the endpoint for `path` and sets `params`, reusing its memory. Fails with `not_found`,
+  /// or with `malformed` if a parameter is not percent-encoded UTF-8.
   [[nodiscard]] Result<const Endpoint*> find(std::string_view path, Params& params) const;
 
  private:
   struct Node {
     std::vector<std::pair<std::string_view, std::unique_ptr<Node>>> literals;
     std::unique_ptr<Node> param;
-    std::unique_ptr<Endpoint> rest;  ///< takes all that is left of a path
+    std::unique_ptr<Endpoint> rest;  ///< matches the rest of the path
     std::unique_ptr<Endpoint> endpoint;
   };
   struct Values {

@@ -18,7 +18,7 @@ using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
 
 constexpr Milliseconds kDrainStep{10};
 
-/// A quarter of the shortest timeout, so that none is overrun by more.
+/// Returns a quarter of the shortest timeout (1 to 250 ms), which bounds how late timeouts fire.
 Milliseconds sweep_period(const ServerOptions& options) {
   const Milliseconds shortest = std::min(options.header_timeout, options.idle_timeout);
   return std::clamp(shortest / 4, Milliseconds(1), Milliseconds(250));

@@ -14,13 +14,13 @@ std::int64_t wall_seconds_now() {
   return std::chrono::duration_cast<std::chrono::seconds>(now).count();
 }
 
-/// Whether the client has closed its side, or the connection is broken.
+/// Returns true if the client has closed its side or the connection is broken.
 bool is_gone(int descriptor) {
   pollfd poll_one{.fd = descriptor, .events = POLLRDHUP, .revents = 0};
   return ::poll(&poll_one, 1, 0) > 0;
 }
 
-/// Ends the reads of a connection alone, so that it can still say why.
+/// Shuts down only the read side, so that the connection can still send a timeout response.
 void expire(Watch& watch, int descriptor) {
   watch.read_by = Watch::kNever;
   watch.expired = true;

@@ -15,26 +15,26 @@
 
 namespace vcp::http {
 
-/// Milliseconds of the steady clock.
+/// Returns the time on the steady clock, in milliseconds.
 [[nodiscard]] inline std::int64_t steady_ms() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
-/// What the sweeper sees of a connection: until when the other side has to do something, and the
-/// descriptor to shut down if it does not. The connection writes, the sweeper reads.
+/// The state that a connection shares with the sweeper: its deadlines, and the descriptor to shut
+/// down if the peer misses one. The connection sets the deadlines, and the sweeper checks them.
 class Watch {
  public:
   static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
   explicit Watch(int descriptor) : descriptor_(descriptor) {}
 
-  std::atomic<std::int64_t> read_by = kNever;   ///< steady_ms() by which bytes must have come
-  std::atomic<std::int64_t> write_by = kNever;  ///< steady_ms() by which bytes must be taken
-  std::atomic<bool> idle = false;               ///< between requests: a drain may end it
-  std::atomic<bool> endless = false;            ///< a stream wants to know when the client goes
-  std::atomic<bool> expired = false;            ///< set once `read_by` passed; reads then end
-  Signal closing;                               ///< the server drains, or the client is gone
+  std::atomic<std::int64_t> read_by = kNever;   ///< in steady_ms() time
+  std::atomic<std::int64_t> write_by = kNever;  ///< in steady_ms() time
+  std::atomic<bool> idle = false;               ///< between requests, so draining may close it
+  std::atomic<bool> endless = false;            ///< a stream is waiting for a disconnect
+  std::atomic<bool> expired = false;            ///< the read deadline passed; reads now end
+  Signal closing;                               ///< set on drain or when the client disconnects
 
  private:
   friend class Sweeper;
@@ -42,29 +42,29 @@ class Watch {
   std::size_t index_ = 0;
 };
 
-/// One coarse timer for all connections, in place of a timer each. It ends what is too slow by
-/// shutting the socket down, which wakes the connection's coroutine on whatever thread it is. Any
-/// thread.
+/// Enforces the timeouts of all connections with one coarse timer instead of one timer each. It
+/// shuts down the socket of a connection that is too slow, which wakes the connection's coroutine
+/// on whichever thread runs it. Thread-safe.
 class Sweeper : public std::enable_shared_from_this<Sweeper> {
  public:
   Sweeper(Executor executor, std::chrono::milliseconds period);
 
-  /// Starts to sweep each period, until stop().
+  /// Starts sweeping once per period, until stop() is called.
   void start();
   void stop();
 
-  /// A connection joins before its first operation and leaves before its descriptor is closed.
+  /// Registers a connection before its first operation. Call leave() before closing its descriptor.
   void join(Watch& watch);
   void leave(Watch& watch);
   [[nodiscard]] std::size_t size() const;
 
-  /// Ends the connections between requests and tells the streams; called again until all are gone.
+  /// Closes idle connections and signals streams to end. Call repeatedly until size() is 0.
   void drain();
 
-  /// Ends all connections at once.
+  /// Shuts down all connections immediately.
   void shutdown_all();
 
-  /// Seconds since 1970, at the last sweep.
+  /// Returns the time of the last sweep, in seconds since 1970.
   [[nodiscard]] std::int64_t wall_seconds() const {
     return wall_seconds_.load(std::memory_order_relaxed);
   }

@@ -15,8 +15,8 @@ Target split(std::string_view target) {
           .query = target.substr(std::min(mark + 1, target.size()))};
 }
 
-/// "http://authority/path?query". An empty path is a slash: the last of the scheme's, since views
-/// into the target are what is returned.
+/// Parses "http://authority/path?query". An empty path becomes "/". Since the result must point
+/// into `target`, that slash is borrowed from the scheme.
 std::optional<Target> parse_absolute(std::string_view target) {
   for (std::string_view scheme : {"http://", "https://"}) {
     if (!iequals(target.substr(0, scheme.size()), scheme)) continue;

@@ -20,8 +20,8 @@ class TlsContext {
 
 namespace {
 
-/// OpenSSL's state is one object for both directions, so every operation runs on a strand; TLS has
-/// dearer things to do than that.
+/// A TLS transport. OpenSSL shares one state between both directions, so every operation runs on a
+/// strand. That cost is small compared with the cost of TLS itself.
 class TlsTransport final : public Transport {
  public:
   TlsTransport(Socket socket, std::shared_ptr<TlsContext> context)
@@ -37,7 +37,7 @@ class TlsTransport final : public Transport {
     const IoResult peeked =
         co_await stream_.next_layer().async_receive(into, Socket::message_peek, token);
     if (std::get<0>(peeked)) co_return peeked;
-    // A request begins with its method, and a TLS handshake with the byte 22.
+    // An HTTP request starts with its method, whereas a TLS handshake starts with the byte 22.
     is_plain_ = first >= 'A' && first <= 'Z';
     if (is_plain_) co_return IoResult{make_error_code(kPlainHttp), 0};
     const auto [error] = co_await stream_.async_handshake(asio::ssl::stream_base::server, token);
@@ -67,7 +67,7 @@ class TlsTransport final : public Transport {
     auto token = on_strand();
     co_await enter_strand();
     if (!is_plain_) {
-      // We say that we are done, and do not wait for the client to say so too: many never do.
+      // Send close_notify without waiting for the client's, which many clients never send.
       ::SSL_set_shutdown(stream_.native_handle(), SSL_RECEIVED_SHUTDOWN);
       co_await stream_.async_shutdown(token);
     }
@@ -92,12 +92,12 @@ class TlsTransport final : public Transport {
   Strand strand_;
   std::shared_ptr<TlsContext> context_;
   asio::ssl::stream<Socket> stream_;
-  bool is_plain_ = false;  ///< the client sent plain HTTP, and gets its refusal unencrypted
+  bool is_plain_ = false;  ///< the client sent plain HTTP, so the refusal is sent unencrypted
 };
 
 constexpr std::size_t kMaxFileBytes = std::size_t{1} << 20;
 
-/// Has the context use what a file holds, however its text was saved.
+/// Reads a PEM file, in any supported text encoding, and passes its contents to `use`.
 template <class Use>
 Result<> use_file(std::string_view what, const std::string& file, Use use) {
   const Result<std::string> text = read_text_file(file, kMaxFileBytes);
@@ -116,7 +116,7 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
   tls.set_options(context::default_workarounds | context::no_sslv2 | context::no_sslv3 |
                   context::no_tlsv1 | context::no_tlsv1_1 | context::no_compression);
   ::SSL_CTX_set_options(tls.native_handle(), SSL_OP_NO_RENEGOTIATION);
-  // OpenSSL would ask for the passphrase at the terminal, or wait for one where there is none.
+  // Without this callback, OpenSSL would prompt for a passphrase, and hang if there is no terminal.
   tls.set_password_callback([](std::size_t, context::password_purpose) { return std::string(); },
                             error);
   const auto use_chain = [&tls](asio::const_buffer pem, auto& wrong) {

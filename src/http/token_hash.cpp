@@ -6,8 +6,8 @@
 namespace vcp::http {
 
 std::optional<Digest> TokenHash::of(std::string_view authorization) {
-  // A proxy may send several clients' requests on one connection: none of them learns by trying
-  // how much of a token is right.
+  // A proxy may send requests from several clients on one connection. Compare in constant time, so
+  // that one client cannot learn another's token from the timing.
   const bool known = !authorization.empty() && equal_constant_time(authorization, authorization_);
   if (known) return hash_;
   const std::optional<std::string_view> token = bearer_token(authorization);

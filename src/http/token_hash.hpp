@@ -9,11 +9,11 @@
 
 namespace vcp::http {
 
-/// Hashes the bearer tokens of one connection. Most clients send the same one with each request, so
-/// the last one is remembered: hashing it again would cost as much as the rest of a short request.
+/// Hashes the bearer tokens of one connection. Most clients send the same token with each request,
+/// so the last hash is cached: recomputing it would cost as much as the rest of a short request.
 class TokenHash {
  public:
-  /// The SHA-256 of the token in an Authorization field; nothing if there is none.
+  /// Returns the SHA-256 of the token in an Authorization value, or nullopt if it has no token.
   [[nodiscard]] std::optional<Digest> of(std::string_view authorization);
 
  private:

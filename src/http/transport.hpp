@@ -17,34 +17,34 @@ namespace vcp::http {
 
 using Socket = asio::basic_stream_socket<asio::ip::tcp, Executor>;
 
-/// Why an operation ended, and how many bytes it moved.
+/// The error code of an I/O operation and the number of bytes it transferred.
 using IoResult = std::tuple<boost::system::error_code, std::size_t>;
 
 inline constexpr auto kPlainHttp = boost::system::errc::wrong_protocol_type;
 
-/// The bytes of one connection, plain or under TLS. One coroutine uses it; after open_duplex() one
-/// may read while another writes, on any threads.
+/// The byte stream of a connection, with or without TLS. Only one coroutine may use it, except that
+/// after open_duplex(), one may read while another writes, on any threads.
 class Transport {
  public:
   virtual ~Transport() = default;
 
-  /// Negotiates TLS, if the transport has it. Fails with `kPlainHttp` if the client speaks plain
-  /// HTTP instead; the transport can then still send a refusal, unencrypted.
+  /// Performs the TLS handshake, if this transport uses TLS. Fails with `kPlainHttp` if the client
+  /// speaks plain HTTP instead. The transport can then still send an unencrypted refusal.
   [[nodiscard]] virtual Async<IoResult> handshake() = 0;
 
   [[nodiscard]] virtual Async<IoResult> read_some(asio::mutable_buffer into) = 0;
   [[nodiscard]] virtual Async<IoResult> write_some(asio::const_buffer bytes) = 0;
 
-  /// Writes what is taken without waiting; would_block if that is nothing.
+  /// Writes as much as possible without blocking. Returns would_block if nothing could be written.
   [[nodiscard]] virtual IoResult try_write(asio::const_buffer bytes) = 0;
 
-  /// From now on reading and writing may overlap. An error: no descriptor is left.
+  /// Allows reads and writes to overlap from now on. Fails if no file descriptor is available.
   [[nodiscard]] virtual boost::system::error_code open_duplex() = 0;
 
-  /// Says that nothing more will be sent.
+  /// Signals to the peer that nothing more will be sent.
   [[nodiscard]] virtual Async<void> end_sending() = 0;
 
-  /// Reads what still comes on the wire, to throw it away.
+  /// Reads raw bytes from the socket so that the caller can discard them.
   [[nodiscard]] virtual Async<IoResult> discard_some(asio::mutable_buffer into) = 0;
 };
 

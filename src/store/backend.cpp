@@ -15,7 +15,7 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little);
 
-/// Stands before the key and the value of each write.
+/// The header that precedes the key and value of each write.
 struct Header {
   std::uint32_t key_bytes;
   std::uint32_t value_bytes;
@@ -53,7 +53,7 @@ void Batch::add(const Write& write) {
   ++size_;
 }
 
-/// The value of the write at `begin` is all that follows its key.
+/// Sets the value length of the write at offset `begin` to cover everything after its key.
 void Batch::end_value(std::size_t begin) {
   const std::string_view write = std::string_view(arena_).substr(begin);
   Header header = read_header(write);
@@ -68,7 +68,7 @@ void Batch::end_value(std::size_t begin) {
   return {header.table, header.erase != 0, key, value};
 }
 
-/// Whether a whole write, of a table that is known, stands at the front.
+/// Returns true if `bytes` starts with a complete write to a known table.
 bool Batch::holds_write(std::string_view bytes) {
   if (bytes.size() < sizeof(Header)) return false;
   const Header header = read_header(bytes);
@@ -80,7 +80,7 @@ bool Batch::holds_write(std::string_view bytes) {
 Result<Batch> Batch::decode(std::string bytes) {
   Batch batch;
   for (std::string_view rest = bytes; !rest.empty(); take(rest)) {
-    if (!holds_write(rest)) return fail(Code::corrupt, "these bytes are no batch of writes");
+    if (!holds_write(rest)) return fail(Code::corrupt, "invalid write batch");
     ++batch.size_;
   }
   batch.arena_ = std::move(bytes);

@@ -74,7 +74,7 @@ void BufferedDatabase::run() {
 
     if (!ingested) {
       spdlog::error("{}", ingested.error().message);
-      failure_ = ingested.error();  // and readers keep finding the writes in `full_`
+      failure_ = ingested.error();  // `full_` is kept, so readers still see its writes
       return changed_.notify_all();
     }
     full_.reset();
@@ -82,7 +82,7 @@ void BufferedDatabase::run() {
     changed_.notify_all();
 
     lock.unlock();
-    full.reset();  // takes milliseconds
+    full.reset();  // freeing takes milliseconds, so do it without the lock
     lock.lock();
   }
 }
@@ -109,7 +109,7 @@ Result<std::optional<std::string>> BufferedDatabase::get(Table table, std::strin
   return value;
 }
 
-/// The buffers and the table files, as they were at one moment, merged.
+/// An iterator over a consistent snapshot that merges the buffers and the table files.
 class BufferedDatabase::Scan {
  public:
   Scan(const BufferedDatabase& from, Table table, std::string_view first, std::string_view last,
@@ -123,7 +123,7 @@ class BufferedDatabase::Scan {
     if (!last.empty()) options.iterate_upper_bound = &upper_;
     {
       const std::lock_guard lock(mutex_);
-      // Under the lock, so that no later buffer can have reached the files.
+      // Created under the lock, so that the files cannot contain a newer buffer's writes.
       files_.reset(from.database_.db->NewIterator(options, from.database_[table]));
       for (const auto& buffer : {std::shared_ptr<const WriteBuffer>(from.filling_), from.full_}) {
         if (!buffer) continue;
@@ -135,7 +135,8 @@ class BufferedDatabase::Scan {
     ascending_ ? files_->SeekToFirst() : files_->SeekToLast();
   }
 
-  /// The newest write to the next key, valid until `pass`. Nothing at the end or after a failure.
+  /// Returns the newest write to the next key (valid until `advance`), or nullopt at the end or
+  /// after an error.
   [[nodiscard]] std::optional<WriteBuffer::Entry> peek() const {
     if (!files_->status().ok()) return std::nullopt;
     std::optional<WriteBuffer::Entry> next;
@@ -176,7 +177,7 @@ class BufferedDatabase::Scan {
   const bool ascending_;
   const rocksdb::Slice lower_;
   const rocksdb::Slice upper_;
-  std::vector<Buffer> buffers_;  ///< the newer one first
+  std::vector<Buffer> buffers_;  ///< newest first
   std::unique_ptr<rocksdb::Iterator> files_;
 };
 

@@ -17,14 +17,14 @@
 
 namespace vcp::store {
 
-/// RocksDB behind a WriteBuffer. A full buffer is moved into table files by a thread of its own,
-/// while the next one fills; reads see both and the files as one. Any thread.
+/// A RocksDB database with a WriteBuffer in front of it. A background thread writes a full buffer
+/// to table files while the next buffer fills. Reads merge both buffers and the files. Thread-safe.
 ///
-/// RocksDB's own in-memory tables would do the same at several times the cost, and would write
-/// files for records that have come and gone meanwhile, as most active tasks do.
+/// RocksDB's memtables would do the same job at several times the cost. They would also write out
+/// records that were created and erased between two flushes, as most active tasks are.
 class BufferedDatabase {
  public:
-  /// Called on that thread once the table files cover the log up to this record.
+  /// A callback run on the background thread once the table files cover the log up to `record`.
   using Flushed = std::function<void(const rocksdb::DB&, std::uint64_t record)>;
 
   static constexpr std::size_t kUsualBufferBytes = 32 << 20;
@@ -32,18 +32,17 @@ class BufferedDatabase {
   BufferedDatabase(Database database, Flushed flushed,
                    std::size_t buffer_bytes = kUsualBufferBytes);
 
-  /// Flushes, unless that has failed before.
+  /// Flushes the buffer, unless an earlier flush has failed.
   ~BufferedDatabase();
 
   BufferedDatabase(const BufferedDatabase&) = delete;
   BufferedDatabase& operator=(const BufferedDatabase&) = delete;
 
-  /// Makes the batch readable; what is in memory only is lost with the process. `record` is its
-  /// number in our log, or 0 if there is no log. Waits while the table files are far behind, and
-  /// fails once they cannot be written.
+  /// Makes the batch visible to readers, but not durable. `record` is its number in the commit log,
+  /// or 0 if there is no log. Blocks while flushing is far behind, and fails after a failed flush.
   [[nodiscard]] Result<> add(const Batch& batch, std::uint64_t record);
 
-  /// Returns once everything added so far is in table files.
+  /// Blocks until everything added so far is in table files.
   [[nodiscard]] Result<> flush();
 
   // See Backend.
@@ -52,10 +51,10 @@ class BufferedDatabase {
       Table table, std::string_view first, std::string_view last, Order order,
       const std::function<bool(std::string_view, std::string_view)>& visit) const;
 
-  /// About how much is in memory only.
+  /// Returns the approximate number of bytes that have not been flushed yet.
   [[nodiscard]] std::size_t buffered_bytes() const;
 
-  /// The table files, without what is in memory.
+  /// Returns the underlying database, which does not include buffered writes.
   [[nodiscard]] rocksdb::DB& files() const { return *database_.db; }
 
  private:
@@ -67,17 +66,17 @@ class BufferedDatabase {
   const Flushed flushed_;
   const std::size_t buffer_bytes_;
 
-  mutable std::mutex mutex_;  ///< guards what follows, and what is in `filling_`
+  mutable std::mutex mutex_;  ///< guards the members below and the contents of `filling_`
   std::condition_variable changed_;
   std::shared_ptr<WriteBuffer> filling_ = std::make_shared<WriteBuffer>();
-  std::shared_ptr<const WriteBuffer> full_;  ///< on its way into table files; mostly null
-  std::uint64_t record_ = 0;                 ///< the last one that was added
+  std::shared_ptr<const WriteBuffer> full_;  ///< the buffer being flushed; usually null
+  std::uint64_t record_ = 0;                 ///< the last log record added
   std::uint64_t flushes_done_ = 0;
   bool flush_now_ = false;
   bool stopping_ = false;
   std::optional<Error> failure_;
 
-  std::jthread thread_;  ///< last: joins before the rest goes
+  std::jthread thread_;  ///< declared last, so that it joins before the rest is destroyed
 };
 
 }  // namespace vcp::store

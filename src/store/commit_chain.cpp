@@ -12,7 +12,7 @@
 namespace vcp::store {
 namespace {
 
-/// Finds the commit record in a batch; it is the first write of those that have one.
+/// Finds the commit record in a batch. If there is one, it is the first write.
 class Finder final : public rocksdb::WriteBatch::Handler {
  public:
   rocksdb::Status PutCF(std::uint32_t table, const rocksdb::Slice& key,
@@ -40,7 +40,7 @@ rocksdb::WalFilter::WalProcessingOption CommitChain::LogRecordFound(
     const rocksdb::WriteBatch& batch, rocksdb::WriteBatch* /*new_batch*/, bool* /*batch_changed*/) {
   log_ = log_number;
   Finder finder;
-  batch.Iterate(&finder).PermitUncheckedError();  // RocksDB itself checks the batch next
+  batch.Iterate(&finder).PermitUncheckedError();  // RocksDB validates the batch afterwards
   if (const std::optional<CommitRecord>& record = finder.found(); record && !broken_) {
     if (!first_) first_ = last_ = record->previous;
     broken_ = record->previous > last_;

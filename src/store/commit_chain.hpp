@@ -8,29 +8,29 @@
 
 namespace vcp::store {
 
-/// Follows the chain of commit records through RocksDB's logs as they are replayed.
+/// Checks the chain of commit records in RocksDB's write-ahead logs as they are replayed.
 ///
-/// RocksDB takes a record that is cut short at the end of a log file for one that was never
-/// finished, even if another log file follows, and a log file that is not there for one that was
-/// never written. Either leaves a hole which no checksum shows; the chain does.
+/// RocksDB assumes that a truncated record at the end of a log file was never completed, even if
+/// another log file follows, and that a missing log file was never written. Both cases leave a hole
+/// that no checksum reveals, but the chain does.
 class CommitChain final : public rocksdb::WalFilter {
  public:
-  /// To look only: no record is applied.
+  /// Creates a filter that only inspects records and applies none of them.
   CommitChain() = default;
 
-  /// To replay on top of a store that ends with commit `stored`, up to the first hole.
+  /// Creates a filter that replays records after commit `stored`, up to the first hole.
   explicit CommitChain(std::uint64_t stored) : replays_(true), first_(stored), last_(stored) {}
 
-  /// The commit that the first record in the logs follows; nothing if there is no record.
+  /// Returns the commit that precedes the first log record, or nullopt if there are no records.
   [[nodiscard]] std::optional<std::uint64_t> follows() const { return first_; }
 
-  /// The last commit before the first hole, or of all.
+  /// Returns the last commit before the first hole, or the very last one if there is no hole.
   [[nodiscard]] std::uint64_t last() const { return last_; }
 
-  /// The number of the newest log that a record was read from; 0 if there was none.
+  /// Returns the number of the newest log that contained a record, or 0 if none did.
   [[nodiscard]] std::uint64_t log() const { return log_; }
 
-  /// Whether a record is missing between others.
+  /// Returns true if a record is missing from the middle of the chain.
   [[nodiscard]] bool broken() const { return broken_; }
 
   WalProcessingOption LogRecordFound(unsigned long long log_number, const std::string& log_file,

@@ -23,13 +23,13 @@ constexpr std::size_t kHeadBytes = kSumBytes + 8 + 8 + kSumBytes;
 static_assert(kHeadBytes <= kSectorBytes);
 static_assert(std::tuple_size_v<LogSecret> == crypto_shorthash_KEYBYTES);
 
-/// A file takes no more records once it has this much.
+/// The size at which a new log file is started.
 constexpr std::uint64_t kFullFileBytes = 16 << 20;
 
-/// Zeros are written so far ahead.
+/// Bytes preallocated with zeros beyond the last record.
 constexpr std::uint64_t kZeroBytes = 256 << 10;
 
-/// For records of this size, writing zeros first takes longer than it saves.
+/// For records of at least this size, preallocation costs more time than it saves.
 constexpr std::uint64_t kLargeRecordBytes = 64 << 10;
 
 std::array<char, kSumBytes> checksum(const LogSecret& secret, std::string_view bytes) {
@@ -69,7 +69,7 @@ fs::path file_name(std::uint64_t first) {
   return name.data();
 }
 
-/// The number of the record that a file was created for; 0 if `file_name` did not name it.
+/// Returns the first record number encoded in a file's name, or 0 if the name has another form.
 std::uint64_t first_record_of(const fs::path& path) {
   const std::string name = path.filename().string();
   std::uint64_t number = 0;
@@ -77,7 +77,7 @@ std::uint64_t first_record_of(const fs::path& path) {
   return file_name(number) == name ? number : 0;
 }
 
-/// The files of the log in the order in which they were written; none if there is no directory.
+/// Returns the log files from oldest to newest, or an empty list if the directory does not exist.
 Result<std::vector<fs::path>> list_files(const fs::path& directory) {
   std::vector<fs::path> files;
   std::error_code error;
@@ -110,7 +110,7 @@ std::optional<LogReader::Record> LogReader::next() {
   while (rest_.size() >= kHeadBytes) {
     const std::string_view at = rest_;
     rest_.remove_prefix(std::min(kSectorBytes, rest_.size()));
-    // The head has a checksum of its own, so that no length is believed that was made up.
+    // The head has a separate checksum, so that a corrupt or forged length is never trusted.
     const std::string_view head = at.substr(kSumBytes, kHeadBytes - kSumBytes);
     if (!matches(secret_, at.substr(0, kSumBytes), head)) continue;
     const std::uint64_t size = read_u64(head.substr(8));
@@ -159,7 +159,7 @@ Result<std::shared_ptr<CommitLog>> CommitLog::begin(fs::path directory, const Lo
 
 Result<> CommitLog::begin_file() {
   Result<File> file = File::open(directory_ / file_name(last_ + 1),
-                                 O_WRONLY | O_CREAT | O_EXCL | O_DSYNC);  // each write is a sync
+                                 O_WRONLY | O_CREAT | O_EXCL | O_DSYNC);  // every write is synced
   if (!file) return std::unexpected(file.error());
   if (const Result<> synced = sync_directory(directory_); !synced) return synced;
   file_ = std::move(*file);

@@ -16,19 +16,18 @@
 #include "vcp/base/file.hpp"
 #include "vcp/base/result.hpp"
 
-// The log of what RocksDB does not have in table files yet: numbered records, each synced before
-// the next one is written. A record is written over zeros that are on disk already, so that a sync
-// has nothing but the record to write, and begins with a sector of its own, so that no sector is
-// written again after it was synced. docs/storage.md has the format.
+// The write-ahead log for commits that are not yet in RocksDB's table files. Records are numbered,
+// and each is synced before the next is written. A record overwrites preallocated zeros, so its
+// sync needs no metadata update. It starts on a sector boundary, so a synced sector is never
+// rewritten. docs/storage.md describes the format.
 namespace vcp::store {
 
-/// Known to the store alone. It goes into the checksums, so that nothing that users have stored can
-/// pass for a record.
+/// A checksum key known only to the store, so that user data cannot be mistaken for a log record.
 using LogSecret = std::array<unsigned char, 16>;
 
 inline constexpr std::size_t kSectorBytes = 512;
 
-/// A record in the parts that it is written in. Together they take whole sectors.
+/// An encoded record, split into parts for writing. Together they fill a whole number of sectors.
 struct LogRecord {
   LogRecord(const LogSecret& secret, std::uint64_t number, std::string_view bytes);
 
@@ -39,17 +38,17 @@ struct LogRecord {
   std::string_view padding;
 };
 
-/// Finds records in the bytes of a file, whatever stands between them.
+/// Finds the valid records in a log file, skipping any bytes between them.
 class LogReader {
  public:
   struct Record {
     std::uint64_t number;
-    std::string_view contents;  ///< in the bytes of the file
+    std::string_view contents;  ///< points into the file's bytes
   };
 
   LogReader(const LogSecret& secret, std::string_view bytes) : secret_(secret), rest_(bytes) {}
 
-  /// The next record that is whole; nothing after the last one.
+  /// Returns the next intact record, or nullopt at the end.
   [[nodiscard]] std::optional<Record> next();
 
  private:
@@ -57,32 +56,32 @@ class LogReader {
   std::string_view rest_;
 };
 
-/// What a log holds after a record: `last` is the last one before any that is missing.
+/// The end of the readable part of a log. `last` is the last record before the first missing one.
 struct LogEnd {
   std::uint64_t last = 0;
-  bool hole = false;  ///< later records are there although others before them are missing
+  bool hole = false;  ///< later records exist after the missing one
 };
 
-/// Calls `visit(contents)` for each record in `directory` that comes after number `covered`, in
-/// order, up to the first one that is missing. A record that is not whole counts as missing: if it
-/// is the last one, it was being written as the power failed.
+/// Calls `visit(contents)` in order for each record in `directory` after number `covered`, stopping
+/// at the first missing one. An incomplete record counts as missing. If it is the last record, its
+/// write was interrupted by a power failure.
 [[nodiscard]] Result<LogEnd> read_log(const std::filesystem::path& directory,
                                       const LogSecret& secret, std::uint64_t covered,
                                       const std::function<Result<>(std::string_view)>& visit);
 
-/// The end of the log, where records are added.
+/// Appends records to the log and removes files that are no longer needed.
 class CommitLog {
  public:
-  /// Goes on after record number `last`, which is in table files as all before it: removes what is
-  /// in `directory`.
+  /// Clears `directory` and starts a log that continues after record `last`. All records up to
+  /// `last` must already be in table files.
   [[nodiscard]] static Result<std::shared_ptr<CommitLog>> begin(std::filesystem::path directory,
                                                                 const LogSecret& secret,
                                                                 std::uint64_t last);
 
-  /// Adds a record and returns when it is on disk. One thread at a time, and not after a failure.
+  /// Appends a record and waits until it is on disk. Not thread-safe. Do not call after a failure.
   [[nodiscard]] Result<> append(std::string_view contents);
 
-  /// Removes files in which nothing comes after record number `covered`. Any thread.
+  /// Removes old files that contain no record after number `covered`. Thread-safe.
   [[nodiscard]] Result<> cut(std::uint64_t covered);
 
  private:
@@ -95,10 +94,10 @@ class CommitLog {
   const LogSecret secret_;
   std::uint64_t last_;
   std::optional<File> file_;
-  std::uint64_t end_ = 0;             ///< of the last record in the file
-  std::uint64_t zeros_ = 0;           ///< where the zeros end that follow
-  std::mutex mutex_;                  ///< guards what follows
-  std::vector<std::uint64_t> files_;  ///< by their first records
+  std::uint64_t end_ = 0;             ///< the end offset of the last record in the file
+  std::uint64_t zeros_ = 0;           ///< the end offset of the preallocated zeros
+  std::mutex mutex_;                  ///< guards `files_`
+  std::vector<std::uint64_t> files_;  ///< the first record number of each file
 };
 
 }  // namespace vcp::store

@@ -10,23 +10,23 @@
 
 namespace vcp::store {
 
-/// Its key in Table::meta.
+/// The key of the commit record in Table::meta.
 inline constexpr std::string_view kCommitKey = "commit";
 
-/// What every synced write carries: the number of its last commit, and that of the last one in the
-/// write before it. So the writes in a log form a chain, and a link that is missing shows.
+/// A record included in every synced write. It holds the last commit number of that write and of
+/// the previous one, so the writes in a log form a chain in which a missing link can be detected.
 struct CommitRecord {
   std::uint64_t number;
   std::uint64_t previous;
 };
 
-/// A version byte, then both numbers, big-endian.
+/// Encodes the record as a version byte followed by both numbers in big-endian order.
 [[nodiscard]] std::string encode(const CommitRecord& record);
 
-/// Nothing if it is not one.
+/// Decodes a commit record. Returns nullopt if the bytes are invalid.
 [[nodiscard]] std::optional<CommitRecord> decode_commit_record(std::string_view bytes);
 
-/// The one that a batch carries, if any.
+/// Returns the commit record in `batch`, if any.
 [[nodiscard]] std::optional<CommitRecord> find_commit_record(const Batch& batch);
 
 }  // namespace vcp::store

@@ -16,7 +16,7 @@
 namespace vcp::store {
 namespace {
 
-/// A synced write takes no more batches once it has this much.
+/// No more batches are added to a synced write once it has reached this size.
 constexpr std::size_t kGroupBytes = 4 << 20;
 
 struct Waiting {
@@ -25,7 +25,7 @@ struct Waiting {
   Committer::Done done;
 };
 
-/// As many from the front as make one synced write; at least one.
+/// Returns the leading batches that go into one synced write. Always includes at least one.
 std::span<Waiting> first_group(std::span<Waiting> waiting) {
   std::size_t count = 0;
   std::size_t bytes = 0;
@@ -103,7 +103,7 @@ class Committer::State {
     }
   }
 
-  /// Waits for batches and takes all there are; false if there are none and none will come.
+  /// Waits for batches and dequeues all of them. Returns false when stopping with an empty queue.
   bool take(std::vector<Waiting>& taken) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
@@ -111,7 +111,7 @@ class Committer::State {
     return !taken.empty();
   }
 
-  /// Makes the group durable with one synced write; from the first failure on, fails at once.
+  /// Makes the group durable with one synced write. Fails immediately after an earlier failure.
   Result<> write(std::span<const Waiting> group) {
     if (const std::optional<Error> error = failure()) return std::unexpected(*error);
     merge(group);
@@ -142,9 +142,9 @@ class Committer::State {
 
   Backend& backend_;
   std::function<void(const Sample&)> observe_;
-  Batch merged_;  // of who writes
+  Batch merged_;  // used only by the writing thread
 
-  mutable std::mutex mutex_;  // guards what follows
+  mutable std::mutex mutex_;  // guards the members below
   std::condition_variable changed_;
   std::vector<Waiting> queue_;
   std::uint64_t last_given_ = 0;
@@ -153,7 +153,7 @@ class Committer::State {
 
   std::atomic<std::uint64_t> durable_ = 0;
   std::atomic<std::size_t> queued_ = 0;
-  std::jthread thread_;  // last: joins before the rest goes
+  std::jthread thread_;  // declared last, so that it joins before the rest is destroyed
 };
 
 Committer::Committer(Backend& backend, std::function<void(const Sample&)> observe, Writes writes)

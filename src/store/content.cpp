@@ -16,10 +16,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Files that have no name of their own yet are in here.
+/// The subdirectory for temporary files.
 constexpr std::string_view kUnfinished = "unfinished";
 
-/// Where content with that digest is: 256 directories, by the first byte.
+/// Returns the path for `digest`. Files are spread over 256 directories by the digest's first byte.
 fs::path content_path(const fs::path& directory, const Digest& digest) {
   const std::string hex = digest.hex();
   return directory / hex.substr(0, 2) / hex;
@@ -46,7 +46,7 @@ Result<Digest> hash_file(const fs::path& path) {
   }
 }
 
-/// Has the origin, if there is one, keep the file too.
+/// Uploads the file to `origin`, if there is one.
 Result<> send(ContentOrigin* origin, const Digest& digest, const fs::path& path) {
   if (origin == nullptr) return {};
   const Result<File> file = File::open(path, O_RDONLY);
@@ -62,7 +62,7 @@ Result<> for_each_content_file(const fs::path& directory,
   for (fs::recursive_directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     const std::string name = at->path().filename().string();
-    // Only the directories of two digits hold content; others, like lost+found, may be unreadable.
+    // Only two-digit directories hold content. Others, such as lost+found, may be unreadable.
     if (name.size() != 2) at.disable_recursion_pending();
     const std::optional<Digest> digest = Digest::parse("sha256:" + name);
     if (digest && at->path() == content_path(directory, *digest)) visit(*digest, at->path());
@@ -83,7 +83,7 @@ struct ContentStore::Writer::State {
     if (!named) (void)remove_path(path);  // if that fails, the next open removes it
   }
 
-  /// The file is whole on disk before it has the name, and the name is on disk on return.
+  /// Syncs the file, uploads it to the origin, and then durably renames it to its digest.
   Result<> publish(const Digest& digest) {
     const fs::path target = content_path(root, digest);
     if (const Result<> synced = file.sync(); !synced) return synced;
@@ -230,7 +230,7 @@ Result<File> ContentStore::open_file(const Digest& digest) const {
   return file;
 }
 
-/// Copies content from the origin, piece by piece; nothing happens if that does not have it.
+/// Downloads content from the origin piece by piece. Does nothing if the origin does not have it.
 Result<> ContentStore::fetch(const Digest& digest) const {
   const fs::path path = directory_ / kUnfinished / random_name(*random_);
   Result<File> file = File::open(path, O_WRONLY | O_CREAT | O_EXCL);

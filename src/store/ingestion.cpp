@@ -29,7 +29,7 @@ class KeepingIngestedFiles final : public rocksdb::FileSystemWrapper {
   }
 };
 
-/// No table file has a greater key; nothing if there are no files.
+/// Returns the greatest key in the files of `table`, or nullopt if it has no files.
 std::optional<std::string> greatest_key(const Database& database, Table table) {
   rocksdb::ColumnFamilyMetaData about;
   database.db->GetColumnFamilyMetaData(database[table], &about);
@@ -42,14 +42,14 @@ std::optional<std::string> greatest_key(const Database& database, Table table) {
   return greatest;
 }
 
-/// Adds the file to `files`, unless there is nothing to write.
+/// Writes the buffered changes to `table`, if any, into a table file and appends it to `files`.
 rocksdb::Status write_table(const Database& database, const WriteBuffer& buffer, Table table,
                             const std::string& path,
                             std::vector<rocksdb::IngestExternalFileArg>& files) {
   const std::optional<std::string> greatest = greatest_key(database, table);
   WriteBuffer::Cursor cursor(buffer, table, "", "", Order::ascending);
-  // Skips erasures of keys that no file can have. They would never be compacted away, since a file
-  // that overlaps no other goes straight to the last level.
+  // Skip erasures of keys that no file can contain. They would never be compacted away, because a
+  // file that overlaps no other file goes straight to the last level.
   const auto next = [&] {
     std::optional<WriteBuffer::Entry> found = cursor.next();
     while (found && !found->value && greatest < found->key) found = cursor.next();
@@ -75,8 +75,8 @@ rocksdb::Status write_table(const Database& database, const WriteBuffer& buffer,
   return writer.Finish();
 }
 
-/// RocksDB holds back writes while compactions are far behind, and fails them once one has failed.
-/// It does neither for an ingestion, hence this empty write.
+/// Applies backpressure with an empty write. RocksDB stalls writes while compactions are far behind
+/// and fails them after a failed compaction, but it does neither for ingestions.
 rocksdb::Status wait_for_compactions(const Database& database) {
   rocksdb::WriteOptions options;
   options.disableWAL = true;

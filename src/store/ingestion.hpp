@@ -10,14 +10,14 @@
 
 namespace vcp::store {
 
-/// Writes a table file for each table that the buffer has writes to, and adds them to the database,
-/// durably: all of them or none. One thread at a time, and only while RocksDB has nothing in
-/// memory.
+/// Writes one table file for each table changed in `buffer`, and adds the files to the database
+/// atomically and durably. Not thread-safe. RocksDB's memtables must be empty.
 [[nodiscard]] Result<> ingest(const Database& database, const WriteBuffer& buffer);
 
-/// What a database must run on for `ingest` to be safe. When RocksDB 7.8 cannot sync its list of
-/// table files, it deletes the new ones, although the list may name them after a restart. Here they
-/// stay; if the list does not name them, the next start deletes them.
+/// Returns the environment that a database must use for `ingest` to be safe. If RocksDB 7.8 fails
+/// to sync its manifest, it deletes the new files, even though the manifest may refer to them after
+/// a restart. This environment keeps them. If they turn out to be unused, the next open deletes
+/// them.
 [[nodiscard]] std::unique_ptr<rocksdb::Env> keeping_ingested_files(
     const std::shared_ptr<rocksdb::FileSystem>& files);
 

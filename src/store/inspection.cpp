@@ -27,7 +27,7 @@ Result<std::uint8_t> read_format(rocksdb::DB& meta) {
                                   std::to_string(kOldestFormat) + " to " + std::to_string(kFormat));
 }
 
-/// The value under a key of Table::meta, as far as the table files go.
+/// Reads a value of Table::meta from the table files, ignoring the logs.
 Result<std::optional<std::string>> read_meta(rocksdb::DB& meta, std::string_view key) {
   std::string bytes;
   const rocksdb::Status status = meta.Get(rocksdb::ReadOptions(), to_slice(key), &bytes);
@@ -36,7 +36,7 @@ Result<std::optional<std::string>> read_meta(rocksdb::DB& meta, std::string_view
   return bytes;
 }
 
-/// Finds the secret of our log, if there is one, and how far the table files have it.
+/// Reads the commit log's secret, if any, and the last log record that the table files cover.
 Result<> find_log(rocksdb::DB& meta, Inspection& found) {
   const auto secret = read_meta(meta, kSecretKey);
   const auto applied = read_meta(meta, kAppliedKey);
@@ -45,14 +45,14 @@ Result<> find_log(rocksdb::DB& meta, Inspection& found) {
   if (!*secret) return {};
   LogSecret& bytes = found.secret.emplace();
   if ((*secret)->size() != bytes.size() || (*applied && (*applied)->size() != 8)) {
-    return fail(Code::corrupt, "what the store says of its log cannot be read");
+    return fail(Code::corrupt, "the metadata of the store's log cannot be read");
   }
   std::ranges::copy(**secret, bytes.begin());
   if (*applied) found.applied = read_u64(**applied);
   return {};
 }
 
-/// Adds what our log has beyond the table files.
+/// Updates `found` with the commits that are in the commit log but not in the table files.
 Result<> read_commits(const std::filesystem::path& log, Inspection& found) {
   const Result<LogEnd> end =
       read_log(log, *found.secret, found.applied, [&found](std::string_view contents) -> Result<> {
@@ -95,7 +95,7 @@ Result<Inspection> inspect(const std::filesystem::path& store, const std::filesy
   return found;
 }
 
-/// Into table files, where it is read before any log is.
+/// Flushes both values to table files, because they are needed before any log can be read.
 Result<> write_format(const Database& database, const LogSecret& secret) {
   const char format = kFormat;
   Batch batch;

@@ -12,47 +12,47 @@
 
 namespace vcp::store {
 
-/// The version of everything below the store's directory, one byte in Table::meta. It rises with
-/// each release that writes what the one before cannot read.
+/// The key in Table::meta of the store's format version (one byte). The version increases with each
+/// release that writes data that the previous release cannot read.
 inline constexpr std::string_view kFormatKey = "format";
 
-/// Also in Table::meta. A store without it is from before format 9: its last commits are in
-/// RocksDB's own logs.
+/// The key of the LogSecret in Table::meta. A store without it predates format 9, and keeps its
+/// latest commits in RocksDB's write-ahead logs.
 inline constexpr std::string_view kSecretKey = "log_secret";
 
 inline constexpr std::uint8_t kFormat = 10;
 inline constexpr std::uint8_t kOldestFormat = 6;  ///< release 0.1.0
 
-/// Whether that record of Table::meta is the store's own and not the mesh's.
+/// Returns true if this key of Table::meta belongs to the store itself rather than to the mesh.
 [[nodiscard]] inline bool is_of_store(std::string_view key) {
   return key == kFormatKey || key == kSecretKey || key == kAppliedKey;
 }
 
-/// What a store holds, found out before it is opened for writing.
+/// The state of a store, determined before it is opened for writing.
 struct Inspection {
   std::uint8_t format = kFormat;
-  std::optional<LogSecret> secret;  ///< of our log; a store of an older format has none
-  std::uint64_t applied = 0;        ///< the last record of that log in the table files
+  std::optional<LogSecret> secret;  ///< the commit log's secret; absent in older formats
+  std::uint64_t applied = 0;        ///< the last commit log record in the table files
   std::uint64_t stored = 0;         ///< the last commit in the table files
   std::uint64_t last = 0;           ///< the last commit in tables and logs, before any hole
   std::uint64_t log = 0;            ///< RocksDB's newest log with a record; 0 if there was none
-  bool hole = false;  ///< commits after `last` are missing, although later ones are there
+  bool hole = false;                ///< commits are missing after `last`, but later ones exist
 };
 
-/// Reads Table::meta and all logs, ours in the directory `log`, and changes nothing. Fails if the
-/// format is unknown, or with what RocksDB refuses under these options.
+/// Reads Table::meta, RocksDB's logs and the commit log in the directory `log` without modifying
+/// anything. Fails if the format is unsupported or RocksDB cannot open the store with `options`.
 [[nodiscard]] Result<Inspection> inspect(const std::filesystem::path& store,
                                          const std::filesystem::path& log,
                                          rocksdb::DBOptions options);
 
-/// Writes kFormat and the secret, durably.
+/// Durably writes kFormat and the secret.
 [[nodiscard]] Result<> write_format(const Database& database, const LogSecret& secret);
 
-/// Whether the logs from that one on are whole but for their very last record. Older ones may have
-/// come back after a power cut, and count no more.
+/// Returns true if the only damage in RocksDB's logs, from number `log` on, is in the very last
+/// record. Older logs are ignored, because deleted ones can reappear after a power failure.
 [[nodiscard]] Result<bool> ends_unfinished(const std::filesystem::path& store, std::uint64_t log);
 
-/// The last commit that an open store shows; 0 if there is none.
+/// Returns the last commit in an open database, or 0 if there is none.
 [[nodiscard]] Result<std::uint64_t> stored_commit(rocksdb::DB& db);
 
 }  // namespace vcp::store

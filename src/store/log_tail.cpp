@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The format: blocks of 32 KiB, in each of which stand fragments of records. A fragment has a
-// checksum (4 bytes), its length (2 bytes) and its type (1 byte), little-endian, then its bytes.
-// Fewer than 7 bytes at the end of a block are left empty.
+// RocksDB's log format consists of 32 KiB blocks that hold record fragments. Each fragment has a
+// checksum (4 bytes), a length (2 bytes) and a type (1 byte), all little-endian, followed by its
+// data. If fewer than 7 bytes remain in a block, they are left unused.
 #include "log_tail.hpp"
 
 #include <fcntl.h>
@@ -20,15 +20,15 @@ namespace {
 constexpr std::size_t kBlockBytes = 32 * 1024;
 constexpr std::size_t kHeaderBytes = 7;
 
-/// Bytes that could begin a record, and must be checked, in one file. Only data that was made to
-/// look like a log has so many; then it counts as one.
+/// The maximum number of bytes to checksum while searching a file for records after damage. Only
+/// data crafted to look like a log reaches this limit, and it is then assumed to contain a record.
 constexpr std::uint64_t kMaxCheckedBytes = std::uint64_t{1} << 30;
 
 enum class Type : std::uint8_t { whole = 1, first = 2, middle = 3, last = 4 };
 
 struct Fragment {
   Type type;
-  std::size_t size;  ///< with its header
+  std::size_t size;  ///< including the header
 };
 
 std::uint32_t number_at(std::string_view bytes, std::size_t at, std::size_t width) {
@@ -39,14 +39,14 @@ std::uint32_t number_at(std::string_view bytes, std::size_t at, std::size_t widt
   return number;
 }
 
-/// CRC-32C, rotated and shifted so that the checksum of data that holds checksums stays a good one.
+/// Computes the masked CRC-32C, which stays reliable for data that itself contains checksums.
 std::uint32_t checksum(std::string_view bytes) {
   boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true> crc;
   crc.process_bytes(bytes.data(), bytes.size());
   return std::rotr(static_cast<std::uint32_t>(crc.checksum()), 15) + 0xA282EAD8U;
 }
 
-/// The length that a fragment at the front of `block` would have; nothing if none can be there.
+/// Returns the size of the fragment at the start of `block`, or nullopt if its header is invalid.
 std::optional<std::size_t> fragment_size(std::string_view block) {
   if (block.size() < kHeaderBytes) return std::nullopt;
   const std::uint32_t type = number_at(block, 6, 1);
@@ -55,19 +55,19 @@ std::optional<std::size_t> fragment_size(std::string_view block) {
   return possible ? std::optional(size) : std::nullopt;
 }
 
-/// The fragment at the front of what is left of a block.
+/// Reads and verifies the fragment at the start of `block`, which is the unread part of a block.
 std::optional<Fragment> read_fragment(std::string_view block) {
   const auto size = fragment_size(block);
   if (!size || checksum(block.substr(6, *size - 6)) != number_at(block, 0, 4)) return std::nullopt;
   return Fragment{.type = static_cast<Type>(block[6]), .size = *size};
 }
 
-/// Goes through the blocks of one file in order.
+/// Processes the blocks of one file in order.
 class Reader {
  public:
   void read(std::string_view block, std::uint64_t offset) {
     std::size_t at = 0;
-    std::size_t unread = 0;  // where another record may begin, after damage
+    std::size_t unread = 0;  // where to start searching for records after damage
     while (!tail_.damaged && block.size() - at >= kHeaderBytes) {
       const auto fragment = read_fragment(block.substr(at));
       if (!fragment || begins_record(fragment->type) == open_) {
@@ -90,7 +90,7 @@ class Reader {
  private:
   static bool begins_record(Type type) { return type == Type::whole || type == Type::first; }
 
-  /// Whether a record begins anywhere from `at` on.
+  /// Searches `block` for the start of a record at or after offset `at`.
   void search(std::string_view block, std::size_t at) {
     for (; !tail_.goes_on && at + kHeaderBytes <= block.size(); ++at) {
       const auto size = fragment_size(block.substr(at));

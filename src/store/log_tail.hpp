@@ -8,16 +8,17 @@
 
 namespace vcp::store {
 
-/// How far a file of records can be read: RocksDB writes its logs and its lists of table files
-/// alike.
+/// Describes how much of a file in RocksDB's log format is readable. RocksDB uses this format for
+/// both its write-ahead logs and its manifests.
 struct LogTail {
-  std::uint64_t end = 0;  ///< where the last record ends that stands before any damage
-  bool damaged = false;   ///< something follows that is no record, or no whole one
-  bool goes_on = false;   ///< and somewhere after that another one begins
+  std::uint64_t end = 0;  ///< the end offset of the last record before any damage
+  bool damaged = false;   ///< an invalid or incomplete record follows
+  bool goes_on = false;   ///< another record starts somewhere after the damage
 };
 
-/// Reads all of a file. What was being written as the power failed is damage with which nothing
-/// goes on: pages reach the disk in any order, so that the end may be there and the beginning not.
+/// Scans the whole file. A write interrupted by a power failure leaves damage with no record
+/// starting after it. Pages reach the disk in any order, so a record's end may survive without its
+/// start.
 [[nodiscard]] Result<LogTail> read_log_tail(const std::filesystem::path& file);
 
 }  // namespace vcp::store

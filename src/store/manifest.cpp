@@ -19,14 +19,14 @@ namespace {
 constexpr std::string_view kPrefix = "MANIFEST-";
 constexpr std::size_t kMaxNameBytes = 64;
 
-/// Opens a file that every database has. Its absence is damage; no other failure is.
+/// Opens a file that every database has. Only a missing file is reported as corruption.
 Result<File> open_required(const std::filesystem::path& path) {
   Result<File> file = File::open(path, O_RDONLY);
   if (!file && file.error().code == Code::not_found) file.error().code = Code::corrupt;
   return file;
 }
 
-/// The name of the list in use, as the file CURRENT has it.
+/// Reads the name of the current manifest from the file CURRENT.
 Result<std::string> current_name(const std::filesystem::path& store) {
   const Result<File> current = open_required(store / "CURRENT");
   if (!current) return std::unexpected(current.error());
@@ -45,7 +45,7 @@ std::uint64_t number_in(std::string_view name) {
   return number;
 }
 
-/// What the first `size` bytes of the list are, or all of it if it is shorter.
+/// Fingerprints the first `size` bytes of a manifest, or the whole file if it is shorter.
 Result<Manifest> read_list(const File& file, std::uint64_t number, std::uint64_t size) {
   const Result<std::string> bytes = file.read_at(0, size);
   if (!bytes) return std::unexpected(bytes.error());
@@ -103,7 +103,7 @@ Result<Manifest> read_manifest(const std::filesystem::path& store) {
   if (!size) return std::unexpected(size.error());
   const Result<Manifest> manifest = read_list(*file, number_in(*name), *size);
   if (const Result<> synced = file->sync(); !synced) return std::unexpected(synced.error());
-  // RocksDB may have just renamed CURRENT, and the mark must not be ahead of the disk.
+  // RocksDB may have just renamed CURRENT, and the commit marker must not be ahead of the disk.
   if (const Result<> synced = sync_directory(store); !synced) {
     return std::unexpected(synced.error());
   }

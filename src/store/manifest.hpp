@@ -13,23 +13,23 @@
 
 namespace vcp::store {
 
-/// RocksDB's list of table files as it was at some time: a file that only grows, until another
-/// with a higher number takes its place.
+/// A fingerprint of RocksDB's manifest, its list of table files, at some point in time. A manifest
+/// is append-only until one with a higher number replaces it.
 struct Manifest {
   std::uint64_t number = 0;
   std::uint64_t size = 0;
-  Digest digest{};  ///< of the first `size` bytes
+  Digest digest{};  ///< the SHA-256 of the first `size` bytes
 };
 
-/// The list that the database in `store` uses now; synced, so that it is never shorter later.
+/// Reads the current manifest of `store`, and syncs it so that a crash cannot make it shorter.
 [[nodiscard]] Result<Manifest> read_manifest(const std::filesystem::path& store);
 
-/// Whether the list begins with what was there when `known` was read, or is a newer one; `corrupt`
-/// if not. RocksDB itself takes a list that is cut for one that was never longer, and then leaves
-/// out, and deletes, the table files that are not in it.
+/// Checks that the current manifest extends `known` or has a higher number, and fails with
+/// `corrupt` otherwise. RocksDB itself cannot detect a truncated manifest: it would ignore the
+/// table files that are no longer listed, and then delete them.
 [[nodiscard]] Result<> check_manifest(const std::filesystem::path& store, const Manifest& known);
 
-/// The part of a manifest from its first invalid record on.
+/// The part of a manifest that starts at its first invalid record.
 struct InvalidTail {
   std::filesystem::path file;
   std::uint64_t begin = 0;
@@ -41,8 +41,8 @@ struct InvalidTail {
 [[nodiscard]] Result<std::optional<InvalidTail>> find_invalid_tail(
     const std::filesystem::path& store);
 
-/// Returns an environment in which the manifest ends before `tail`, and that is otherwise `base`.
-/// The file is not changed, so a store that is then refused stays as it was. RocksDB begins a new
+/// Returns a wrapper around `base` in which the manifest appears to end before `tail`. The file is
+/// not modified, so the store remains unchanged if it is then rejected. RocksDB starts a new
 /// manifest when it opens a database for writing.
 [[nodiscard]] std::unique_ptr<rocksdb::Env> hiding(const InvalidTail& tail,
                                                    const rocksdb::Env& base);

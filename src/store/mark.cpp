@@ -14,7 +14,7 @@
 namespace vcp::store {
 namespace {
 
-// Each part lies within one sector of the disk, which is written whole or not at all.
+// Each part fits within one disk sector, which is written atomically.
 constexpr std::uint64_t kCommitOffset = 0;
 constexpr std::uint64_t kManifestOffset = 512;
 constexpr std::string_view kCommitMagic = "VCPMARK1";
@@ -32,7 +32,7 @@ std::string seal(std::string_view magic, std::string_view contents) {
   return bytes;
 }
 
-/// What `seal` sealed at `offset` of the file; nothing if it is damaged.
+/// Returns the contents of the sealed part at `offset`, or nullopt if the part is damaged.
 std::optional<std::string_view> unseal(std::string_view file, std::uint64_t offset,
                                        std::string_view magic, std::size_t length) {
   const std::string_view contents = file.substr(offset + kMagicBytes, length);
@@ -54,8 +54,8 @@ Manifest decode_manifest(std::string_view bytes) {
   return manifest;
 }
 
-/// Whether the bytes are what a crash can leave of a mark that is being written for the first time:
-/// each of its parts is either empty or as in a new store.
+/// Returns true if a crash during the marker's first write could have left these bytes, that is, if
+/// each part is either empty or has the value for a new store.
 bool is_unfinished_first(std::string_view file) {
   std::string first = seal(kCommitMagic, std::string(kCommitBytes, '\0'));
   first.resize(kManifestOffset);

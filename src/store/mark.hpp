@@ -11,19 +11,19 @@
 
 namespace vcp::store {
 
-/// What must be in the store, in a small file beside the store's own: the number of the last
-/// commit that was acknowledged, and the list of table files.
+/// A small file next to the database that records what the database must contain: the number of the
+/// last acknowledged commit, and a fingerprint of the manifest.
 ///
-/// It is overwritten in place after the store has synced, and not synced itself: after `kill -9` it
-/// is exact, after a power cut it may be older than the store, and it is never ahead of it. So a
-/// store that ends before the mark has lost what somebody was told is safe. docs/storage.md has the
-/// format.
+/// The file is overwritten in place after the store has synced, but is not synced itself. It is
+/// exact after `kill -9`, may lag behind the store after a power failure, and is never ahead of it.
+/// A store that ends before the marker has therefore lost acknowledged commits. docs/storage.md
+/// describes the format.
 ///
-/// One thread writes commits, another one may write manifests meanwhile.
+/// One thread may call `write_commit` while another calls `write_manifest`.
 class Mark {
  public:
-  /// Opens the file, creating an empty one if it is not there, and locks it; `conflict` if another
-  /// process holds it.
+  /// Opens and locks the file, creating an empty one if necessary. Fails with `conflict` if another
+  /// process holds the lock.
   [[nodiscard]] static Result<Mark> open(const std::filesystem::path& path);
 
   struct Contents {
@@ -31,13 +31,14 @@ class Mark {
     Manifest manifest{};
   };
 
-  /// Nothing if the file is new, or its first write was interrupted; `corrupt` if it is damaged.
+  /// Reads the marker. Returns nullopt if the file is new or its first write was interrupted. Fails
+  /// with `corrupt` if it is damaged.
   [[nodiscard]] Result<std::optional<Contents>> read() const;
 
   [[nodiscard]] Result<> write_commit(std::uint64_t number);
   [[nodiscard]] Result<> write_manifest(const Manifest& manifest);
 
-  /// Writes both, durably.
+  /// Durably writes both the commit number and the manifest.
   [[nodiscard]] Result<> set(const Contents& contents);
 
  private:

@@ -41,7 +41,7 @@ void RocksBackend::flushed(const rocksdb::DB& db, std::uint64_t record) {
   watch_->update(db);
   if (!log_) return;
   if (const Result<> cut = log_->cut(record); !cut) {
-    spdlog::warn("the log of commits stays longer than needed: {}", cut.error().message);
+    spdlog::warn("cannot remove old commit log files: {}", cut.error().message);
   }
 }
 
@@ -55,11 +55,11 @@ Result<> RocksBackend::scan(
   return database_.scan(table, first, last, order, visit);
 }
 
-/// Has what is in memory written to table files, as it would be sooner or later, and links all of
-/// those, which never change.
+/// Flushes the buffer, which would happen eventually anyway, and then hard-links the table files,
+/// which are immutable.
 Result<> RocksBackend::copy_to(const std::filesystem::path& directory,
                                const std::function<Result<>(std::uint64_t)>& may_write) const {
-  // Must be certain: a store that cannot write a table file writes nothing more.
+  // Leave a generous margin, because a failed flush stops all further writes.
   if (const Result<> room = may_write(2 * database_.buffered_bytes()); !room) return room;
   if (const Result<> flushed = database_.flush(); !flushed) return flushed;
   const Result<std::uint64_t> last = stored_commit(database_.files());

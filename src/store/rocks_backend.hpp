@@ -13,12 +13,12 @@
 
 namespace vcp::store {
 
-/// RocksDB as a Backend, with a log of our own before it. Every commit number that a batch carries
-/// is in the mark before `commit` returns. A copy has no log and no mark: there nothing is on disk
-/// before table files are next written.
+/// A Backend that uses RocksDB with a separate commit log. `commit` writes the batch's commit
+/// number to the commit marker before it returns. A replica has no log and does not update that
+/// number, so its commits reach the disk only with the next flush.
 class RocksBackend final : public Backend {
  public:
-  /// `log` is null for a copy, and else goes on after record number `applied`.
+  /// `log` must continue after record number `applied`, or be null for a replica.
   RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<TableWatch> watch,
                std::shared_ptr<CommitLog> log, Database database, std::uint64_t applied);
 
@@ -36,10 +36,10 @@ class RocksBackend final : public Backend {
   [[nodiscard]] Result<> write(const Batch& batch);
   void flushed(const rocksdb::DB& db, std::uint64_t record);
 
-  std::shared_ptr<Mark> mark_;  // holds the directory's lock: goes last
+  std::shared_ptr<Mark> mark_;  // holds the directory lock, so it is destroyed last
   std::shared_ptr<TableWatch> watch_;
   std::shared_ptr<CommitLog> log_;
-  mutable BufferedDatabase database_;  // a flush changes nothing that can be read
+  mutable BufferedDatabase database_;  // mutable because readers cannot observe a flush
   std::uint64_t applied_;
   std::optional<Error> failure_;
 };

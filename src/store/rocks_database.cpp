@@ -30,7 +30,7 @@ constexpr std::size_t kMaxManifestBytes = kMiB;
 constexpr int kOpenFiles = 512;
 constexpr int kFilterBitsPerKey = 10;
 
-/// The column family of each Table. The first one is there in every RocksDB.
+/// The column family name of each Table. The first one exists in every RocksDB database.
 constexpr std::array<const char*, kTables> kNames = {
     "default",     "nodes",     "active",   "finished", "by_owner",    "dead",
     "tokens",      "modules",   "blobs",    "content",  "idempotency", "events",
@@ -71,7 +71,7 @@ bool mentions(std::string_view message, std::initializer_list<int> errors) {
 }
 
 /// RocksDB reports some failed system calls as corruption, for example when it compares the sizes
-/// of the table files with the manifest. Only the text shows the cause then.
+/// of the table files with the manifest. In those cases, only the message reveals the cause.
 Code code_of(const rocksdb::Status& status, std::string_view message) {
   if (status.IsNoSpace() || mentions(message, {ENOSPC, EDQUOT, EFBIG})) return Code::no_space;
   if (mentions(message, {EACCES, EPERM, EROFS, EMFILE, ENFILE, ENOMEM})) return Code::io;
@@ -81,11 +81,11 @@ Code code_of(const rocksdb::Status& status, std::string_view message) {
 }
 
 Error not_opened(const rocksdb::Status& status, const std::filesystem::path& path) {
-  return to_error(status, "the store in " + path.string() + " does not open");
+  return to_error(status, "the store in " + path.string() + " cannot be opened");
 }
 
-/// Calls `open` with the out parameter that this RocksDB expects: version 11 takes only a pointer
-/// to a unique_ptr, and versions before 10 only a pointer to a raw pointer.
+/// Calls `open` with the output parameter that this RocksDB version expects. Version 11 accepts
+/// only a pointer to a unique_ptr, and versions before 10 accept only a pointer to a raw pointer.
 template <class Open>
 rocksdb::Status open_into(std::unique_ptr<rocksdb::DB>& owner, Open open) {
 #if ROCKSDB_MAJOR >= 10
@@ -106,7 +106,7 @@ Database::Database(Database&& other) noexcept
 Database::~Database() {
   for (rocksdb::ColumnFamilyHandle* table : tables) {
     const rocksdb::Status status = db->DestroyColumnFamilyHandle(table);
-    status.PermitUncheckedError();  // frees the handle whatever it says
+    status.PermitUncheckedError();  // the handle is freed regardless of the status
   }
 }
 
@@ -119,20 +119,21 @@ rocksdb::DBOptions database_options() {
   static rocksdb::Env* const env = keeping_ingested_files(rocksdb::FileSystem::Default()).release();
   rocksdb::DBOptions options;
   options.env = env;
-  options.create_missing_column_families = true;  // of later versions; lost ones are noticed before
-  // Of stores from before format 9. A record torn at the end was never acknowledged; damage before
-  // the end is refused.
+  // Adds tables introduced by later versions. Lost tables are detected before this point.
+  options.create_missing_column_families = true;
+  // For stores older than format 9. A torn last record was never acknowledged, but damage anywhere
+  // else is an error.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
-  // All tables reach their files together, so that `meta` says how far all of them go.
+  // Flush all tables together, so that `meta` describes the state of all of them.
   options.atomic_flush = true;
   options.paranoid_checks = true;
   options.max_bgerror_resume_count = 0;
   options.listeners.push_back(std::make_shared<StayFailed>());
   options.info_log = std::make_shared<InfoLog>();
 
-  options.allow_fallocate = false;  // a disk is full when it is, not some megabytes of log later
+  options.allow_fallocate = false;  // preallocation would hide that the disk is full
   options.max_background_jobs = 2;
-  options.bytes_per_sync = kMiB;  // table files reach the disk bit by bit, so no sync waits long
+  options.bytes_per_sync = kMiB;  // sync table files incrementally, so that no sync stalls for long
 
   options.max_manifest_file_size = kMaxManifestBytes;
   options.max_open_files = kOpenFiles;

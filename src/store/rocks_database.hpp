@@ -14,10 +14,10 @@
 
 namespace vcp::store {
 
-/// In Table::meta: the number of the last record of our log that was applied (8 bytes).
+/// The key in Table::meta of the number of the last applied commit log record (8 bytes).
 inline constexpr std::string_view kAppliedKey = "applied";
 
-/// A RocksDB that is open, with a handle for each Table.
+/// An open RocksDB database with a handle for each Table.
 struct Database {
   Database() = default;
   Database(Database&& other) noexcept;
@@ -25,34 +25,34 @@ struct Database {
 
   [[nodiscard]] rocksdb::ColumnFamilyHandle* operator[](Table table) const;
 
-  std::shared_ptr<rocksdb::Env> env;  ///< keeps the environment of `db` alive, if it has its own
+  std::shared_ptr<rocksdb::Env> env;  ///< keeps a custom environment alive for `db`
   std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> tables;
 };
 
-/// RocksDB as a small server wants it: bounded in memory, log size and threads, and refusing what
-/// does not check out.
+/// Returns RocksDB options suitable for a small server: bounded memory, log size and thread count,
+/// and strict consistency checks.
 [[nodiscard]] rocksdb::DBOptions database_options();
 
 [[nodiscard]] Result<Database> open_database(const std::filesystem::path& path,
                                              const rocksdb::DBOptions& options);
 
-/// The write that records how much of our log the table files cover.
+/// Returns a batch that marks the commit log as applied up to `record`.
 [[nodiscard]] Batch applied_up_to(std::uint64_t record);
 
-/// Puts the batch into RocksDB's in-memory tables. Only for opening a store: unlike `ingest` it
-/// reads no table files, so a damaged one does not prevent that.
+/// Writes the batch to RocksDB's memtables. Used only while opening a store: unlike `ingest`, it
+/// reads no table files, so a damaged file cannot prevent the store from opening.
 [[nodiscard]] Result<> apply(const Database& database, const Batch& batch);
 
-/// Writes all that is in memory to table files, all tables together.
+/// Flushes the memtables of all tables to table files atomically.
 [[nodiscard]] Result<> flush(const Database& database);
 
-/// Opens Table::meta alone, for reading; nothing on disk changes.
+/// Opens only Table::meta, in read-only mode. Modifies nothing on disk.
 [[nodiscard]] Result<std::unique_ptr<rocksdb::DB>> open_meta(const std::filesystem::path& path,
                                                              const rocksdb::DBOptions& options);
 
-/// Returns `what` with RocksDB's message. The code is `no_space` for a full disk, `io` for any
-/// other refusal by the system, and `corrupt` only for damaged or missing files.
+/// Converts a RocksDB status to an error prefixed with `what`. The code is `no_space` for a full
+/// disk, `io` for other system errors, and `corrupt` only for damaged or missing files.
 [[nodiscard]] Error to_error(const rocksdb::Status& status, std::string_view what);
 
 [[nodiscard]] inline rocksdb::Slice to_slice(std::string_view bytes) {

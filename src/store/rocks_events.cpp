@@ -34,7 +34,8 @@ void TableWatch::update(const rocksdb::DB& db) {
   const Result<Manifest> manifest = read_manifest(db.GetName());
   const Result<> written =
       manifest ? mark_->write_manifest(*manifest) : std::unexpected(manifest.error());
-  if (!written) spdlog::error("cannot update the store's mark: {}", written.error().message);
+  if (!written)
+    spdlog::error("cannot update the store's commit marker: {}", written.error().message);
 }
 
 }  // namespace vcp::store

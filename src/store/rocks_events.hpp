@@ -14,9 +14,9 @@
 
 namespace vcp::store {
 
-/// RocksDB's warnings and errors go to our log (warnings at level debug: those that matter come as
-/// errors too), and it keeps no log files of its own: the RocksDB that Debian ships aborts the
-/// process when it cannot write those because the disk is full.
+/// Forwards RocksDB's warnings and errors to our log. Warnings are logged at debug level, because
+/// the important ones are also reported as errors. This replaces RocksDB's own log files: Debian's
+/// build aborts the process if it cannot write them because the disk is full.
 class InfoLog final : public rocksdb::Logger {
  public:
   InfoLog() : Logger(rocksdb::WARN_LEVEL) {}
@@ -25,21 +25,21 @@ class InfoLog final : public rocksdb::Logger {
   void Logv(rocksdb::InfoLogLevel level, const char* format, va_list arguments) override;
 };
 
-/// Keeps RocksDB from writing again by itself after an error, as when the disk has room again: what
-/// is on disk is only known after a restart.
+/// Stops RocksDB from resuming writes automatically after an error, for example when disk space
+/// becomes available. The state on disk is unknown until the next restart.
 class StayFailed final : public rocksdb::EventListener {
  public:
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason, rocksdb::Status error,
                             bool* recover) override;
 };
 
-/// Carries every new list of table files into the mark. RocksDB calls it before it deletes the
-/// tables that the new list makes superfluous.
+/// Records each manifest change in the commit marker. RocksDB calls this listener before it deletes
+/// the table files that the change makes obsolete.
 class TableWatch final : public rocksdb::EventListener {
  public:
   explicit TableWatch(std::shared_ptr<Mark> mark) : mark_(std::move(mark)) {}
 
-  /// To be called after an ingestion.
+  /// Records the current manifest. Must be called after each ingestion.
   void update(const rocksdb::DB& db);
 
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;

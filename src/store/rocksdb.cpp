@@ -27,7 +27,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// What the mark says: nothing if the file is new, an error if it is damaged.
+/// The contents of the commit marker: nullopt if the file is new, or an error if it is damaged.
 using Marked = Result<std::optional<Mark::Contents>>;
 
 LogSecret new_secret() {
@@ -36,7 +36,7 @@ LogSecret new_secret() {
   return secret;
 }
 
-/// Puts an empty store of the present format into the empty directory `path`.
+/// Creates an empty store of the current format in the empty directory `path`.
 Result<> create_in(const fs::path& path) {
   rocksdb::DBOptions options = database_options();
   options.create_if_missing = true;
@@ -45,7 +45,7 @@ Result<> create_in(const fs::path& path) {
   return write_format(*database, new_secret());
 }
 
-/// Makes the store under another name first, so that it is there whole or not at all.
+/// Creates the store atomically, by building it under a temporary name and renaming it.
 Result<> create(const fs::path& store) {
   const fs::path unfinished = store.string() + ".new";
   if (const Result<> removed = remove_path(unfinished); !removed) return removed;
@@ -54,16 +54,16 @@ Result<> create(const fs::path& store) {
   return rename_durably(unfinished, store);
 }
 
-/// A store is created where there was none, not where one has gone.
+/// Fails if a store used to exist here, so that a lost store is never replaced by an empty one.
 Result<> may_create(const fs::path& store, const fs::path& log, const Marked& marked) {
   const Result<File> old_log = File::open(log, O_PATH);
   if (!old_log && old_log.error().code != Code::not_found) return std::unexpected(old_log.error());
   const bool is_new = !old_log && marked && (!*marked || (*marked)->manifest.number == 0);
   if (is_new) return {};
-  return fail(Code::corrupt, store.string() + " is missing, although there was a store");
+  return fail(Code::corrupt, store.string() + " is missing, although a store used to exist there");
 }
 
-/// Whether it is known what must be there, and the list of table files is whole.
+/// Checks that the commit marker is readable and that the manifest matches it.
 Result<> check_files(const fs::path& store, const Marked& marked) {
   if (!marked) return std::unexpected(marked.error());
   if (!*marked) {
@@ -74,7 +74,7 @@ Result<> check_files(const fs::path& store, const Marked& marked) {
   return check_manifest(store, (*marked)->manifest);
 }
 
-/// Whether all is there that was acknowledged.
+/// Checks that every acknowledged commit is present.
 Result<> check_commits(const Inspection& found, std::uint64_t acknowledged) {
   if (acknowledged > found.last) {
     return fail(Code::corrupt,
@@ -89,7 +89,7 @@ Result<> check_commits(const Inspection& found, std::uint64_t acknowledged) {
   return {};
 }
 
-/// What is known to be lost once the store is open and ends with commit `last`.
+/// Describes the known data loss for a store that was opened and ends with commit `last`.
 std::string loss(const Result<>& files, const Marked& marked, std::uint64_t last) {
   if (!files)
     return "there is no way to tell how many acknowledged commits are lost: " +
@@ -99,8 +99,8 @@ std::string loss(const Result<>& files, const Marked& marked, std::uint64_t last
   return std::to_string(acknowledged - last) + " acknowledged commits are lost";
 }
 
-/// Opens the store in a directory whose mark is locked. Nothing on disk changes unless every check
-/// before has passed or its failure is accepted.
+/// Opens the store in a directory whose commit marker is locked. Modifies nothing on disk until all
+/// checks have passed or their failures have been accepted.
 class Opening {
  public:
   Opening(const fs::path& directory, std::shared_ptr<Mark> mark, const RocksOptions& options)
@@ -129,7 +129,7 @@ class Opening {
  private:
   Result<std::unique_ptr<Backend>> open_checked() {
     if (!marked_ && marked_.error().code != Code::corrupt) return std::unexpected(marked_.error());
-    // Opened for reading, because RocksDB takes a directory that it cannot list for a missing one.
+    // Open it for reading, because RocksDB treats a directory that it cannot list as missing.
     const Result<File> existing = File::open(store_, O_RDONLY | O_DIRECTORY);
     if (!existing && existing.error().code != Code::not_found) {
       return std::unexpected(existing.error());
@@ -155,14 +155,14 @@ class Opening {
                                           *applied);
   }
 
-  /// Only damage can be accepted. What cannot be read now may be complete.
+  /// Only corruption can be accepted. After any other error, the data may still be intact.
   [[nodiscard]] bool accepts(const Error& error) const {
     return accept_loss_ && error.code == Code::corrupt;
   }
 
-  /// Has RocksDB read the manifest only up to its first invalid record. The mark may be too old to
-  /// tell whether that record had been synced, so the checks that follow decide: nothing is lost if
-  /// all table files of the earlier state exist and the log continues from that state.
+  /// Makes RocksDB read the manifest only up to its first invalid record. The marker may be too old
+  /// to show whether that record was synced, so the later checks decide: nothing is lost if all
+  /// table files of the earlier state exist and the log continues from that state.
   Result<> hide_invalid_tail() {
     Result<std::optional<InvalidTail>> tail = find_invalid_tail(store_);
     if (!tail) return std::unexpected(tail.error());
@@ -187,8 +187,8 @@ class Opening {
     return found;
   }
 
-  /// What is there without a record that was being written as the power failed; `error` if that is
-  /// not all that is wrong. Whether somebody was told of the record, the mark knows.
+  /// Inspects the store again, ignoring a last record torn by a power failure. Returns `error` if
+  /// that is not the only damage. The caller checks against the marker whether it was acknowledged.
   Result<Inspection> look_without_last_record(Error error) {
     if (error.code != Code::corrupt) return std::unexpected(std::move(error));
     options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
@@ -204,7 +204,7 @@ class Opening {
   Result<Inspection> create_new() {
     files_ = may_create(store_, log_, marked_);
     if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
-    // The mark first: a store without one is refused.
+    // Write the marker first, because a store without one is rejected.
     if (const Result<> set = mark_->set({}); !set) {
       return std::unexpected(set.error());
     }
@@ -215,7 +215,7 @@ class Opening {
     return inspect(store_, log_, options_);
   }
 
-  /// With all that table files and RocksDB's own logs have, or what stands before the first hole.
+  /// Opens the database and replays RocksDB's own logs, up to the first hole if there is one.
   Result<Database> open(const Inspection& found, std::shared_ptr<TableWatch> watch) {
     CommitChain chain(found.stored);
     rocksdb::DBOptions options = options_;
@@ -226,9 +226,9 @@ class Opening {
     return database;
   }
 
-  /// Before anything is written that an older version cannot read; RocksDB has moved into table
-  /// files what was in its logs. Records stay as they are until they change: each says which
-  /// version wrote it.
+  /// Upgrades the format version before anything is written that an older release cannot read. By
+  /// now, RocksDB has flushed its logs to table files. Existing records are not converted, because
+  /// each one carries its own version.
   static Result<LogSecret> raise_format(const Database& database, const Inspection& found) {
     if (found.format == kFormat && found.secret) return *found.secret;
     spdlog::info("upgrading the store from format {} to {}", found.format, kFormat);
@@ -238,8 +238,8 @@ class Opening {
     return secret;
   }
 
-  /// Moves what our log has after record number `applied` into table files, up to the first hole,
-  /// and gives the number of the last record.
+  /// Replays the commit log after record `applied` into table files, up to the first hole. Returns
+  /// the number of the last record replayed.
   Result<std::uint64_t> replay(const Database& database, const LogSecret& secret,
                                std::uint64_t applied) {
     std::uint64_t record = applied;
@@ -278,13 +278,13 @@ class Opening {
   Marked marked_;
   bool accept_loss_;
   bool is_copy_;
-  Result<> files_;  // what check_files or may_create said
+  Result<> files_;  // the result of check_files or may_create
   std::optional<InvalidTail> tail_;
   std::shared_ptr<rocksdb::Env> env_;  // hides `tail_`
   rocksdb::DBOptions options_ = database_options();
 };
 
-/// Adds to damage what a person can do about it.
+/// Appends recovery advice to a corruption error.
 Error advise(Error error, const RocksOptions& options) {
   if (error.code != Code::corrupt || options.is_copy) return error;
   error.message += options.accept_data_loss

@@ -7,7 +7,7 @@
 namespace vcp::store {
 namespace {
 
-/// A node of the index.
+/// The approximate size of an index node.
 constexpr std::size_t kBytesPerWrite = 96;
 
 }  // namespace

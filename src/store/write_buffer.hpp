@@ -13,10 +13,10 @@
 
 namespace vcp::store {
 
-/// Writes that are in no table file yet, in key order. It only grows, so what it hands out stays
-/// valid for as long as it lives. Whoever shares it between threads locks it.
+/// An ordered in-memory index of the writes that are not yet in table files. It only grows, so the
+/// views that it returns stay valid for its lifetime. Not thread-safe.
 class WriteBuffer {
-  /// What one batch wrote to a key.
+  /// The value that one batch wrote to a key.
   struct Version {
     std::optional<std::string_view> value;
     std::size_t batch = 0;
@@ -31,8 +31,8 @@ class WriteBuffer {
     std::optional<std::string_view> value;
   };
 
-  /// Walks the keys in [first, last) of a table, as it was when the cursor was made. An empty
-  /// `last` means to the end of the table.
+  /// Iterates over the keys in [first, last) of a table, as of the cursor's creation. An empty
+  /// `last` means the end of the table.
   class Cursor {
    public:
     Cursor(const WriteBuffer& buffer, Table table, std::string_view first, std::string_view last,
@@ -44,8 +44,8 @@ class WriteBuffer {
     const Versions& versions_;
     const std::size_t batches_;
     const Order order_;
-    Versions::const_iterator at_;     ///< the next one to be visited; the end if there is none
-    Versions::const_iterator final_;  ///< the last one
+    Versions::const_iterator at_;     ///< the next entry to visit, or end() when finished
+    Versions::const_iterator final_;  ///< the last entry to visit
   };
 
   WriteBuffer();
@@ -54,7 +54,7 @@ class WriteBuffer {
 
   [[nodiscard]] std::optional<Entry> find(Table table, std::string_view key) const;
 
-  /// About how much memory it takes; 0 if nothing was written.
+  /// Returns the approximate memory usage in bytes, which is 0 if nothing has been written.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
@@ -62,7 +62,7 @@ class WriteBuffer {
     explicit Index(std::pmr::memory_resource* memory) : versions(memory) {}
 
     Versions versions;
-    /// Just after the key that was written last. Ids sort by time, so most writes go there.
+    /// The position after the most recently written key. Ids sort by time, so most writes go here.
     Versions::iterator hint = versions.end();
   };
 

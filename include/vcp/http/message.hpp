@@ -15,23 +15,23 @@ namespace vcp::http {
 
 enum class Method : std::uint8_t { get, head, post, put, del, options, other };
 
-/// A request. All views in it are valid until the handler has finished.
+/// An HTTP request. Its string views are valid until the handler has finished.
 class Request {
  public:
   Method method = Method::other;
   std::string_view path;         ///< as sent, without the query
   std::string_view query;        ///< as sent, without the question mark
   std::string_view body;         ///< the complete body; empty for streamed routes
-  std::string_view request_id;   ///< the client's, or generated
+  std::string_view request_id;   ///< supplied by the client, or generated
   std::string_view traceparent;  ///< empty if absent or malformed
   std::string_view peer;         ///< the client's address, without the port
-  Principal principal;           ///< who sent it; role `none` on public routes without a token
+  Principal principal;           ///< the caller; role `none` on public routes without a token
 
-  /// The first header with this name, in any case; empty if there is none.
+  /// Returns the first header with this name (case-insensitive), or an empty view.
   [[nodiscard]] std::string_view header(std::string_view name) const;
   [[nodiscard]] bool has_header(std::string_view name) const;
 
-  /// The part of the path that matched `{name}`, percent-decoded.
+  /// Returns the part of the path that matched `{name}`, percent-decoded.
   [[nodiscard]] std::string_view param(std::string_view name) const;
 
   struct QueryParam {
@@ -39,9 +39,9 @@ class Request {
     std::string value;
   };
 
-  /// Parses the query. Fails with `invalid`, and the pointer "?name", if it
-  /// cannot be decoded, if a name is not in `known`, or if one that is not
-  /// in `repeatable` occurs twice. A plus sign is a space, as in forms.
+  /// Parses the query. Fails with `invalid` and the pointer "?name" if a parameter cannot be
+  /// decoded, is not in `known`, or occurs twice and is not the one named by `repeatable`. A plus
+  /// sign decodes to a space, as in HTML forms.
   [[nodiscard]] Result<std::vector<QueryParam>> query_params(
       std::initializer_list<std::string_view> known, std::string_view repeatable = {}) const;
 
@@ -58,15 +58,15 @@ struct Response {
   std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
-/// The HTTP status for an error.
+/// Returns the HTTP status for an error code.
 [[nodiscard]] unsigned status_of(Code code);
 
-/// An `application/problem+json` response (RFC 9457) with our members `error` and `message`;
-/// the server adds `instance`. Field errors are cut so that the body stays under 64 KiB.
-/// `retry_after_sec` sets the header, which is 1 s by default for rate_limited and unavailable.
+/// Creates an `application/problem+json` response (RFC 9457) with the extension members `error` and
+/// `message`; the server adds `instance`. Field errors are truncated to keep the body under 64 KiB.
+/// `retry_after_sec` sets Retry-After, which defaults to 1 s for `rate_limited` and `unavailable`.
 [[nodiscard]] Response problem(const Error& error, std::optional<unsigned> retry_after_sec = {});
 
-/// Only the problem object, on one line, for NDJSON. An empty `instance` is left out.
+/// Renders just the problem object on one line, for NDJSON. An empty `instance` is omitted.
 [[nodiscard]] std::string problem_json(const Error& error, std::string_view instance = {});
 
 /// The bytes selected by a `Range: bytes=` header.
@@ -75,16 +75,16 @@ struct ByteRange {
   std::uint64_t length;
 };
 
-/// Parses a Range header (RFC 9110, section 14) for `size` bytes. Returns nothing if the
+/// Parses a Range header (RFC 9110, section 14) for content of `size` bytes. Returns nullopt if the
 /// complete content must be sent, and an error if the range cannot be satisfied (416).
 [[nodiscard]] Result<std::optional<ByteRange>> parse_range(std::string_view header,
                                                            std::uint64_t size);
 
-/// The 416 response after such an error from `parse_range`.
+/// Creates the 416 response to send when `parse_range` fails.
 [[nodiscard]] Response range_not_satisfiable(std::uint64_t size);
 
-/// Whether an If-None-Match header contains `etag`, which includes the quotes,
-/// by weak comparison (RFC 9110, section 13.1.2). False if the header is empty.
+/// Returns true if an If-None-Match header matches `etag` by weak comparison (RFC 9110, section
+/// 13.1.2). `etag` includes the quotes. An empty header matches nothing.
 [[nodiscard]] bool etag_matches(std::string_view if_none_match, std::string_view etag);
 
 }  // namespace vcp::http

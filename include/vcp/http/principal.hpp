@@ -14,14 +14,14 @@
 
 namespace vcp::http {
 
-/// What a token may do. `none` is who comes without one.
+/// The role that a token grants. Requests without a token have the role `none`.
 enum class Role : std::uint8_t { none, admin, submitter, reader, join, node, fl_client };
 
 [[nodiscard]] std::span<const std::string_view> names_of(Role);
 [[nodiscard]] std::string_view to_string(Role role);
 [[nodiscard]] std::optional<Role> parse_role(std::string_view text);
 
-/// A set of roles. A route that `none` may call is public.
+/// A set of roles. A route whose roles include `none` is public.
 class Roles {
  public:
   constexpr Roles(std::initializer_list<Role> roles) {
@@ -35,18 +35,18 @@ class Roles {
   std::uint32_t bits_ = 0;
 };
 
-/// Who makes a request.
+/// The identity of a request's sender.
 struct Principal {
   Role role = Role::none;
-  std::string owner = {};                ///< whose things it sees
-  std::optional<TokenId> token_id = {};  ///< which token it came with
-  std::string subject = {};  ///< the node id of a `node` token, the client id of an `fl_client`
+  std::string owner = {};                ///< the owner whose resources the caller can see
+  std::optional<TokenId> token_id = {};  ///< the token that the request was sent with
+  std::string subject = {};  ///< the node id for role `node`, the client id for `fl_client`
   std::string job = {};      ///< the FL job of an `fl_client` token
 };
 
-/// Finds who holds the bearer token with this SHA-256; nothing if it does not serve. Asked with
-/// none about a request without a token: a server without authentication names somebody there,
-/// others nobody. Any thread, never blocks long.
+/// Returns the principal for the bearer token with this SHA-256, or nullopt if the token is not
+/// valid. For a request without a token, the argument is nullopt, and only a server with
+/// authentication disabled returns a principal. Must be thread-safe and must not block for long.
 using Authenticator = std::function<std::optional<Principal>(const std::optional<Digest>& token)>;
 
 }  // namespace vcp::http

@@ -13,16 +13,16 @@
 
 namespace vcp::http {
 
-/// A request and response that are transferred in parts. One coroutine may read while
-/// another writes, on any threads. Both must finish before the handler returns.
+/// A streamed request and its response. One coroutine may read while another writes, on any
+/// threads. Both must finish before the handler returns.
 class Exchange {
  public:
   virtual ~Exchange() = default;
 
   [[nodiscard]] virtual Request& request() = 0;
 
-  /// The next part of the body, at most 64 KiB, or empty at the end. Valid until the next
-  /// call. Fails if the body is too large, malformed or too slow, or if the client is gone.
+  /// Returns the next part of the body (at most 64 KiB, valid until the next call), or an empty
+  /// view at the end. Fails if the body is too large, malformed or too slow, or on a disconnect.
   [[nodiscard]] virtual Async<Result<std::string_view>> read() = 0;
 
   /// Sends a complete response. Nothing may have been sent before.
@@ -33,40 +33,40 @@ class Exchange {
   [[nodiscard]] virtual Async<Result<>> start(Response response,
                                               std::optional<std::uint64_t> length) = 0;
 
-  /// Sends part of the body, and waits until the client accepts it.
-  /// Fails if the client is gone, is too slow, or sent a HEAD request.
+  /// Sends part of the body and waits until the client has accepted it. Fails if the client has
+  /// disconnected, is too slow, or sent a HEAD request.
   [[nodiscard]] virtual Async<Result<>> write(std::string_view bytes) = 0;
 
-  /// Completes when the server shuts down, the client has disconnected or the handler
-  /// has returned. Endless streams must end then. Only one coroutine may wait, and
-  /// cannot be cancelled. It may outlive the exchange, and must not use it afterwards.
+  /// Completes when the server shuts down, the client disconnects or the handler returns. Unbounded
+  /// streams must end at that point. Only one coroutine may wait, and the wait cannot be cancelled.
+  /// The coroutine may outlive the exchange, but must not use it afterwards.
   [[nodiscard]] virtual Async<void> closing() = 0;
 };
 
-// The three kinds of handler, from the simplest: an immediate response from memory, a response
-// after a wait, and a stream. An error is answered with its problem().
+// The three kinds of handler, simplest first: an immediate response from memory, a response after a
+// wait, and a stream. A returned error is converted to a response with problem().
 using Reply = std::function<Result<Response>(Request&)>;
 using Call = std::function<Async<Result<Response>>(Request&)>;
 using Stream = std::function<Async<void>(Exchange&)>;
 
-/// A route: its pattern, who may call it, what it accepts, and its documentation.
+/// A route: its pattern, allowed roles, accepted bodies, handler and documentation.
 struct Route {
   Method method;
   std::string_view pattern;  ///< "/api/v1/tasks/{id}"; a final "{path...}" matches the rest
   Roles roles;
-  std::uint64_t body_limit = 0;                    ///< in bytes; 0: takes no body
-  std::vector<std::string_view> media_types = {};  ///< allowed media types of the body; empty: any
-  bool long_poll = false;                          ///< waiting in it does not count as idle
+  std::uint64_t body_limit = 0;                    ///< in bytes; 0 if the route accepts no body
+  std::vector<std::string_view> media_types = {};  ///< allowed body types; empty allows any
+  bool long_poll = false;                          ///< may wait for long; never logged as slow
   bool etag = false;                               ///< supports ETag and If-None-Match
   bool for_browsers = false;                       ///< 404 for clients that do not accept text/html
   std::variant<Reply, Call, Stream> handler;
 
   // For the OpenAPI document.
-  std::string_view tag = {};  ///< empty: not part of the API
+  std::string_view tag = {};  ///< empty if the route is not part of the API
   std::string_view summary = {};
   std::string_view detail = {};
   std::vector<std::string_view> query = {};  ///< names of its query parameters
-  std::string_view request_schema = {};      ///< the response's schema
+  std::string_view request_schema = {};      ///< the request's schema
   std::string_view response_schema = {};     ///< the response's schema
   unsigned success_status = 200;
 };

@@ -24,7 +24,7 @@ struct TlsFiles {
 
 class Certificate;
 
-/// Requests per second, with a burst of one second. 0: no limit.
+/// Rate limits in requests per second, with a burst of one second's worth. 0 means no limit.
 struct Rates {
   std::uint32_t per_token = 0;
   std::uint32_t per_address = 0;
@@ -33,9 +33,9 @@ struct Rates {
 
 struct ServerOptions {
   std::string host = "127.0.0.1";
-  std::uint16_t port = 8080;  ///< 0: any free port
+  std::uint16_t port = 8080;  ///< 0 picks any free port
   std::optional<TlsFiles> tls;
-  /// The files of `tls` if they are loaded already, so that the server does not read them again.
+  /// The certificate from `tls`, if already loaded, so that the server does not read it again.
   std::shared_ptr<Certificate> certificate = {};
   std::size_t max_header_bytes = 16 * 1024;
   std::size_t max_target_bytes = 8 * 1024;
@@ -44,43 +44,43 @@ struct ServerOptions {
   std::chrono::milliseconds idle_timeout{60'000};
   Rates rates;
   std::vector<std::string> cors_origins;  ///< origins that may read responses: "https://host:port"
-  /// Called for each request before anything else. If it returns a reason why this
-  /// path is unavailable, the response is 503. Must be thread-safe. Optional.
+  /// Optional callback that runs before a request is routed. If it returns a reason why the path is
+  /// unavailable, the server responds with 503. Must be thread-safe.
   std::function<std::optional<std::string>(std::string_view path)> unavailable = {};
 };
 
-/// What the server reports about each finished request, on an I/O thread.
+/// Statistics about a finished request, reported on an I/O thread.
 struct Observation {
   const Route* route;  ///< null if no route matched
   unsigned status;
   double seconds;
 };
 
-/// An HTTP/1.1 server: connections, TLS, framing, limits, routing
-/// and authentication. Knows nothing about what routes mean.
+/// An HTTP/1.1 server that handles connections, TLS, framing, limits, routing and authentication.
+/// It knows nothing about what the routes mean.
 class Server {
  public:
-  /// Binds and listens. The caller runs `io` on any number of threads, and keeps it until the
-  /// server is destroyed. Fails with `invalid` or `io` for an unusable address, certificate or key.
+  /// Binds and listens. The caller runs `io` on any number of threads, and `io` must outlive the
+  /// server. Fails with `invalid` or `io` if the address, certificate or key is unusable.
   [[nodiscard]] static Result<std::unique_ptr<Server>> listen(
       asio::io_context& io, ServerOptions options, std::vector<Route> routes,
       Authenticator authenticate, std::function<void(const Observation&)> observe = {});
 
-  /// Closes all connections. Whatever their handlers
-  /// are waiting for must end, or `io` must be stopped.
+  /// Closes all connections. The caller must either complete the operations that handlers are
+  /// waiting for, or stop `io`.
   ~Server();
 
-  /// Such as "http://127.0.0.1:8080", with the actual port.
+  /// Returns the base URL with the actual port, such as "http://127.0.0.1:8080".
   [[nodiscard]] std::string url() const;
 
   /// Starts accepting connections.
   void start();
 
-  /// Stops accepting connections, ends waits and lets running requests
-  /// finish. Returns when the last connection is closed or the time is up.
+  /// Stops accepting connections, signals streams to end and lets running requests finish. Returns
+  /// when the last connection has closed or the timeout has expired.
   [[nodiscard]] Async<void> drain(std::chrono::milliseconds at_most);
 
-  /// The number of open connections.
+  /// Returns the number of open connections.
   [[nodiscard]] std::size_t connections() const;
 
  private:

@@ -11,18 +11,18 @@ namespace vcp::http {
 
 class TlsContext;
 
-/// A certificate chain and its key, as they were when their files were last read successfully. It
-/// can outlive a server and be passed to the next one. Thread-safe.
+/// A certificate chain and its key, as last read successfully from their files. It can outlive a
+/// server and be passed to the next one. Thread-safe.
 class Certificate {
  public:
-  /// Reads the files. Fails with `invalid`, naming the file, if one is unusable or they do not
-  /// belong together.
+  /// Reads the files. Fails with `invalid`, naming the file, if a file is unusable or the key does
+  /// not match the certificate.
   [[nodiscard]] static Result<std::shared_ptr<Certificate>> load(TlsFiles files);
 
-  /// Reads the files again, for new connections. After a failure, the old certificate stays.
+  /// Reloads the files for new connections. On failure, the old certificate remains in use.
   [[nodiscard]] Result<> reload();
 
-  /// Returns what a new connection is to use.
+  /// Returns the TLS context for new connections.
   [[nodiscard]] std::shared_ptr<TlsContext> context() const;
 
  private:

@@ -14,9 +14,9 @@
 
 namespace vcp::store {
 
-/// One kind of record each; the numbers are on disk and never change their meaning.
+/// The tables, one per kind of record. The numbers are stored on disk and must never be reassigned.
 enum class Table : std::uint8_t {
-  meta = 0,          ///< a few named values: the format, the commit number, the epoch counter
+  meta = 0,          ///< named values, such as the format, commit number and epoch counter
   nodes = 1,         ///< node id -> Node
   active = 2,        ///< task id -> Task that has not ended
   finished = 3,      ///< task id -> Task that has ended
@@ -26,27 +26,27 @@ enum class Table : std::uint8_t {
   modules = 7,       ///< owner, 0, digest -> Module
   blobs = 8,         ///< owner, 0, digest -> Blob
   content = 9,       ///< digest -> size and number of references
-  idempotency = 10,  ///< owner, 0, key -> the first answer
-  events = 11,       ///< number of the first (8 bytes) -> the events of one commit
-  log_entries = 12,  ///< number of the first (8 bytes) -> digests of receipts, of one bundle
+  idempotency = 10,  ///< owner, 0, key -> the original response
+  events = 11,       ///< first event number (8 bytes) -> the events of one commit
+  log_entries = 12,  ///< first leaf number (8 bytes) -> the receipt digests of one bundle
   log_tiles = 13,    ///< level (1 byte), index (8 bytes) -> hashes of the Merkle tree
   circuits = 14,     ///< owner, 0, circuit id -> Circuit
-  proofs = 15,       ///< proof id, owner, 0, task id -> nothing; tasks that it completed
+  proofs = 15,       ///< proof id, owner, 0, task id -> nothing; tasks completed by a proof
   fl_jobs = 16,      ///< job id -> federated learning job
-  fl_rounds = 17,    ///< job id, round -> round of it
-  fl_updates = 18,   ///< job id, round, client -> update that was accepted
-  receipts = 19,     ///< task id -> number of its leaf (8 bytes), receipt
+  fl_rounds = 17,    ///< job id, round number -> round
+  fl_updates = 18,   ///< job id, round number, client -> accepted update
+  receipts = 19,     ///< task id -> leaf number (8 bytes), receipt
   by_tag = 20,       ///< owner or nothing, 0, tag, 0, task id -> nothing; ended tasks with tags
   sets = 21,         ///< set id -> Set
   set_tasks = 22,    ///< set id, index (8 bytes) -> id of the task with that index
-  equal = 23,        ///< owner, 0, what a task computes (32 bytes) -> id of one that completed
+  equal = 23,        ///< owner, 0, hash of a computation (32 bytes) -> id of a completed task
 };
 inline constexpr std::size_t kTables = 24;
 
-/// What is written together: all of it or nothing of it. Of two writes to one key the later counts.
+/// A sequence of writes that are applied atomically. The last write to a key wins.
 class Batch {
  public:
-  /// One write; the views are into the batch. `value` is empty if the write is an erasure.
+  /// A single write. The views point into the batch. `value` is empty for an erasure.
   struct Write {
     Table table;
     bool erase;
@@ -54,11 +54,11 @@ class Batch {
     std::string_view value;
   };
 
-  /// Keys and values are shorter than 4 GiB.
+  /// Stores `value` under `key`. Both must be shorter than 4 GiB.
   void put(Table table, std::string_view key, std::string_view value) {
     add({table, false, key, value});
   }
-  /// The same with a value that `append(std::string&)` appends, which spares a copy.
+  /// Stores the value that `append(std::string&)` writes directly into the batch, avoiding a copy.
   template <std::invocable<std::string&> Append>
   void put(Table table, std::string_view key, Append append) {
     const std::size_t begin = arena_.size();
@@ -68,27 +68,27 @@ class Batch {
   }
   void erase(Table table, std::string_view key) { add({table, true, key, {}}); }
 
-  /// Adds the writes of `other` after those that are here.
+  /// Appends the writes of `other` to this batch.
   void append(const Batch& other);
 
-  /// Makes room for writes of so many more bytes.
+  /// Reserves space for `more` additional bytes.
   void reserve(std::size_t more) { arena_.reserve(arena_.size() + more); }
 
-  /// Forgets the writes and keeps the memory.
+  /// Removes all writes but keeps the allocated memory.
   void clear();
 
   [[nodiscard]] bool empty() const { return size_ == 0; }
 
-  /// The number of writes.
+  /// Returns the number of writes.
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// The bytes that the writes take in memory.
+  /// Returns the size of the writes in bytes.
   [[nodiscard]] std::size_t bytes() const { return arena_.size(); }
 
-  /// The writes as bytes for another machine; docs/storage.md has the format.
+  /// Returns the serialized batch, in the format described in docs/storage.md.
   [[nodiscard]] std::string_view encoded() const { return arena_; }
 
-  /// Reads what `encoded` gave; `corrupt` if it is not that.
+  /// Parses the output of `encoded`. Fails with `corrupt` if the bytes are not a valid batch.
   [[nodiscard]] static Result<Batch> decode(std::string bytes);
 
   /// Calls `visit(const Write&)` for each write, in order.
@@ -103,48 +103,48 @@ class Batch {
   static Write take(std::string_view& rest);
   [[nodiscard]] static bool holds_write(std::string_view bytes);
 
-  std::string arena_;  // the writes one after another: one allocation for many
+  std::string arena_;  // all writes, concatenated so that they share one allocation
   std::size_t size_ = 0;
 };
 
-/// Which way a scan walks the keys.
+/// The key order of a scan.
 enum class Order : std::uint8_t { ascending, descending };
 
-/// A durable store of records in key order (bytes as unsigned numbers). Any thread may read; one
-/// thread commits.
+/// A durable key-value store, ordered by comparing keys as unsigned bytes. Any thread may read, but
+/// only one thread may commit.
 class Backend {
  public:
   virtual ~Backend() = default;
 
-  /// Writes the batch and syncs it. After the first failure nothing is known about what is on
-  /// disk, so every later commit fails too, until the store is opened again.
+  /// Writes the batch and syncs it. After a failure, the state on disk is unknown, so all later
+  /// commits fail until the store is reopened.
   [[nodiscard]] virtual Result<> commit(const Batch& batch) = 0;
 
-  /// The value under the key, if there is one; `corrupt` if what is on disk is damaged.
+  /// Returns the value for `key`, if any. Fails with `corrupt` if the data on disk is damaged.
   [[nodiscard]] virtual Result<std::optional<std::string>> get(Table table,
                                                                std::string_view key) const = 0;
 
-  /// Calls `visit(key, value)` for the keys in [first, last) in that order (descending: from the
-  /// greatest), until it returns false. An empty `last` means to the end of the table. The scan
-  /// sees the table as it was when it began.
+  /// Calls `visit(key, value)` for the keys in [first, last), in the given order, until it returns
+  /// false. An empty `last` means the end of the table. The scan sees a snapshot of the table taken
+  /// when it started.
   [[nodiscard]] virtual Result<> scan(
       Table table, std::string_view first, std::string_view last, Order order,
       const std::function<bool(std::string_view key, std::string_view value)>& visit) const = 0;
 
-  /// Makes `directory`, on the same disk, a store of its own with all that was committed before the
-  /// call; commits go on meanwhile. Most of it is linked, not copied; `may_write` is asked first
-  /// whether there is room for about so many bytes. Any thread. `invalid` for a store that is not
-  /// on disk.
+  /// Creates an independent store in `directory`, which must be on the same file system, with
+  /// everything committed before the call. Does not block commits. Most files are hard-linked
+  /// rather than copied. First calls `may_write` with an estimate of the space needed. Thread-safe.
+  /// Fails with `invalid` if this store is not on disk.
   [[nodiscard]] virtual Result<> copy_to(
       const std::filesystem::path& directory,
       const std::function<Result<>(std::uint64_t bytes)>& may_write) const;
 
-  /// Returns why writes fail at the moment, in words for clients. Only a store that logs its own
-  /// outages and recovers from them without a restart has one. Any thread.
+  /// Returns the reason why writes are currently failing, worded for clients. Only stores that log
+  /// their own outages and recover without a restart report one. Thread-safe.
   [[nodiscard]] virtual std::optional<Error> outage() const { return std::nullopt; }
 
-  /// Announces that the server is stopping, so that a store on another machine cuts its waits
-  /// short. Any thread.
+  /// Announces that the server is stopping, so that a remote store can shorten its timeouts.
+  /// Thread-safe.
   virtual void prepare_to_stop() {}
 };
 

@@ -12,49 +12,49 @@
 
 namespace vcp::store {
 
-/// Group commit: batches queue, one thread writes whatever waits as one synced commit, then tells
-/// all who waited. Batches become durable in the order in which they were given.
+/// Implements group commit. A single thread combines the queued batches into one synced write, then
+/// runs their callbacks. Batches become durable in the order in which they were queued.
 ///
-/// After the first failure nothing more is written: every batch that waits and every later one gets
-/// that error.
+/// After the first failure, nothing more is written, and all queued and future batches fail with
+/// the same error.
 class Committer {
  public:
-  /// What one synced write took.
+  /// Statistics for one synced write.
   struct Sample {
     std::size_t batches;
     std::size_t writes;
     double seconds;
   };
 
-  /// Called on the committer's thread once the batch is on disk, or with why it is not. Must be
-  /// short and must not throw. May call `commit`.
+  /// A callback that runs on the committer's thread once the batch is on disk or has failed. It
+  /// must return quickly and must not throw. It may call `commit`.
   using Done = std::move_only_function<void(const Result<>&)>;
 
-  /// Who writes: a thread of the committer's own, or whoever calls `step`.
+  /// Selects whether batches are written by a background thread or by calls to `step`.
   enum class Writes { on_a_thread, when_stepped };
 
-  /// `observe`, if any, is called after each synced write, where that was made. The backend
-  /// outlives the committer, and nobody else commits to it meanwhile.
+  /// Calls `observe`, if set, on the writing thread after each synced write. `backend` must outlive
+  /// the committer, and nothing else may commit to it in the meantime.
   explicit Committer(Backend& backend, std::function<void(const Sample&)> observe = {},
                      Writes writes = Writes::on_a_thread);
 
-  /// The thread writes what is queued, then stops. What nobody stepped to is dropped.
+  /// Writes the remaining batches and stops the thread. With `when_stepped`, they are dropped.
   ~Committer();
 
-  /// Writes what is queued, on the calling thread; only where nothing else does.
+  /// Writes the queued batches on the calling thread. Use only with `when_stepped`.
   void step();
 
-  /// Queues the batch that carries commit `number` (numbers rise by one from the last one of the
-  /// store). Any thread, but calls must be in the order of the numbers.
+  /// Queues `batch` as commit `number`. Numbers must be consecutive, continuing from the store's
+  /// last commit. May be called from any thread, but the calls must be made in that order.
   void commit(std::uint64_t number, Batch batch, Done done);
 
-  /// The highest commit number that is on disk. Any thread.
+  /// Returns the highest commit number that is on disk. Thread-safe.
   [[nodiscard]] std::uint64_t durable() const;
 
-  /// Why nothing is committed any more; nothing while all is well. Any thread.
+  /// Returns the error that stopped the committer, if any. Thread-safe.
   [[nodiscard]] std::optional<Error> failure() const;
 
-  /// Batches that wait. Any thread.
+  /// Returns the number of batches waiting to become durable. Thread-safe.
   [[nodiscard]] std::size_t queued() const;
 
  private:
@@ -62,7 +62,7 @@ class Committer {
   std::unique_ptr<State> state_;
 };
 
-/// The number of the last commit in the store; 0 if it is new.
+/// Returns the number of the last commit in the store, or 0 for a new store.
 [[nodiscard]] Result<std::uint64_t> last_commit(const Backend& backend);
 
 }  // namespace vcp::store

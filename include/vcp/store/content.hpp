@@ -17,44 +17,44 @@
 
 namespace vcp::store {
 
-/// Where contents come from that are not on this machine's disk, and where new ones are safe: a
-/// database, or another store of objects. Any thread.
+/// Remote storage for content, such as a database or an object store. It keeps new content durably
+/// and supplies content that is missing from the local disk. Thread-safe.
 class ContentOrigin {
  public:
   virtual ~ContentOrigin() = default;
 
-  /// Returns when all of the file is safe there; at once if that content is there already.
+  /// Stores the whole file durably. Skips the upload if the content already exists.
   [[nodiscard]] virtual Result<> put(const Digest& digest, const File& file) = 0;
 
-  /// One of the pieces that make up the content, from number 0 on; nothing after the last one.
+  /// Returns piece `number` of the content, counting from 0, or nullopt past the last piece.
   [[nodiscard]] virtual Result<std::optional<std::string>> piece(const Digest& digest,
                                                                  std::uint64_t number) = 0;
 
-  /// Nothing happens if it is not there.
+  /// Removes the content. Does nothing if it does not exist.
   [[nodiscard]] virtual Result<> remove(const Digest& digest) = 0;
 
   [[nodiscard]] virtual Result<> for_each(const std::function<void(const Digest&)>& visit) = 0;
 };
 
-/// Calls `visit` for each file of a ContentStore's directory, which need not exist. Changes
-/// nothing.
+/// Calls `visit` for each content file in a ContentStore's directory, which need not exist. Does
+/// not modify the directory.
 [[nodiscard]] Result<> for_each_content_file(
     const std::filesystem::path& directory,
     const std::function<void(const Digest&, const std::filesystem::path& file)>& visit);
 
-/// Large bytes on disk, once, by their SHA-256: `DIR/ab/abcdef…`. A file there is whole and synced
-/// before anything may refer to it. Calls block on the disk: use them from the compute pool. Any
-/// thread, if `random` may be used from any.
+/// A content-addressed store for large data, with one file per SHA-256: `DIR/ab/abcdef…`. A file is
+/// complete and synced before anything may refer to it. Calls block on disk I/O, so make them from
+/// the compute pool. Thread-safe if `random` is.
 class ContentStore {
  public:
-  /// Creates the directory if it is not there and removes what unfinished writes left behind. With
-  /// an `origin`, which must outlive the store, new content is there too before it has its name
-  /// here, and what is not here is fetched when it is read.
+  /// Creates the directory if necessary and removes the leftovers of unfinished writes. If `origin`
+  /// is given, new content is stored there before it is published locally, and missing content is
+  /// fetched from there when it is read. `origin` must outlive the store.
   [[nodiscard]] static Result<ContentStore> open(const std::filesystem::path& directory,
                                                  Random& random, ContentOrigin* origin = nullptr);
 
-  /// Bytes on their way in: hashed as they come, nameless until finished, gone if dropped. One
-  /// thread at a time. A full disk is `no_space`.
+  /// Writes new content to a temporary file, hashing it along the way. The file is deleted unless
+  /// `finish` is called. Not thread-safe. Fails with `no_space` if the disk is full.
   class Writer {
    public:
     Writer(Writer&&) noexcept;
@@ -64,8 +64,8 @@ class ContentStore {
     [[nodiscard]] Result<> append(std::string_view bytes);
     [[nodiscard]] std::uint64_t size() const;
 
-    /// Syncs the file and gives it its name; the writer is used up. Of several writers of the same
-    /// content the last one's file stays, which also repairs a damaged one.
+    /// Syncs the file and renames it to its digest. The writer cannot be used afterwards. An
+    /// existing file with the same digest is replaced, which also repairs it if it was damaged.
     [[nodiscard]] Result<Digest> finish();
 
    private:
@@ -77,34 +77,34 @@ class ContentStore {
 
   [[nodiscard]] Result<Writer> create();
 
-  /// `create`, `append` and `finish` in one.
+  /// Stores `bytes` by calling `create`, `append` and `finish`.
   [[nodiscard]] Result<Digest> put(std::string_view bytes);
 
   [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
 
-  /// For a library that writes files by itself: a new path, gone with the next `open` unless
-  /// `adopt` takes it.
+  /// Returns a new temporary path, for libraries that write their own files. The next `open`
+  /// deletes the file unless it has been passed to `adopt`.
   [[nodiscard]] std::filesystem::path new_path();
 
-  /// Names a whole and synced file by its contents; of a `new_path`, which is used up.
+  /// Moves a complete, synced file from a `new_path` into the store, and returns its digest.
   [[nodiscard]] Result<Digest> adopt(const std::filesystem::path& file);
 
-  /// The file with that digest, for a library. Does not fetch it: call `size` first for that.
+  /// Returns the local path for `digest`. Does not fetch the content; call `size` first to do that.
   [[nodiscard]] std::filesystem::path path(const Digest& digest) const;
 
-  /// All of it; `not_found` if it is not there, `corrupt` if the bytes do not have that digest.
+  /// Reads the whole content. Fails with `not_found`, or with `corrupt` on a digest mismatch.
   [[nodiscard]] Result<std::string> read(const Digest& digest) const;
 
-  /// `length` bytes from `offset`, fewer at the end; not checked against the digest.
+  /// Reads up to `length` bytes starting at `offset`, without verifying the digest.
   [[nodiscard]] Result<std::string> read(const Digest& digest, std::uint64_t offset,
                                          std::size_t length) const;
 
   [[nodiscard]] Result<std::uint64_t> size(const Digest& digest) const;
 
-  /// Calls `visit` for all content that was there throughout, in no order.
+  /// Calls `visit`, in no particular order, for all content that exists throughout the call.
   [[nodiscard]] Result<> for_each(const std::function<void(const Digest&)>& visit) const;
 
-  /// Nothing happens if it is not there.
+  /// Removes the content. Does nothing if it does not exist.
   [[nodiscard]] Result<> remove(const Digest& digest);
 
  private:

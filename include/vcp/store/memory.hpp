@@ -11,8 +11,8 @@
 
 namespace vcp::store {
 
-/// A store that forgets when it is destroyed, for tests and simulations; it can be told to fail.
-/// Any thread, but `scan` holds a lock while it visits: do not commit from inside.
+/// An in-memory store with fault injection, for tests and simulations. Thread-safe, but `scan`
+/// holds a lock while it calls the visitor, so the visitor must not commit.
 class MemoryBackend final : public Backend {
  public:
   [[nodiscard]] Result<> commit(const Batch& batch) override;
@@ -22,7 +22,7 @@ class MemoryBackend final : public Backend {
       Table table, std::string_view first, std::string_view last, Order order,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override;
 
-  /// From now on every commit fails with this error.
+  /// Makes all future commits fail with `error`.
   void fail_commits(Error error);
 
  private:

@@ -10,20 +10,21 @@
 namespace vcp::store {
 
 struct RocksOptions {
-  /// Open although acknowledged commits are missing or the log is damaged in its middle; what is
-  /// lost is said in the log. Only ever because a person asked for it.
+  /// Open the store even if acknowledged commits are missing or the log is damaged in the middle,
+  /// and log the extent of the loss. Set this only at an operator's explicit request.
   bool accept_data_loss = false;
 
-  /// What is committed is safe elsewhere, and may be lost here: after a crash the store is as it
-  /// was at some commit.
+  /// The store is a replica of data that is durable elsewhere, so commits are not synced. After a
+  /// crash, it reopens at some earlier commit.
   bool is_copy = false;
 };
 
-/// Opens the store in `directory`, creating it if it is not there (for its owner alone).
+/// Opens the store in `directory`. Creates it if necessary, accessible only to its owner.
 ///
-/// Fails, with words for a person, if another process has it open or another version wrote it
-/// (`conflict`), or if it is damaged or commits that were acknowledged are missing (`corrupt`); it
-/// stays as it was then. docs/storage.md says how damage is noticed.
+/// Fails with `conflict` if another process has the store open or its format is unsupported, and
+/// with `corrupt` if it is damaged or acknowledged commits are missing. In these cases, the store
+/// is left unchanged and the message is meant for the operator. docs/storage.md explains how damage
+/// is detected.
 [[nodiscard]] Result<std::unique_ptr<Backend>> open_rocksdb(const std::filesystem::path& directory,
                                                             const RocksOptions& options = {});
 

@@ -24,87 +24,89 @@ class Health;
 class Replica;
 struct Leader;
 
-/// The records and contents of a mesh in a PostgreSQL database, which several coordinators share.
-/// One of them leads, and alone can read and write; the others follow what it commits.
-/// docs/storage.md says how.
+/// Stores a mesh's records and content in a PostgreSQL database shared by several coordinators.
+/// Only the leader serves reads and writes, and the others replicate its commits. docs/storage.md
+/// describes the protocol.
 class SharedStore {
  public:
   struct Options {
-    std::string database;             ///< its URL, as libpq reads it
-    std::filesystem::path directory;  ///< for this coordinator's copy of the records
-    std::function<Result<>(std::string_view)> check_note;  ///< see Lead::set_note; any thread
-    std::uint64_t snapshot_after_bytes = std::uint64_t{128} << 20;  ///< of log, or more
+    std::string database;             ///< the database URL, in libpq syntax
+    std::filesystem::path directory;  ///< holds this coordinator's replica of the records
+    std::function<Result<>(std::string_view)> check_note;  ///< validates the note; thread-safe
+    std::uint64_t snapshot_after_bytes = std::uint64_t{128} << 20;  ///< minimum log growth
 
-    /// Called while standing by, each time that `copy` has caught up with the database.
+    /// Called on a standby each time its replica has caught up with the database.
     std::function<Result<>()> caught_up = {};
 
-    /// Returns a new path for a copy that has commits which the database has lost. Without this
-    /// function, such a copy is deleted.
+    /// Returns a new path for preserving a replica that has commits the database has lost. If this
+    /// is not set, such a replica is deleted.
     std::function<Result<std::filesystem::path>()> set_aside = {};
   };
 
   /// The state of a database that has not been opened.
   struct Summary {
-    bool is_empty = true;  ///< nothing was ever committed to it
-    bool is_whole = true;  ///< see Lead::set_whole
-    std::string note;      ///< see Lead::set_note
+    bool is_empty = true;  ///< nothing has ever been committed
+    bool is_whole = true;  ///< see Leadership::set_complete
+    std::string note;      ///< see Leadership::set_note
   };
 
-  /// Looks at the database without changing it. Fails like `open`.
+  /// Reads the database's state without modifying it. Fails in the same cases as `open`.
   [[nodiscard]] static Result<Summary> inspect(const std::string& database,
                                                const std::stop_token& stop = {});
 
-  /// Fails with `invalid` if the URL does not parse. Does not connect.
+  /// Validates the URL without connecting. Fails with `invalid` if it cannot be parsed.
   [[nodiscard]] static Result<> check_url(const std::string& database);
 
   /// Fails if the program was built without PostgreSQL.
   [[nodiscard]] static Result<> check_built();
 
-  /// Connects, and creates the tables if there are none. Fails, with words for a person, if the
-  /// database cannot be used, or a newer version wrote it. `random` may be used from any thread.
-  /// A request to stop makes it fail at once.
+  /// Connects, and creates the tables if they do not exist. Fails with a message for the operator
+  /// if the database is unusable or was written by a newer version, and fails immediately if a stop
+  /// is requested. `random` must be thread-safe.
   [[nodiscard]] static Result<std::unique_ptr<SharedStore>> open(Options options, Random& random,
                                                                  const std::stop_token& stop = {});
   ~SharedStore();
 
-  /// What the leader has. Once it is gone, another coordinator leads at once.
+  /// The leader's access to the store. Destroying it allows an immediate takeover.
   class Lead {
    public:
     virtual ~Lead() = default;
 
-    /// Commits fail from when this coordinator leads no more.
+    /// Returns the records. Commits fail once this coordinator has lost leadership.
     [[nodiscard]] virtual Backend& records() = 0;
     [[nodiscard]] virtual ContentOrigin& contents() = 0;
 
-    /// Whether nobody else can lead yet. Without it nothing may be answered. Any thread.
+    /// Returns true while the leader's lease is valid, which is required to serve any request.
+    /// Thread-safe.
     [[nodiscard]] virtual bool holds() const = 0;
 
-    /// A few words that all coordinators must agree with, by `check_note`.
+    /// Sets the note, a short text that every coordinator validates with `check_note`.
     [[nodiscard]] virtual Result<> set_note(std::string_view note) = 0;
 
-    /// Whether the database has a whole mesh. While it has not, coordinators refuse it.
+    /// Records whether the database holds a complete mesh. Coordinators refuse an incomplete one.
     [[nodiscard]] virtual Result<> set_whole(bool whole) = 0;
   };
 
-  /// Follows the others until this coordinator leads, with all that was acknowledged; null if told
-  /// to stop before. `url` is where others find it. There is one Lead at a time.
+  /// Follows the log until this coordinator becomes the leader and has every acknowledged commit.
+  /// Returns null if a stop is requested first. `url` is the address that this coordinator
+  /// advertises. Only one Leadership may exist at a time.
   [[nodiscard]] Result<std::unique_ptr<Lead>> stand_by(const std::string& url,
                                                        const std::stop_token& stop);
 
-  /// This coordinator's copy of the records, which may be behind. Only for the thread that calls
-  /// `stand_by`, and valid until that reads from the database again.
+  /// Returns this coordinator's replica of the records, which may be out of date. Use it only on
+  /// the thread that calls `stand_by`, and only until that call next reads from the database.
   [[nodiscard]] const Backend& copy() const;
 
   /// Appends a line to the note and ends the leader's term, so that the next leader reads the line.
   [[nodiscard]] Result<> depose(std::string_view line);
 
-  /// Where the leader was found last; empty if nobody leads. Any thread.
+  /// Returns the last known URL of the leader, or an empty string if there is none. Thread-safe.
   [[nodiscard]] std::string leader() const;
 
-  /// Why the database cannot be used at the moment, in words for clients. Any thread.
+  /// Returns the reason why the database is currently unusable, worded for clients. Thread-safe.
   [[nodiscard]] std::optional<Error> outage() const;
 
-  /// The last row of the log that this coordinator has. Any thread.
+  /// Returns the number of the last log row that this coordinator has applied. Thread-safe.
   [[nodiscard]] std::uint64_t position() const;
 
  private:
@@ -120,17 +122,17 @@ class SharedStore {
   Random& random_;
   const std::unique_ptr<BootClock> clock_;
   const std::unique_ptr<Health> health_;
-  std::shared_ptr<ConnectionPool> pool_;  // shared, so that a build without it can destroy this
+  std::shared_ptr<ConnectionPool> pool_;  // shared_ptr: needs no destructor in non-libpq builds
   std::unique_ptr<Replica> replica_;
   mutable std::mutex mutex_;
   std::string leader_;
-  std::string obstacle_;  // what keeps this coordinator from leading, although the database works
+  std::string obstacle_;  // why this coordinator cannot lead even though the database works
 };
 
-/// Of all records of a mesh, whatever they are kept in.
+/// Returns a digest of all records of a mesh. The result does not depend on the kind of backend.
 [[nodiscard]] Result<Digest> digest_of(const Backend& records);
 
-/// Adds all records of a mesh to those of another backend, not in one commit.
+/// Copies all records of a mesh into another backend. May use several commits.
 [[nodiscard]] Result<> copy_records(const Backend& from, Backend& to);
 
 }  // namespace vcp::store

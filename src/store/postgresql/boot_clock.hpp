@@ -8,8 +8,8 @@
 
 namespace vcp::store {
 
-/// A clock that nobody sets and that runs on while the machine sleeps; a simulation has its own.
-/// Any thread.
+/// A monotonic clock that keeps running while the machine is suspended. Simulations override it.
+/// Thread-safe.
 class BootClock {
  public:
   using duration = std::chrono::milliseconds;
@@ -24,7 +24,7 @@ class BootClock {
                                                            std::chrono::nanoseconds(now.tv_nsec)));
   }
 
-  /// Returns after that time, or earlier.
+  /// Sleeps for up to `time`. May return early.
   virtual void sleep(duration time) const { std::this_thread::sleep_for(time); }
 };
 

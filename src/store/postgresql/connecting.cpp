@@ -21,7 +21,7 @@ namespace {
 using SteadyClock = std::chrono::steady_clock;
 using Resolved = Result<std::vector<Endpoint>>;
 
-/// An attempt has this long to itself before the next address is tried too.
+/// The delay after starting an attempt before the next address is tried in parallel.
 constexpr std::chrono::milliseconds kHeadStart{200};
 constexpr std::chrono::seconds kLongestConnect{10};
 constexpr int kConnectPollMs = 10;
@@ -54,8 +54,7 @@ Resolved resolve(const Endpoint& named, int flags) {
   return endpoints;
 }
 
-/// getaddrinfo cannot be interrupted, so a name is resolved on a thread that nobody has to wait
-/// for.
+/// Starts resolving the host name on a detached thread, because getaddrinfo cannot be interrupted.
 std::future<Resolved> start_resolving(const Endpoint& endpoint) {
   std::promise<Resolved> promise;
   std::future<Resolved> future = promise.get_future();
@@ -72,12 +71,12 @@ std::future<Resolved> start_resolving(const Endpoint& endpoint) {
   return future;
 }
 
-/// Overlapping attempts to connect. The first that succeeds wins.
+/// A set of overlapping connection attempts. The first to succeed wins.
 class ConnectRace {
  public:
   ConnectRace(const DatabaseUrl& url, Endpoint& last) : url_(url), last_(last) {
     for (const Endpoint& endpoint : url.endpoints()) lookups_.push_back(start_resolving(endpoint));
-    // Wait a little for the names, so that the addresses are tried in their order.
+    // Wait briefly for the lookups, so that the addresses are tried in the configured order.
     const SteadyClock::time_point until = SteadyClock::now() + kHeadStart;
     for (const std::future<Resolved>& lookup : lookups_) lookup.wait_until(until);
   }
@@ -134,7 +133,7 @@ class ConnectRace {
     next_start_ = SteadyClock::now() + kHeadStart;
   }
 
-  /// Waits a moment for the sockets, and returns a connection that is complete, or null.
+  /// Polls the sockets briefly. Returns an established connection, or null if there is none yet.
   LibpqConnection advance() {
     std::vector<pollfd> sockets;
     sockets.reserve(attempts_.size());

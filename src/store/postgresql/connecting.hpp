@@ -12,8 +12,8 @@
 
 namespace vcp::store {
 
-/// Asked from time to time while the database is silent, with the length of the silence. Returns
-/// whether to keep waiting.
+/// A callback invoked periodically while the database is not responding, with the time waited so
+/// far. Returns true to keep waiting.
 using Patience = std::function<bool(std::chrono::steady_clock::duration silence)>;
 
 struct FinishConnection {
@@ -21,9 +21,9 @@ struct FinishConnection {
 };
 using LibpqConnection = std::unique_ptr<PGconn, FinishConnection>;
 
-/// Connects to the server that accepts writes. libpq would try the addresses one after the other;
-/// here the attempts overlap (as in RFC 8305), so that a dead address costs little time. `last` is
-/// tried first if the URL still leads to it, and is set to the server that answered.
+/// Connects to the server that accepts writes. Unlike libpq, which tries addresses sequentially,
+/// this overlaps the attempts (as in RFC 8305), so a dead address costs little time. Tries `last`
+/// first if the URL still resolves to it, and sets `last` to the server that it connected to.
 [[nodiscard]] Result<LibpqConnection> connect_to_primary(const DatabaseUrl& url, Endpoint& last,
                                                          const Patience& patience);
 

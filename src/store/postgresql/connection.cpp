@@ -20,23 +20,23 @@ namespace {
 constexpr int kAskPatienceMs = 50;
 constexpr int kBinary = 1;
 
-// Sets every parameter that this code relies on, whatever the server, the database, the role, the
-// URL or PGOPTIONS say. Those that the server's version lacks are left out.
+// Sets every parameter that this code relies on, overriding the server, the database, the role, the
+// URL and PGOPTIONS. Parameters that the server's version does not support are skipped.
 constexpr const char* kSetParameters =
     "select set_config(name, value, false) from (values"
-    // A commit is confirmed only when it is on the disks of the primary and its synchronous
-    // standby, or else with a warning.
+    // A commit must return only once it is on the disks of the primary and its synchronous standby,
+    // or else raise a warning.
     " ('synchronous_commit', case current_setting('synchronous_commit')"
     "  when 'remote_apply' then 'remote_apply' else 'on' end),"
     " ('client_min_messages', 'warning'),"
-    // A statement must see what the transaction committed that it has waited for.
+    // A statement that waited for another transaction must see that transaction's changes.
     " ('default_transaction_isolation', 'read committed'),"
     " ('default_transaction_deferrable', 'off'),"
-    // Large writes and reads take as long as the line needs. This side limits each silence.
+    // Large transfers take as long as the network needs. The client has an inactivity timeout.
     " ('transaction_timeout', '0'), ('idle_session_timeout', '0'), ('exit_on_error', 'off'),"
-    // Shorter than that limit, so that the error names the cause.
+    // This is shorter than the client's timeout, so that the error names the real cause.
     " ('lock_timeout', '3s'),"
-    // A coordinator that is frozen or gone must not keep its locks and connections.
+    // A frozen or dead coordinator must not keep its locks and connections.
     " ('idle_in_transaction_session_timeout', '10s'),"
     " ('client_connection_check_interval',"
     "  case when version() like '%linux%' then '2s' else '0' end),"
@@ -46,7 +46,7 @@ constexpr const char* kSetParameters =
     " ('jit', 'off')"
     ") as wanted (name, value) where current_setting(name, true) is not null";
 
-/// Leaves out the error's detail, which may quote a row.
+/// Converts a failed result to an error. Omits the detail field, which may quote row data.
 std::unexpected<Error> error_of(const PGresult* result) {
   const char* const message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
   const char* const sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
@@ -60,7 +60,7 @@ void note_warning(void* warned, const PGresult* notice) {
     *static_cast<bool*>(warned) = true;
 }
 
-/// The values as libpq wants them.
+/// Statement parameters in the form that libpq expects.
 struct Parameters {
   Parameters(Connection::Values values) {
     for (const Connection::Value& value : values) {
@@ -85,7 +85,7 @@ Connection::Value::Value(std::uint64_t number) : is_number_(true) {
 
 std::string_view Connection::Value::bytes() const {
   if (is_number_) return {number_.data(), number_.size()};
-  return text_.empty() ? std::string_view("") : text_;  // a null pointer would be a null
+  return text_.empty() ? std::string_view("") : text_;  // a null pointer would mean SQL NULL
 }
 
 std::uint64_t Connection::Rows::number(int row, int column) const {
@@ -118,7 +118,7 @@ Result<Connection> Connection::open(const std::string& url, Patience patience, E
 Result<> Connection::set_up() {
   PQsetNoticeReceiver(connection_.get(), note_warning, warned_.get());
   if (PQsetnonblocking(connection_.get(), 1) != 0) return failure();
-  // By itself and first, because a short timeout could cancel the longer statement.
+  // Send this first and separately, because a short timeout could cancel the longer statement.
   const Result<> unlimited = execute("set statement_timeout = 0");
   return unlimited ? execute(kSetParameters) : unlimited;
 }
@@ -150,13 +150,13 @@ Result<> Connection::for_each(const char* statement, Values values,
   if (const Result<> sent = send(statement, values); !sent) return sent;
   if (PQsetSingleRowMode(connection_.get()) != 1) return failure();
   while (true) {
-    // Rows that keep coming make no silence, and must not delay a stop either.
+    // A steady stream of rows never triggers a wait, so check for a stop request here too.
     if (!patience_({})) return database_error("the query was abandoned");
     const Result<PGresult*> result = next_result();
     if (!result) return std::unexpected(result.error());
     if (*result == nullptr) return {};
     const Rows row(*result);
-    if (row.count() == 0) continue;  // the end
+    if (row.count() == 0) continue;  // an empty result follows the last row
     if (Result<> visited = visit(row); !visited) return visited;
   }
 }
@@ -171,19 +171,19 @@ Result<> Connection::send(const char* statement, Values values) {
   return flush();
 }
 
-/// Sends what is in libpq's buffer, so that this never holds more than one statement.
+/// Sends libpq's buffered output, so that the buffer never holds more than one statement.
 Result<> Connection::flush() {
   while (true) {
     const int left = PQflush(connection_.get());
     if (left == 0) return {};
     if (left < 0) return failure();
     if (const Result<> ready = wait(POLLIN | POLLOUT); !ready) return ready;
-    // The database may be waiting for somebody to take its answers.
+    // The database may be blocked until its output is read.
     if (PQconsumeInput(connection_.get()) != 1) return failure();
   }
 }
 
-/// Null at the end of a statement's results.
+/// Waits for the next result. Returns null after a statement's last result.
 Result<PGresult*> Connection::next_result() {
   while (PQisBusy(connection_.get()) == 1) {
     if (const Result<> ready = wait(POLLIN); !ready) return std::unexpected(ready.error());

@@ -18,16 +18,16 @@
 
 namespace vcp::store {
 
-/// A connection to PostgreSQL. After an error, which is a `database_error`, it is of no more use.
-/// One thread at a time.
+/// A connection to PostgreSQL. Errors are created by `database_error` and leave the connection
+/// unusable. Not thread-safe.
 class Connection {
  public:
-  /// A `bigint`, a `text` or a `bytea` for a statement, which is over before what it refers to.
+  /// A `bigint`, `text` or `bytea` parameter. A string must outlive the statement.
   class Value {
    public:
-    Value(std::uint64_t number);  // NOLINT(google-explicit-constructor): reads as a list of values
-    Value(std::string_view text) : text_(text) {}    // NOLINT(google-explicit-constructor): too
-    Value(const std::string& text) : text_(text) {}  // NOLINT(google-explicit-constructor): too
+    Value(std::uint64_t number);  // NOLINT(google-explicit-constructor): allows braced lists
+    Value(std::string_view text) : text_(text) {}    // NOLINT(google-explicit-constructor): same
+    Value(const std::string& text) : text_(text) {}  // NOLINT(google-explicit-constructor): same
 
     [[nodiscard]] std::string_view bytes() const;
 
@@ -38,7 +38,7 @@ class Connection {
   };
   using Values = std::initializer_list<Value>;
 
-  /// What a statement gave.
+  /// The rows returned by a statement.
   class Rows {
    public:
     explicit Rows(PGresult* result) : result_(result) {}
@@ -54,7 +54,7 @@ class Connection {
     std::unique_ptr<PGresult, Clear> result_;
   };
 
-  /// Connects, and sets the session's parameters. Fails with `invalid` if the URL does not parse.
+  /// Connects and sets the session parameters. Fails with `invalid` if the URL cannot be parsed.
   /// For `last`, see `connect_to_primary`.
   [[nodiscard]] static Result<Connection> open(const std::string& url, Patience patience);
   [[nodiscard]] static Result<Connection> open(const std::string& url, Patience patience,
@@ -71,12 +71,13 @@ class Connection {
   /// Runs a statement that commits, and fails if the synchronous standby may not have the commit.
   [[nodiscard]] Result<> commit(const char* statement, Values values = {});
 
-  /// Runs a statement and calls `visit` with each row as it comes, so that not all are in memory at
-  /// once. An error of `visit` ends it, and the connection.
+  /// Runs a statement and calls `visit` for each row as it arrives, without buffering the whole
+  /// result. An error from `visit` aborts the statement and leaves the connection unusable.
   [[nodiscard]] Result<> for_each(const char* statement, Values values,
                                   const std::function<Result<>(const Rows&)>& visit);
 
-  /// Whether the last statement gave a warning, as a commit does that the standby may not have.
+  /// Returns true if the last statement raised a warning, as a commit does when the standby has not
+  /// confirmed it.
   [[nodiscard]] bool warned() const { return *warned_; }
 
  private:
@@ -89,7 +90,7 @@ class Connection {
   [[nodiscard]] Result<> wait(short events);
   [[nodiscard]] std::unexpected<Error> failure() const;
 
-  std::unique_ptr<bool> warned_ = std::make_unique<bool>(false);  // libpq keeps its address
+  std::unique_ptr<bool> warned_ = std::make_unique<bool>(false);  // libpq needs a stable address
   LibpqConnection connection_;
   Patience patience_;
 };

@@ -13,22 +13,22 @@
 
 namespace vcp::store {
 
-/// Opens a coordinator's connections, and keeps those that are idle. Any thread.
+/// Opens a coordinator's database connections and keeps idle ones for reuse. Thread-safe.
 class ConnectionPool {
  public:
   explicit ConnectionPool(std::string url) : url_(std::move(url)) {}
 
-  /// Returns the connection that was used last, or a new one.
+  /// Returns the most recently used idle connection, or opens a new one.
   [[nodiscard]] Result<Connection> take(Patience patience);
   [[nodiscard]] std::optional<Connection> take_idle(Patience patience);
 
-  /// Keeps a connection that works and is outside a transaction.
+  /// Returns a connection to the pool. It must be healthy and not inside a transaction.
   void give_back(Connection connection);
 
-  /// Closes the idle connections. Call it when one has failed, since the others probably will too.
+  /// Closes the idle connections. Call after a failure, since they will probably fail too.
   void close_idle();
 
-  /// Runs `work` with a connection. If it fails, closing the connection ends its transaction.
+  /// Runs `work` with a connection. On failure, closes it, which aborts its transaction.
   [[nodiscard]] Result<> use(Patience patience, const std::function<Result<>(Connection&)>& work);
 
   /// Returns whether the last attempt to open a connection failed.

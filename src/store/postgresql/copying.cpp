@@ -10,7 +10,7 @@
 namespace vcp::store {
 namespace {
 
-/// The value as the copy has it: for that, one write holds all commits.
+/// Returns the value to copy. The commit record is rewritten as if one write held all commits.
 std::string as_copied(Table table, std::string_view key, std::string_view value) {
   const auto last = table == Table::meta && key == kCommitKey ? decode_commit_record(value)
                                                               : std::optional<CommitRecord>();
@@ -18,7 +18,7 @@ std::string as_copied(Table table, std::string_view key, std::string_view value)
   return encode(CommitRecord{.number = last->number, .previous = 0});
 }
 
-/// Calls `visit(table, key, value)` for each record of a mesh, until it fails.
+/// Calls `visit(table, key, value)` for each record of a mesh, stopping at the first error.
 template <class Visit>
 Result<> for_each_record(const Backend& records, Visit visit) {
   for (std::size_t number = 0; number < kTables; ++number) {

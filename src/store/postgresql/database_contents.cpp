@@ -10,20 +10,20 @@
 namespace vcp::store {
 namespace {
 
-/// The same thread probes for the end of outages.
+/// The time limit for a round of removals, whose thread must also probe for the end of outages.
 constexpr std::chrono::seconds kLongestRoundOfRemovals{1};
 
 }  // namespace
 
-/// The right to change one content. Two transactions for the same one would wait for each other's
-/// locks in the database, and time out.
+/// An exclusive lock on one digest. Without it, two transactions for the same content would wait
+/// for each other's locks in the database and time out.
 class DatabaseContents::Claim {
  public:
   Claim(DatabaseContents& contents, const Digest& digest) : contents_(contents), digest_(digest) {
     std::unique_lock lock(contents_.mutex_);
     contents_.released_.wait(lock, [this] { return contents_.claimed_.insert(digest_).second; });
   }
-  /// Does not wait, and is false if somebody else has the content.
+  /// Tries to lock without waiting. The claim converts to false if the digest is already locked.
   Claim(DatabaseContents& contents, const Digest& digest, std::try_to_lock_t /*unused*/)
       : contents_(contents), digest_(digest) {
     const std::lock_guard lock(contents_.mutex_);
@@ -49,7 +49,7 @@ class DatabaseContents::Claim {
 Result<> DatabaseContents::put(const Digest& digest, const File& file) {
   const Claim claim(*this, digest);
   return run(Work::upload, [&](Connection& connection) {
-    // A removal that got no answer may still commit, so what is there cannot be relied on.
+    // An unacknowledged removal may still commit, so the existing pieces cannot be relied on.
     const Result<> settled = is_leftover(digest) ? erase(connection, digest) : Result<>();
     return settled ? insert(connection, digest, file) : settled;
   });
@@ -77,7 +77,7 @@ Result<> DatabaseContents::remove(const Digest& digest) {
   if (log_.has_failed()) {
     return fail(Code::unavailable, "a commit with an unknown outcome may refer to it");
   }
-  // Uploads wait for a removal, so it gets one attempt, and none while removals are known to fail.
+  // A removal blocks uploads, so try it only once, and not at all while removals are failing.
   Result<> erased;
   if (!health_.error(Work::removal)) {
     erased =
@@ -101,7 +101,7 @@ void DatabaseContents::remove_leftovers(const Patience& keeps_waiting) {
     const Digest digest = untried_.back();
     untried_.pop_back();
     const Claim claim(*this, digest, std::try_to_lock);
-    if (!claim || !is_leftover(digest)) continue;  // It is being stored again, or has been.
+    if (!claim || !is_leftover(digest)) continue;  // it is being or has been stored again
     const Result<> erased =
         pool_.use(keeps_waiting, [&](Connection& connection) { return erase(connection, digest); });
     if (erased) continue;
@@ -135,8 +135,8 @@ Result<> DatabaseContents::run(Work work, const std::function<Result<>(Connectio
   return retrier_.run(work, [&] { return pool_.use(patience(), attempt); });
 }
 
-/// Content that is there is committed too, since its standby may not have confirmed it yet. Pieces
-/// differ in size from one attempt to the next, so a conflict with another attempt must fail.
+/// Commits even if the content exists, since the standby may not have confirmed it yet. Piece sizes
+/// vary between attempts, so a conflict with another attempt must be an error.
 Result<> DatabaseContents::insert(Connection& connection, const Digest& digest, const File& file) {
   const Result<std::uint64_t> size = file.size();
   if (!size) return std::unexpected(size.error());
@@ -168,7 +168,7 @@ Result<> DatabaseContents::erase(Connection& connection, const Digest& digest) {
   return {};
 }
 
-/// The change counts only if this coordinator leads until it is complete.
+/// Commits the transaction only if this coordinator's term is still current, and locks the term.
 Result<> DatabaseContents::commit_as_leader(Connection& connection) {
   const auto leads =
       connection.run("select from vcp_mesh where term = $1 for key share", {leadership_.term()});

@@ -19,8 +19,8 @@
 
 namespace vcp::store {
 
-/// Content in pieces in the database, for the leader. Each change is one transaction, so content is
-/// there completely or not at all.
+/// The leader's access to content, which the database stores in pieces. Each change is a single
+/// transaction, so partial content is never visible.
 class DatabaseContents final : public ContentOrigin {
  public:
   DatabaseContents(ConnectionPool& pool, Pacer& pacer, Leadership& leadership, Retrier& retrier,
@@ -36,13 +36,13 @@ class DatabaseContents final : public ContentOrigin {
   [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
                                                          std::uint64_t number) override;
 
-  /// If the database fails, the content counts as removed and is left to `remove_leftovers`.
-  /// Fails after a failed commit, which may be in the log and refer to the content.
+  /// Removes content. On a database error, it is treated as removed and left to `remove_leftovers`.
+  /// Fails after a failed commit, because that commit may be in the log and refer to the content.
   [[nodiscard]] Result<> remove(const Digest& digest) override;
   [[nodiscard]] Result<> for_each(const std::function<void(const Digest&)>& visit) override;
 
-  /// Deletes what `remove` could not, for about a second or until a deletion fails. The next call
-  /// goes on with the next content. One thread at a time.
+  /// Retries the deletions that `remove` could not complete, for about a second or until one fails.
+  /// The next call resumes with the next digest. Only one thread may call this at a time.
   void remove_leftovers(const Patience& keeps_waiting);
 
  private:
@@ -61,7 +61,7 @@ class DatabaseContents final : public ContentOrigin {
   Retrier& retrier_;
   Health& health_;
   const SharedLog& log_;
-  std::vector<Digest> untried_;  // the leftovers whose turn is still to come
+  std::vector<Digest> untried_;  // leftovers not yet retried in this round
 
   std::mutex mutex_;
   std::condition_variable released_;

@@ -12,14 +12,14 @@ namespace {
 constexpr std::string_view kDatabasePrefix = "the database: ";
 
 struct ErrorClass {
-  std::string_view sqlstate;  ///< a whole code, or the two characters of a class
+  std::string_view sqlstate;  ///< a full code, or a two-character class
   std::string_view advice;
 };
 
-// https://www.postgresql.org/docs/15/errcodes-appendix.html. The first match counts.
+// See https://www.postgresql.org/docs/15/errcodes-appendix.html. The first match wins.
 constexpr std::array kErrorClasses = {
     ErrorClass{"53100", "free space on its disk"},
-    ErrorClass{"53300", "raise its limit of connections"},
+    ErrorClass{"53300", "raise its connection limit"},
     ErrorClass{"53", "it is short of resources"},
     ErrorClass{"25006", "it is read-only"},
     ErrorClass{"42501", "check the privileges of the role"},
@@ -29,8 +29,8 @@ constexpr std::array kErrorClasses = {
     ErrorClass{"XX", "see its log"},
 };
 
-/// A quota or a limit on the size of files has no SQLSTATE of its own, and libpq passes on none for
-/// a failed connection.
+/// Checks the message too, because quotas and file size limits have no dedicated SQLSTATE, and
+/// libpq reports none for a failed connection.
 bool means_no_room(std::string_view message, std::string_view sqlstate) {
   return sqlstate == "53100" || message.contains("could not extend file") ||
          message.contains("No space left on device");

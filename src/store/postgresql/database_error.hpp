@@ -7,22 +7,22 @@
 
 namespace vcp::store {
 
-/// Makes an error of the database's message and its SQLSTATE, if it sent one. The code is
-/// `no_space` if the database has no room, and otherwise `unavailable`.
+/// Creates an error from the database's message and SQLSTATE, if any. The code is `no_space` if the
+/// database is out of space, and `unavailable` otherwise.
 [[nodiscard]] std::unexpected<Error> database_error(std::string_view message,
                                                     std::string_view sqlstate = {});
 
-/// Returns whether `database_error` made the error, and not, say, the local disk.
+/// Returns true if the error came from `database_error` rather than, say, from the local disk.
 [[nodiscard]] bool is_database_error(const Error& error);
 
-/// Removes the addresses of the database's servers, which only the log should have.
+/// Removes the addresses of the database servers, which should appear only in the log.
 [[nodiscard]] Error for_clients(Error error);
 
-/// The error of a change that the database made with a warning. It warns if it stops waiting for
-/// its synchronous standby.
+/// Returns the error for a change that was committed with a warning. The database warns when it
+/// stops waiting for its synchronous standby.
 [[nodiscard]] std::unexpected<Error> standby_did_not_confirm();
 
-/// The error of everything that a coordinator tries after it has lost the lead.
+/// Returns the error for any operation attempted after leadership was lost.
 [[nodiscard]] std::unexpected<Error> lead_lost();
 
 }  // namespace vcp::store

@@ -15,7 +15,7 @@ namespace {
 
 using UrlParameters = std::map<std::string, std::string>;
 
-// The URL may override these. The keepalives stop firewalls from forgetting an idle connection.
+// The URL may override these. The keepalives stop firewalls from dropping an idle connection.
 constexpr std::string_view kDefaultParameters =
     "fallback_application_name=vcpd keepalives_idle=10 keepalives_interval=5 keepalives_count=3"
     " tcp_user_timeout=30000";
@@ -28,7 +28,7 @@ constexpr std::string_view kEscapingAdvice =
     "in a password, write / as %2F, @ as %40, % as %25, ? as %3F, & as %26 and a space as %20, or "
     "use a passfile";
 
-/// Phrases that may be repeated from a message that is otherwise withheld.
+/// Phrases that are safe to quote from a message that is otherwise withheld.
 constexpr std::array<std::string_view, 12> kConnectionCauses = {"Connection refused",
                                                                 "No such file or directory",
                                                                 "could not translate host name",
@@ -48,7 +48,7 @@ std::unexpected<Error> invalid_url(std::string_view problem) {
                                  std::string(kEscapingAdvice));
 }
 
-/// Frees `options`, which may be null.
+/// Converts `options`, which may be null, to a map and frees it.
 UrlParameters take_parameters(PQconninfoOption* options) {
   const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> owned(options, PQconninfoFree);
   UrlParameters parameters;
@@ -67,8 +67,8 @@ std::string as_parameter(std::string_view key, std::string_view value) {
   return text + "'";
 }
 
-/// Adds what the environment and a service file say. libpq does that only for a connection, so this
-/// starts one with an option that makes it fail before it touches the network.
+/// Adds the defaults from the environment and the service file. libpq applies them only when it
+/// connects, so this starts a connection with an option that fails before any network access.
 UrlParameters with_defaults(const std::string& parameters) {
   const std::string failing = parameters + " target_session_attrs=none";
   const std::unique_ptr<PGconn, decltype(&PQfinish)> unused(PQconnectStart(failing.c_str()),
@@ -88,7 +88,7 @@ std::vector<std::string> split_at_commas(std::string_view list) {
   return items;
 }
 
-/// libpq allows blanks around a port.
+/// Trims spaces and tabs, which libpq allows around a port.
 void trim_blanks(std::string& text) {
   text.erase(text.find_last_not_of(" \t") + 1);
   text.erase(0, text.find_first_not_of(" \t"));
@@ -114,7 +114,8 @@ Result<std::vector<Endpoint>> endpoints_of(UrlParameters parameters) {
   if (parameters["host"].empty()) hosts.resize(addresses.size());
   if (parameters["hostaddr"].empty()) addresses.resize(hosts.size());
   if (ports.size() == 1) ports.resize(hosts.size(), std::string(ports.front()));
-  if (!std::ranges::all_of(ports, is_port)) return invalid_url("a port is not a number to 65535");
+  if (!std::ranges::all_of(ports, is_port))
+    return invalid_url("a port is not a number up to 65535");
   if (!std::ranges::all_of(hosts, is_host)) return invalid_url("a host is not a name or address");
   if (addresses.size() != hosts.size() || ports.size() != hosts.size()) {
     return invalid_url("its lists of hosts, addresses and ports differ in length");
@@ -127,8 +128,8 @@ Result<std::vector<Endpoint>> endpoints_of(UrlParameters parameters) {
   return endpoints;
 }
 
-/// Returns whether a value has one of a URL's separators, as it does if libpq has divided the URL
-/// in other places than its author meant.
+/// Returns true if a value contains a URL separator, which suggests that libpq split the URL
+/// differently than its author intended.
 bool has_separator(const UrlParameters::value_type& parameter) {
   const auto& [key, value] = parameter;
   if (key == "password" || key == "sslpassword") return false;
@@ -145,8 +146,8 @@ Result<DatabaseUrl> DatabaseUrl::parse(const std::string& text) {
   PQconninfoOption* const options = PQconninfoParse(text.c_str(), nullptr);
   if (options == nullptr) {
     return invalid_url(
-        "it is not postgresql://USER:PASSWORD@HOST:PORT/NAME?KEY=VALUE&… with keys "
-        "that libpq knows");
+        "expected postgresql://USER:PASSWORD@HOST:PORT/NAME?KEY=VALUE&… with keys "
+        "that libpq supports");
   }
   const UrlParameters given = take_parameters(options);
   DatabaseUrl url;
@@ -163,7 +164,7 @@ Result<DatabaseUrl> DatabaseUrl::parse(const std::string& text) {
 }
 
 std::string DatabaseUrl::connection_string(const Endpoint& endpoint) const {
-  // Of a key that comes twice, the last value counts.
+  // If a key appears twice, libpq uses the last value.
   return parameters_ + as_parameter("host", endpoint.host) +
          as_parameter("hostaddr", endpoint.address) + as_parameter("port", endpoint.port) +
          std::string(kFixedParameters);

@@ -9,29 +9,29 @@
 
 namespace vcp::store {
 
-/// A place where the database may be. Empty members have libpq's defaults.
+/// The location of one database server. Empty members use libpq's defaults.
 struct Endpoint {
   std::string host;     ///< a name, an address, or the directory of a socket
-  std::string address;  ///< numeric; empty for a socket, and until the name is resolved
+  std::string address;  ///< numeric; empty for a socket or an unresolved name
   std::string port;
 
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
-/// The URL of a database, or libpq's `key=value` form of it. No error or message that comes from
-/// here contains the password, wherever a typing error has put it.
+/// A database URL, or the equivalent in libpq's `key=value` form. Errors and messages from this
+/// class never contain the password, even if a typo has moved it into another part of the URL.
 class DatabaseUrl {
  public:
-  /// Fails with `invalid`.
+  /// Parses `text`. Fails with `invalid` if it is malformed.
   [[nodiscard]] static Result<DatabaseUrl> parse(const std::string& text);
 
-  /// The servers named by the URL, a service file or the environment, in their order.
+  /// Returns the servers named by the URL, a service file or the environment, in order.
   [[nodiscard]] const std::vector<Endpoint>& endpoints() const { return endpoints_; }
 
-  /// Returns libpq's connection string for just that server.
+  /// Returns a libpq connection string for a single server.
   [[nodiscard]] std::string connection_string(const Endpoint& endpoint) const;
 
-  /// Returns a message about a failed connection, or only its cause if it might quote the password.
+  /// Returns a connection error message, reduced to its cause if it might quote the password.
   [[nodiscard]] std::string printable(std::string_view message) const;
 
  private:

@@ -34,8 +34,8 @@ Result<bool> Follower::look(bool may_lead) {
   return take_over();
 }
 
-/// Applies all rows of the log that the copy does not have. A copy that has what the log has not,
-/// or is too far behind, begins anew with the snapshot.
+/// Applies all log rows that the replica lacks. A replica that has diverged from the log or is too
+/// far behind is rebuilt from the snapshot.
 Result<> Follower::follow() {
   const Result<bool> joins = tables_.has(replica_.position());
   if (!joins) return std::unexpected(joins.error());
@@ -43,7 +43,7 @@ Result<> Follower::follow() {
     spdlog::info("reading all records from the database");
     const Result<Position> from = tables_.snapshot(
         [this](Position covered) {
-          // The log is cut only up to the snapshot, so a row missing from there on was lost.
+          // The log is truncated only up to the snapshot, so any later missing row was lost.
           const bool has_lost_rows = replica_.position().number >= covered.number;
           return has_lost_rows ? replica_.set_aside() : replica_.begin_anew();
         },
@@ -57,27 +57,28 @@ Result<> Follower::follow() {
   return tables_.rows_after(
       replica_.position().number, [this](Position row, std::string_view bytes) -> Result<> {
         if (row.number != replica_.position().number + 1) {
-          return fail(Code::unavailable, "the log of the database was cut meanwhile");
+          return fail(Code::unavailable,
+                      "the database's log was truncated while it was being read");
         }
         const Result<Batch> batch = Batch::decode(std::string(bytes));
         return batch ? replica_.apply(*batch, row) : std::unexpected(batch.error());
       });
 }
 
-/// Begins a term, if the last leader has not renewed its own meanwhile.
+/// Starts a new term, unless the previous leader has renewed its lease in the meantime.
 Result<bool> Follower::take_over() {
-  const std::uint64_t term = random_.next() | 1U;  // 0 is nobody's
+  const std::uint64_t term = random_.next() | 1U;  // 0 means no leader
   if (const Result<> noted = replica_.note_own_term(term); !noted) {
     return std::unexpected(noted.error());
   }
   asked_ = clock_.now();
   const Result<SharedTables::Outcome> taken = tables_.take_over(last_, term, url_);
   if (!taken) return std::unexpected(taken.error());
-  // What its standby did not confirm is asked for again: the term is known as our own.
+  // An unconfirmed takeover is retried by the next poll, which recognizes the term as its own.
   if (*taken == SharedTables::Outcome::unconfirmed) return standby_did_not_confirm();
   if (*taken == SharedTables::Outcome::refused) return false;
   last_.term = term;
-  // Of the old term nothing can come any more, but something may have come.
+  // The old term can no longer commit, but it may have committed since the last read.
   if (const Result<> followed = follow(); !followed) return std::unexpected(followed.error());
   return true;
 }

@@ -13,22 +13,22 @@
 
 namespace vcp::store {
 
-/// A coordinator that stands by: follows the log, and takes over from a leader that gives no sign
-/// of life any more.
+/// The role of a standby coordinator: follows the log, and takes over when the leader stops
+/// renewing its lease.
 class Follower {
  public:
-  /// Told of each leader that is read; an error ends the wait.
+  /// A callback invoked each time the leader's state is read. An error aborts that `poll`.
   using Check = std::function<Result<>(const Leader&)>;
 
-  /// `url` is where others find this coordinator.
+  /// `url` is the address that this coordinator advertises when it leads.
   Follower(SharedTables& tables, const BootClock& clock, Random& random, Replica& replica,
            std::string url, Check check);
 
-  /// Takes in what is new; to be called every `kBetweenLooks`. True if this coordinator leads now,
-  /// with all that was acknowledged in its copy.
+  /// Applies new log rows and takes over if possible. Call every `kFollowInterval`. Returns true if
+  /// this coordinator is now the leader, with every acknowledged commit in its replica.
   [[nodiscard]] Result<bool> look(bool may_lead = true);
 
-  /// The term that it leads, and when it asked for that.
+  /// After a takeover, these return the new term and the time at which it was requested.
   [[nodiscard]] std::uint64_t term() const { return last_.term; }
   [[nodiscard]] BootClock::time_point begun() const { return asked_; }
 
@@ -42,8 +42,8 @@ class Follower {
   Replica& replica_;
   const std::string url_;
   const Check check_;
-  Leader last_;                                 ///< what the database said
-  std::optional<BootClock::time_point> since_;  ///< when it said so first
+  Leader last_;                                 ///< the leader's state as last read
+  std::optional<BootClock::time_point> since_;  ///< when that state was first seen
   BootClock::time_point asked_;
 };
 

@@ -12,14 +12,14 @@ namespace vcp::store {
 namespace {
 
 constexpr std::array<std::string_view, kKindsOfWork> kWorkNames = {
-    "hold or follow the lead", "commit",         "store content",
-    "fetch content",           "remove content", "make a snapshot"};
+    "lead or follow", "commit",         "store content",
+    "fetch content",  "remove content", "make a snapshot"};
 
-/// Clients cannot write while one of these fails; a submission may need its module fetched. Their
-/// failures make one outage together.
+/// Clients cannot write while any of these is failing (a submission may need its module
+/// downloaded), so their failures count as a single outage.
 constexpr std::array kWrites = {Work::commit, Work::lead, Work::upload, Work::download};
 
-/// Messages may differ in a detail each time, so there is a limit.
+/// Limits the log lines per outage, because messages may differ in some detail each time.
 constexpr std::size_t kMostReasonsLogged = 6;
 
 }  // namespace
@@ -46,7 +46,7 @@ void Health::note(Work work, const Error& error, bool is_lasting) {
 void Health::succeeded(Work work) {
   const std::lock_guard lock(mutex_);
   if (!std::exchange(states_[std::to_underlying(work)], {}).error || has_write_error()) return;
-  spdlog::info("the database works again: can {}", kWorkNames[std::to_underlying(work)]);
+  spdlog::info("the database works again: able to {}", kWorkNames[std::to_underlying(work)]);
   if (std::ranges::none_of(states_, [](const State& each) { return each.error.has_value(); })) {
     logged_.clear();
   }

@@ -13,33 +13,33 @@
 
 namespace vcp::store {
 
-/// What a coordinator does in the database. Each kind can fail while the others work. `lead` is
-/// renewing the lead, or following the leader.
+/// The kinds of database work that a coordinator does. Each can fail independently. `lead` covers
+/// both renewing the lease and following the leader.
 enum class Work : std::uint8_t { lead, commit, upload, download, removal, snapshot };
 inline constexpr std::size_t kKindsOfWork = 6;
 
-/// Knows which kinds of work fail, and logs each reason of an outage once, and its end. It outlasts
-/// a term, so that a new term does not hide an outage. Any thread.
+/// Tracks which kinds of work are failing. Logs each cause of an outage once, and logs the
+/// recovery. It outlives terms, so that a new term does not hide an outage. Thread-safe.
 class Health {
  public:
-  /// Notes a failed attempt. The work counts as failing from the second one in a row.
+  /// Records a failed attempt. The work counts as failing after two consecutive failures.
   void failed(Work work, const Error& error);
 
-  /// Notes a failed attempt that is not repeated.
+  /// Records a failed attempt that will not be retried. The work counts as failing immediately.
   void gave_up(Work work, const Error& error);
 
   void succeeded(Work work);
 
-  /// Forgets all failures, because another coordinator leads and can write.
+  /// Clears all failures. Called when another coordinator is the leader and can write.
   void reset();
 
-  /// Returns why that work is failing, in words for clients.
+  /// Returns the reason why `work` is failing, worded for clients.
   [[nodiscard]] std::optional<Error> error(Work work) const;
 
-  /// Returns why the writes of clients cannot succeed, in words for clients.
+  /// Returns the reason why clients' writes cannot succeed, worded for clients.
   [[nodiscard]] std::optional<Error> outage() const;
 
-  /// Returns how often that work has failed with `no_space` since it last succeeded.
+  /// Returns how many times `work` has failed with `no_space` since it last succeeded.
   [[nodiscard]] unsigned no_space_failures(Work work) const;
 
  private:
@@ -54,7 +54,7 @@ class Health {
 
   mutable std::mutex mutex_;
   std::array<State, kKindsOfWork> states_;
-  std::vector<std::string> logged_;  // the reasons, since all work last succeeded
+  std::vector<std::string> logged_;  // the causes logged since all work last succeeded
 };
 
 }  // namespace vcp::store

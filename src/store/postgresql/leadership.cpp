@@ -8,7 +8,7 @@ namespace vcp::store {
 bool Leadership::holds() const {
   BootClock::time_point until = until_;
   while (clock_.now() >= until) {
-    // The caller may now end its work for good, so a late renewal must not revive the lease.
+    // The caller may now shut down permanently, so a late renewal must not revive the lease.
     if (until_.compare_exchange_strong(until, BootClock::time_point::min())) return false;
   }
   return true;
@@ -19,7 +19,7 @@ Result<> Leadership::renew(SharedTables& tables) {
   const BootClock::time_point sent = clock_.now();
   const Result<SharedTables::Outcome> renewed = tables.renew(term_);
   if (!renewed) return std::unexpected(renewed.error());
-  // Without its standby's word the database may forget the renewal, and the right is not longer.
+  // A renewal that the standby has not confirmed could be lost, so it does not extend the lease.
   if (*renewed == SharedTables::Outcome::unconfirmed) return standby_did_not_confirm();
   if (*renewed == SharedTables::Outcome::refused) {
     lose();
@@ -32,7 +32,7 @@ Result<> Leadership::renew(SharedTables& tables) {
 void Leadership::resign(SharedTables& tables) {
   if (!holds()) return;
   lose();
-  (void)tables.resign(term_);  // if that fails, the silence will tell them
+  (void)tables.resign(term_);  // on failure, the followers wait for the timeout instead
 }
 
 }  // namespace vcp::store

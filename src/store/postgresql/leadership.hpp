@@ -9,35 +9,35 @@
 
 namespace vcp::store {
 
-/// A leader's right ends so long after it sent its last renewal that was confirmed.
+/// The duration of a leader's lease, counted from when it sent its last confirmed renewal.
 inline constexpr BootClock::duration kRightLasts{4'000};
 
-/// Whoever has seen no renewal for so long takes over. The leader sent the last one before anybody
-/// could see it, so that its right has ended by then; the rest is for clocks that go wrong.
+/// A follower takes over after seeing no renewal for this long. A renewal is sent before it can be
+/// seen, so the lease has expired by then. The extra time allows for clock drift.
 inline constexpr BootClock::duration kSilenceBeforeTakeOver{4'400};
 
 inline constexpr BootClock::duration kBetweenRenewals{500};
 
-/// The right to lead during one term, for as long as somebody renews it and the database confirms
-/// that.
+/// The right to lead during one term. It stays valid as long as the database confirms its renewals.
 class Leadership {
  public:
-  /// `term` was begun in the database by a statement that was sent at `begun`.
+  /// `begun` is the time at which the statement that started `term` was sent to the database.
   Leadership(const BootClock& clock, std::uint64_t term, BootClock::time_point begun)
       : clock_(clock), term_(term), until_(begun + kRightLasts) {}
 
-  /// Whether the right stands: nobody else can lead yet. Once false, it stays false. Any thread.
+  /// Returns true while no other coordinator can lead. Once false, stays false.
+  /// Thread-safe.
   [[nodiscard]] bool holds() const;
 
-  /// Ends the right, as when the database tells of another leader. Any thread.
+  /// Ends the lease, for example when the database reports another leader. Thread-safe.
   void lose() { until_ = BootClock::time_point::min(); }
 
   [[nodiscard]] std::uint64_t term() const { return term_; }
 
-  /// To be called every `kBetweenRenewals`.
+  /// Extends the lease. Call every `kRenewalInterval`.
   [[nodiscard]] Result<> renew(SharedTables& tables);
 
-  /// Ends the right, and has others take over at once.
+  /// Ends the lease and lets another coordinator take over immediately.
   void resign(SharedTables& tables);
 
  private:

@@ -28,7 +28,7 @@ Result<std::uint64_t> log_bytes_after_snapshot(Connection& connection) {
   return bytes->number(0, 0);
 }
 
-/// The rows go first, the oldest first, so that a reader finds whole rows without a gap.
+/// Deletes rows before their parts, oldest first, so that readers see complete rows without gaps.
 Result<> cut_log(Connection& connection, Pacer& pacer, std::uint64_t row) {
   Deletion rows{.table = "vcp_log",
                 .key = "position",

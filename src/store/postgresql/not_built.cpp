@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// SharedStore in a build without libpq, where none can be opened.
+// A stub of SharedStore for builds without libpq. Opening it always fails.
 #include "postgresql/boot_clock.hpp"
 #include "postgresql/health.hpp"
 #include "postgresql/replica.hpp"

@@ -11,16 +11,16 @@
 namespace vcp::store {
 namespace {
 
-/// What the steps of all writers together may add to the time of a renewal.
+/// The total delay that the steps of all writers may add to a renewal.
 constexpr std::chrono::duration<double> kTargetDelay{0.2};
 
 constexpr std::size_t kMostGrowth = 4;
 
-/// Fixed, because a step that wrote little says nothing about the next one.
+/// Deletions use a fixed step size, because one cheap step says nothing about the cost of the next.
 constexpr std::size_t kDeletionStepBytes = 128 << 10;
 
-// Deletes the first rows from the key $2 on that have $3 bytes together, and at least one. Returns
-// the next key and the number of rows left among those that it looked at.
+// Deletes about $3 bytes of rows, and at least one row, starting at key $2. Returns the next key
+// and the number of examined rows that remain.
 constexpr std::string_view kDeleteStep =
     "with found as (select {1} as id, pg_column_size({2}) + 100 as size from {0}"
     "  where {3} and {1} >= $2::bigint order by {1} limit $3::bigint / 100 + 2),"
@@ -48,7 +48,7 @@ Result<> Pace::wait() {
   if (size_ > 0) {
     const auto round_trip = pacer_.flush_();
     if (!round_trip) return std::unexpected(round_trip.error());
-    // One round trip is the step's own, and one is the flush's.
+    // Subtract one round trip for the step and one for the flush.
     const auto delay = std::chrono::steady_clock::now() - begun_ - 2 * *round_trip;
     step_bytes_ = next_step_bytes(std::exchange(size_, 0), stored_, delay, pacer_.writers_);
   }
@@ -78,7 +78,7 @@ Result<> delete_in_steps(Connection& connection, Pacer& pacer, const Deletion& r
   const std::string statement =
       fmt::format(kDeleteStep, rows.table, rows.key, rows.column, rows.condition);
   Pace pace(pacer);
-  std::uint64_t from = std::uint64_t{1} << 63;  // the least bigint
+  std::uint64_t from = std::uint64_t{1} << 63;  // the smallest bigint
   while (true) {
     const auto left = connection.run(statement.c_str(), {value, from, kDeletionStepBytes});
     if (!left) return std::unexpected(left.error());

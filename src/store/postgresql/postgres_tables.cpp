@@ -11,27 +11,28 @@
 namespace vcp::store {
 namespace {
 
-// Writes nothing if there is another leader, or if the row before is not there: then the database
-// has gone back in time.
+// Inserts nothing if there is another leader, or if the previous row is missing, which means that
+// the database has reverted to an earlier state.
 constexpr const char* kInsert =
     "with leader as (select from vcp_mesh where term = $1 for key share)"
     " insert into vcp_log select $2, $1, $3::bytea from leader, vcp_log as last"
     " where last.position = $2::bigint - 1 returning position";
 
-// Renewals are random numbers: a standby that lacked some and was promoted never comes to one that
-// others have seen before. They would take it for silence.
+// `beat` is random rather than a counter. A standby promoted without the latest renewals would
+// repeat a counter value that followers have already seen, and they would conclude that renewals
+// had stopped.
 constexpr const char* kRenew =
     "update vcp_mesh set beat = (random() * 9e15)::bigint where term = $1 returning beat";
 
-// A leader that froze or died in the middle of sending a statement keeps its locks, and no timeout
-// of the server covers that state. Only the leader writes to these tables.
+// A leader that froze or died while sending a statement keeps its locks, and no server timeout
+// covers that state. Only the leader writes to these tables.
 constexpr const char* kEndOldWriters =
     "select pg_terminate_backend(pid) from pg_stat_activity"
     " where usename = session_user and datname = current_database() and xact_start < now()"
     " and pid in (select pid from pg_locks where mode = 'RowExclusiveLock' and relation in"
     " ('vcp_log'::regclass, 'vcp_snapshot'::regclass, 'vcp_content'::regclass))";
 
-/// The speed of the line is measured again after this time.
+/// The network speed is measured again after this time.
 constexpr std::chrono::seconds kStepIsValidFor{2};
 
 }  // namespace
@@ -98,12 +99,12 @@ Result<SharedTables::Outcome> PostgresTables::settle(Position row, std::string_v
   if (const auto begun = run("begin"); !begun) return std::unexpected(begun.error());
   Result<bool> there = has(row);
   if (!there) return std::unexpected(there.error());
-  // The parts come before the lock, which holds up the renewals that pace them.
+  // Write the parts before taking the lock, because it blocks the renewals that pace them.
   const bool in_parts = !*there && needs_parts(batch);
   if (in_parts) {
     if (const Result<> sent = write_parts(row, batch); !sent) return std::unexpected(sent.error());
   }
-  // Waits for the statement of a connection that broke, should the database still be at it.
+  // The lock waits for any statement from a broken connection that the database is still running.
   const auto leads = run("select from vcp_mesh where term = $1 for update", {row.term});
   if (!leads) return std::unexpected(leads.error());
   if (!*there) there = has(row);
@@ -137,7 +138,7 @@ Result<> PostgresTables::write_parts(Position row, std::string_view batch) {
   return sent;
 }
 
-/// Commits if the row was written. Otherwise its parts must not stay in the next leader's way.
+/// Commits if the row was written. Otherwise rolls back, so its parts cannot block the next leader.
 Result<SharedTables::Outcome> PostgresTables::end_transaction(bool is_written) {
   Result<Outcome> ended = change(is_written ? "commit" : "rollback", {});
   if (!ended || *ended == Outcome::unconfirmed) return ended;
@@ -175,7 +176,7 @@ Result<Position> PostgresTables::snapshot(
   Result<> read = begin(row);
   if (read) read = use([&](Connection& connection) { return read_snapshot(connection, visit); });
   if (!read) {
-    connection_.reset();  // and the transaction with it
+    connection_.reset();  // also aborts the transaction
     return std::unexpected(read.error());
   }
   if (const auto ended = run("commit"); !ended) return std::unexpected(ended.error());
@@ -194,7 +195,7 @@ Result<Connection::Rows> PostgresTables::run(const char* statement, Connection::
   return rows;
 }
 
-/// A statement that gives a row if it changes something.
+/// Runs a statement that returns a row if it changes anything, and reports the outcome.
 Result<SharedTables::Outcome> PostgresTables::change(const char* statement,
                                                      Connection::Values values) {
   const auto rows = run(statement, values);

@@ -12,17 +12,17 @@
 
 namespace vcp::store {
 
-/// The shared tables in PostgreSQL; schema.cpp creates them. Keeps one connection of the pool, and
-/// replaces it after an error.
+/// The PostgreSQL implementation of SharedTables. Holds one connection from the pool, and replaces
+/// it after an error.
 class PostgresTables final : public SharedTables {
  public:
-  /// Without a pacer, each batch is written at once, however large it is.
+  /// Without a pacer, each batch is written in a single statement, however large it is.
   PostgresTables(ConnectionPool& pool, Patience patience, Pacer* pacer = nullptr);
   ~PostgresTables() override { release(); }
   PostgresTables(const PostgresTables&) = delete;
   PostgresTables& operator=(const PostgresTables&) = delete;
 
-  /// Gives the connection back to the pool.
+  /// Returns the connection to the pool.
   void release();
 
   /// Runs `work` with the connection.
@@ -53,7 +53,7 @@ class PostgresTables final : public SharedTables {
   const Patience patience_;
   Pacer* const pacer_;
   std::optional<Connection> connection_;
-  std::size_t step_bytes_ = 0;  // as the last batch in parts found it
+  std::size_t step_bytes_ = 0;  // the step size reached by the last multi-part batch
   std::chrono::steady_clock::time_point step_expires_;
 };
 

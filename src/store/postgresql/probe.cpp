@@ -9,7 +9,7 @@
 namespace vcp::store {
 namespace {
 
-/// Too large for the gaps in the pages of a table that cannot grow.
+/// Large enough not to fit into the free space in the pages of a table that cannot grow.
 constexpr std::size_t kRoomProbeBytes = 64 << 10;
 
 }  // namespace
@@ -17,7 +17,7 @@ constexpr std::size_t kRoomProbeBytes = 64 << 10;
 Result<> probe(Connection& connection, Work work) {
   if (work == Work::download) return connection.execute("select piece from vcp_content limit 1");
   std::string bytes(kRoomProbeBytes, '\0');
-  SystemRandom().fill(std::as_writable_bytes(std::span(bytes)));  // so that they do not shrink
+  SystemRandom().fill(std::as_writable_bytes(std::span(bytes)));  // incompressible
   // No real row has these keys.
   const char* const insert = work == Work::commit ? "insert into vcp_log values (-1, 0, $1)"
                                                   : "insert into vcp_content values ('', 0, $1)";

@@ -6,8 +6,8 @@
 
 namespace vcp::store {
 
-/// Finds out whether a commit, an upload or a download that has failed would succeed now.
-/// Uses the same table in the same way, and changes nothing.
+/// Tests whether a failed commit, upload or download would succeed now. Accesses the same table in
+/// the same way, but changes nothing.
 [[nodiscard]] Result<> probe(Connection& connection, Work work);
 
 }  // namespace vcp::store

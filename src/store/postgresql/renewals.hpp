@@ -15,7 +15,7 @@
 
 namespace vcp::store {
 
-/// Renews the lead on a thread of its own, and resigns at the end.
+/// Renews the leader's lease on a background thread, and resigns when destroyed.
 class Renewals {
  public:
   using Duration = std::chrono::steady_clock::duration;
@@ -25,12 +25,12 @@ class Renewals {
   Renewals(const Renewals&) = delete;
   Renewals& operator=(const Renewals&) = delete;
 
-  /// Asks for a renewal now, and waits until it is confirmed or the lead is lost. The database's
-  /// write-ahead log is one stream, so its disk and its synchronous standby then have everything
-  /// that was written before the call, committed or not. Any thread.
+  /// Requests an immediate renewal and waits until it is confirmed or the lease is lost. The
+  /// database's write-ahead log is a single stream, so on success its disk and its synchronous
+  /// standby have everything written before the call, committed or not. Thread-safe.
   [[nodiscard]] Result<> flush();
 
-  /// The time that the fastest renewal took. Any thread.
+  /// Returns the duration of the fastest renewal so far. Thread-safe.
   [[nodiscard]] Duration round_trip() const;
 
  private:
@@ -43,11 +43,11 @@ class Renewals {
 
   mutable std::mutex mutex_;
   std::condition_variable_any changed_;
-  std::uint64_t sent_ = 0;  // these three are numbers of renewals
+  std::uint64_t sent_ = 0;  // this and the next two are renewal sequence numbers
   std::uint64_t wanted_ = 0;
   std::uint64_t confirmed_ = 0;
   Duration round_trip_ = kRightLasts;
-  std::jthread thread_;  // last, because it uses the rest
+  std::jthread thread_;  // declared last, because it uses the other members
 };
 
 }  // namespace vcp::store

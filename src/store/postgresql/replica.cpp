@@ -13,11 +13,11 @@
 namespace vcp::store {
 namespace {
 
-// In Table::meta.
+// The key of the replica's log position in Table::meta.
 constexpr std::string_view kPositionKey = "log_position";
 constexpr std::string_view kOwnTermFile = "term";
 
-/// Differs after each start of the machine, and from that of any other.
+/// Returns an id that is unique to this boot of this machine.
 Result<std::string> boot_id() { return first_line("/proc/sys/kernel/random/boot_id"); }
 
 std::string encode(Position position) {
@@ -33,7 +33,7 @@ bool is_of_copy(Table table, std::string_view key) {
   return table == Table::meta && (key == kPositionKey || is_of_store(key));
 }
 
-// --- Any copy
+// --- Replica
 
 Result<> Replica::open() {
   Result<std::unique_ptr<Backend>> opened = open_records();
@@ -66,7 +66,7 @@ Result<> Replica::set_aside() {
   return reopen_after(move_records());
 }
 
-/// Opens the records even if clearing them failed, because callers go on using the copy.
+/// Reopens the records even if clearing them failed, because callers keep using the replica.
 Result<> Replica::reopen_after(const Result<>& cleared) {
   const Result<> opened = open();
   return cleared ? opened : cleared;
@@ -77,7 +77,7 @@ void Replica::set(Position position) {
   applied_ = position.number;
 }
 
-// --- The one in a RocksDB
+// --- RocksReplica
 
 Result<std::unique_ptr<Replica>> RocksReplica::open(std::filesystem::path directory,
                                                     SetAside set_aside) {
@@ -88,7 +88,7 @@ Result<std::unique_ptr<Replica>> RocksReplica::open(std::filesystem::path direct
   }
   Result<> opened = replica->Replica::open();
   if (!opened && opened.error().code == Code::corrupt) {
-    spdlog::warn("the copy of the database is made anew: {}", opened.error().message);
+    spdlog::warn("rebuilding the local copy of the database: {}", opened.error().message);
     opened = replica->begin_anew();
   }
   if (!opened) return std::unexpected(opened.error());

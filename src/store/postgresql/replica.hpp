@@ -13,36 +13,36 @@
 
 namespace vcp::store {
 
-/// A coordinator's copy of the records. It need not be durable: what it loses in a crash it gets
-/// from the database again. One thread writes.
+/// A coordinator's local copy of the records. It need not be durable, because anything lost in a
+/// crash is read from the database again. Only one thread may write.
 class Replica {
  public:
   virtual ~Replica() = default;
 
-  /// Valid until `begin_anew`.
+  /// Returns the records. The reference is valid until `clear` or `set_aside` is called.
   [[nodiscard]] Backend& records() { return *records_; }
 
-  /// The last row that was applied.
+  /// Returns the last row that was applied.
   [[nodiscard]] Position position() const { return position_; }
 
-  /// Its number. Any thread.
+  /// Returns the number of the last row that was applied. Thread-safe.
   [[nodiscard]] std::uint64_t applied() const { return applied_; }
 
   [[nodiscard]] Result<> apply(const Batch& batch, Position position);
 
-  /// Forgets all records.
+  /// Deletes all records.
   [[nodiscard]] Result<> begin_anew();
 
-  /// Like `begin_anew`, but keeps the old records elsewhere if there is a place for them.
+  /// Empties the replica like `clear`, but preserves the old records elsewhere if so configured.
   [[nodiscard]] Result<> set_aside();
 
-  /// The last term that a process with this copy asked for since the machine started; 0 if there is
-  /// none. That process is gone, as only one can have the copy open.
+  /// Returns the last term requested through this replica since the machine booted, or 0. Any other
+  /// process that requested it has exited, because only one process can have the replica open.
   [[nodiscard]] virtual Result<std::uint64_t> own_term() const = 0;
   [[nodiscard]] virtual Result<> note_own_term(std::uint64_t term) = 0;
 
  protected:
-  /// To be called once before anything else.
+  /// Opens the records. Must be called once before any other method.
   [[nodiscard]] Result<> open();
 
  private:
@@ -58,13 +58,13 @@ class Replica {
   Batch batch_;
 };
 
-/// The copy in a RocksDB.
+/// A replica stored in RocksDB.
 class RocksReplica final : public Replica {
  public:
   /// Returns a path that records can be moved to.
   using SetAside = std::function<Result<std::filesystem::path>()>;
 
-  /// One that is damaged is made anew.
+  /// Opens the replica in `directory`. A damaged replica is deleted and recreated empty.
   [[nodiscard]] static Result<std::unique_ptr<Replica>> open(std::filesystem::path directory,
                                                              SetAside set_aside);
 
@@ -83,7 +83,7 @@ class RocksReplica final : public Replica {
   const SetAside set_aside_;
 };
 
-/// Whether the key is the copy's own and no record of the mesh.
+/// Returns true if the key holds the replica's own metadata rather than a record of the mesh.
 [[nodiscard]] bool is_of_copy(Table table, std::string_view key);
 
 }  // namespace vcp::store

@@ -32,11 +32,11 @@ Result<> Retrier::run(Work work, const std::function<Result<>()>& attempt) {
 Result<> Retrier::retry(Work work, const std::function<Result<>()>& attempt, Error error) {
   const BootClock::time_point until = clock_.now() + kRetryFor;
   BootClock::duration pause = kBetweenAttempts;
-  // A full disk does not go away in seconds, and each attempt would fill it further.
+  // A full disk will not be fixed within seconds, and each attempt would fill it further.
   while (error.code != Code::no_space && leadership_.holds() && !is_overdue() &&
          clock_.now() + pause < until) {
     health_.failed(work, error);
-    // In slices, because the requests that wait must be answered soon after the lead is lost.
+    // Sleep in slices, so that waiting requests fail promptly if leadership is lost.
     for (auto slices = pause / kBetweenAttempts; slices > 0 && leadership_.holds(); --slices) {
       clock_.sleep(kBetweenAttempts);
     }
@@ -46,7 +46,7 @@ Result<> Retrier::retry(Work work, const std::function<Result<>()>& attempt, Err
     if (done) health_.succeeded(work);
     if (done) return done;
     if (!is_database_error(done.error())) {
-      health_.gave_up(work, error);  // a probe finds out whether the database works again
+      health_.gave_up(work, error);  // a probe will detect when the database works again
       return done;
     }
     error = std::move(done.error());
@@ -55,8 +55,8 @@ Result<> Retrier::retry(Work work, const std::function<Result<>()>& attempt, Err
   return std::unexpected(std::move(error));
 }
 
-/// After a slow failure, work is refused for as long as that took. Otherwise each request in the
-/// queue of a thread would wait for the timeouts of all before it.
+/// After a failure, refuses the same work for as long as the attempt took. Otherwise each request
+/// in a thread's queue would wait for the timeouts of all requests ahead of it.
 Result<> Retrier::attempt_once(Work work, const std::function<Result<>()>& attempt) {
   const BootClock::time_point begun = clock_.now();
   Result<> done = attempt();

@@ -13,37 +13,37 @@
 
 namespace vcp::store {
 
-/// Decides for how long a leader waits for the database and repeats what failed. With these limits
-/// a request is answered within 30 s, and a stop takes less than 15 s. Any thread.
+/// The leader's timeout and retry policy for database work. With these limits, a request gets a
+/// response within 30 s, and a shutdown takes less than 15 s. Thread-safe.
 class Retrier {
  public:
   /// A connection that is silent for this long is replaced: a firewall may have dropped it.
   static constexpr BootClock::duration kLongestSilence{5'000};
 
-  /// No attempt begins later than this after the first has failed. Together with the silence, it
-  /// outlasts the locks of an abandoned transaction.
+  /// No retry starts later than this after the first failure. Together with the silence timeout, it
+  /// is longer than an abandoned transaction can hold its locks.
   static constexpr BootClock::duration kRetryFor{8'000};
 
-  /// After a stop is announced, work has this long before its waits are cut short. That is before
-  /// the server closes its connections, so that the requests still get their 503.
+  /// The time after a stop is announced at which timeouts are shortened. It expires before the
+  /// server closes its connections, so that pending requests still get a 503 response.
   static constexpr BootClock::duration kStopGrace{5'000};
 
   Retrier(const BootClock& clock, const Leadership& leadership, Health& health)
       : clock_(clock), leadership_(leadership), health_(health) {}
 
-  /// Calls `attempt` until it succeeds, or there is no point in it, and tells Health. Work that is
-  /// known to fail gets one attempt at most. Errors are in words for clients.
+  /// Calls `attempt` until it succeeds or retrying is pointless, and reports the outcome to Health.
+  /// Work that is already failing gets at most one attempt. Errors are worded for clients.
   [[nodiscard]] Result<> run(Work work, const std::function<Result<>()>& attempt);
 
-  /// Returns why that work is failing, unless somebody is still retrying it.
+  /// Returns the reason why `work` is failing, unless it is still being retried.
   [[nodiscard]] std::optional<Error> given_up(Work work) const;
 
-  /// Returns whether to keep waiting for an answer.
+  /// Returns whether to keep waiting for a response from the database.
   [[nodiscard]] bool keeps_waiting(std::chrono::steady_clock::duration silence) const;
 
   void prepare_to_stop();
 
-  /// Returns whether the time after `prepare_to_stop` is up.
+  /// Returns whether the grace period after `prepare_to_stop` has expired.
   [[nodiscard]] bool is_overdue() const { return clock_.now() >= stop_at_.load(); }
 
   [[nodiscard]] const Health& health() const { return health_; }

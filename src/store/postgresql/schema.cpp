@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tables. Their names have no schema: the search path of the role says which one it is.
+// Table definitions. The names are unqualified, so the role's search path selects the schema.
 #include "postgresql/schema.hpp"
 
 #include <array>
@@ -8,9 +8,9 @@
 namespace vcp::store {
 namespace {
 
-// Whoever leads has the row of vcp_mesh: `term` is a random number that is drawn anew each time.
-// Each commit locks it against a change of `term`, which is its key, while `beat` may change
-// meanwhile: so renewals do not wait for commits.
+// The single row of vcp_mesh identifies the leader, which picks a new random `term`. `term` is the
+// key, so each commit can lock it against changes while `beat` remains writable. Renewals therefore
+// do not wait for commits.
 constexpr std::array kStatements = {
     "create table vcp_mesh (term bigint primary key, beat bigint not null, schema bigint not null,"
     " leader text not null, note text not null, snapshot bigint not null)",
@@ -19,12 +19,12 @@ constexpr std::array kStatements = {
     "create table vcp_snapshot (number bigint primary key, piece bytea not null)",
     "create table vcp_content (digest bytea, number bigint, piece bytea not null,"
     " primary key (digest, number))",
-    // Commits shrink to a small part, and with them what the database writes and sends to its
-    // standby. Where it was built without LZ4 they stay as they are: its own method is too slow.
+    // Commits compress well, which reduces what the database writes and sends to its standby. A
+    // server built without LZ4 stores them uncompressed, because its default method is too slow.
     "alter table vcp_log alter batch set storage external",
     "do $$ begin alter table vcp_log alter batch set compression lz4, alter batch set storage"
     " extended; exception when feature_not_supported then null; end $$",
-    // Contents hardly shrink, or have been compressed.
+    // Content rarely compresses well, or is already compressed.
     "alter table vcp_content alter piece set storage external",
     "insert into vcp_log values (0, 0, '')",
 };
@@ -35,7 +35,7 @@ Result<> create(Connection& connection) {
       if (done.error().code == Code::no_space) return std::unexpected(done.error());
       return fail(Code::forbidden,
                   "cannot create the tables: " + done.error().message +
-                      " (the role needs a schema of its own, first in its search_path)");
+                      " (the role needs its own schema, first in its search_path)");
     }
   }
   const auto first = connection.run("insert into vcp_mesh values (0, 0, $1, '', '', 0)", {kSchema});
@@ -53,7 +53,7 @@ Result<> prepare_schema(Connection& connection) {
                                    std::string(encoding->bytes(0, 0)) +
                                    ": create one with the encoding UTF8");
   }
-  // One coordinator at a time, or two that start together would both create them.
+  // Take a lock, or two coordinators that start together would both create the tables.
   for (const char* statement :
        {"begin", "set local lock_timeout = 0", "select pg_advisory_xact_lock(8122018)"}) {
     if (const auto done = connection.run(statement); !done) return std::unexpected(done.error());

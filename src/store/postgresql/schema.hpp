@@ -9,23 +9,23 @@
 
 namespace vcp::store {
 
-/// Version of the tables in the database and of the records in them: that of all stores. Whoever
-/// leads raises it; older coordinators then stand aside.
+/// The version of the database's tables and records, which equals the store format. A new leader
+/// raises the stored version, after which older coordinators stop using the database.
 inline constexpr std::uint64_t kSchema = kFormat;
 
-/// In its place while a mesh is being moved in, and after it was moved out.
+/// Stored instead of the version while a mesh is being moved in, and after it has been moved out.
 inline constexpr std::uint64_t kNotWhole = 0;
 
-/// pg_restore fills the tables one after the other, and adds their keys last.
+/// The message for a partial restore: pg_restore fills tables one by one and adds keys last.
 inline constexpr std::string_view kBeingRestored =
-    "the tables in the database are incomplete, as they are during a restore: wait for its end, or "
-    "repeat it if it failed";
+    "the tables in the database are incomplete, as they are during a restore: wait for it to "
+    "finish, or repeat it if it failed";
 
-/// Creates the tables if they are not there. Fails, with words for a person, if the database is not
-/// one to work with (`invalid`), or may not be (`forbidden`).
+/// Creates the tables if they do not exist. Fails with a message for the operator if the database
+/// is unsuitable (`invalid`) or the role lacks privileges (`forbidden`).
 [[nodiscard]] Result<> prepare_schema(Connection& connection);
 
-/// `conflict` if a newer version wrote the database, or it has no whole mesh.
+/// Fails with `conflict` if a newer version wrote the database or its mesh is incomplete.
 [[nodiscard]] Result<> check_schema(std::uint64_t schema);
 
 }  // namespace vcp::store

@@ -27,14 +27,14 @@ Result<> SharedLog::commit(const Batch& batch) {
       return done;
     }
     spdlog::error("cannot write this coordinator's copy of the records: {}", done.error().message);
-    leadership_.lose();  // others may be able to write
+    leadership_.lose();  // another coordinator may be able to write
   }
   failure_ = done.error();
   has_failed_ = true;
   return done;
 }
 
-/// Succeeds once the row is in the log and on its standby.
+/// Appends the row with retries. Succeeds once both the primary and its standby have it.
 Result<> SharedLog::append(Position row, std::string_view batch) {
   using Outcome = SharedTables::Outcome;
   bool was_sent = false;

@@ -15,17 +15,18 @@
 
 namespace vcp::store {
 
-/// What a leader commits to: each commit is a row of the log in the database, and then a change of
-/// this coordinator's copy, from which everything is read. So nothing can be read that the database
-/// may not have.
+/// The leader's Backend. Each commit is first appended to the log in the database and then applied
+/// to the local replica, which serves all reads. Readers therefore never see data that the database
+/// might not have.
 class SharedLog final : public Backend {
  public:
-  /// The copy has all rows of the log. `committed` hears how many bytes each row has.
+  /// `replica` must contain every row of the log. `committed` is called with each new row's size.
   SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica, Leadership& leadership,
             std::function<void(std::size_t)> committed);
 
-  /// After a failure it is unknown whether the batch is in the log; the next term finds out. If the
-  /// database is the cause, the lead is kept, so that reads go on and writes are told the reason.
+  /// After a failure, whether the batch is in the log is unknown until the next term. After a
+  /// database error, the leader keeps its lease, so that reads continue and writes report the
+  /// cause.
   [[nodiscard]] Result<> commit(const Batch& batch) override;
   [[nodiscard]] Result<std::optional<std::string>> get(Table table,
                                                        std::string_view key) const override;
@@ -38,7 +39,7 @@ class SharedLog final : public Backend {
   [[nodiscard]] std::optional<Error> outage() const override;
   void prepare_to_stop() override { retrier_.prepare_to_stop(); }
 
-  /// Whether a commit has failed, so that no more can succeed in this term. Any thread.
+  /// Returns true if a commit has failed, after which none can succeed in this term. Thread-safe.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:

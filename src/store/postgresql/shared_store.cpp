@@ -17,11 +17,11 @@
 namespace vcp::store {
 namespace {
 
-/// A database that says nothing for so long is asked anew.
+/// A request is abandoned and retried if the database is silent for this long.
 constexpr std::chrono::seconds kLongestSilence{10};
 
-/// Gives other coordinators their chance, and keeps terms that fail at once from following each
-/// other in a tight loop.
+/// Gives other coordinators a chance to take over, and prevents a tight loop of terms that fail
+/// immediately.
 constexpr std::chrono::seconds kPauseAfterFailedTerm{1};
 
 Patience until_stopped(std::stop_token stop) {
@@ -30,8 +30,7 @@ Patience until_stopped(std::stop_token stop) {
   };
 }
 
-/// Returns whether commits can succeed, as far as is known. A term that began without that would
-/// only end again.
+/// Returns whether commits are expected to succeed. If not, a new term would only fail again.
 bool can_commit(PostgresTables& tables, Health& health, const std::stop_token& stop) {
   if (!health.error(Work::commit)) return true;
   const Result<> probed =
@@ -44,7 +43,7 @@ bool can_commit(PostgresTables& tables, Health& health, const std::stop_token& s
   return probed.has_value();
 }
 
-/// Returns why a coordinator that follows on an old connection cannot lead; empty if it can.
+/// Returns why a follower on an old connection cannot lead, or an empty string if it can.
 std::string connection_obstacle(ConnectionPool& pool, const std::stop_token& stop) {
   if (!pool.cannot_connect() || pool.take(until_stopped(stop)) || stop.stop_requested()) return {};
   return "it cannot open another connection to the database";
@@ -108,7 +107,7 @@ const Backend& SharedStore::copy() const { return replica_->records(); }
 
 Result<> SharedStore::depose(std::string_view line) {
   return pool_->use(until_stopped({}), [&](Connection& connection) {
-    // Nobody holds the new term, so the next leader waits until the old one's lease has expired.
+    // No coordinator holds the new term, so the next leader waits for the old lease to expire.
     return connection.commit("update vcp_mesh set note = note || $1::text, term = $2",
                              {line, random_.next() | 1U});
   });
@@ -118,7 +117,7 @@ std::optional<Error> SharedStore::outage() const {
   if (std::optional<Error> outage = health_->outage()) return outage;
   const std::lock_guard lock(mutex_);
   if (obstacle_.empty()) return std::nullopt;
-  return Error{.code = Code::unavailable, .message = "it cannot lead, and its log says why"};
+  return Error{.code = Code::unavailable, .message = "it cannot lead; see its log for the reason"};
 }
 
 std::string SharedStore::leader() const {
@@ -150,7 +149,7 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
     }
     if (leads) set_obstacle(*leads ? std::string() : connection_obstacle(*pool_, stop));
     if (leads && *leads) {
-      tables.release();  // for the first renewal, which then need not connect
+      tables.release();  // lets the first renewal reuse the connection
       return std::make_unique<Term>(*this, follower.term(), follower.begun());
     }
     if (!leads && !stop.stop_requested()) {
@@ -162,7 +161,7 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
   return nullptr;
 }
 
-/// Fails if waiting will not help.
+/// Records a failure to follow the leader. Returns the error if retrying cannot help.
 Result<> SharedStore::note_failure(const Error& error) {
   if (is_database_error(error)) {
     health_->failed(Work::lead, error);
@@ -179,7 +178,7 @@ void SharedStore::set_obstacle(std::string obstacle) {
   if (obstacle == obstacle_) return;
   obstacle_ = std::move(obstacle);
   if (obstacle_.empty()) {
-    spdlog::info("this coordinator follows the database again");
+    spdlog::info("this coordinator is following the database again");
   } else {
     spdlog::warn("this coordinator cannot lead: {}", obstacle_);
   }
@@ -190,7 +189,7 @@ Result<> SharedStore::note_leader(const Leader& leader, const Leader& before) {
     const std::lock_guard lock(mutex_);
     leader_ = leader.url;
   }
-  // Reading proves little, but a renewal by the leader shows that the database takes writes.
+  // A successful read proves little, but a renewal shows that the database accepts writes.
   const bool has_renewed =
       before.term != 0 && leader.term == before.term && leader.beat != before.beat;
   if (has_renewed) health_->reset();

@@ -11,7 +11,7 @@
 namespace vcp::store {
 namespace {
 
-/// Sends records as batches of one step each.
+/// Sends records in batches, each the size of one pacing step.
 class Pieces {
  public:
   Pieces(Connection& connection, Pacer& pacer) : connection_(connection), pace_(pacer) {}
@@ -37,7 +37,7 @@ class Pieces {
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:
-  /// Tables differ in how well they compress, so the pace follows what was really stored.
+  /// Tables differ in how well they compress, so the pace is based on the size actually stored.
   Result<> send_whole(std::string_view bytes) {
     if (Result<> ready = pace_.wait(); !ready) return ready;
     if (Result<> inserted = insert(bytes); !inserted) return inserted;
@@ -83,7 +83,7 @@ Result<> send_table(const Backend& records, Table table, Pieces& pieces) {
   return scanned ? sent : scanned;
 }
 
-/// Returns the size of the records in bytes.
+/// Replaces the snapshot's pieces with `records`, and returns their size in bytes.
 Result<std::uint64_t> replace_pieces(Connection& connection, Pacer& pacer, const Backend& records) {
   const Deletion old{.table = "vcp_snapshot",
                      .key = "number",
@@ -106,7 +106,7 @@ Result<std::uint64_t> write_snapshot(Connection& connection, Pacer& pacer, const
   const auto last = connection.run("select snapshot from vcp_mesh where term = $1", {term});
   if (!last) return std::unexpected(last.error());
   if (last->count() == 0) return lead_lost();
-  // As far back as the last snapshot the log stays, for those who are behind.
+  // Keep the log back to the previous snapshot, for followers that are behind.
   Result<> done = cut_log(connection, pacer, last->number(0, 0));
   if (done) done = connection.execute("begin");
   if (!done) return std::unexpected(done.error());
@@ -124,7 +124,7 @@ Result<std::uint64_t> write_snapshot(Connection& connection, Pacer& pacer, const
 Result<> read_snapshot(Connection& connection,
                        const std::function<Result<>(std::string_view batch)>& visit) {
   std::string parts;
-  std::uint64_t length = 0;  // of the batch that is being put together
+  std::uint64_t length = 0;  // the length of the batch being reassembled
   Result<> read = connection.for_each("select piece from vcp_snapshot order by number", {},
                                       [&](const Connection::Rows& row) -> Result<> {
                                         const std::string_view piece = row.bytes(0, 0);

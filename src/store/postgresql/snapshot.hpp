@@ -9,14 +9,13 @@
 #include "postgresql/pacing.hpp"
 #include "vcp/store/backend.hpp"
 
-// A snapshot is all records as they were at some row of the log, or were made by a later one: with
-// the rows that follow, each record ends up as the log has it. So it is written while others
-// commit.
+// A snapshot holds every record as of some log row or a later one. Replaying the log after that row
+// brings each record to its correct state, so a snapshot can be written while commits continue.
 namespace vcp::store {
 
-/// Cuts the log before the last snapshot, and replaces that with one of `records` in a single
-/// transaction, unless `term` has ended. `from` is a row that the records have. Returns the
-/// snapshot's size in bytes.
+/// Truncates the log before the previous snapshot, then replaces that snapshot with `records` in a
+/// single transaction. Fails if `term` has ended. `from` is a log row that `records` already
+/// includes. Returns the snapshot's size in bytes.
 [[nodiscard]] Result<std::uint64_t> write_snapshot(Connection& connection, Pacer& pacer,
                                                    const Backend& records, std::uint64_t from,
                                                    std::uint64_t term);

@@ -44,7 +44,7 @@ void Snapshots::run(const std::stop_token& stop) {
       return is_counted ? write(connection) : count(connection);
     });
     if (done) {
-      // Counting does not show that there is room for the snapshot that failed in the last term.
+      // A successful count does not prove that there is room for a snapshot that failed earlier.
       if (is_counted || health_.no_space_failures(Work::snapshot) == 0) {
         health_.succeeded(Work::snapshot);
       }
@@ -63,8 +63,8 @@ bool Snapshots::wait_until_due(const std::stop_token& stop) {
                      [this] { return log_bytes_ >= std::max(after_bytes_, snapshot_bytes_); });
 }
 
-/// A snapshot that does not fit fills the disk for commits too, so attempts become rarer. Returns
-/// false if told to stop.
+/// Waits with exponential backoff after running out of space, because a snapshot that does not fit
+/// also fills the disk for commits. Returns false if a stop is requested.
 bool Snapshots::back_off(const std::stop_token& stop) {
   const unsigned failures = health_.no_space_failures(Work::snapshot);
   if (failures == 0) return true;
@@ -74,7 +74,7 @@ bool Snapshots::back_off(const std::stop_token& stop) {
   return !stop.stop_requested();
 }
 
-/// Counts what other leaders have left.
+/// Measures the log and the snapshot that previous leaders left behind.
 Result<> Snapshots::count(Connection& connection) {
   const Result<std::uint64_t> log = log_bytes_after_snapshot(connection);
   if (!log) return std::unexpected(log.error());

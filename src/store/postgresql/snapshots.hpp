@@ -16,14 +16,14 @@
 
 namespace vcp::store {
 
-/// Writes a snapshot, on a thread of its own, whenever the log has grown as large as the last one
-/// and by at least `after_bytes`. Snapshots therefore cost no more than the log.
+/// Writes a snapshot on a background thread whenever the log has grown by the size of the previous
+/// snapshot, and by at least `after_bytes`. Snapshots therefore cost no more than the log.
 class Snapshots {
  public:
   Snapshots(ConnectionPool& pool, Pacer& pacer, const Leadership& leadership, Health& health,
             Replica& replica, std::uint64_t after_bytes);
 
-  /// Notes that the log has grown. Any thread.
+  /// Records that the log has grown by `bytes`. Thread-safe.
   void add_to_log(std::size_t bytes);
 
  private:
@@ -44,7 +44,7 @@ class Snapshots {
   std::condition_variable_any grown_;
   std::uint64_t log_bytes_ = 0;  // since the last snapshot
   std::uint64_t snapshot_bytes_ = 0;
-  std::jthread thread_;  // last, because it uses the rest
+  std::jthread thread_;  // declared last, because it uses the other members
 };
 
 }  // namespace vcp::store

@@ -70,14 +70,14 @@ Patience SharedStore::Term::patience() const {
   return [this](auto silence) { return !is_ending_ && retrier_.keeps_waiting(silence); };
 }
 
-/// A load balancer sends no requests to a server that is not ready, so only probes can tell that an
-/// outage is over.
+/// Probes the database periodically. A load balancer sends no requests to a server that is not
+/// ready, so only probes can detect that an outage is over.
 void SharedStore::Term::recover_until_ended(const std::stop_token& stop) {
   std::mutex mutex;
   std::condition_variable_any never;
   while (leadership_.holds() && !stop.stop_requested()) {
     recover(Work::commit);
-    // The server's memory is ahead of the log after a failed commit. A new term loads it again.
+    // After a failed commit, the in-memory state is ahead of the log. A new term reloads it.
     if (log_.has_failed() && !health_.error(Work::commit) && !retrier_.is_overdue()) {
       leadership_.lose();
     }
@@ -101,15 +101,15 @@ void SharedStore::Term::recover(Work work) {
   }
 }
 
-/// Renewals go on over their old connection when this machine can open no new one, say because its
-/// password or certificate has expired. Another coordinator may not have that problem.
+/// Renewals continue on their old connection even if this machine cannot open new ones, say because
+/// its password or certificate has expired. Another coordinator may not have that problem.
 void SharedStore::Term::step_down_if_cut_off() {
   if (!health_.outage() || !pool_.cannot_connect()) {
     cut_off_since_.reset();
   } else if (!cut_off_since_) {
     cut_off_since_ = clock_.now();
   } else if (clock_.now() >= *cut_off_since_ + kLongestWithoutNewConnections) {
-    spdlog::warn("giving up the lead, because no new connection to the database can be opened");
+    spdlog::warn("giving up leadership because no new connection to the database can be opened");
     leadership_.lose();
   }
 }

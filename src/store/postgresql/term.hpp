@@ -23,7 +23,7 @@
 
 namespace vcp::store {
 
-/// What this coordinator has while it leads. It also probes for the end of an outage.
+/// Owns everything that this coordinator needs while it leads, and probes for the end of outages.
 class SharedStore::Term final : public Lead {
  public:
   Term(SharedStore& store, std::uint64_t term, BootClock::time_point begun);
@@ -49,13 +49,13 @@ class SharedStore::Term final : public Lead {
   std::atomic<bool> is_ending_ = false;
   Leadership leadership_;
   Retrier retrier_;
-  Renewals renewals_;  // before the other users of the pool, to get the follower's connection
+  Renewals renewals_;  // before other pool users, to get the follower's connection
   Pacer pacer_;
   PostgresTables committing_;
   SharedLog log_;
   DatabaseContents contents_;
   Snapshots snapshots_;
-  std::optional<BootClock::time_point> cut_off_since_;  // only for `recovery_`
+  std::optional<BootClock::time_point> cut_off_since_;  // used only by `recovery_`
   std::jthread recovery_;
 };
 
