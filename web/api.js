@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Calls of the server's API with the token of this tab.
+// Calls the server's API with this tab's token.
 
 const kTokenKey = "vcp.token";
 
@@ -10,7 +10,7 @@ export const token = {
   forget: () => sessionStorage.removeItem(kTokenKey),
 };
 
-// What the server refused, or that it did not answer: then `status` is 0.
+// An error response from the server. `status` is 0 if the server did not respond.
 export class Problem extends Error {
   /**
    * @param {number} status
@@ -25,7 +25,7 @@ export class Problem extends Error {
 }
 
 /**
- * Returns the message of something that was thrown.
+ * Returns the message of a thrown value.
  * @param {unknown} error
  */
 export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
@@ -59,7 +59,7 @@ export async function request(method, target, { query, headers, ...options } = {
     answer = await fetch(`/api/v1/${target}${suffix}`, { method, headers: fields, ...options });
   } catch (error) {
     if (error instanceof DOMException && error.name === "AbortError") throw error;
-    throw new Problem(0, "The server does not respond.");
+    throw new Problem(0, "The server is not responding.");
   }
   if (answer.ok) return answer;
   /** @type {Partial<Api.Problem>} */

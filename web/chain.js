@@ -10,7 +10,7 @@ const kSeedBits = 53;
 const kSameInSegments = "owner module_id function args argv env input limits size".split(" ");
 
 /**
- * Lowers the weakest link of a chain to `level`, unless it is that low already.
+ * Lowers the weakest link of a chain to `level`, unless it is already that low.
  * @type {(chain: Check.Chain, level: string, task: string, reason?: string) => void}
  */
 export function weaken(chain, level, task, reason = "") {
@@ -20,7 +20,7 @@ export function weaken(chain, level, task, reason = "") {
 }
 
 /**
- * Verifies every receipt that `head` rests on. Throws if one of them is not the linked one.
+ * Verifies every receipt that `head` depends on. Throws if a receipt does not match its link.
  * @param {Check.Json} head
  * @param {Check.Policy} policy
  * @param {Check.Fetch} fetchReceipt
@@ -47,7 +47,7 @@ export async function followChain(head, policy, fetchReceipt) {
     }
     ++chain.links;
     const evidence = await fetchReceipt(task);
-    if (!evidence) return weaken(chain, "unknown", task, "its receipt is gone");
+    if (!evidence) return weaken(chain, "unknown", task, "its receipt was deleted");
     return openLinked(evidence, task, id, policy);
   }
 
@@ -79,7 +79,7 @@ export async function followChain(head, policy, fetchReceipt) {
   }
 
   chain.first = await followRun(head, chain.segments);
-  // The iterator also yields the sources that are added meanwhile.
+  // The iterator also yields the sources that are added during the loop.
   for (const link of sources.values()) {
     const source = await follow(link);
     if (source) await followRun(source, []);
@@ -104,7 +104,7 @@ async function openLinked(evidence, task, id, { keys }) {
   try {
     const found = await verifyEvidence(evidence, keys);
     if (found !== id || evidence.receipt.task_id !== task)
-      throw new Error("it is not the linked one");
+      throw new Error("it does not match the link");
     checkConsistency(evidence.receipt);
     return evidence.receipt;
   } catch (error) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The check of a receipt, by the rules of docs/transparency-log.md. It does not use the page.
+// Checks a receipt by the rules of docs/transparency-log.md. This module does not use the DOM.
 
 import { followChain, weaken } from "./chain.js";
 import { kExpectedNames, kRequestRules, kResultRules } from "./comparisons.js";
@@ -8,7 +8,7 @@ import { checkConsistency } from "./method.js";
 
 export const kMaxLinks = 1000;
 
-/** A receipt did not pass the step with the name `step`. */
+/** The error for a receipt that failed the step named `step`. */
 export class CheckFailure extends Error {
   /**
    * @param {string} step
@@ -75,7 +75,7 @@ async function compareAll({ asked, reported, received }, scope) {
 }
 
 /**
- * Runs a step. Whatever it throws, as it may for a malformed receipt, is its failure.
+ * Runs a step. Any exception, such as one caused by a malformed receipt, fails the step.
  * @template T
  * @param {string} name
  * @param {() => T | Promise<T>} step

@@ -10,29 +10,29 @@ declare namespace Check {
     size: number;
   }
 
-  /** Whom the user trusts. */
+  /** The log keys and witnesses that the user trusts. */
   interface Policy {
     keys: import("./notes.js").Key[];
     witnesses: import("./notes.js").Key[];
     /** How many of the witnesses must have cosigned. */
     required: number;
-    /** How many linked receipts the check may ask for. */
+    /** The maximum number of linked receipts to fetch. */
     maxLinks: number;
   }
 
-  /** What a receipt is compared with, under the names of docs/transparency-log.md. */
+  /** The values to compare a receipt with, named as in docs/transparency-log.md. */
   interface Known {
     asked: Json;
     reported: Json;
     received: Json;
   }
 
-  /** Returns the receipt of a task, or null if it is gone. */
+  /** Returns the receipt of a task, or null if it no longer exists. */
   type Fetch = (task: string) => Promise<Api.Receipt | null>;
 
   interface Chain {
     weakest: { level: string; task: string; reason: string };
-    /** How many linked receipts were asked for. */
+    /** The number of linked receipts that were requested. */
     links: number;
     bounded: boolean;
     /** The ids of the task and of the segments before it. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares a receipt with what was asked and what was received, one name at a time.
+// Compares a receipt with the request and the result, field by field.
 // A rule returns true for a match, false for a difference, and null if it cannot compare.
 
 import { canonical, encode, hashed, hex, same } from "./hashes.js";
@@ -24,7 +24,7 @@ const unlessPrivate =
 const isRun = ({ given, receipt }) => given.segments === true && "clock_ns" in receipt;
 
 /**
- * Applies a rule to the first segment if the request is that of a whole run.
+ * Applies a rule to the first segment if the request is for a whole run.
  * @type {(rule: Check.Rule) => Check.Rule}
  */
 const atStart = (rule) => (value, scope) => {
@@ -150,7 +150,7 @@ export const kResultRules = {
   answers: areAnswers,
 };
 
-/** A check that leaves out one of these names says so. */
+/** The fields that a check reports if it did not compare them. */
 export const kExpectedNames = [
   ..."task_id module_id function args argv env input files limits seed size".split(" "),
   ..."verification output exit_code output_files file_contents".split(" "),

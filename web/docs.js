@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The reference: /openapi.json as a page, with a command for each route and a search.
+// The API reference: renders /openapi.json with a search box and an example for each route.
 
 import { messageOf } from "./api.js";
 import { byId, make } from "./dom.js";
@@ -11,7 +11,7 @@ const methods = ["get", "post", "put", "delete"];
 const code = (text) => make("code", {}, text);
 
 /**
- * What stands between backticks becomes code.
+ * Renders text, formatting the parts between backticks as code.
  * @param {string} [text]
  */
 function prose(text) {
@@ -57,7 +57,7 @@ function joined(parts, separator) {
 }
 
 /**
- * The type of a schema in a few words.
+ * Returns a short description of a schema's type.
  * @param {OpenApi.Schema} schema
  * @returns {Content[]}
  */
@@ -90,7 +90,7 @@ function typeOf(schema) {
 }
 
 /**
- * What else bounds a value.
+ * Describes a value's constraints other than its type.
  * @param {OpenApi.Schema} schema
  */
 function boundsOf(schema) {
@@ -116,7 +116,7 @@ const paragraphs = (parts) =>
   parts.filter((part) => part.length > 0).map((part) => make("div", {}, part));
 
 /**
- * Rows for the members of an object, and for the members of what they hold.
+ * Returns table rows for an object's members, including nested members.
  * @param {OpenApi.Schema} schema
  * @returns {HTMLElement[]}
  */
@@ -202,7 +202,7 @@ function responseRow(api, [status, response]) {
 }
 
 /**
- * What is answered when all goes well, and behind a click what else.
+ * Renders the success responses, with the other responses in a collapsed section.
  * @param {OpenApi.Document} api
  * @param {OpenApi.Operation} operation
  */
@@ -264,7 +264,7 @@ function operationArticle(api, { method, path, operation }) {
 }
 
 /**
- * A command with a button that copies it.
+ * Renders a command with a copy button.
  * @param {string} text
  * @param {string} what
  */
@@ -392,14 +392,14 @@ function show(api) {
       schemas.map(([name]) => make("a", { href: `#schema-${name}` }, name)),
     ),
   );
-  // What the address points to did not exist when the page was opened.
+  // The URL fragment's target did not exist when the page was loaded.
   if (location.hash) document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }
 
 // --- Search
 
 /**
- * What an article says of its own: the problems are nearly the same everywhere.
+ * Returns an article's searchable text, without the errors that nearly all routes share.
  * @param {HTMLElement} article
  */
 function ownText(article) {
@@ -411,7 +411,7 @@ function ownText(article) {
 }
 
 /**
- * Leaves what has every word that is searched for.
+ * Shows only the articles that contain every search word.
  * @param {string} text
  */
 function search(text) {

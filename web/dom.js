@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Elements, and how the page writes things. Text only ever becomes text, never markup.
+// DOM and formatting helpers. Text is never interpreted as markup.
 
 /**
  * Creates an element: make("a", {href, click: handler}, "text", element, [more]).
@@ -41,8 +41,8 @@ export function byId(id) {
 }
 
 /**
- * A button that cannot be clicked again while what it does is under way. If that fails, the page
- * tells of it.
+ * Creates a button that is disabled while its action runs. The page shows an error if the action
+ * fails.
  * @param {Content} label
  * @param {() => unknown} act
  */
@@ -68,7 +68,7 @@ const focusable = (element) =>
   /** @type {HTMLElement[]} */ ([...element.querySelectorAll(kFocusable)]);
 
 /**
- * Fills an element anew, unless `state` is what it shows already: so selected text stays selected.
+ * Redraws an element unless it already shows `state`, which preserves the text selection.
  * @template State
  * @param {Element} element
  * @param {State} state
@@ -164,7 +164,7 @@ export const labelled = (text, field, hint) =>
   make("label", {}, text, field, hint && make("span", { class: "soft" }, hint));
 
 /**
- * Has the browser save some bytes as a file.
+ * Makes the browser save bytes as a file.
  * @param {Blob} blob
  * @param {string} name
  */
@@ -229,7 +229,7 @@ function distance(then) {
 }
 
 /**
- * A moment as the distance from now, which `tellTime` keeps right.
+ * Renders a time relative to now. `tellTime` keeps it up to date.
  * @param {string} time
  */
 export function ago(time) {
@@ -248,7 +248,7 @@ export function tellTime() {
 }
 
 /**
- * Ids are long: their end tells those of tasks apart, their beginning those of hashes.
+ * Shortens an id. Task ids differ at the end, whereas hashes differ at the start.
  * @param {string} id
  */
 export const shortId = (id) => `…${id.slice(-8)}`;

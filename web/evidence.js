@@ -21,7 +21,7 @@ export async function verifyEvidence(evidence, keys) {
     throw new Error("this is not a receipt with an inclusion proof");
   }
   const tree = await openCheckpoint(evidence.checkpoint, keys);
-  if (size !== tree.size) throw new Error("the checkpoint is of another size of the log");
+  if (size !== tree.size) throw new Error("the checkpoint is for a different tree size");
   const entry = await sha256(encode(canonical(receipt)));
   const isLeaf = Number.isSafeInteger(index) && index >= 0 && index < size;
   const root = isLeaf ? await rootOf(entry, index, size, proof.map(decode)) : null;

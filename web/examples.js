@@ -28,7 +28,7 @@ function wrap(...parts) {
 }
 
 /**
- * Returns the request that an example is about.
+ * Returns the request that an example demonstrates.
  * @param {string} path The path below /api/v1.
  * @param {string[]} options
  */
@@ -63,7 +63,7 @@ const save = (path, file) =>
   call(path, `-f -o "$(mktemp -d example-XXXXXX)/${file}" -w 'Saved %{filename_effective}\\n'`);
 
 /**
- * Quotes a text for bash, which still expands each $VARIABLE and $(cat FILE) in it.
+ * Quotes text for bash, which still expands each $VARIABLE and $(cat FILE) in it.
  * @param {string} text
  */
 const quote = (text) => `'${text.replace(/\$[A-Z]+|\$\(cat [\w.]+\)/g, `'"$&"'`)}'`;
@@ -123,8 +123,8 @@ const kNewBlob = take("ID", "blob_id", "blobs", kBlob);
 
 // --- Nodes
 
-// A node cannot choose its tasks. To keep it from those of the mesh, it has the least memory that a
-// node may have, 64 MiB, and asks for one lease only when its own task waits at the top priority.
+// A node cannot choose its tasks. To keep it away from the mesh's real tasks, it has the minimum
+// memory, 64 MiB, and requests one lease only after its own task is queued at top priority.
 const kNode = {
   node_id: "$NAME",
   region: "here",
@@ -247,7 +247,7 @@ const kCommands = {
   post_tasks_cancel: kParkedTask + call("tasks/cancel?ids=$ID", kPost),
   post_tasks_id_retry: kEndedTask + call("tasks/$ID/retry", kPost),
   delete_tasks_id: kEndedTask + call("tasks/$ID", kDelete),
-  // The examples that delete many things select only what they have made themselves.
+  // The bulk deletion examples select only what they created.
   post_tasks_delete:
     kNewName +
     prepare(kWait, ...json({ ...kTask, name: "$NAME" })) +
@@ -265,7 +265,7 @@ const kCommands = {
     prepare("sets/$ID/cancel", kPost) +
     call("sets/delete?name=$NAME", kPost),
 
-  // The id of a module or a blob is its hash, so the one to delete has content that nobody else has.
+  // The id of a module or blob is its hash, so the deletion examples upload unique content.
   post_modules: call("modules", ...kModule),
   get_modules_id: kNewModule + call("modules/$ID"),
   get_modules_id_content: kNewModule + save("modules/$ID/content", "module.wasm"),
@@ -364,7 +364,7 @@ const kTakesLease =
 const kRestored = "Needs a server that was restored from a backup; any other responds with 404.";
 
 /**
- * What the reader must know before pasting a command. The test provides the files named here.
+ * Notes to read before pasting a command. The test provides the files named here.
  * @type {Record<string, string>}
  */
 const kNotes = {

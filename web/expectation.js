@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the page knows of a task, in the form that its receipt is compared with.
+// Converts the page's knowledge of a task to the form that its receipt is compared with.
 
 import { path, request } from "./api.js";
 import { decode, encode, hashed } from "./hashes.js";
@@ -24,7 +24,7 @@ export const pathOfFile = (task, file) =>
 export const keepsFiles = (task) => !task.next_segment || task.keep_state === true;
 
 /**
- * Keeps what the user asked for in this tab, so that a receipt can be compared with it.
+ * Stores the user's request in this tab, so that a receipt can be compared with it.
  * @param {string} id
  * @param {Record<string, string>} members The JSON of each member of the submission.
  * @param {Blob} input
@@ -49,7 +49,7 @@ export async function rememberRequest(id, members, input) {
 }
 
 /**
- * @param {string} id The task that the user opened, whatever the server answered with.
+ * @param {string} id The task that the user opened, regardless of the server's response.
  * @param {Api.TaskInfo} task As it is shown.
  * @param {Api.Receipt} evidence
  * @returns {Promise<Check.Known>}
@@ -114,7 +114,7 @@ async function shownResult(task) {
 async function readFiles(task, files) {
   const contents = [];
   for (const file of files) {
-    // A file that cannot be had is left out, and the check says that it was not compared.
+    // An unavailable file is skipped, and the check reports it as not compared.
     const answer = await request("GET", pathOfFile(task, file)).catch(() => null);
     if (answer) contents.push({ path: file.path, ...(await hashedBlob(await answer.blob())) });
   }

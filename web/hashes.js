@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes, their hashes, and the canonical JSON that receipts are hashed in.
+// Byte helpers, hashing, and the canonical JSON encoding of receipts.
 
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
 
@@ -28,7 +28,7 @@ export function join(...parts) {
 export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
 /**
- * Returns the hash and the size of some bytes, as a receipt has them.
+ * Returns the hash and size of a byte array in receipt format.
  * @param {Bytes} bytes
  * @returns {Promise<Check.Hashed>}
  */

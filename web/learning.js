@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Federated learning: jobs, and one of them with its curves and what it has spent of its privacy.
+// Federated learning views: the job list, and a job's curves and privacy budget.
 
 import { get, path } from "./api.js";
 import { curve } from "./chart.js";
@@ -8,7 +8,7 @@ import { filterForm, ownerColumn, pager } from "./lists.js";
 
 const kPage = 50;
 const kStates = ["waiting", "running", "paused", "completed"];
-const kPoints = 60; // of a curve: a job may have 100,000 rounds, each of them a call
+const kPoints = 60; // per curve; a job may have 100,000 rounds, and each needs a request
 const kAtOnce = 6;
 
 /** @param {number} value */
@@ -16,7 +16,7 @@ const epsilon = (value) => value.toFixed(2);
 
 /** @param {Api.FlJob} job */
 function budget(job) {
-  if (job.epsilon_spent == null) return "none asked for";
+  if (job.epsilon_spent == null) return "none requested";
   if (job.epsilon_budget == null) return epsilon(job.epsilon_spent);
   const text = `${epsilon(job.epsilon_spent)} of ${epsilon(job.epsilon_budget)}`;
   return make(
@@ -95,7 +95,7 @@ function summary(job) {
 }
 
 /**
- * Numbers of at most `kPoints` rounds, spread evenly, the newest among them.
+ * Returns at most `kPoints` evenly spaced round numbers, including the newest.
  * @param {number} last
  */
 function sample(last) {

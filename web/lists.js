@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What lists have in common: filters and pages, both of them part of the address.
+// Filters and pagination for lists. Both are stored in the URL.
 
 import { make, show } from "./dom.js";
 
@@ -10,8 +10,8 @@ import { make, show } from "./dom.js";
 const address = (name, query) => `#/${name}${query.size ? `?${query}` : ""}`;
 
 /**
- * A form with a field for each filter, which applies as soon as one changes. What is typed into
- * `id` is opened.
+ * Creates a form with a field for each filter. Changes apply immediately. Entering an id in the
+ * `id` field opens that item.
  * @param {string} name
  * @param {URLSearchParams} query
  * @param {Record<string, {label: string, options?: string[], placeholder?: string}>} filters
@@ -51,7 +51,7 @@ export function filterForm(name, query, filters) {
 }
 
 /**
- * Links to the first and the next page.
+ * Creates links to the first and the next page.
  * @param {string} name
  * @param {URLSearchParams} query
  */
@@ -74,7 +74,7 @@ export function pager(name, query) {
 }
 
 /**
- * Returns the column of owners for an administrator, and no column for those who see only their own.
+ * Returns the owner column for an administrator. Other users see only their own items and get none.
  * @param {Session} session
  * @returns {Column<{owner: string}>[]}
  */

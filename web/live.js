@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What happens, as it happens. EventSource could not send the token.
+// Reads server-sent events. EventSource is not used, because it cannot send the token.
 
 import { request, statusOf } from "./api.js";
 
@@ -34,7 +34,7 @@ async function* events(target, signal) {
   }
 }
 
-// A controller that aborts once the tab is hidden.
+// Returns a controller that aborts once the tab is hidden.
 function whenHidden() {
   const hidden = new AbortController();
   const abort = () => hidden.abort();
@@ -49,9 +49,9 @@ function whenVisible() {
 }
 
 /**
- * Calls `tell` with each event until `signal` says stop. "begun" comes whenever what was missed has
- * to be read anew, "lost" when the server cannot be heard. A hidden tab holds no connection:
- * browsers allow few to a server, for all tabs together.
+ * Calls `tell` with each event until `signal` is aborted. Reports "begun" when missed state must be
+ * reloaded, and "lost" when the server is unreachable. A hidden tab disconnects, because browsers
+ * limit the connections per server across all tabs.
  * @param {(event: LiveEvent) => void} tell
  * @param {AbortSignal} signal
  */
@@ -81,8 +81,8 @@ export async function follow(tell, signal, target = "events") {
   }
 }
 
-// Calls `refresh` soon after each `want`, but one at a time, and never so often that it would take
-// more than a fifth of the time.
+// Calls `refresh` soon after each `want`. Calls never overlap, and are throttled to take at most a
+// fifth of the time.
 export class Refresher {
   /** @type {(() => Promise<void>) | null} */
   #refresh;

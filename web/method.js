@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a receipt's answers and verification say about how its result was checked.
+// Determines from a receipt's answers and verification how its result was checked.
 
-/** The levels of verification, from the weakest. */
+/** The verification levels, weakest first. */
 export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
 
 const kVersions = [1, 2, 3];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes by state, health and load, and one of them with all that it says of itself.
+// Node views: the list with state, health and load, and a node's details.
 
 import { get, path, post } from "./api.js";
 import { ago, count, facts, make, makeButton, makeTable, section, show, state } from "./dom.js";
@@ -34,14 +34,14 @@ function load({ slots, slots_free: free }) {
 const percent = (value) => value != null && `${Math.round(value)} %`;
 
 /**
- * Takes a node out of service or back into it; `then` when that is done.
+ * Creates a button that drains a node or returns it to service, and then calls `then`.
  * @param {Api.Node} node
  * @param {() => Promise<void>} then
  */
 function drainButton(node, then) {
   const draining = node.status === "draining";
   const label = [
-    draining ? "Take work" : "Drain",
+    draining ? "Accept work" : "Drain",
     make("span", { class: "unseen" }, ` ${node.node_id}`),
   ];
   return makeButton(label, async () => {
@@ -78,7 +78,7 @@ export function openNodes({ query, session }) {
       cell: (node) => percent(node.telemetry?.cpu_usage_percent) || "",
     },
     { name: "Region", aside: true, cell: (node) => node.region },
-    { name: "Heard of", aside: true, cell: (node) => ago(node.last_seen) },
+    { name: "Last seen", aside: true, cell: (node) => ago(node.last_seen) },
   ];
   if (session.isAdmin)
     columns.push({ name: "Service", cell: (node) => drainButton(node, refresh) });
@@ -106,11 +106,11 @@ function describe(node) {
   return [
     facts([
       ["State", state(node.status)],
-      ["Why it pauses", told?.paused],
+      ["Why it is paused", told?.paused],
       ["Health", health(node)],
       ["Tasks", load(node)],
-      ["Runs at once", String(node.threads)],
-      ["Heard of", ago(node.last_seen)],
+      ["Concurrent runs", String(node.threads)],
+      ["Last seen", ago(node.last_seen)],
       ["Registered", ago(node.registered_at)],
       ["Owner", node.owner],
       ["Region", node.region],

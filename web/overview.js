@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first view: how much runs, how the last hour was, and what came last.
+// The overview: current load, charts of the last hour, and the newest tasks.
 
 import { get } from "./api.js";
 import { chart } from "./chart.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page: who is signed in, which view is open, and what keeps it up to date.
+// The page's entry point: sign-in, routing between views, and live updates.
 
 import { get, messageOf, statusOf, token } from "./api.js";
 import { byId, flatten, make, tellTime } from "./dom.js";
@@ -32,7 +32,7 @@ let refresher = null;
 /** @type {AbortController | null} */
 let listening = null;
 
-// What is wrong: with the last click until the next view, with the server until it answers.
+// The current errors. `click` lasts until the next view, and `server` until the server responds.
 const trouble = { click: "", server: "" };
 
 /**
@@ -52,7 +52,7 @@ async function signIn() {
   const { role, owner } = await get("whoami");
   if (!["admin", "submitter", "reader"].includes(role)) {
     token.forget();
-    throw new Error(`A token of role ${role} shows nothing here.`);
+    throw new Error(`A token of role ${role} cannot use this page.`);
   }
   session = { role, owner, isAdmin: role === "admin", maySubmit: role !== "reader" };
   byId("who").textContent = `${role} of ${owner}`;
@@ -117,7 +117,7 @@ function askForToken(why = "") {
         { class: "soft" },
         "The administrator’s token is in the file ",
         make("code", {}, "admin.token"),
-        " of the server’s data directory; others are made with ",
+        " of the server’s data directory; others are created with ",
         make("code", {}, "vcp tokens create"),
         ". It is kept only in this tab, until you close it.",
       ),
@@ -186,5 +186,5 @@ window.addEventListener("unhandledrejection", ({ reason }) => complain("click", 
 setInterval(tellTime, 1_000);
 setInterval(() => refresher?.want(), kRefreshMs);
 
-// A server without authentication takes everybody in.
+// A server without authentication accepts the sign-in without a token.
 signIn().then(open, (error) => askForToken(token.get() ? messageOf(error) : ""));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The receipt on a task's page: checks it, and says what holds and what was not compared.
+// The receipt panel of a task: checks the receipt and shows what matched and what was not compared.
 
 import { get, messageOf, path, request, statusOf } from "./api.js";
 import { CheckFailure, checkReceipt } from "./check.js";
@@ -13,7 +13,7 @@ const kWitnessWaitMs = 30_000;
 const kWitnessPollMs = 500;
 
 /**
- * The names of the check that do not speak for themselves.
+ * Display names for the steps and fields whose names are not self-explanatory.
  * @type {Record<string, string>}
  */
 const kWords = {
@@ -89,7 +89,7 @@ function checkPanel(id, task) {
     } catch (error) {
       const what =
         error instanceof CheckFailure
-          ? `The receipt does not hold (${inWords(error.step)})`
+          ? `The receipt is invalid (${inWords(error.step)})`
           : "The receipt could not be checked";
       tell(make("li", { class: "bad" }, `✗ ${what}: ${messageOf(error)}`));
     }
@@ -112,7 +112,7 @@ async function verify(id, task, pinned) {
   const others = report.compared.filter((name) => name !== "output" && name !== "output_text");
   return [
     report.compared.includes("output") && holds("The receipt matches the output shown here"),
-    holds(`It matches in: ${others.map(inWords).join(", ")}`),
+    holds(`Matching fields: ${others.map(inWords).join(", ")}`),
     holds(`It is entry ${evidence.leaf_index} of the log’s ${evidence.tree_size}`),
     holds("The log’s checkpoint is signed", serversKeys === null && " with the pinned key"),
     policy.required > 0 && holds(`It is cosigned by ${report.cosigners} of the pinned witnesses`),
@@ -123,7 +123,7 @@ async function verify(id, task, pinned) {
       ),
     report.notCompared.length > 0 &&
       open(
-        "Not compared, or only with the server’s own word: ",
+        "Not compared, or compared only with the server’s claims: ",
         report.notCompared.map(inWords).join(", "),
       ),
     weakestLink(id, report.chain),
@@ -131,14 +131,14 @@ async function verify(id, task, pinned) {
 }
 
 /**
- * Returns the receipt once enough witnesses have cosigned, or as it is when the time is over.
+ * Returns the receipt once enough witnesses have cosigned, or its latest version on timeout.
  * @type {(id: string, policy: Check.Policy) => Promise<Api.Receipt>}
  */
 async function fetchCosigned(id, policy) {
   for (const deadline = Date.now() + kWitnessWaitMs; ; ) {
     /** @type {Api.Receipt} */
     const evidence = await get(path("tasks", id, "receipt"), { witnessed: "true" });
-    // Waiting does not mend an invalid checkpoint, and the check says what is wrong with it.
+    // Waiting cannot fix an invalid checkpoint. The check will report the error.
     const cosigners = await countCosigners(evidence.checkpoint, policy).catch(() => Infinity);
     if (cosigners >= policy.required || Date.now() >= deadline) return evidence;
     await new Promise((resume) => setTimeout(resume, kWitnessPollMs));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a task gave: its output, its files and its log.
+// Shows a task's result: its output, files and log.
 
 import { path, request } from "./api.js";
 import { bytes, count, make, makeButton, makeTable, saveBlob, section } from "./dom.js";
@@ -26,14 +26,14 @@ function text(content, what) {
 const download = async (target) => (await request("GET", target)).blob();
 
 /**
- * Saves a file, unless it is not the listed one that the receipt is compared with.
+ * Saves a file if it matches the listing that the receipt is compared with.
  * @type {(task: Api.TaskInfo, file: Api.TaskFile) => Promise<void>}
  */
 async function saveFile(task, file) {
   const blob = await download(pathOfFile(task, file));
   const canHash = window.isSecureContext && blob.size <= kMostHashedBytes;
   if (blob.size !== file.size || (canHash && (await hashedBlob(blob)).sha256 !== file.sha256)) {
-    throw new Error(`${file.path} did not arrive as the task left it, and was not saved.`);
+    throw new Error(`${file.path} differs from the file that the task wrote, and was not saved.`);
   }
   saveBlob(blob, file.path.replace(/.*\//s, ""));
 }
@@ -101,7 +101,7 @@ export function resultSections(task, result) {
         : make(
             "p",
             { class: "soft" },
-            size ? `${bytes(size)} that are not text.` : "It has no output.",
+            size ? `${bytes(size)} of binary data.` : "It has no output.",
           ),
       size > 0 &&
         makeButton(`Save ${bytes(size)}`, () =>
@@ -114,7 +114,7 @@ export function resultSections(task, result) {
 }
 
 /**
- * The log of a running task, until `stop` is aborted.
+ * Streams the log of a running task until `stop` is aborted.
  * @param {string} id
  * @param {AbortController} stop
  */

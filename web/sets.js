@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sets of tasks, and one of them: how far it is, and what failed.
+// Set views: the list, and a set's progress and failures.
 
 import { get, path, post } from "./api.js";
 import {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A task by hand: a program that is there or comes from a file, and what it is called with.
+// The form for submitting a task: an existing or uploaded program, and its arguments.
 
 import { get, messageOf, Problem, request } from "./api.js";
 import { flatten, labelled, make, shortHash } from "./dom.js";
@@ -30,9 +30,9 @@ function base64(text) {
 }
 
 /**
- * The fields of a call, as the program's ABI has them; `add` puts them into a submission, and
- * returns the input. Arguments of a scalar call stay the text that was typed: integers of 64 bits
- * would not survive as numbers.
+ * Creates the form fields for the program's ABI. `add` copies them into a submission and returns
+ * the input. Scalar arguments are kept as typed, because JavaScript numbers cannot represent all
+ * 64-bit integers.
  * @param {Api.Module} module
  * @returns {{element: Content, add: (members: Members) => Promise<Blob>}}
  */
@@ -63,8 +63,8 @@ function callFields(module) {
   const command = module.abi === "wasi-command";
   return {
     element: [
-      command && labelled("Arguments", argv, "One a line."),
-      command && labelled("Environment", env, "One a line."),
+      command && labelled("Arguments", argv, "One per line."),
+      command && labelled("Environment", env, "One per line."),
       labelled("Input", input),
       labelled("or a file as input", file),
     ],
@@ -100,7 +100,7 @@ export function openSubmit({ session }) {
   if (!session.maySubmit) {
     return {
       title: "Run a program",
-      content: make("p", {}, "Your token may read, but not submit."),
+      content: make("p", {}, "Your token can read, but cannot submit tasks."),
     };
   }
   /** @type {Api.Module[]} */
@@ -227,7 +227,7 @@ export function openSubmit({ session }) {
       refusal,
       button,
     ),
-    // Once: what somebody fills in must not change under their hands.
+    // Load only once, so that the form does not change while the user fills it in.
     async refresh() {
       if (!loaded) await load();
       loaded = true;

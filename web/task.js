@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One task: how it stands, why it waits, who answered what, and what it gave.
+// The task view: its status, the reason it is waiting, each node's answer, and the result.
 
 import { get, path, post } from "./api.js";
 import {
@@ -69,7 +69,7 @@ function summary(task) {
         make("code", {}, shortHash(task.module_id)),
       ),
     ],
-    ["Runs begun", String(task.attempts)],
+    ["Runs started", String(task.attempts)],
   ]);
 }
 

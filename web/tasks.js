@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks by state and other filters, a page at a time.
+// The task list, with filters and pagination.
 
 import { get } from "./api.js";
 import { ago, duration, make, makeTable, shortHash, shortId, state } from "./dom.js";
@@ -8,7 +8,7 @@ import { filterForm, ownerColumn, pager } from "./lists.js";
 const kPage = 50;
 export const kStatuses = ["pending", "running", "verifying", "completed", "failed", "cancelled"];
 const kTypes = ["wasm_execution", "computation", "zk_proof", "federated_learning"];
-// The server looks at some 10,000 records a call, and says where to go on.
+// The server scans about 10,000 records per request and returns a cursor to continue from.
 const kCallsForAPage = 5;
 
 /** @param {Api.TaskInfo} task */
@@ -22,7 +22,7 @@ function nodesOf(task) {
 }
 
 /**
- * How a task stands, in a few words.
+ * Returns a short description of a task's status.
  * @param {Api.TaskInfo} task
  */
 function outcomeOf(task) {
@@ -70,7 +70,7 @@ export function taskTable(label, session) {
 }
 
 /**
- * A page of matches. With few of them among many tasks it may take several calls.
+ * Fetches a page of matching tasks. This may take several requests if matches are rare.
  * @param {Record<string, string>} query
  */
 async function readPage(query) {

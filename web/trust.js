@@ -28,13 +28,13 @@ async function policyOf(pins) {
   const listed = countWitnesses(witnesses);
   const required = pins.required ? Number(pins.required) : listed;
   if (!Number.isInteger(required) || required > listed || required < Math.min(listed, 1)) {
-    throw new Error(`${pins.required} witnesses cannot be required of ${listed} distinct ones.`);
+    throw new Error(`Cannot require ${pins.required} of ${listed} distinct witnesses.`);
   }
   return { keys: await parseKeys(pins.keys, "log"), witnesses, required, maxLinks: kMaxLinks };
 }
 
 /**
- * Creates the form. `policy` reads it as it stands, so that no key is typed and then ignored.
+ * Creates the form. `policy` reads its current values, so that unsaved keys are not ignored.
  * @param {() => void} changed Called whenever the user edits the form.
  */
 export function makeTrustForm(changed) {
@@ -54,7 +54,7 @@ export function makeTrustForm(changed) {
     try {
       await policyOf(typed());
       localStorage.setItem(kStorageKey, JSON.stringify(typed()));
-      told.textContent = "This browser now keeps these keys.";
+      told.textContent = "The keys are saved in this browser.";
     } catch (error) {
       told.textContent = messageOf(error);
     }
@@ -62,10 +62,10 @@ export function makeTrustForm(changed) {
   const form = make(
     "form",
     { class: "panel fields", submit, input: changed },
-    labelled("Key of the log", keys, "As the operator gave it to you. One a line."),
-    labelled("Keys of witnesses", witnesses, "As their operators gave them to you. One a line."),
+    labelled("Key of the log", keys, "As the operator gave it to you. One per line."),
+    labelled("Keys of witnesses", witnesses, "As their operators gave them to you. One per line."),
     labelled("Witnesses that must have cosigned", required, "All of them, if this is empty."),
-    make("button", { type: "submit" }, "Keep these keys"),
+    make("button", { type: "submit" }, "Save these keys"),
     told,
   );
   return { element: form, policy: () => policyOf(typed()) };

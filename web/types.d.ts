@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Types that the page's modules share. Only scripts/check-web reads this file.
 
-/** What an element can be filled with. Arrays are flattened; null and false are left out. */
+/** The content of an element. Arrays are flattened; null and false are skipped. */
 type Content = Node | string | number | false | null | undefined | Content[];
 
 /** The value of an attribute, or a listener for the event of that name. */
@@ -22,7 +22,7 @@ interface Session extends Api.WhoAmI {
   maySubmit: boolean;
 }
 
-/** The address `#/name/id?query`, and who is signed in. `id` is empty for a list. */
+/** The route `#/name/id?query` and the signed-in user. `id` is empty for a list. */
 interface Place {
   name: string;
   id: string;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// QuickJS as a program that runs one script. Scripts have what `qjs --std` gives them, and also
-// setTimeout and console.error. An error that nothing catches ends them with exit code 1.
+// Runs one script with QuickJS. Scripts get the globals of `qjs --std`, plus setTimeout and
+// console.error. An uncaught error ends the script with exit code 1.
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -19,8 +19,8 @@ static const char PRELUDE[] =
     "console.error = console.warn =\n"
     "  (...values) => std.err.puts(values.map(String).join(' '), '\\n');\n";
 
-// What scripts may use of the stack in WebAssembly's memory. Their calls take more than three times
-// as much of the sandbox's own stack, which has 512 KiB; a script could not catch its overflow.
+// The limit on a script's stack in linear memory. Calls use over three times as much of the
+// sandbox's native stack, which has 512 KiB, and a script cannot catch an overflow of that stack.
 static const size_t STACK_BYTES = 140000;
 
 static void fail(const char* what, const char* why) {
@@ -29,13 +29,13 @@ static void fail(const char* what, const char* why) {
 }
 
 typedef struct {
-  char* text;  // ends with a zero byte, as the parser wants it
+  char* text;  // null-terminated, as the parser requires
   size_t size;
 } Source;
 
 static Source read_source(const char* path) {
   FILE* file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
-  // A task without any files has no directory to look for them either.
+  // A task without files has no preopened directory, which yields ENOTCAPABLE.
   if (file == NULL) fail(path, strerror(errno == ENOTCAPABLE ? ENOENT : errno));
   Source source = {NULL, 0};
   for (size_t room = 0, got = 1; got != 0; source.size += got) {
@@ -68,7 +68,7 @@ static void replace_random(JSContext* context) {
   JS_FreeValue(context, global);
 }
 
-// Rejected promises that nothing handles. A handler may still come, until the script ends.
+// Unhandled promise rejections. A handler may still be attached before the script ends.
 static struct {
   JSValue* promises;
   size_t count;
@@ -91,14 +91,14 @@ static void track_rejection(JSContext* context, JSValueConst promise, JSValueCon
   }
 }
 
-// Does not return if the promise is rejected: then the script ends with its reason.
+// Ends the script with the rejection reason if the promise is rejected.
 static void check(JSContext* context, JSValueConst promise) {
   if (JS_PromiseState(context, promise) != JS_PROMISE_REJECTED) return;
   JS_Throw(context, JS_PromiseResult(context, promise));
   js_std_dump_error(context);
 }
 
-// Returns a promise, which is settled when the last `await` of the code is.
+// Returns a promise that settles when the code's last `await` completes.
 static JSValue evaluate(JSContext* context, const char* name, const char* text, size_t size) {
   const int kind = JS_DetectModule(text, size) ? JS_EVAL_TYPE_MODULE : JS_EVAL_FLAG_ASYNC;
   JSValue code = JS_Eval(context, text, size, name, kind | JS_EVAL_FLAG_COMPILE_ONLY);
@@ -146,5 +146,5 @@ int main(int argc, char** argv) {
   if (JS_PromiseState(context, result) == JS_PROMISE_PENDING) {
     fail(name, "ends while it awaits a promise that nothing will settle");
   }
-  return 0;  // the memory goes with the process
+  return 0;  // Exiting frees the memory.
 }

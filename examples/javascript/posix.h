@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What quickjs-libc.c calls and WASI lacks: processes, threads, terminals and libraries loaded
-// while a program runs. The calls fail with ENOSYS, which scripts see as they see any other error.
+// Stubs for functions that quickjs-libc.c calls and WASI lacks: processes, threads, terminals and
+// dynamic loading. The calls fail with ENOSYS, which scripts see as an ordinary error.
 #pragma once
 #include <errno.h>
 #include <malloc.h>
@@ -23,7 +23,7 @@ enum { RTLD_NOW, RTLD_LOCAL };
 #define dlsym(library, name) NULL
 #define dlclose(library) not_here()
 
-// <sys/wait.h> and what starts or ends a process
+// <sys/wait.h> and process control
 enum { WNOHANG };
 #define popen(command, mode) (not_here(), (FILE*)NULL)
 #define pclose(file) not_here()
@@ -53,7 +53,7 @@ struct winsize {
 #define tcgetattr(fd, settings) not_here()
 #define tcsetattr(fd, when, settings) not_here()
 
-// <pthread.h>: with a single thread, locks are free.
+// <pthread.h>: with a single thread, locks are no-ops.
 typedef int pthread_t, pthread_attr_t, pthread_mutex_t, pthread_cond_t;
 enum { PTHREAD_MUTEX_INITIALIZER, PTHREAD_CREATE_DETACHED };
 #define pthread_attr_init(attributes) 0

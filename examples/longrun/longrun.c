@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Estimates pi for as long as it is told to, in segments: a run may take days, though no task of it
-// takes more than an hour, and each segment may run on another machine.
+// Estimates pi for a given number of rounds, in segments. A run may take days, although no task
+// takes more than an hour, and each segment may run on a different machine.
 //
 //   vcp submit longrun.wasm --segments 40 -- 200
 #include <stdint.h>
@@ -27,7 +27,7 @@ static struct state load(void) {
 static void save(const struct state* state, uint64_t rounds) {
   FILE* file = fopen("/state/run", "wb");
   if (file == NULL || fwrite(state, sizeof *state, 1, file) != 1 || fclose(file) != 0) exit(1);
-  FILE* progress = fopen("/state/progress", "w");  // shown to whoever waits for the run
+  FILE* progress = fopen("/state/progress", "w");  // shown to waiting clients
   if (progress == NULL) exit(1);
   fprintf(progress, "%llu of %llu rounds\n", (unsigned long long)state->rounds,
           (unsigned long long)rounds);

@@ -16,7 +16,7 @@ POINTS_IN_ROUND = 100_000
 rounds = int(sys.argv[1])
 saved = Path("/state/run.json")
 state = json.loads(saved.read_text()) if saved.exists() else {"rounds": 0, "hits": 0}
-chance = random.Random(state["rounds"])  # so that every node that runs a segment gets the same
+chance = random.Random(state["rounds"])  # Every replica of a segment draws the same numbers.
 
 for _ in range(min(ROUNDS_IN_SEGMENT, rounds - state["rounds"])):
     state["hits"] += sum(chance.random() ** 2 + chance.random() ** 2 < 1

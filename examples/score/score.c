@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// How much of its rent a household gets back, in percent: a function whose result can be proved to
-// whoever pays, without telling the income and the savings that it depends on. docs/circuits.md
-// has the steps.
+// Computes the percentage of its rent that a household is refunded. The result can be proved to the
+// payer without revealing the household's income and savings. See docs/circuits.md for the steps to
+// compile and prove it.
 #include <stdint.h>
 
 enum { kMostPersons = 8, kMostSavings = 60 };
 
-// The income, in hundreds a month, from which on a household gets nothing.
+// The monthly income, in hundreds, at or above which a household gets nothing.
 static const uint8_t kLimits[kMostPersons] = {28, 38, 46, 54, 61, 67, 72, 77};
 
 __attribute__((export_name("score"))) uint32_t score(uint32_t persons, uint32_t income,

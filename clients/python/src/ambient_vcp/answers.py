@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the coordinator returns, as Python objects."""
+"""Python objects for the coordinator's responses."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .logs import with_cut_shown
 from .receipts import Receipt
 from .tables import Row
 
-Content = bytes  # an answer has a field of that name
+Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 
 @dataclass(frozen=True)
@@ -30,7 +30,7 @@ class TaskInfo(Row):
     status: str
     nodes: tuple[str, ...]
     data: dict[str, Any] = field(repr=False)
-    # The client remembers its request, and the id that it began to wait for.
+    # The request that this client sent, and the task id that it first waited for.
     _request: Request | None = field(default=None, repr=False, compare=False)
     _first_id: str | None = field(default=None, repr=False, compare=False)
 
@@ -55,17 +55,17 @@ class TaskInfo(Row):
 
     @property
     def reason(self) -> str | None:
-        """Why the task failed, in one word such as "trap"."""
+        """The failure reason, as one word such as "trap"."""
         return (self.data.get("failure") or {}).get("reason")
 
     @property
     def detail(self) -> str | None:
-        """Why the task failed, in a sentence."""
+        """The failure reason, as a sentence."""
         return (self.data.get("failure") or {}).get("detail")
 
     @property
     def log(self) -> str:
-        """The program's standard error. Of a long one, only the start and the end are kept."""
+        """The program's standard error. Only the start and the end of a long log are kept."""
         result = self.data.get("result") or {}
         if result.get("log") and result.get("log_truncated"):
             warn("a log was too long and is incomplete; `shown_log` shows where it was cut")
@@ -73,7 +73,7 @@ class TaskInfo(Row):
 
     @property
     def shown_log(self) -> str:
-        """The log for people to read, with a line in the place of what was omitted."""
+        """The log for display, with a line that marks any omitted part."""
         return with_cut_shown(self.data.get("result") or {})
 
     def cells(self) -> dict[str, object]:
@@ -119,7 +119,7 @@ class Answer(Row):
 
     @property
     def shown_log(self) -> str:
-        """The log for people to read, with a line in the place of what was omitted."""
+        """The log for display, with a line that marks any omitted part."""
         return self.task.shown_log
 
     @property
@@ -134,10 +134,10 @@ class Answer(Row):
 
     @property
     def files(self) -> Mapping[str, Content]:
-        """These files by their paths, each fetched and compared with its hash when it is read.
+        """The output files by path. Each is fetched and checked against its hash when it is read.
         With an AsyncMesh, use `await mesh.file(answer, path)`."""
         if self._file is None:
-            raise TypeError("this answer is an AsyncMesh's: await mesh.file(answer, path)")
+            raise TypeError("with an AsyncMesh, use await mesh.file(answer, path)")
         return _Files(self, self._file)
 
     @property
@@ -145,13 +145,14 @@ class Answer(Row):
         """The task's receipt in the public log. With an AsyncMesh, use `await
         mesh.receipt(answer)`."""
         if self._fetch is None:
-            raise TypeError("this answer is an AsyncMesh's: await mesh.receipt(answer)")
+            raise TypeError("with an AsyncMesh, use await mesh.receipt(answer)")
         return self._fetch(self)
 
     def _check_file(self, listed: dict[str, Any] | None, found: dict[str, Any]) -> None:
-        """Raises WrongFile unless a file that was read is as listed. Notes it for the receipt."""
+        """Raises WrongFile unless a fetched file matches its listing. Records the file for the
+        receipt check."""
         if listed is None or entry(listed) != found:
-            raise WrongFile(f"{found['path']} did not come as the program left it")
+            raise WrongFile(f"{found['path']} differs from the file that the program wrote")
         self._files_read[found["path"]] = found
 
     def cells(self) -> dict[str, object]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the arguments and inputs that a user gives for one task or for many."""
+"""Parses the arguments and inputs of one or more tasks."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def rows(args: Iterable[Any] | None, inputs: Iterable[T] | None) -> Iterator[tup
         if hasattr(given, "columns"):
             raise TypeError(f"{name} is a table, which yields its column names; pass its rows")
         if isinstance(given, Mapping):
-            warn(f"{name} is a mapping, of which only the keys are used")
+            warn(f"{name} is a mapping, so only its keys are used")
     columns = {
         "args": repeat(()) if args is None else args,
         "inputs": repeat(None) if inputs is None else inputs,
@@ -51,7 +51,7 @@ def _arguments_of_task(given: Any) -> Sequence[Any]:
 
 def side_by_side(columns: Mapping[str, Iterable[Any]]) -> Iterator[tuple[Any, ...]]:
     """Like `zip`, but warns if items are left over. It reads no more items than `zip` does, so it
-    cannot tell whether a generator after the one that has ended has more."""
+    cannot tell whether a generator after the exhausted one has items left."""
     iterators = {name: iter(column) for name, column in columns.items()}
     for done in count():
         row = []
@@ -83,7 +83,7 @@ def warn_of_replicates(tasks: Iterable[T], options: Mapping[str, Any]) -> Iterat
 
 
 def word(argument: Any) -> str:
-    """An argument as a program gets it."""
+    """Converts an argument to the string that the program receives."""
     if isinstance(argument, os.PathLike):
         argument = os.fspath(argument)
     if isinstance(argument, (bytes, bytearray, memoryview)):
@@ -100,5 +100,5 @@ def word(argument: Any) -> str:
 
 
 def names_a_file(text: object) -> bool:
-    """Whether text that is sent as content looks as if the user meant the file of that name."""
+    """Returns whether text passed as content is probably meant as a file name."""
     return isinstance(text, str) and len(text) < 4096 and os.path.isfile(text)

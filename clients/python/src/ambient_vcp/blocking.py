@@ -51,7 +51,7 @@ class Task(concurrent.futures.Future[T]):
             self._loop.check_can_wait()
 
     def info(self) -> TaskInfo:
-        """The task's current state."""
+        """Returns the task's current state."""
         return self._loop.run(self._task.info())
 
     def cancel(self) -> bool:
@@ -144,8 +144,7 @@ class Sets:
     delete_many = _of_sets(AsyncSets.delete_many)
 
     def tasks(self, /, id: str, status: str | None = None) -> Iterator[TaskInfo]:
-        """A set's tasks with their results, in order, optionally only those with a certain
-        status."""
+        """Yields a set's tasks and their results in order, optionally filtered by status."""
         return self._loop.iterate(self._sets.tasks(id, status))
 
 
@@ -249,8 +248,8 @@ class Mesh:
     request = _blocking(AsyncMesh.request)
 
     def receipt(self, /, answer: Answer | Task[Any] | str) -> Receipt:
-        """The receipt of an answer, or of a task, such as the call of a function. Also fetches the
-        receipts that it rests on, and waits a while for the required witnesses."""
+        """Returns the receipt of an answer or a task, such as a function call. Also fetches the
+        receipts that it depends on, and waits a limited time for the required witnesses."""
         own = answer._task if isinstance(answer, Task) else answer
         return self._loop.run(self._mesh.receipt(own))
 
@@ -274,7 +273,7 @@ class Function(Generic[P, T]):
     """A function whose calls run on nodes, in CPython for WASI.
 
     The function is sent as source code, its arguments and results as JSON with bytes. It can use
-    the standard library, imported inside it or in its file. Whatever it prints goes to the log, and
+    the standard library, imported inside it or in its file. Printed output goes to the log, and
     exceptions become TaskFailed. `__wrapped__` is the original function.
     """
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Describes a request and a result in the terms in which receipts are checked."""
+"""Converts a request and a result to the form that receipts are compared with."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from .checks.basics import Json, described, entry
 
-# The members of a submission that `Request.asked` translates. Any other is listed as not compared.
+# The submission members that `Request.asked` translates. All others are reported as not compared.
 TRANSLATED = set(
     "task_type module_id function args argv env input inputs input_blob files limits seed "
     "verification reuse segments requirements".split()
@@ -19,15 +19,16 @@ TRANSLATED = set(
 
 @dataclass(frozen=True)
 class Request:
-    """What this client submitted. It keeps the hash of the input, not the input."""
+    """A request that this client submitted. It stores the input's hash instead of the input."""
 
     body: Json
     input: Json | None  # None if `body` has the input
-    knows_module: bool  # False if the id is the server's word, as for a name or WebAssembly text
+    knows_module: bool  # False if only the server vouches for the id (a name or WAT source)
 
     def asked(self, sizes: Mapping[str, int]) -> Json:
-        """`sizes` are those of blobs. Leaves out `files` if other tasks provide some."""
-        body = json.loads(json.dumps(self.body))  # as the server has read it
+        """Returns the request's claims. `sizes` maps blob ids to sizes. Omits `files` if any come
+        from other tasks."""
+        body = json.loads(json.dumps(self.body))  # as the server parsed it
         requirements = body["requirements"]
         asked = {
             **{name: body[name] for name in body.keys() - TRANSLATED},
@@ -70,14 +71,14 @@ class Request:
         return {id for id in ids if id is not None}
 
     def own_files(self, sizes: Mapping[str, int]) -> list[Json] | None:
-        """The files that were sent, unless the size of a blob is not known."""
+        """Returns the files that were sent, or None if the size of a blob is unknown."""
         own = [file for file in self.body.get("files") or () if "from" not in file]
         if any("blob_id" in file and file["blob_id"] not in sizes for file in own):
             return None
         return [{"path": file["path"], **_content_of(file, sizes)} for file in own]
 
     def digests(self) -> set[str]:
-        """The hashes of the input and of the files that were sent."""
+        """Returns the hashes of the input and of the files that were sent."""
         files = self.own_files(dict.fromkeys(self.blobs, 0)) or ()
         return {each["sha256"] for each in (*files, self.input) if each}
 
@@ -97,21 +98,21 @@ def _content_of(file: Json, sizes: Mapping[str, int]) -> Json:
 
 
 def lent(wanted: Json, written: Mapping[str, Json]) -> list[Json]:
-    """The files that an item of a submission's `files` takes from those that a task wrote, which
-    are given by their paths."""
+    """Returns the files that one item of a submission's `files` selects from another task's output.
+    `written` maps paths to that task's files."""
     if path := wanted.get("from_path"):
         return [{**written[path], "path": wanted["path"]}] if path in written else []
     return [{**file, "path": f"{wanted['path']}/{path}"} for path, file in written.items()]
 
 
 def reported(task: Json, receipt: Json) -> Json:
-    """The request as the server describes it."""
+    """Returns the request as the server describes it."""
     names = "task_id task_type owner module_id function argv env seed verification".split()
     request = {name: task[name] for name in names if name in task}
     if "commitment" in task.get("verification", {}):
         request["commitment"] = task["verification"]["commitment"]
     elif "args" in task:
-        # Parsing has lost the spelling of the numbers, so the receipt's will do for equal values.
+        # Parsing loses number formatting, so use the receipt's text if the values are equal.
         recorded = receipt.get("args", "[]")
         is_equal = json.dumps(json.loads(recorded)) == json.dumps(task["args"] or [])
         request["args"] = recorded if is_equal else json.dumps(task["args"])
@@ -119,7 +120,7 @@ def reported(task: Json, receipt: Json) -> Json:
 
 
 def received(task: Json) -> Json:
-    """Everything in a completed task's response that a user can read as its result."""
+    """Returns all user-visible parts of a completed task's result."""
     result = task["result"]
     found: Json = {
         **_output_of(result),

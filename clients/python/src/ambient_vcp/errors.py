@@ -15,12 +15,12 @@ _WARNED: dict[Any, Any] = {}
 
 
 class MeshWarning(UserWarning):
-    """Something was read in a way that may not be what was meant."""
+    """An argument or result may not have been handled as the caller intended."""
 
 
 def warn(message: str) -> None:
-    """Issues a MeshWarning, by default once for each message. It names no line, because most arise
-    in the background thread, far from the user's call."""
+    """Issues a MeshWarning, by default once per message. It has no line number, because most
+    warnings arise in the background thread, far from the user's call."""
     warnings.warn_explicit(message, MeshWarning, "ambient_vcp", 0, "ambient_vcp", _WARNED)
 
 
@@ -58,7 +58,7 @@ class ReceiptError(MeshError):
 
 
 class WrongFile(ReceiptError, OSError):
-    """A file that was fetched is not the one that the task's result lists."""
+    """A fetched file does not match the file listed in the task's result."""
 
     def __init__(self, message: str) -> None:
         super().__init__(message, "file_contents")
@@ -67,9 +67,9 @@ class WrongFile(ReceiptError, OSError):
 class TaskFailed(MeshError):
     """A task failed.
 
-    `reason` is one word, such as "trap". `nodes` are those that ran the task, `log` is the
+    `reason` is one word, such as "trap". `nodes` are the nodes that ran the task, `log` is the
     program's standard error, and `task` is the task's final state. The message ends with the log,
-    and shows where a long one was cut.
+    and shows where a long log was cut.
     """
 
     def __init__(self, task: TaskInfo) -> None:

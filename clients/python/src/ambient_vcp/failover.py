@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Notices that a silent coordinator has lost the lead, and continues downloads at the next one."""
+"""Detects that a silent coordinator has lost leadership, and resumes downloads at its successor."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ import httpx
 
 from .errors import MeshError
 
-# Older releases of httpx let errors of TLS pass as they are.
+# Older releases of httpx do not wrap TLS errors.
 NETWORK_ERRORS = (httpx.TransportError, ssl.SSLError)
 
-LOOK_SECONDS = 2.0  # of silence, after which the other coordinators are asked, and asked again
-PROBE_SECONDS = 2.0  # for an answer from /readyz
-RESUMPTIONS = 5  # of one download
+LOOK_SECONDS = 2.0  # interval at which a silent request probes the other coordinators
+PROBE_SECONDS = 2.0  # timeout of a /readyz probe
+RESUMPTIONS = 5  # maximum per download
 CHANGED = (
-    "the download broke off and cannot be continued, because the coordinator now sends other "
+    "the download was interrupted and cannot be resumed, because the coordinator sends different "
     "content; start it again"
 )
 
@@ -28,17 +28,17 @@ T = TypeVar("T")
 
 
 class Coordinators:
-    """The URLs of a mesh, and which of them to ask.
+    """The coordinator URLs of a mesh, and the one currently in use.
 
     Silence alone proves nothing: a long poll and a compilation are silent too. So a request is
-    given up only if another coordinator is ready and its own is not. Both are asked, because two
+    abandoned only if another coordinator is ready and its own is not. Both are probed, because two
     URLs may lead to the same coordinator.
     """
 
     def __init__(self, urls: list[str], trust: ssl.SSLContext) -> None:
         self.urls = list(dict.fromkeys(urls))
         self.current = self.urls[0]
-        # Probes have connections of their own, because silent requests may hold all the others.
+        # Probes use a separate connection pool, because silent requests may exhaust the main one.
         self._probes = httpx.AsyncClient(verify=trust, timeout=PROBE_SECONDS) if urls[1:] else None
         self._looks: dict[str, asyncio.Future[str | None]] = {}
 
@@ -50,12 +50,12 @@ class Coordinators:
             await self._probes.aclose()
 
     def turn_from(self, failed: str, successor: str | None = None) -> None:
-        """Turns to the next coordinator, unless another request has done so already."""
+        """Switches to the next coordinator, unless another request has already done so."""
         if self.current == failed:
             self.current = successor or self._others(failed)[0]
 
     async def unless_replaced(self, server: str, work: Awaitable[T]) -> T:
-        """Awaits an answer from `server`. Raises a timeout if another coordinator takes over."""
+        """Awaits a response from `server`. Raises a timeout if another coordinator takes over."""
         if len(self.urls) == 1:
             return await work
         task = asyncio.ensure_future(work)
@@ -66,20 +66,20 @@ class Coordinators:
                 await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
                 if not task.done() and not look.cancelled() and (successor := look.result()):
                     self.turn_from(server, successor)
-                    raise httpx.ReadTimeout("it is silent, and another coordinator leads")
+                    raise httpx.ReadTimeout("it does not respond, and another coordinator leads")
             return task.result()
         finally:
             if task.cancel():
                 task.add_done_callback(_ignore_error)
-                await asyncio.wait({task}, timeout=PROBE_SECONDS)  # It closes its connection.
+                await asyncio.wait({task}, timeout=PROBE_SECONDS)  # Let it close its socket.
 
     def _others(self, server: str) -> list[str]:
-        """The other URLs, starting with the next one; with a single URL, that one."""
+        """Returns the other URLs, starting with the next one, or `server` if it is the only URL."""
         at = self.urls.index(server)
         return self.urls[at + 1 :] + self.urls[:at] or [server]
 
     def _look(self, server: str) -> asyncio.Future[str | None]:
-        """Looks for a successor. Requests that are silent at the same time share one look."""
+        """Searches for a successor. Concurrent silent requests share one search."""
         if server not in self._looks or self._looks[server].done():
             self._looks[server] = asyncio.ensure_future(self._find_successor(server))
         return self._looks[server]
@@ -88,7 +88,7 @@ class Coordinators:
         for other in self._others(server):
             if await self._is_ready(other):
                 return None if await self._is_ready(server) else other
-        # This keeps many silent requests from asking more often than one would.
+        # Limit the probe rate, regardless of how many requests are silent.
         await asyncio.sleep(LOOK_SECONDS / 2)
         return None
 
@@ -108,7 +108,7 @@ def _ignore_error(task: asyncio.Future[T]) -> None:
 
 
 class WatchedBody(httpx.AsyncByteStream):
-    """A response's body that ends with a timeout if another coordinator takes over."""
+    """A response body that raises a timeout if another coordinator takes over."""
 
     def __init__(self, answer: httpx.Response, server: str, coordinators: Coordinators) -> None:
         assert isinstance(answer.stream, httpx.AsyncByteStream)
@@ -131,8 +131,8 @@ async def _next(parts: AsyncIterator[bytes]) -> bytes | None:
 
 
 class ResumedBody(httpx.AsyncByteStream):
-    """A download that is asked for again if it breaks off. What the reader already has is skipped,
-    and must be the same as before."""
+    """A download that is retried if interrupted. Bytes that were already delivered are skipped, and
+    must be identical in the new response."""
 
     def __init__(
         self, body: httpx.AsyncByteStream, again: Callable[[], Awaitable[httpx.AsyncByteStream]]

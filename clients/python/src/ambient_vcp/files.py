@@ -18,7 +18,7 @@ MAX_FOLDERS = 100_000  # Links can make a small tree arbitrarily large.
 MEMBERS = {"path", "text", "base64", "blob_id", "from", "from_path"}  # of a file in the API
 
 LocalPath = str | os.PathLike[str]
-File = tuple[str, Input] | dict[str, Any]  # by its name and content, or as the API has it
+File = tuple[str, Input] | dict[str, Any]  # (name, content), or the API's form
 Files = LocalPath | Mapping[str, Input] | Iterable[LocalPath | File]
 
 
@@ -39,7 +39,7 @@ def listed(files: Files) -> Iterator[File]:
 
 
 def repeatable(files: Files) -> list[File]:
-    """The same files in a form that can be listed many times, unlike generators and open files."""
+    """Returns the files in a form that can be read repeatedly, unlike generators and open files."""
     return [
         (file[0], read_input(file[1]))
         if isinstance(file, tuple) and hasattr(file[1], "read")
@@ -63,16 +63,17 @@ def _named(files: Files) -> Iterator[File]:
 
 
 def _name_of(path: LocalPath) -> str:
-    """A relative path keeps its folders. Any other is reduced to its last name."""
+    """Returns the path that the program sees. A path outside the current folder, or an absolute
+    path, is reduced to its base name."""
     normal = Path(os.path.normpath(path))
     inside = not normal.is_absolute() and normal.parts[:1] != ("..",)
     return normal.as_posix() if inside else Path(os.path.abspath(path)).name
 
 
 def _files_in(top: Path) -> list[Path]:
-    """The files below a folder, also behind links. Warns of everything that it leaves out."""
+    """Returns the files below a folder, following links. Warns about every skipped entry."""
     files: list[Path] = []
-    # Each has the real paths of the folders whose links led to it.
+    # Each folder is paired with the real paths of the folders whose links led to it.
     folders: deque[tuple[Path, tuple[Path, ...]]] = deque([(top, ())])
     found = 1
     while folders:
@@ -97,8 +98,8 @@ def _files_in(top: Path) -> list[Path]:
 
 
 def _way_into(folder: Path, way: tuple[Path, ...]) -> tuple[Path, ...] | None:
-    """Extends `way` if the folder is a link. Returns None if following it would never end."""
-    if os.name != "nt" and not folder.is_symlink():  # A junction of Windows is no symbolic link.
+    """Extends `way` if the folder is a link. Returns None if following it would loop."""
+    if os.name != "nt" and not folder.is_symlink():  # Windows junctions are not symlinks.
         return way
     onward = (*way, folder.parent.resolve())
     target = folder.resolve()

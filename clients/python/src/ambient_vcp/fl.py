@@ -27,15 +27,15 @@ from .errors import ApiError
 if TYPE_CHECKING:
     from .blocking import Mesh
 
-Array = Any  # of numpy
+Array = Any  # a numpy array
 MEDIA_TYPE = "application/vnd.safetensors"
-QUICK, SLOW = 0.05, 5.0  # seconds between two looks at the job, longer the longer nothing happens
+QUICK, SLOW = 0.05, 5.0  # polling interval in seconds, which grows while the job is idle
 
 
 class Weights(dict[str, Array]):
     """The model that `round` starts from: a dict of arrays by name.
 
-    `pull` is FedProx's mu, which draws the client back to this model; otherwise 0.
+    `pull` is FedProx's mu, which pulls the client toward this model, or 0 for other strategies.
     """
 
     def __init__(self, arrays: Mapping[str, Array], round: int, pull: float) -> None:
@@ -44,7 +44,7 @@ class Weights(dict[str, Array]):
         self.pull = pull
 
 
-# Gives what became of the weights, the number of samples, and "loss" or "accuracy" if it likes.
+# Returns the updated weights, the number of samples, and optionally "loss" or "accuracy".
 Train = Callable[
     [Weights],
     tuple[Mapping[str, Array], int] | tuple[Mapping[str, Array], int, Mapping[str, float]],
@@ -80,7 +80,7 @@ class Job:
         return job
 
     def info(self) -> dict[str, Any]:
-        """The job's current state, as returned by the API."""
+        """Returns the job's current state in the API's format."""
         info = self._mesh.request("GET", self._path).json()
         assert isinstance(info, dict)
         return info
@@ -89,12 +89,12 @@ class Job:
         """Creates a token that is only valid for this client of this job."""
         wish = {"role": "fl_client", "fl": {"job_id": self.id, "client_id": client}}
         made = self._mesh.request("POST", "/tokens", json=wish).json()
-        if "token" not in made:  # The request was repeated; only its lost response had the secret.
+        if "token" not in made:  # The request was retried; only the lost response had the secret.
             made = self._mesh.request("POST", "/tokens", json=wish).json()
         return str(made["token"])
 
     def model(self, round: int | None = None) -> Weights:
-        """The newest model, or the one that a round starts from."""
+        """Returns the newest model, or the one that a round starts from."""
         answer = self._mesh.request(
             "GET", f"{self._path}/model", params={} if round is None else {"round": round}
         )
@@ -132,7 +132,7 @@ class Job:
                 timeout=300,
             )
         except ApiError as refused:
-            if refused.status != 409:  # the round closed without this client: on to the next
+            if refused.status != 409:  # 409 means that the round closed without this client.
                 raise
         return model.round
 

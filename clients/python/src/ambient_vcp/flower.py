@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Flower's clients in our jobs, unchanged.
+"""Runs unmodified Flower clients in Ambient VCP jobs.
 
     job = fl.Job.create(mesh, flower.model(client), rounds=20, clients=10)
     job.join(flower.train(client), "clinic-3")
 
-Flower itself need not be installed for it.
+Flower itself does not need to be installed.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class NumPyClient(Protocol):
 
 
 def model(client: NumPyClient) -> dict[str, Array]:
-    """The client's parameters as an initial model, named by their position."""
+    """Returns the client's parameters as an initial model, named by their position."""
     parameters = client.get_parameters({})
     return {f"{place:06}": parameter for place, parameter in enumerate(parameters)}
 
@@ -44,7 +44,7 @@ def train(client: NumPyClient, names: Sequence[str] | None = None) -> Train:
     def once(weights: Weights) -> tuple[dict[str, Array], int, dict[str, float]]:
         order = list(names or sorted(weights))
         if set(order) != set(weights) or not (names or all(name.isdecimal() for name in order)):
-            raise ValueError(f"say with `names` in which order the client takes {sorted(weights)}")
+            raise ValueError(f"pass `names` to give the client's order of {sorted(weights)}")
         parameters = [weights[name] for name in order]
         config = {"server_round": weights.round, "proximal_mu": weights.pull}
         metrics: dict[str, Any] = {}
@@ -59,6 +59,6 @@ def train(client: NumPyClient, names: Sequence[str] | None = None) -> Train:
 
 
 def _evaluates(client: object) -> bool:
-    """Whether the class overrides Flower's empty `evaluate`."""
+    """Returns whether the class overrides Flower's empty `evaluate`."""
     owner = next((each for each in type(client).__mro__ if "evaluate" in vars(each)), None)
     return owner is not None and owner.__module__.partition(".")[0] != "flwr"

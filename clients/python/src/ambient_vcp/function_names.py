@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Gives the global names of a function the same meaning on a node, or refuses the function."""
+"""Recreates a function's global names on a node, or rejects the function."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ NOTEBOOKS = {"IPython", "ipykernel"}
 
 @dataclass
 class Usage:
-    """The names that some code uses."""
+    """The names used by a piece of code."""
 
     loaded: set[str] = field(default_factory=set)  # global variables
     stored: set[str] = field(default_factory=set)  # global variables
@@ -68,8 +68,8 @@ class Globals:
 
     @staticmethod
     def of(function: FunctionType, usage: Usage, stand_in: object | None) -> Globals:
-        """Looks up what the names mean now. `stand_in` is what the decorator returned, or None
-        while it runs: the function's own name is not bound yet then."""
+        """Resolves the names to their current values. `stand_in` is the decorator's return value,
+        or None while the decorator is running and the function's own name is still unbound."""
         found = Globals()
         for module in sorted(usage.imported & sys.stdlib_module_names):
             _check_standard(function, module)
@@ -79,7 +79,7 @@ class Globals:
             names = ", ".join(sorted(usage.stored))
             warn(f"{function.__name__} sets the global {names} on the node only, for one call")
         if dynamic := ", ".join(sorted(usage.loaded & DYNAMIC)):
-            warn(f"{function.__name__} uses {dynamic}, which on a node lacks the names of its file")
+            warn(f"{function.__name__} uses {dynamic}, which cannot see the file's names on a node")
         modules = usage.imported | {module for module, _ in found.imports.values()}
         if "decimal" in modules and _decimal_is_adjusted():
             warn(f"{function.__name__} runs with the default decimal context, not with yours")
@@ -121,7 +121,7 @@ def _is_built_in(name: str, value: object) -> bool:
 
 
 def _import_of(function: FunctionType, name: str, value: object) -> tuple[str, str | None]:
-    """The module, and its member, that a global name stands for."""
+    """Returns the module and member that a global name refers to."""
     module, member = getattr(value, "__module__", None), getattr(value, "__name__", None)
     if isinstance(value, ModuleType):
         module, member = value.__name__, None
@@ -151,7 +151,7 @@ def _check_standard(function: FunctionType, module: str) -> None:
 
 @functools.cache
 def _file_that_hides(module: str) -> Path | None:
-    """The user's own file that is imported under the name of a standard module, if any."""
+    """Returns the user's file that shadows a standard module, if any."""
     try:
         spec = importlib.util.find_spec(module)
     except ValueError:  # The module was not created by an import.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the source code of a function that is to run on nodes."""
+"""Reads the source code of a function that will run on nodes."""
 
 from __future__ import annotations
 import __future__
@@ -18,13 +18,13 @@ LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
 
 
 def refusal(function: Callable[..., Any], reason: str) -> TypeError:
-    """The error for a function that would not mean the same on a node."""
-    return TypeError(f"{getattr(function, '__name__', repr(function))} cannot travel: {reason}")
+    """Returns the error for a function that would behave differently on a node."""
+    return TypeError(f"{getattr(function, '__name__', repr(function))} cannot be sent: {reason}")
 
 
 @dataclass(frozen=True)
 class Source:
-    """A function's definition as it stands in its file, without decorators."""
+    """A function's definition as written in its file, without decorators."""
 
     function: FunctionType
     text: str
@@ -35,7 +35,7 @@ class Source:
 
     @staticmethod
     def of(function: Callable[..., Any]) -> Source:
-        """Raises TypeError with the reason if the function cannot be sent."""
+        """Reads a function's source. Raises TypeError if the function cannot be sent."""
         plain = _plain(function)
         try:
             # Given the function itself, inspect would follow __wrapped__ to another one.
@@ -53,7 +53,7 @@ class Source:
 
 
 def codes_in(code: CodeType) -> Iterator[CodeType]:
-    """Yields a code object and all that are nested in it."""
+    """Yields a code object and all code objects nested in it."""
     yield code
     for part in code.co_consts:
         if isinstance(part, CodeType):
@@ -62,23 +62,23 @@ def codes_in(code: CodeType) -> Iterator[CodeType]:
 
 def _plain(function: Callable[..., Any]) -> FunctionType:
     if not isinstance(function, FunctionType) or function.__code__.co_name == "<lambda>":
-        raise refusal(function, "only functions made with def can")
+        raise refusal(function, "only functions defined with def are supported")
     suspends = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
     if function.__code__.co_flags & suspends:
-        raise refusal(function, "it does not simply return its result")
+        raise refusal(function, "it is a generator or a coroutine")
     if hasattr(function, "__wrapped__") and function.__code__.co_name != function.__name__:
         raise refusal(function, "another decorator has replaced it; put @mesh.function below that")
     if free := function.__code__.co_freevars:
         raise refusal(
             function,
-            f"it uses {', '.join(free)} of the function around it; pass that as an argument",
+            f"it uses {', '.join(free)} from the enclosing function; pass that as an argument",
         )
     return function
 
 
 def _check_unchanged(function: FunctionType, file: str) -> None:
-    """Refuses a function whose file was edited after it was loaded. Other loaders than Python's
-    own, such as pytest's, rewrite the code, so that it cannot be compared."""
+    """Rejects a function whose file was edited after it was loaded. Skips the check for custom
+    loaders, such as pytest's, because they rewrite the code."""
     code, loader = function.__code__, function.__globals__.get("__loader__")
     if type(loader) is not SourceFileLoader or loader.path != code.co_filename:
         return
@@ -94,8 +94,8 @@ def _definition(tree: ast.Module, function: FunctionType) -> ast.FunctionDef:
 
 
 def _flags(function: FunctionType, node: ast.FunctionDef) -> int:
-    """Annotations may name what nodes lack, so they are evaluated only where they matter: in
-    classes, whose fields dataclasses and NamedTuple derive from them."""
+    """Returns the flags for compile(). Annotations may use names that nodes lack, so they are
+    evaluated only if a class has annotated fields, which dataclasses and NamedTuple need."""
     classes = (each for each in ast.walk(node) if isinstance(each, ast.ClassDef))
     if any(isinstance(member, ast.AnnAssign) for each in classes for member in each.body):
         return function.__code__.co_flags & LAZY_ANNOTATIONS

@@ -24,10 +24,10 @@ from .submission import Prepared, submission
 from .waiting import AsyncTask
 from .work import Stream, Work
 
-# What the interpreter is started with.
+# The interpreter's command-line arguments.
 ARGUMENTS = ("-c", Path(guest.__file__).read_text(encoding="utf-8"))
 
-# The last line of a log, if the result changed on its way. A node may write anything there.
+# Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
 
 P = ParamSpec("P")
@@ -35,7 +35,7 @@ T = TypeVar("T")
 
 
 class AsyncFunction(Generic[P, T]):
-    """Like Function, with coroutines."""
+    """The asyncio version of Function."""
 
     def __init__(
         self, work: Work, function: Callable[P, T], time_limit: int, options: dict[str, Any]
@@ -78,8 +78,8 @@ class AsyncFunction(Generic[P, T]):
         return self._work.answers(tasks, self._result, length(each), progress)
 
     async def _preparer(self) -> Callable[[tuple[Any, ...], dict[str, Any]], Prepared]:
-        """Returns what turns arguments into a task. Global names are looked up again, because the
-        rest of the file may have defined them since the decorator ran."""
+        """Returns a function that turns arguments into a task. Global names are looked up again,
+        because the rest of the file may have defined them since the decorator ran."""
         definition = {**_definition(self._source, self._stand_in), "exact": self._exact}
         name = self._source.function.__name__
         module = await self._work.interpreter()
@@ -89,7 +89,7 @@ class AsyncFunction(Generic[P, T]):
             try:
                 call, changes = guest.pack({**definition, "args": [*args], "options": options})
             except TypeError as error:
-                raise TypeError(f"an argument of {name} cannot travel: {error}") from None
+                raise TypeError(f"an argument of {name} cannot be sent: {error}") from None
             for change in changes:
                 warn(f"an argument of {name} contains {change}")
             return submission(module, None, ARGUMENTS, self._time_limit, terms), call
@@ -104,13 +104,13 @@ class AsyncFunction(Generic[P, T]):
 
 
 def _definition(source: Source, stand_in: object | None) -> dict[str, Any]:
-    """Everything that `guest.define` needs."""
+    """Returns everything that `guest.define` needs."""
     function = source.function
     defaults, expressions = _defaults(source)
     usage = _usage(source.code, tuple(expressions.values()))
     return {
         "source": source.text,
-        "file": Path(function.__code__.co_filename).name,  # Its folder is nobody's business.
+        "file": Path(function.__code__.co_filename).name,  # Do not reveal the local folder.
         "line": source.line,
         "name": source.code.co_name,
         "module": function.__globals__.get("__name__", "__main__"),
@@ -157,11 +157,11 @@ def _is_sent_unchanged(value: object) -> bool:
 
 
 def _evaluates_to(value: object, expression: ast.expr, function: FunctionType) -> bool:
-    """Whether an expression is known to give a value. Calls are not tried: they may have
-    effects."""
+    """Returns whether an expression is known to evaluate to `value`. Calls are not evaluated,
+    because they may have side effects."""
     if any(isinstance(part, ast.Call) for part in ast.walk(expression)):
         return False
     try:
         return bool(eval(ast.unparse(expression), function.__globals__) == value)
-    except Exception:  # It may use local variables that are gone.
+    except Exception:  # It may use local variables that no longer exist.
         return False

@@ -9,7 +9,7 @@ from pathlib import Path
 from .errors import MeshError
 
 SHA256 = "4f28363984742d1272ed9ecad688a0f6ea15c097b6edac5dcabc392922cad4f0"
-FILE = Path(__file__).parent / "python.wasm"  # wheels have it; interpreter/build makes it
+FILE = Path(__file__).parent / "python.wasm"  # shipped in wheels; built by interpreter/build
 
 
 def read() -> bytes:
@@ -21,5 +21,5 @@ def read() -> bytes:
         )
     content = FILE.read_bytes()
     if sha256(content).hexdigest() != SHA256:
-        raise MeshError(f"{FILE} is not the interpreter that this version of the package is for")
+        raise MeshError(f"{FILE} is not the interpreter that this version of the package expects")
     return content

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shows where a long log has lost bytes, in the same words as the command line."""
+"""Marks the omitted parts of a long log, using the same text as the command line."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ END_IS_MISSING = "[... the rest of the log is missing ...]\n"
 
 
 def with_cut_shown(result: Mapping[str, Any]) -> str:
-    """The log of a task's result, with a line in the place of what was omitted."""
+    """Returns the log of a task's result, with a line that marks any omitted part."""
     log: str = result.get("log") or ""
     if cut := result.get("log_cut"):
         content = log.encode()

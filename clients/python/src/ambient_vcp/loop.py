@@ -16,7 +16,7 @@ from .errors import CLOSED, MeshError
 from .work import Stream
 
 # A cleanup runs at exit or in the garbage collector, where the waiting thread may hold a lock that
-# the background thread needs. This limit is the way out.
+# the background thread needs. This timeout breaks the deadlock.
 CLEANUP_SECONDS = 60
 
 P = ParamSpec("P")
@@ -26,8 +26,8 @@ T = TypeVar("T")
 class Loop:
     """An event loop in a daemon thread.
 
-    The thread is gone after `stop_after`, in the child of a fork, and while the interpreter shuts
-    down. No method waits for it then: calls raise MeshError, and cleanups do nothing.
+    The thread is unavailable after `stop_after`, in the child of a fork, and during interpreter
+    shutdown. In these cases no method blocks: calls raise MeshError and cleanups do nothing.
     """
 
     def __init__(self) -> None:
@@ -105,7 +105,8 @@ class Loop:
             self._wait_for(ended, CLEANUP_SECONDS)
 
     def stop_after(self, last: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Runs a last coroutine and ends the thread, unless it is already gone."""
+        """Runs a final coroutine and stops the thread. Does nothing if the thread is
+        unavailable."""
         if self._why_gone() is not None:
             return
         self.check_can_wait()
@@ -118,7 +119,7 @@ class Loop:
         self._thread.join()
 
     def check_can_wait(self) -> None:
-        """Raises an error if waiting for the thread would never end."""
+        """Raises an error if waiting for the thread would block forever."""
         if (reason := self._why_gone()) is not None:
             raise MeshError(reason)
         if threading.current_thread() is self._thread:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The mesh for programs that use asyncio. blocking.py has the version without."""
+"""The asyncio client. `Mesh` is its blocking counterpart."""
 
 from __future__ import annotations
 
@@ -245,10 +245,10 @@ class AsyncMesh:
         """Uploads a module, once per client, and returns its id."""
         return await self._work.upload(program)
 
-    # --- Looking at the mesh
+    # --- Inspecting the mesh
 
     async def task(self, /, task_id: str) -> AsyncTask[Answer]:
-        """An earlier task, by its id."""
+        """Returns an existing task by its id."""
         return self._work.waiting.add(task_id, self._answer)
 
     def _answer(self, task: TaskInfo) -> Answer:
@@ -257,14 +257,14 @@ class AsyncMesh:
     async def tasks(
         self, /, limit: int | None = 100, *, tags: Mapping[str, str] | None = None, **filters: str
     ) -> Table[TaskInfo]:
-        """This owner's tasks, newest first, such as `tasks(status="failed")` or
-        `tasks(tags={"team": "vision"})`. Returns all of them unless there is a limit."""
+        """Returns this owner's tasks, newest first, such as `tasks(status="failed")` or
+        `tasks(tags={"team": "vision"})`. With `limit=None`, returns all of them."""
         query = _task_filters(tags, filters)
         return Table([TaskInfo.read(item) async for item in self._items("/tasks", query, limit)])
 
     async def delete_task(self, /, task_id: str) -> None:
-        """Deletes an ended task with its result and receipt. The files that it was given take
-        space until `blobs.delete_orphaned()` is called."""
+        """Deletes an ended task with its result and receipt. Its input files occupy space until
+        `blobs.delete_orphaned()` is called."""
         await delete_one(self, "tasks", task_id)
 
     async def delete_tasks(
@@ -283,12 +283,13 @@ class AsyncMesh:
         return await delete_many(self, "tasks", query)
 
     async def nodes(self, /, limit: int | None = None, **filters: str) -> Table[NodeInfo]:
-        """The mesh's nodes, such as `nodes(status="online")`."""
+        """Returns the mesh's nodes, such as `nodes(status="online")`."""
         return Table([NodeInfo.read(item) async for item in self._items("/nodes", filters, limit)])
 
     async def receipt(self, /, answer: Answer | AsyncTask[Any] | str) -> Receipt:
-        """The receipt of an answer, or of a task or its id, such as the call of a function. Also
-        fetches the receipts that it rests on, and waits a while for the required witnesses."""
+        """Returns the receipt of an answer, a task (such as a function call) or a task id. Also
+        fetches the receipts that it depends on, and waits a limited time for the required
+        witnesses."""
         if isinstance(answer, str):
             answer = await self.task(answer)
         if isinstance(answer, AsyncTask):
@@ -298,8 +299,8 @@ class AsyncMesh:
         return await self._receipts.receipt(answer)
 
     async def file(self, /, answer: Answer, path: str) -> bytes:
-        """One of the files that the program left below `/out`. Raises ReceiptError if it does not
-        have the hash that the answer lists."""
+        """Fetches a file that the program wrote below `/out`. Raises ReceiptError if its hash
+        differs from the hash listed in the answer."""
         content = (await self.request("GET", _path_of(answer, path))).content
         listed = answer._listed_by_path.get(path)
         answer._check_file(listed, {"path": path, **described(content)})
@@ -308,10 +309,10 @@ class AsyncMesh:
     async def save(
         self, /, answer: Answer, folder: str | os.PathLike[str], *, remove_earlier: bool = False
     ) -> list[Path]:
-        """Puts all of these files into a folder, and returns where they are.
+        """Saves all output files in a folder and returns their paths.
 
-        Never writes through a link. Warns of other files in the folder. With `remove_earlier`,
-        first removes the unchanged ones that an earlier process recorded saving there.
+        Never writes through a link. Warns about other files in the folder. With `remove_earlier`,
+        also removes unchanged files that an earlier process saved there.
         """
         results = ResultFolder.at(folder)
         paths = [saved_path(file["path"]) for file in answer.listed_files]
@@ -325,7 +326,8 @@ class AsyncMesh:
     async def _download(
         self, answer: Answer, file: dict[str, Any], out: IO[bytes]
     ) -> dict[str, Any]:
-        """Writes a file to `out`, and describes what came. Stops if that is more than listed."""
+        """Downloads a file to `out` and returns its path, hash and size. Stops early if the file
+        exceeds its listed size."""
         hashed, size = sha256(), 0
         async with aclosing(await self._api.open("GET", _path_of(answer, file["path"]))) as content:
             async for part in content.aiter_bytes():
@@ -335,14 +337,14 @@ class AsyncMesh:
         return {"path": file["path"], "sha256": f"sha256:{hashed.hexdigest()}", "size": size}
 
     def events(self, /, *kinds: str, after: int | None = None) -> Stream[Event]:
-        """Yields events as they happen, without end. `kinds` are "task", "node" and "round".
-        `after` continues after the event with that id."""
+        """Yields events as they happen, indefinitely. `kinds` are "task", "node" and "round".
+        `after` resumes after the event with that id."""
 
         return Stream(self._follow("/events", {"types": ",".join(kinds)} if kinds else {}, after))
 
     def log(self, /, task_id: str) -> Stream[str]:
-        """Yields what a task writes to standard error, as it writes it, until it has ended. A
-        line in brackets marks where a long log was cut, or where it starts again."""
+        """Yields a task's standard error live until the task ends. A line in brackets marks where a
+        long log was cut or where it restarts."""
 
         async def groups() -> AsyncGenerator[Sequence[str], None]:
             log = LiveLog()
@@ -358,7 +360,7 @@ class AsyncMesh:
     async def _follow(
         self, path: str, params: dict[str, str], after: int | None = None
     ) -> AsyncGenerator[Sequence[Event], None]:
-        """Yields a stream's events in groups, and continues it when the connection breaks."""
+        """Yields a stream's events in groups, and resumes the stream when the connection breaks."""
         while True:
             headers = {} if after is None else {"Last-Event-ID": str(after)}
             answer = await self._api.open("GET", path, endless=True, params=params, headers=headers)
@@ -390,7 +392,8 @@ class AsyncMesh:
     async def request(self, /, method: str, path: str, **options: Any) -> httpx.Response:
         """Sends a request to the API, relative to /api/v1. Options are those of httpx.
 
-        The request is repeated while the coordinator is unreachable. A POST gets an Idempotency-Key
-        unless it has one, or uploads a blob, a module or a model update, which count once anyway.
+        The request is retried while the coordinator is unreachable. A POST gets an Idempotency-Key
+        unless it has one, or uploads a blob, a module or a model update, which are already
+        idempotent.
         """
         return await self._api.request(method, path, **options)

@@ -26,5 +26,5 @@ class Progress:
 
 
 def length(together: Iterable[object]) -> int | None:
-    """The length of the shortest of several iterables, as far as it is known."""
+    """Returns the length of the shortest sized iterable, or None if none has a length."""
     return min((len(each) for each in together if isinstance(each, Sized)), default=None)

@@ -20,8 +20,8 @@ from .errors import ApiError, ReceiptError
 from .receipts import Context, Keys, Receipt, key_text
 from .transport import Api
 
-WITNESS_SECONDS = 30.0  # for which cosignatures are waited for
-GONE = (404, 409)  # A task was deleted, or has nothing of the kind.
+WITNESS_SECONDS = 30.0  # maximum wait for cosignatures
+GONE = (404, 409)  # The resource was deleted or does not exist for this task.
 
 
 def read_log_key(key: Keys | None) -> str | None:
@@ -42,7 +42,7 @@ def read_witnesses(keys: Keys | None, required: int | None) -> Witnesses:
 
 
 class ReceiptSource:
-    """One client's access to receipts. What it fetches is checked only by `Receipt.check`."""
+    """Fetches receipts for one client. They are not verified until `Receipt.check` is called."""
 
     def __init__(self, api: Api, log_key: str | None, witnesses: Witnesses) -> None:
         self._api = api
@@ -68,7 +68,7 @@ class ReceiptSource:
         return Receipt(evidence, task.id, answer.bytes, self._log_key, context)
 
     async def _evidence(self, task_id: str) -> Any:
-        """Asks again, for a limited time, until enough witnesses have cosigned."""
+        """Polls for a receipt until enough witnesses have cosigned or the timeout expires."""
         query = {"witnessed": "true"} if self._witnesses.required else {}
         deadline, pause = time.monotonic() + WITNESS_SECONDS, 0.1
         while True:
@@ -96,7 +96,7 @@ class ReceiptSource:
         return linked
 
     async def _asked(self, request: Request, linked: dict[str, Json]) -> Json:
-        # The hash of a blob fixes its size, so the server may be asked for that.
+        # A blob's hash determines its size, so it is safe to get the size from the server.
         blobs = {id: await self._get(f"/blobs/{id}") for id in request.blobs}
         sizes = {id: blob["size"] for id, blob in blobs.items() if blob is not None}
         asked = request.asked(sizes)
@@ -104,7 +104,7 @@ class ReceiptSource:
             return asked
         tasks = {file["from"] for file in request.borrowed}
         written = {id: await self._written(id, linked.get(id)) for id in tasks}
-        # An id can also be that of a set, whose tasks only the server knows.
+        # An id can also refer to a set, whose tasks only the server knows.
         asked["sources"] = [id for id in tasks if id in linked or await self._get(f"/tasks/{id}")]
         own = request.own_files(sizes)
         if own is not None and None not in written.values():
@@ -113,7 +113,8 @@ class ReceiptSource:
         return asked
 
     async def _written(self, task_id: str, evidence: Json | None) -> dict[str, Json] | None:
-        """The files that a task wrote, by path, if they can be had and are those of its receipt."""
+        """Returns a task's output files by path, or None if they are unavailable or do not match
+        its receipt."""
         if evidence is None:
             return None
         task = await self._get(f"/tasks/{task_id}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Receipts, with all that is needed to check them offline."""
+"""Receipts, with everything needed to check them offline."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def key_text(keys: Keys) -> str:
 
 @dataclass(frozen=True)
 class Context:
-    """What the client knows of a task, apart from its receipt."""
+    """The client's knowledge of a task, apart from its receipt."""
 
     asked: Json = field(default_factory=dict)
     task: Json | None = None  # the response that the answer was read from
@@ -61,12 +61,12 @@ class Receipt(Row):
 
     def verify(self, key: Keys | None = None) -> None:
         """Like `check`, but returns nothing. Instead, it warns if a part of the request was not
-        compared, or if the result rests on one that is less well verified."""
+        compared, or if the result depends on a result with weaker verification."""
         found = self.check(key)
         # A file that has not been read yet is compared with the checked list when it is read.
         missing = {*EXPECTED, "commitment"}.intersection(found.not_compared) - {"file_contents"}
         if missing:
-            warn(f"a receipt is valid, but was not compared in: {', '.join(sorted(missing))}")
+            warn(f"a receipt is valid, but was not compared on: {', '.join(sorted(missing))}")
         if found.weakest != found.level:
             warn(
                 f"the result of task {self.task_id} is {found.level}, but its weakest link is "
@@ -74,18 +74,18 @@ class Receipt(Row):
             )
 
     def check(self, key: Keys | None = None) -> ReceiptCheck:
-        """Raises ReceiptError unless this receipt is in the log, and matches what was asked for
-        and what was received. Returns the weakest link, and what could not be compared.
+        """Verifies that this receipt is in the log and matches the request and the result. Returns
+        the weakest link and the fields that could not be compared. Raises ReceiptError on failure.
 
         `key` is the log's verifier key, or several, one per line, or a file with them. By default,
         uses the key of the Mesh, or the one that the coordinator names.
         """
         context = self._context
         with step("task_id"):
-            require(self.record["task_id"] == self.task_id, "the receipt is of another task")
+            require(self.record["task_id"] == self.task_id, "the receipt is for a different task")
         with step("output"):
             is_own = self.record["output"] == described(self.output)
-            require(is_own, "the receipt is of another answer")
+            require(is_own, "the receipt is for a different answer")
         text = self.keys if key is None else key_text(key)
         with step("evidence"):
             require(bool(text.strip()), "the log's key is empty: see log_key and VCP_LOG_KEY")
@@ -104,7 +104,7 @@ class Receipt(Row):
         return Claims(asked, claims.reported(task, self.record), received)
 
     def _check_response(self, task: Json) -> None:
-        """Checks the rest of the response that users can read, which the shared rules leave out."""
+        """Checks the user-visible response fields that the shared rules do not cover."""
         record, result = self.record, task["result"]
         with step("output"):
             is_equal = result["output_sha256"] == record["output"]["sha256"]
@@ -115,7 +115,7 @@ class Receipt(Row):
             require(is_equal, "the receipt differs in files_sha256 from what was received")
         with step("exit_code"):
             goes_on = "clock_ns" in record and record["exit_code"] == NEXT_SEGMENT
-            require(not goes_on, "the answer is that of a segment which did not end its run")
+            require(not goes_on, "the answer is from a segment that did not end its run")
         with step("answers"):
             nodes = {answer["node_id"] for answer in record["answers"]}
             require(nodes.issuperset(task["assigned_nodes"]), "the receipt names other nodes")

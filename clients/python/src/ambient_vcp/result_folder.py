@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the files of results into a folder, with the same record as `vcp --out`."""
+"""Saves result files in a folder, using the same record format as `vcp --out`."""
 
 from __future__ import annotations
 
@@ -23,22 +23,22 @@ NAMED = 5  # files in a warning
 
 
 class ResultFolder:
-    """A folder of results, as this process knows it. All that one process saves there counts as
-    one run, so that a loop can collect the files of many tasks."""
+    """This process's view of a result folder. Everything that one process saves there counts as one
+    run, so that a loop can collect the files of many tasks."""
 
     def __init__(self, root: Path) -> None:
         self._root = root
-        self._recorded: dict[str, set[str]] = {}  # the contents that each path was given
+        self._recorded: dict[str, set[str]] = {}  # the hashes written to each path
         self._written: set[str] = set()  # by this process
         self._is_cleaned = False
         self._has_warned = False
-        self._has_stale_lines = False  # in the record, of files that were removed
+        self._has_stale_lines = False  # The record still lists removed files.
         self._read_record()
         self._write_record()
 
     @staticmethod
     def at(folder: str | os.PathLike[str]) -> ResultFolder:
-        """The user named the folder itself, so it may be a link."""
+        """Opens a result folder. The user chose the folder itself, so it may be a link."""
         Path(folder).mkdir(parents=True, exist_ok=True)
         return _folder_at(Path(folder).resolve())
 
@@ -57,8 +57,8 @@ class ResultFolder:
             unfinished.unlink(missing_ok=True)
 
     def finish(self, saved: Collection[str], inputs: Collection[str], remove_earlier: bool) -> None:
-        """If asked to, removes the unchanged results of earlier runs whose hashes are not among
-        `inputs`. Then warns, once, of everything but the paths that were just `saved`."""
+        """With `remove_earlier`, removes the unchanged results of earlier runs whose hashes are not
+        among `inputs`. Then warnsonce about all files except the paths that were just `saved`."""
         if remove_earlier and not self._is_cleaned:
             self._is_cleaned = True
             self._remove_earlier(self._recorded, inputs)
@@ -71,7 +71,7 @@ class ResultFolder:
     def _make_parents(self, path: str) -> Path:
         names = _names_in(path)
         for parent in accumulate(names[:-1], lambda above, name: f"{above}/{name}"):
-            # This runs for every folder of every file, and a Path costs time for each of its names.
+            # Avoid Path here: its cost grows with depth, and this runs for every parent folder.
             if _ensure_folder(os.path.join(self._root, parent)):
                 continue
             folder = self._root / parent
@@ -123,13 +123,14 @@ class ResultFolder:
             warn(f"{self._root}: removed results of an earlier run: {_named(removed)}")
 
     def _is_unchanged(self, path: str) -> bool:
-        """Whether a recorded file is still as it was written, and not behind a link."""
+        """Returns whether a recorded file is unmodified and is not reached through a link."""
         place = self._root / path
         is_plain = path in self._recorded and place.is_file() and place.resolve() == place
         return is_plain and _digest_of(place) in self._recorded[path]
 
     def _leftovers(self, saved: Collection[str]) -> list[str]:
-        """A folder without any of the saved files counts as one entry."""
+        """Returns the entries that were not just saved. A folder without saved files is one
+        entry."""
         folders = {""}
         for path in saved:
             for folder in _parents_of(path):
@@ -185,7 +186,8 @@ def _folder_at(root: Path) -> ResultFolder:
 
 
 def saved_path(path: str) -> str:
-    """Renames what would be taken for a record, so that no program can have files removed."""
+    """Renames path components that collide with the record file, so that a program cannot cause
+    files to be removed."""
     safe = "/".join(f"{name}.out" if name.lower() == RECORD else name for name in _names_in(path))
     if safe != path:
         warn(f"the program's file {path} is saved as {safe}")
@@ -195,7 +197,7 @@ def saved_path(path: str) -> str:
 def _names_in(path: str) -> list[str]:
     names = path.split("/")
     if any(name in ("", ".", "..") or "\0" in name or Path(name).name != name for name in names):
-        raise ValueError(f"{path!r} leaves its folder")
+        raise ValueError(f"{path!r} points outside its folder")
     return names
 
 
@@ -206,7 +208,7 @@ def _parents_of(path: str) -> Iterator[str]:
 
 
 def _ensure_folder(path: str) -> bool:
-    """Creates a folder if nothing has its name. Returns False if something else is in the way."""
+    """Creates a folder unless it exists. Returns False if something else is in the way."""
     try:
         return stat.S_ISDIR(os.lstat(path).st_mode)
     except FileNotFoundError:

@@ -111,12 +111,12 @@ class AsyncSets:
         return await self.get(id)
 
     async def list(self, /, limit: int | None = 100) -> Table[SetInfo]:
-        """This owner's sets, newest first. Returns all of them unless there is a limit."""
+        """Returns this owner's sets, newest first. With `limit=None`, returns all of them."""
         items = self._mesh._items("/sets", {}, limit)
         return Table([SetInfo.read(item) async for item in items])
 
     async def get(self, /, id: str) -> SetInfo:
-        """A set's current state."""
+        """Returns a set's current state."""
         return SetInfo.read((await self._mesh.request("GET", f"/sets/{id}")).json())
 
     async def wait(self, /, id: str) -> SetInfo:
@@ -138,7 +138,7 @@ class AsyncSets:
         return SetInfo.read(answer.json())
 
     async def delete(self, /, id: str) -> None:
-        """Deletes an ended set with its tasks. The files that they were given take space until
+        """Deletes an ended set with its tasks. Their input files occupy space until
         `mesh.blobs.delete_orphaned()` is called."""
         await delete_one(self._mesh, "sets", id)
 
@@ -152,8 +152,7 @@ class AsyncSets:
         return await delete_many(self._mesh, "sets", query)
 
     def tasks(self, /, id: str, status: str | None = None) -> Stream[TaskInfo]:
-        """A set's tasks with their results, in order, optionally only those with a certain
-        status."""
+        """Yields a set's tasks and their results in order, optionally filtered by status."""
 
         async def groups() -> AsyncGenerator[Sequence[TaskInfo], None]:
             filters = {} if status is None else {"status": status}

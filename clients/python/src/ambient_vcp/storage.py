@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Blobs, and what the calls that free space have in common."""
+"""Blob management, and helpers shared by the delete calls."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from .tables import Row, Table
 if TYPE_CHECKING:
     from .mesh import AsyncMesh
 
-TIMEOUT = 3600  # seconds: a million tasks are deleted in some minutes
+TIMEOUT = 3600  # seconds; deleting a million tasks takes several minutes
 
 
 def before(name: str, age: timedelta | None) -> dict[str, str]:
-    """The query parameter for what is at least this old."""
+    """Returns the query parameter that selects items older than `age`."""
     if age is None:
         return {}
     if age < timedelta():
@@ -67,7 +67,7 @@ class AsyncBlobs:
         self._mesh = mesh
 
     async def list(self, /, limit: int | None = None) -> Table[BlobInfo]:
-        """This owner's blobs. Returns all of them unless there is a limit."""
+        """Returns this owner's blobs, up to `limit` if given."""
         return Table([BlobInfo.read(item) async for item in self._mesh._items("/blobs", {}, limit)])
 
     async def delete(self, /, id: str, *, owner: str | None = None) -> None:
@@ -78,8 +78,8 @@ class AsyncBlobs:
         await delete_one(self._mesh, "blobs", id, owner=str(owner))
 
     async def delete_orphaned(self, /, *, older_than: timedelta | None = None) -> dict[str, int]:
-        """Deletes the blobs whose tasks have all been deleted. Returns how many were `deleted`,
-        and their `bytes`. `older_than` is the least time since their last upload or use."""
+        """Deletes the blobs whose tasks have all been deleted. Returns how many were `deleted`, and
+        their `bytes`. `older_than` is the minimum time since their last upload or use."""
         query = {"which": "orphaned", **before("used_before", older_than)}
         return await delete_many(self._mesh, "blobs", query)
 

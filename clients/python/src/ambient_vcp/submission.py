@@ -17,11 +17,11 @@ from .errors import warn
 Program = Union[str, "os.PathLike[str]", bytes]
 Input = Union[None, bytes, str, "os.PathLike[str]", IO[bytes], IO[str]]
 
-Prepared = tuple[dict[str, Any], Input]  # a submission, and its input apart
+Prepared = tuple[dict[str, Any], Input]  # a submission and its separate input
 
 DEFAULT_SERVER = "http://127.0.0.1:8080"
 BATCH_BYTES = 8 * 1024 * 1024  # A request ends with the line that reaches this size.
-INLINE_BYTES = 64 * 1024  # what is larger becomes a blob
+INLINE_BYTES = 64 * 1024  # Larger inputs are uploaded as blobs.
 
 VERIFY: dict[str, dict[str, Any]] = {
     "none": {"mode": "none"},
@@ -33,8 +33,8 @@ VERIFY: dict[str, dict[str, Any]] = {
 
 
 def server_and_token(server: str | None, token: str | None) -> tuple[str, str | None]:
-    """The given server and token, or those from the environment, as for the command line, or
-    those of a vcpd on this machine."""
+    """Returns the server and token. Falls back to the environment, as the command line does, and
+    then to a vcpd on this machine."""
     server = server or os.environ.get("VCP_SERVER")
     if not token:
         file = os.environ.get("VCP_TOKEN_FILE")
@@ -48,12 +48,12 @@ def server_and_token(server: str | None, token: str | None) -> tuple[str, str | 
 
 
 def _text(content: bytes) -> str:
-    """The text of a small file, also as Windows saves it."""
+    """Decodes a small text file, accepting the UTF-16 and byte order marks that Windows writes."""
     return content.decode("utf-16" if content[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
 
 
 def _local_token() -> Path | None:
-    """The administrator's token of a vcpd in this directory, or of the installed one."""
+    """Returns the admin token file of a vcpd in this directory, or of the installed vcpd."""
     for directory in ("vcp-data", "/var/lib/vcpd"):
         file = Path(directory, "admin.token")
         if os.access(file, os.R_OK):
@@ -62,7 +62,7 @@ def _local_token() -> Path | None:
 
 
 def trust(ca_file: str | None) -> ssl.SSLContext:
-    """Trusts the system's certificate authorities, and those in a file."""
+    """Returns a TLS context that trusts the system's authorities and those in `ca_file`."""
     context = ssl.create_default_context()
     if ca_file := ca_file or os.environ.get("VCP_CA_FILE"):
         context.load_verify_locations(ca_file)
@@ -101,7 +101,7 @@ def submission(
     time_limit: int,
     options: Mapping[str, Any],
 ) -> dict[str, Any]:
-    """The body of a submission. `options` can have any member of the API."""
+    """Builds the body of a submission. `options` can contain any member that the API accepts."""
     arguments: dict[str, Any] = {"module_id": module}
     if function is None:
         arguments["argv"] = [word(arg) for arg in args]
@@ -126,7 +126,7 @@ def submission(
 
 
 def _members(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Translates the options that the API has in another form."""
+    """Translates convenience options into the API's form."""
     members = {**options}
     if (mode := members.pop("verify", None)) is not None:
         if "verification" in members:
@@ -138,7 +138,7 @@ def _members(options: Mapping[str, Any]) -> dict[str, Any]:
         members["salt"] = str(members["salt"])
     for name in ("argv", "args"):
         if isinstance(members.get(name), (str, bytes)):
-            raise TypeError(f"{name} is a list of arguments, not one text; put it into a list")
+            raise TypeError(f"{name} is a list of arguments, not a string; put it into a list")
     if "input" in members:  # Only calls for many tasks have no parameter of this name.
         if not isinstance(members["input"], str):
             raise TypeError("for many tasks, pass inputs=[...], with an input for each")

@@ -16,7 +16,7 @@ class Row(ABC):
 
     @abstractmethod
     def cells(self) -> dict[str, object]:
-        """The row's values by column."""
+        """Returns the row's values by column."""
 
     def _repr_html_(self) -> str:
         return _table([self])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Explains failures of TLS, and names the setting that helps."""
+"""Explains TLS failures and names the setting that fixes them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import httpx
 
 EXPECTS_TLS = "its port expects TLS; is it https://?"
 
-# By the words of OpenSSL, since httpx does not keep its error codes. The first match counts.
+# Keyed by OpenSSL's message, because httpx drops the error codes. The first match wins.
 _ADVICE = {
     "certificate has expired": (
         "its certificate has expired, by this machine's clock; renew the server's "
@@ -37,7 +37,7 @@ _ADVICE = {
 
 
 def explain(server: str, error: Exception) -> str:
-    """Says why a request to `server` got no response."""
+    """Returns an explanation of why a request to `server` got no response."""
     said = str(error) or type(error).__name__
     for pattern, advice in _ADVICE.items():
         if re.search(pattern, said):
@@ -48,7 +48,8 @@ def explain(server: str, error: Exception) -> str:
 
 
 def asks_for_tls(answer: httpx.Response) -> bool:
-    """Whether this is what a TLS port says to plain HTTP: that of vcpd, nginx, Apache or Go."""
+    """Returns whether this is the response of a TLS port (vcpd, nginx, Apache, Go) to plain
+    HTTP."""
     return (
         answer.status_code == 400
         and answer.url.scheme == "http"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sends API requests, and repeats them while the coordinator is unreachable."""
+"""Sends API requests, and retries them while the coordinator is unreachable."""
 
 from __future__ import annotations
 
@@ -17,26 +17,26 @@ from .failover import NETWORK_ERRORS, Coordinators, ResumedBody, WatchedBody
 from .submission import server_and_token, trust
 from .tls_advice import EXPECTS_TLS, asks_for_tls, explain
 
-# Worth another try: whoever answered, the coordinator could not.
+# Statuses that indicate a temporary failure and are retried.
 BUSY = (429, 502, 503, 504)
-SOON = (0.1, 0.3, 1.0, 3.0)  # seconds before each further try
-LATER = (10.0,) * 30  # only of a coordinator that has answered before: a wrong address is told soon
-# The same for several coordinators. A takeover may take ten seconds, and should be noticed soon.
+SOON = (0.1, 0.3, 1.0, 3.0)  # seconds before each retry
+LATER = (10.0,) * 30  # only after a first response, so that a wrong address fails quickly
+# The delays with several coordinators. A failover may take ten seconds and should be noticed soon.
 SOON_OF_SEVERAL = (0.1, 0.3, 1.0, *(2.0,) * 9)
 LATER_OF_SEVERAL = (2.0,) * 150
 LONGEST_RETRY_AFTER = 60.0  # Some proxies ask for an hour during a restart of seconds.
-# These count once without an Idempotency-Key, because their content identifies them. With a key,
-# an update that is not wanted would be refused only after all of it had been sent.
+# These uploads are idempotent without an Idempotency-Key, because their content identifies them.
+# With a key, an unwanted update would be rejected only after it had been sent in full.
 UPLOAD = re.compile(r"/(blobs|modules|fl/jobs/[^/]+/rounds/[^/]+/updates)")
 
 
 @dataclass
 class _Failure:
-    """Why a coordinator did not serve a request."""
+    """The reason why a coordinator did not serve a request."""
 
     why: str
-    wait: float = 0.0  # that was asked for
-    leads: bool = False  # It is the right one to ask, but later.
+    wait: float = 0.0  # seconds, from Retry-After
+    leads: bool = False  # This coordinator is the leader, so retry it later.
 
 
 class Api:
@@ -93,7 +93,7 @@ class Api:
             return _body_of(await send())
 
         answer = await send()
-        # An event stream is different each time. Its reader knows where to continue.
+        # An event stream cannot be resumed by offset. Its reader resumes it by event id.
         is_download = method == "GET" and not _has_type(answer, "text/event-stream")
         if self._several and is_download and not read:
             answer.stream = ResumedBody(_body_of(answer), send_for_body)
@@ -102,7 +102,7 @@ class Api:
     async def _send(
         self, method: str, path: str, options: dict[str, Any], *, read: bool, endless: bool
     ) -> httpx.Response:
-        """Asks each coordinator in turn, and pauses after each round."""
+        """Tries each coordinator in turn, and pauses after each round."""
         soon, later = (SOON_OF_SEVERAL, LATER_OF_SEVERAL) if self._several else (SOON, LATER)
         rounds = 0
         while True:
@@ -114,7 +114,7 @@ class Api:
                 if not isinstance(outcome, _Failure):
                     return outcome
                 reasons[server] = outcome.why
-                # What one coordinator's proxy asks for must not delay the others.
+                # A Retry-After from one coordinator's proxy must not delay trying the others.
                 if outcome.leads or not self._several:
                     wait = outcome.wait
                     break
@@ -130,7 +130,7 @@ class Api:
     async def _ask(
         self, server: str, method: str, path: str, options: dict[str, Any], *, read: bool
     ) -> httpx.Response | _Failure:
-        """Sends a request once. Raises ApiError if the coordinator refuses it for good."""
+        """Sends a request once. Raises ApiError if the coordinator rejects it permanently."""
         if self._http.is_closed:
             raise MeshError(CLOSED)
         request = self._http.build_request(method, server + path, **options)
@@ -153,13 +153,13 @@ class Api:
             leads = answer.status_code == 429 and problem["error"] != "unknown"
             return _Failure(problem["detail"], _retry_after(answer), leads)
         self._met = True
-        # A key is in conflict for as long as the coordinator answers the try before.
+        # The key conflicts while the coordinator is still handling the previous attempt.
         if answer.status_code == 409 and "Idempotency-Key" in problem["detail"]:
             return _Failure(problem["detail"], leads=True)
         raise ApiError(problem)
 
     def _is_from_proxy(self, answer: httpx.Response, problem: dict[str, Any]) -> bool:
-        """Whether to try again because something else has answered in the coordinator's place."""
+        """Returns whether to retry because something other than the coordinator responded."""
         has_no_body = answer.status_code == 304 or answer.request.method == "HEAD"
         is_unknown = problem["error"] == "unknown" and not has_no_body
         return _has_type(answer, "text/html") or (self._several and is_unknown)
@@ -175,22 +175,22 @@ def _body_of(answer: httpx.Response) -> httpx.AsyncByteStream:
 
 
 def _retry_after(answer: httpx.Response) -> float:
-    """The seconds that a response asks to wait. A date, as proxies may send, counts as none."""
+    """Returns the Retry-After delay in seconds. A date, which proxies may send, counts as 0."""
     seconds = answer.headers.get("Retry-After", "")
     return min(float(seconds), LONGEST_RETRY_AFTER) if seconds.isdecimal() else 0.0
 
 
 def once() -> dict[str, str]:
-    """An Idempotency-Key header, which makes it safe to repeat a request."""
+    """Returns a new Idempotency-Key header, which makes a request safe to retry."""
     return {"Idempotency-Key": str(uuid.uuid4())}
 
 
 def _problem(answer: httpx.Response) -> dict[str, Any]:
-    """The coordinator's error, or an error for a response from something else."""
+    """Returns the coordinator's error, or a generic error if something else responded."""
     if _has_type(answer, "application/problem+json"):
         with suppress(ValueError):
             problem = answer.json()
             if isinstance(problem, dict) and {"status", "error", "detail"} <= problem.keys():
                 return problem
-    said = f"{answer.status_code} from something that is no coordinator"
+    said = f"{answer.status_code} from something that is not a coordinator"
     return {"status": answer.status_code, "error": "unknown", "detail": said}

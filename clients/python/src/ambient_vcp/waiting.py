@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Waits for tasks, all of them over one connection."""
+"""Waits for any number of tasks over a single connection."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ from .errors import CLOSED, ApiError, MeshError, TaskFailed
 from .transport import Api
 
 TOGETHER = 200  # tasks that are read or cancelled with one request
-IDLE_SECONDS = 10  # for which the connection is kept when nobody waits
-SILENCE_SECONDS = 40  # after which it is dead: the coordinator says something every 15
-CANCEL_SECONDS = 20  # for which a caller waits until a cancellation is confirmed
+IDLE_SECONDS = 10  # how long the connection stays open without pending tasks
+SILENCE_SECONDS = 40  # read timeout; the coordinator sends a keep-alive every 15 seconds
+CANCEL_SECONDS = 20  # how long a caller waits for a cancellation to be confirmed
 
-# Most events are not of an end; this is quicker than to read them.
+# Most events do not report a final status. Filtering them out is faster than parsing them.
 ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
 
 T = TypeVar("T")
@@ -51,7 +51,7 @@ class AsyncTask(asyncio.Future[T]):
         self._completed: TaskInfo | None = None
 
     async def info(self) -> TaskInfo:
-        """The task's current state."""
+        """Returns the task's current state."""
         return TaskInfo.read((await self._waiting.api.request("GET", f"/tasks/{self.id}")).json())
 
     def cancel(self, msg: Any = None) -> bool:
@@ -77,24 +77,24 @@ class AsyncTask(asyncio.Future[T]):
             self._completed = replace(info, _request=self._request, _first_id=self._first_id)
             try:
                 self.set_result(self._read(self._completed))
-            except Exception as error:  # what nodes answer may be anything
+            except Exception as error:  # Nodes can return arbitrary output.
                 self.fail(error)
 
     def fail(self, error: Exception) -> None:
         if not self.done():
             self.set_exception(error)
-            self.exception()  # an answer that nobody asks for is no mistake of the program
+            self.exception()  # Keeps asyncio from logging an exception that is never retrieved.
 
     def __repr__(self) -> str:
         return f"<task {self.id}>"
 
 
 class Waiting:
-    """The tasks that are being waited for.
+    """The pending tasks of one client.
 
-    While there are any, one connection follows the mesh's events, and ended tasks are read many at
-    a time. Each new connection starts with a look at all tasks, so nothing is missed while a laptop
-    sleeps or the coordinator restarts.
+    While tasks are pending, one connection follows the mesh's events, and ended tasks are fetched
+    in batches. Each new connection first polls all pending tasks, so nothing is missed while a
+    laptop sleeps or the coordinator restarts.
     """
 
     def __init__(self, api: Api) -> None:
@@ -103,9 +103,9 @@ class Waiting:
         self._to_read: dict[str, None] = {}
         self._news = asyncio.Event()
         self._connected = False
-        self._connection = 0  # how many there have been
-        self._making = 0  # requests under way that make tasks
-        self._early: set[str] = set()  # what ended meanwhile: maybe before its id was known here
+        self._connection = 0  # the number of connections opened so far
+        self._making = 0  # the number of task-creating requests in flight
+        self._early: set[str] = set()  # tasks that ended before their ids were known
         self._asked_at = 0.0
         self._work: asyncio.Future[None] | None = None
         self._to_cancel: list[str] = []
@@ -115,8 +115,8 @@ class Waiting:
 
     @contextmanager
     def making(self) -> Iterator[int]:
-        """Wraps a request that creates tasks, and the calls of `add` for them, which need its
-        result."""
+        """Wraps a request that creates tasks and the `add` calls for those tasks. Yields the value
+        to pass as `made_on`."""
         self._start()
         self._making += 1
         try:
@@ -134,13 +134,13 @@ class Waiting:
         task = AsyncTask(id, self, read)
         task.made_here = made_on is not None
         self._tasks.setdefault(id, []).append(task)
-        if made_on != self._connection or id in self._early:  # it may have ended before
+        if made_on != self._connection or id in self._early:  # It may have ended already.
             self._read_soon(id)
         self._start()
         return task
 
     def cancel(self, id: str) -> None:
-        """Requests that a task is cancelled. `cancelled` waits until the coordinator has
+        """Requests the cancellation of a task. `cancelled` waits until the coordinator has
         confirmed it."""
         self._to_cancel.append(id)
         self._start_cancelling()
@@ -153,12 +153,12 @@ class Waiting:
 
     @property
     def needs_cleanup(self) -> bool:
-        """Whether `cancel_maps` has anything to do."""
+        """Returns whether `cancel_maps` has anything to do."""
         return bool(self.open_maps or self._to_cancel)
 
     async def cancel_maps(self) -> None:
-        """Cancels the tasks of all unfinished maps, because nobody will read their answers. Then
-        gives up, with a warning, every cancellation that the coordinator does not confirm."""
+        """Cancels the tasks of all unfinished maps, because their answers will never be read. Logs
+        a warning and abandons any cancellation that the coordinator does not confirm."""
         while self.open_maps:
             self.open_maps.pop()()
         await self.cancelled()
@@ -184,8 +184,8 @@ class Waiting:
         return self._cancelling
 
     async def _cancel(self) -> None:
-        """Cancels the tasks on the list, many with each request. They stay on the list until the
-        response, in case this coroutine is itself cancelled."""
+        """Cancels the queued tasks in batches. They stay queued until the response arrives, in case
+        this coroutine is itself cancelled."""
         while ids := self._to_cancel[:TOGETHER]:
             try:
                 await self.api.request("POST", "/tasks/cancel", params={"ids": ",".join(ids)})
@@ -211,7 +211,7 @@ class Waiting:
             await asyncio.wait({self._work})
         self._fail_all(MeshError(CLOSED))
 
-    # --- What goes on while somebody waits
+    # --- Background work while tasks are pending
 
     def _start(self) -> asyncio.Future[None]:
         self._asked_at = time.monotonic()
@@ -239,8 +239,8 @@ class Waiting:
                 if part.done():
                     part.result()
         except asyncio.CancelledError:
-            # `asyncio.run` cancels this coroutine and waits for it before it returns. If nobody
-            # closes the mesh, that is the only notice of the program's end.
+            # `asyncio.run` cancels this coroutine and waits for it before it returns. If the mesh
+            # is never closed, that is the only sign that the program is exiting.
             await self.cancel_maps()
             raise
         finally:
@@ -248,7 +248,7 @@ class Waiting:
                 part.cancel()
 
     async def _follow(self) -> None:
-        """Follows the events until nobody has waited for a while."""
+        """Follows the event stream until the client has been idle for IDLE_SECONDS."""
         while True:
             answer = await self.api.open(
                 "GET", "/events", endless=True, params={"types": "task"}, timeout=SILENCE_SECONDS
@@ -280,7 +280,7 @@ class Waiting:
         self._news.set()
 
     async def _read(self) -> None:
-        """Reads the tasks that have ended, all that there are at a time."""
+        """Fetches the queued tasks in batches."""
         while True:
             await self._news.wait()
             ids = list(islice(self._to_read, TOGETHER))
@@ -296,7 +296,7 @@ class Waiting:
         try:
             page = await self.api.request("GET", "/tasks", endless=True, params=asked)
         except ApiError as error:
-            if len(ids) > 1:  # whichever it is about
+            if len(ids) > 1:  # Retry individually to find the task that caused the error.
                 for id in ids:
                     await self._read_all([id])
             else:
@@ -312,10 +312,10 @@ class Waiting:
                 self._read_soon(id)
             elif id not in infos:
                 for task in self._tasks.pop(id, []):
-                    task.fail(MeshError(f"task {id} is not kept any more"))
+                    task.fail(MeshError(f"task {id} is no longer stored"))
             elif next := infos[id].data.get("next_segment"):
                 for task in self._tasks.pop(id, []):
-                    task.id = next  # the run goes on under this id
+                    task.id = next  # The run continues under this id.
                     self._tasks.setdefault(next, []).append(task)
                 self._read_soon(next)
             elif infos[id].ended:
@@ -330,8 +330,8 @@ def _warn_of(ids: list[str], reason: str) -> None:
 async def events_of(
     answer: httpx.Response, wanted: re.Pattern[bytes] = re.compile(b"")
 ) -> AsyncGenerator[list[Event], None]:
-    """Yields the events of a stream whose text contains what is wanted, in groups as they
-    arrive. An empty group shows that the connection is alive."""
+    """Yields the stream's events that match `wanted`, in groups as they arrive. An empty group
+    shows that the connection is alive."""
     rest = b""
     async for part in answer.aiter_bytes():
         *blocks, rest = (rest + part).split(b"\n\n")

@@ -46,15 +46,15 @@ from .transport import BUSY, LATER, SOON, Api, once
 from .waiting import AsyncTask, Waiting
 
 BATCH = 1000  # tasks that are submitted together
-AHEAD = 10_000  # tasks that are submitted before their answers are taken
-UPLOADS = 8  # at a time
-INLINE_FILE_BYTES = 4096  # of one file: thousands may go with a submission
+AHEAD = 10_000  # maximum number of submitted tasks whose answers have not been consumed
+UPLOADS = 8  # maximum number of concurrent uploads
+INLINE_FILE_BYTES = 4096  # per file; a submission may contain thousands
 BYTES = "application/octet-stream"
-NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")  # of modules
+NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")  # a module name
 
 T = TypeVar("T")
 
-Ready = tuple[dict[str, Any], Request]  # a submission as it is sent, and as it is remembered
+Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
 
 
 class Stream(AsyncIterator[T], Generic[T]):
@@ -71,7 +71,7 @@ class Stream(AsyncIterator[T], Generic[T]):
             self._items = iter(await self.groups.__anext__())
 
     async def aclose(self) -> None:
-        """Cancels whatever is still running for this client."""
+        """Closes the stream and cancels its unfinished tasks."""
         await self.groups.aclose()
 
 
@@ -86,7 +86,7 @@ class Work:
         self._named_by_server: set[str] = set()  # ids of modules whose bytes were not hashed here
 
     async def upload(self, program: Program) -> str:
-        """The id of a module, which may be given by its name. Uploads a file, once per client."""
+        """Returns the id of a module given by id, name or content. Uploads it once per client."""
         if isinstance(program, str) and program.startswith("sha256:"):
             return program
         if isinstance(program, str) and NAME.fullmatch(program) and not Path(program).is_file():
@@ -115,7 +115,8 @@ class Work:
         return id
 
     async def interpreter(self) -> str:
-        """The module that runs functions. Uploads it if the coordinator does not have it."""
+        """Returns the module that runs functions. Uploads it if the coordinator does not have
+        it."""
         if self._python is not None:
             return await self.upload(self._python)
         id = f"sha256:{interpreter.SHA256}"
@@ -151,9 +152,9 @@ class Work:
         return {**body, "input_blob": _checked(blob["blob_id"], content)}
 
     async def with_files(self, options: dict[str, Any]) -> dict[str, Any]:
-        """The options of a submission with its files as the API has them. Large ones are uploaded,
+        """Returns the submission options with `files` in the API's form. Large files are uploaded
         once for all tasks that read them."""
-        # Receipts are compared with these later, when the user may have changed their own.
+        # Copy the options: receipts are compared with them later, and the caller may change them.
         options = {
             name: deepcopy(value) if name != "files" and isinstance(value, (dict, list)) else value
             for name, value in options.items()
@@ -180,8 +181,8 @@ class Work:
 
         key = b"blob" + sha256(content).digest()
         known = self._modules.get(key)
-        # The blob may have been deleted since this client uploaded it. If it is there, renewing it
-        # keeps it from being deleted as orphaned before the submission arrives.
+        # The blob may have been deleted since this client uploaded it. If it still exists, renewing
+        # it keeps it from being deleted as orphaned before the submission arrives.
         path = f"/blobs/{digest(content)}"
         is_gone = known and known.done() and not await self._exists(path, renew="true")
         if is_gone and self._modules.get(key) is known:
@@ -245,8 +246,7 @@ class Work:
         return tasks
 
     async def post(self, bodies: list[dict[str, Any]]) -> list[dict[str, Any]]:
-        """Posts submissions, and returns the outcome of each. Those after a problem may be left
-        out."""
+        """Posts submissions and returns their outcomes. Outcomes after an error may be missing."""
         outcomes: list[dict[str, Any]] = []
         for lines in batches(bodies):
             outcomes += await self._post_lines(lines)
@@ -267,7 +267,7 @@ class Work:
             busy = [each for each in outcomes if each.get("problem", {}).get("status") in BUSY]
             if pause is None or not busy:
                 break
-            await asyncio.sleep(pause)  # the same again: what was made is not made twice
+            await asyncio.sleep(pause)  # The idempotency key prevents duplicate tasks.
         return outcomes
 
     async def _finish(self, making: Coroutine[Any, Any, list[AsyncTask[T]]]) -> list[AsyncTask[T]]:

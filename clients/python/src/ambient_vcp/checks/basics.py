@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Hashes, comparisons and failures, as all steps of a check use them."""
+"""Hashing, comparison and error handling shared by all steps of a receipt check."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ MALFORMED = (AttributeError, LookupError, OverflowError, RecursionError, TypeErr
 
 @contextmanager
 def step(name: str) -> Iterator[None]:
-    """Gives its name to the failure of a step. Malformed data fails it too."""
+    """Labels a failure with the name of the step. Malformed data also fails the step."""
     try:
         yield
     except ReceiptError as error:
@@ -35,18 +35,18 @@ def require(condition: object, otherwise: str) -> None:
 
 
 def same(one: object, other: object) -> bool:
-    """Like `==`, for which False would be 0."""
+    """Like `==`, but does not treat booleans as equal to integers."""
     return one == other and isinstance(one, bool) == isinstance(other, bool)
 
 
 def integer(value: object) -> int:
     if type(value) is not int or value < 0:
-        raise ValueError(f"{value!r:.100} is not an integer from 0")
+        raise ValueError(f"{value!r:.100} is not a non-negative integer")
     return value
 
 
 def canonical(value: Any) -> bytes:
-    """Canonical JSON (RFC 8785). Receipts contain only integers."""
+    """Returns canonical JSON (RFC 8785). Receipts contain only integers."""
     return json.dumps(_sorted(value), ensure_ascii=False, separators=(",", ":")).encode()
 
 
@@ -62,16 +62,16 @@ def digest(content: bytes) -> str:
 
 
 def described(content: bytes) -> Json:
-    """Some bytes, as a receipt describes them."""
+    """Returns the hash and size of `content` in receipt format."""
     return {"sha256": digest(content), "size": len(content)}
 
 
 def entry(file: Json) -> Json:
-    """The members of a listed file that receipts cover."""
+    """Returns the members of a listed file that receipts cover."""
     return {name: file[name] for name in ("path", "sha256", "size")}
 
 
 def summary(files: Iterable[Json]) -> Json:
-    """A list of files, as a receipt describes it."""
+    """Returns the hash and total size of a file list in receipt format."""
     entries = sorted(map(entry, files), key=lambda file: file["path"].encode())
     return {"sha256": digest(canonical(entries)), "size": sum(file["size"] for file in entries)}

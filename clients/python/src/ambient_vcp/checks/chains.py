@@ -18,10 +18,10 @@ SAME_IN_A_RUN = "owner module_id function args argv env input limits size".split
 
 
 def links(head: Json, linked: Mapping[str, Json]) -> Iterator[tuple[Json, Json, bool]]:
-    """Yields each link with the receipt that has it, and whether it is that one's `previous`.
+    """Yields (receipt, link, is_previous) for each link, where `receipt` contains the link.
 
-    `linked` has the evidence by task id. It is read only after the link has been yielded, so that
-    the caller can fetch or check it first.
+    `linked` maps task ids to evidence. It is read only after the link has been yielded, so that the
+    caller can fetch or check it first.
     """
     sources: deque[tuple[Json, Json]] = deque()
     seen = set()
@@ -43,12 +43,12 @@ def links(head: Json, linked: Mapping[str, Json]) -> Iterator[tuple[Json, Json, 
 
 
 class Chain:
-    """A receipt with all that it rests on. Creating it checks every link."""
+    """A receipt and all receipts that it depends on. The constructor checks every link."""
 
     def __init__(
         self, head: Json, linked: Mapping[str, Json], keys: Sequence[Key], max_links: int
     ) -> None:
-        self.segments = [head]  # of the receipt's own run, the last first
+        self.segments = [head]  # the segments of the receipt's run, newest first
         self.receipts = 0
         self.bounded = False
         self.weakest = level_of(head)
@@ -87,7 +87,8 @@ class Chain:
 
 
 def _is_first_segment(receipt: Json) -> bool:
-    """Release 0.2.0 wrote no `previous`, but its later segments all have files."""
+    """Returns whether the receipt starts a run. Release 0.2.0 wrote no `previous`, but all of its
+    later segments have files."""
     says_so = receipt["previous"] is None if "previous" in receipt else "files" not in receipt
     return says_so and same(receipt.get("clock_ns"), 0)
 
@@ -97,7 +98,7 @@ def _check_link(link: Json, evidence: Json, keys: Sequence[Key]) -> Json:
         receipt = check_evidence(evidence, keys)
         check_consistent(receipt)
         named = digest(canonical(receipt)), receipt["task_id"]
-        require(named == (link["receipt_id"], link["task_id"]), "it has another receipt")
+        require(named == (link["receipt_id"], link["task_id"]), "its receipt differs")
     except ReceiptError as error:
         raise ReceiptError(f"the result rests on task {link['task_id']}, but {error}") from error
     return receipt

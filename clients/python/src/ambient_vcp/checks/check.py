@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the steps of a check in their order, and reports the outcome."""
+"""Runs the steps of a receipt check in order and reports the outcome."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .comparisons import REQUEST, RESULT, compare_request, compare_result
 from .evidence import Key, Witnesses, check_evidence
 from .methods import check_consistent, level_of
 
-# These are reported as not compared even if nobody has mentioned them.
+# These fields are reported as not compared even if no claim mentions them.
 EXPECTED = (
     "task_id module_id function args argv env input files limits seed size verification output "
     "exit_code output_files file_contents"
@@ -22,19 +22,19 @@ EXPECTED = (
 
 @dataclass(frozen=True)
 class Claims:
-    """What a receipt is compared with, under the names of the rules."""
+    """The values to compare a receipt with, keyed by rule name."""
 
-    asked: Json = field(default_factory=dict)  # the request, from the client's own memory
+    asked: Json = field(default_factory=dict)  # the request, as the client recorded it
     reported: Json = field(default_factory=dict)  # the request, as the server describes it
     received: Json = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
 class ReceiptCheck(Row):
-    """What the check of a valid receipt has found.
+    """The result of checking a valid receipt.
 
-    `level` says how the task's own result was verified, and `weakest` is the lowest level among
-    the `receipts` that it rests on, its own included. `bounded` is true if there were too many to
+    `level` says how the task's own result was verified, and `weakest` is the lowest level among the
+    `receipts` that it depends on, including its own. `bounded` is true if there were too many to
     follow. `key_from_server` is true if the log's key was not known in advance.
     """
 
@@ -71,8 +71,8 @@ def check_receipt(
     claims: Claims,
     max_links: int = MAX_LINKS,
 ) -> ReceiptCheck:
-    """Raises ReceiptError for the first step that fails. `linked` has the evidence of other tasks,
-    by their ids."""
+    """Raises ReceiptError for the first step that fails. `linked` maps the ids of other tasks to
+    their evidence."""
     with step("evidence"):
         receipt = check_evidence(evidence, keys)
     with step("witnesses"):
@@ -97,7 +97,7 @@ def check_receipt(
 
 
 def _compare(claims: Claims, chain: Chain) -> tuple[str, ...]:
-    """Makes all comparisons, and returns the names of what was not compared."""
+    """Runs all comparisons and returns the names of the fields that were not compared."""
 
     def matches(
         name: str, side: Json, compare: Callable[[str, Json, Chain], bool | None], what: str

@@ -12,7 +12,7 @@ from .basics import Json, canonical, digest, entry, same, summary
 from .chains import Chain
 from .methods import accepted, is_verified_as
 
-# In the order in which they are compared.
+# The fields, in comparison order.
 REQUEST = (
     "task_id task_type owner module_id argv env size function args input files limits seed "
     "verification commitment reuse segments sources"

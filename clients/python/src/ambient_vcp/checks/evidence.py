@@ -54,13 +54,13 @@ def _read_key(text: str, kind: bytes) -> Key:
     key = Key(name, sha256(name.encode() + b"\n" + typed).digest()[:4], typed[1:])
     if typed[:1] != kind or len(key.public) != 32 or key.id.hex() != id:
         owner = "log" if kind == LOG else "witness"
-        raise ValueError(f"{name:.100} is no verifier key of a {owner} (name+hash+base64)")
+        raise ValueError(f"{name:.100} is not the verifier key of a {owner} (name+hash+base64)")
     return key
 
 
 @dataclass(frozen=True)
 class Note:
-    """A text with signatures, each with the name and the id of its key."""
+    """A signed note. Each signature carries the name and id of its key."""
 
     text: str
     signatures: list[tuple[str, bytes, bytes]]
@@ -81,7 +81,7 @@ class Note:
         return Note(text + "\n", signatures)
 
     def naming(self, keys: Sequence[Key]) -> list[tuple[Key, bytes]]:
-        """The signatures that claim to be by one of the keys."""
+        """Returns the signatures that claim to be from one of `keys`."""
         return [
             (key, signature)
             for key in keys
@@ -95,11 +95,11 @@ def check_evidence(evidence: Json, keys: Sequence[Key]) -> Json:
     receipt: Json = evidence["receipt"]
     require(isinstance(receipt, dict), "the response has no receipt")
     size, root = _open_checkpoint(Note.read(evidence["checkpoint"]), keys)
-    require(size == integer(evidence["tree_size"]), "the checkpoint is of another size of the log")
+    require(size == integer(evidence["tree_size"]), "the checkpoint is for a different tree size")
     proof = [b64decode(node, validate=True) for node in evidence["inclusion_proof"]]
     entry = sha256(canonical(receipt)).digest()
     found = _root_by_inclusion(entry, integer(evidence["leaf_index"]), size, proof)
-    require(found == root, "the log does not have this receipt")
+    require(found == root, "the log does not contain this receipt")
     return receipt
 
 
@@ -107,16 +107,17 @@ def _open_checkpoint(note: Note, keys: Sequence[Key]) -> tuple[int, bytes]:
     origin, size, root, *_ = note.text.split("\n")
     signatures = note.naming(keys)
     for key, signature in signatures:
-        require(key.signed(note.text, signature), "the checkpoint's signature does not hold")
+        require(key.signed(note.text, signature), "the checkpoint's signature is invalid")
     require(
         any(key.name == origin for key, _ in signatures),
-        "the checkpoint is signed by none of the known keys",
+        "the checkpoint is not signed by any known key",
     )
     return int(size), b64decode(root, validate=True)
 
 
 def _root_by_inclusion(entry: bytes, index: int, size: int, proof: Sequence[bytes]) -> bytes | None:
-    """Computes the root from an inclusion proof (RFC 9162, 2.1.3.2), if its length is right."""
+    """Computes the root from an inclusion proof (RFC 9162, 2.1.3.2). Returns None if the proof has
+    the wrong length."""
     if index >= size:
         return None
     node, at, last = sha256(b"\0" + entry).digest(), index, size - 1
@@ -135,19 +136,20 @@ def _root_by_inclusion(entry: bytes, index: int, size: int, proof: Sequence[byte
 
 @dataclass(frozen=True)
 class Witnesses:
-    """The witnesses that a user trusts, of which `required` must have cosigned."""
+    """The trusted witnesses, and how many of them must have cosigned."""
 
     keys: tuple[Key, ...] = ()
     required: int = 0
 
     @staticmethod
     def read(text: str, required: int | None) -> Witnesses:
-        """By default, all are required."""
+        """Parses witness keys. All witnesses are required by default."""
         keys = read_keys(text, WITNESS)
         return Witnesses(tuple(keys), len(distinct(keys)) if required is None else required)
 
     def signers(self, checkpoint: str, log_keys: Sequence[Key]) -> list[str]:
-        """The names of those that cosigned a checkpoint. An invalid cosignature is an error."""
+        """Returns the names of the witnesses that cosigned a checkpoint. Raises ReceiptError for an
+        invalid cosignature."""
         note = Note.read(checkpoint)
         signatures = note.naming(self.keys)
         for key, signature in signatures:
@@ -155,14 +157,14 @@ class Witnesses:
             message = f"cosignature/v1\ntime {time}\n{note.text}"
             require(
                 time < 2**63 and key.signed(message, signature[8:]),
-                f"the cosignature of {key.name} does not hold",
+                f"the cosignature of {key.name} is invalid",
             )
         own = {key.public for key in log_keys}
         return [key.name for key in distinct(k for k, _ in signatures if k.public not in own)]
 
 
 def distinct(keys: Iterable[Key]) -> list[Key]:
-    """One key for each witness. Keys with the same name or the same public key are one's."""
+    """Returns one key per witness. Keys that share a name or public key count as one witness."""
     found: list[Key] = []
     for key in keys:
         if not any(key.name == other.name or key.public == other.public for other in found):

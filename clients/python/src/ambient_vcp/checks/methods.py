@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the answers in a receipt, and judges how they were verified."""
+"""Checks the answers in a receipt and determines its verification level."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha25
 
 
 def check_consistent(receipt: Json) -> None:
-    """Checks that the result of a receipt is what its accepted answers say."""
+    """Checks that a receipt's result matches its accepted answers."""
     version = integer(receipt["version"])
     require(1 <= version <= 3, f"the receipt has version {version}, which this package cannot read")
     if "commitment" in receipt:
-        require(receipt["verification"]["mode"] == "proof", "the commitment comes without a proof")
+        require(receipt["verification"]["mode"] == "proof", "the commitment has no proof")
     if receipt.get("task_type") == "federated_learning":
         return
     ranks, size = accepted(receipt), integer(receipt["size"])
@@ -34,7 +34,7 @@ def check_consistent(receipt: Json) -> None:
 
 
 def accepted(receipt: Json) -> dict[int, list[Json]]:
-    """The accepted answers by rank."""
+    """Returns the accepted answers by rank."""
     ranks: dict[int, list[Json]] = {}
     for answer in receipt["answers"]:
         if answer["judgement"] == "accepted":
@@ -48,7 +48,8 @@ def _result_of(answer: Json) -> tuple[object, ...]:
 
 
 def is_verified_as(asked: Json, receipt: Json) -> bool:
-    """Whether the receipt is at least as strict as was asked, and its method was carried out."""
+    """Returns whether the receipt's verification is at least as strict as requested and was carried
+    out."""
     return _is_as_strict(asked, receipt["verification"]) and _was_carried_out(receipt)
 
 
@@ -88,7 +89,7 @@ def _was_carried_out(receipt: Json) -> bool:
 
 
 def level_of(receipt: Json) -> str:
-    """How well the receipt's own result was verified, as one of LEVELS."""
+    """Returns the verification level of the receipt's own result, one of LEVELS."""
     try:
         return _level_of(receipt)
     except MALFORMED:
