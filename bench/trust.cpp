@@ -114,7 +114,7 @@ class Mesh {
     Verification verification = policy.verification;
     if (policy.max_wrong) {
       verification =
-          choose_plan(nodes_[first].record, Crowd::of(others(first)), kTerms, *policy.max_wrong)
+          choose_plan(nodes_[first].record, NodePool::of(others(first)), kTerms, *policy.max_wrong)
               .value()
               .verification;
     }

@@ -34,10 +34,10 @@ mesh::Task completed_task() {
   task.spec = std::move(spec);
   task.status = mesh::TaskStatus::completed;
   task.created_at = task.updated_at = kLongAgo;
-  task.answers.push_back({.lease = {.node = {"node-1"}, .granted_at = kLongAgo},
-                          .detail = {},
-                          .result = std::move(result),
-                          .judgement = mesh::Judgement::accepted});
+  task.node_results.push_back({.lease = {.node = {"node-1"}, .granted_at = kLongAgo},
+                               .detail = {},
+                               .result = std::move(result),
+                               .judgement = mesh::Judgement::accepted});
   return task;
 }
 

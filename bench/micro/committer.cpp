@@ -108,7 +108,7 @@ class Bench {
   double seconds_ = 0;
   std::unique_ptr<Backend> backend_;
   std::unique_ptr<SharedStore> shared_;
-  std::unique_ptr<SharedStore::Lead> lead_;
+  std::unique_ptr<SharedStore::Leadership> lead_;
   std::unique_ptr<Committer> committer_;
 };
 

@@ -32,7 +32,7 @@ Registration registration(std::uint64_t number, Random& random) {
 }
 
 /// So many constraints that about half of the nodes meet with 3, and one in eight with 8.
-Usual<Constraints> constrained(std::int64_t count) {
+BoxedDefault<Constraints> constrained(std::int64_t count) {
   Constraints wanted;
   if (count >= 3) {
     wanted.require_gpu = true;
@@ -53,7 +53,7 @@ Usual<Constraints> constrained(std::int64_t count) {
 void choose(benchmark::State& state) {
   const auto strategy = static_cast<Strategy>(state.range(0));
   const auto count = static_cast<std::uint64_t>(state.range(1));
-  const Usual<Constraints> wanted = constrained(state.range(2));
+  const BoxedDefault<Constraints> wanted = constrained(state.range(2));
   SeededRandom seed(1);
   BufferedRandom random(seed);
   Regions regions;
@@ -96,14 +96,14 @@ void register_nodes(benchmark::State& state) {
   }
   for (auto _ : state) {
     state.PauseTiming();
-    auto core = std::make_unique<Core>(Settings{}, random);
+    auto scheduler = std::make_unique<Scheduler>(Settings{}, random);
     auto copies = nodes;
     state.ResumeTiming();
     for (Registration& node : copies) {
-      benchmark::DoNotOptimize(core->register_node(kStart, std::move(node), false));
+      benchmark::DoNotOptimize(scheduler->register_node(kStart, std::move(node), false));
     }
     state.PauseTiming();
-    core.reset();
+    scheduler.reset();
     state.ResumeTiming();
   }
   state.SetItemsProcessed(state.iterations() * state.range(0));
@@ -115,40 +115,41 @@ BENCHMARK(register_nodes)->Arg(100'000)->Unit(benchmark::kMillisecond);
 void task_through_core(benchmark::State& state) {
   constexpr std::uint32_t kTasks = 100;
   SeededRandom random(1);
-  Core core(Settings{}, random);
+  Scheduler scheduler(Settings{}, random);
   for (std::int64_t i = 0; i < state.range(0); ++i) {
     const Registration node = registration(static_cast<std::uint64_t>(i), random);
-    benchmark::DoNotOptimize(core.register_node(kStart, node, false));
+    benchmark::DoNotOptimize(scheduler.register_node(kStart, node, false));
   }
   for (std::int64_t i = 0; i < state.range(1); ++i) {
     TaskSpec spec;
     spec.owner = "owner";
     spec.requirements.constraints = Constraints{.labels = {{"there", "is none"}}};
-    benchmark::DoNotOptimize(core.submit(kStart, std::move(spec)));
+    benchmark::DoNotOptimize(scheduler.submit(kStart, std::move(spec)));
   }
-  benchmark::DoNotOptimize(core.take_changes(1));
+  benchmark::DoNotOptimize(scheduler.take_changes(1));
   std::uint64_t polls = 0;
   std::uint64_t commit = 1;
   for (auto _ : state) {
     for (std::uint32_t i = 0; i < kTasks; ++i) {
       TaskSpec spec;
       spec.owner = "owner";
-      benchmark::DoNotOptimize(core.submit(kStart, std::move(spec)));
+      benchmark::DoNotOptimize(scheduler.submit(kStart, std::move(spec)));
     }
     const NodeId node{"node-" + std::to_string(polls % static_cast<std::uint64_t>(state.range(0)))};
-    benchmark::DoNotOptimize(core.poll(PollId{++polls}, node, kTasks, kStart + Duration(1'000)));
-    core.place(kStart);
-    const Changes changes = core.take_changes(++commit);
-    for (const PollAnswer& answer : changes.polls) {
+    benchmark::DoNotOptimize(
+        scheduler.poll(PollId{++polls}, node, kTasks, kStart + Duration(1'000)));
+    scheduler.place(kStart);
+    const Changes changes = scheduler.take_changes(++commit);
+    for (const PollResponse& answer : changes.polls) {
       for (const Offer& offer : answer.offers) {
         Report report;
         report.task = offer.task->id;
         report.node = node;
         report.epoch = offer.lease.epoch;
-        benchmark::DoNotOptimize(core.report(kStart, report));
+        benchmark::DoNotOptimize(scheduler.report(kStart, report));
       }
     }
-    benchmark::DoNotOptimize(core.take_changes(++commit));
+    benchmark::DoNotOptimize(scheduler.take_changes(++commit));
   }
   state.SetItemsProcessed(state.iterations() * kTasks);
 }

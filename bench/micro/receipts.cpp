@@ -38,11 +38,12 @@ mesh::Task completed_task() {
   mesh::Task task;
   task.spec = std::move(spec);
   task.status = mesh::TaskStatus::completed;
-  task.answers.push_back({.lease = {.node = {"node-1"}, .epoch = Epoch{123'456}, .granted_at = {}},
-                          .outcome = mesh::Outcome::ok,
-                          .detail = {},
-                          .result = std::move(result),
-                          .judgement = mesh::Judgement::accepted});
+  task.node_results.push_back(
+      {.lease = {.node = {"node-1"}, .epoch = Epoch{123'456}, .granted_at = {}},
+       .outcome = mesh::Outcome::ok,
+       .detail = {},
+       .result = std::move(result),
+       .judgement = mesh::Judgement::accepted});
   return task;
 }
 

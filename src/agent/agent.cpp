@@ -34,7 +34,7 @@ constexpr seconds kWatchInterval{2};
 constexpr milliseconds kShortestHeartbeat{200};
 
 /// A prefetched lease that has waited this long for a thread is handed back for other nodes to run.
-constexpr seconds kLongestWaiting{5};
+constexpr seconds kMaxQueueTime{5};
 
 /// Extra time for submitting results after the grace period.
 constexpr seconds kReportGrace{5};
@@ -60,7 +60,7 @@ bool is_final(const Error& error) {
 }
 
 /// Returns why the coordinator withholds work from a node with this status, or an empty string.
-std::string_view hindrance_of(std::string_view node_status) {
+std::string_view block_reason_of(std::string_view node_status) {
   if (node_status == "draining") return "an administrator has drained it";
   if (node_status == "safe_mode") return "the coordinator has put it in safe mode";
   return {};
@@ -72,7 +72,7 @@ class Agent::Impl {
  public:
   Impl(asio::io_context& io, AgentOptions options, Link& link, Execute execute, Machine& machine,
        const Clock& clock, Random& random, std::unique_ptr<DiskCache> cache);
-  ~Impl() { ledger_.shut_down(); }
+  ~Impl() { lease_table_.shut_down(); }
 
   Async<Result<>> run();
   void stop();
@@ -84,7 +84,7 @@ class Agent::Impl {
   // The main loops, one coroutine each, followed by their helpers.
   void start(Async<void> loop);
   Async<void> poll();
-  Async<void> keep_in_touch();
+  Async<void> heartbeat_loop();
   Async<void> watch();
 
   Async<Result<>> register_node();
@@ -98,12 +98,12 @@ class Agent::Impl {
   Heartbeat make_heartbeat() const;
   void apply(const HeartbeatReply& reply);
   milliseconds heartbeat_wait() const;
-  void look_at_machine();
+  void sample_machine();
   void set_paused(std::string reason);
   bool is_paused() const;
   void run_finished(Status status, bool first);
-  void given_up(std::size_t leases);
-  void progressed();
+  void on_fetch_done(std::size_t leases);
+  void on_progress();
   void lost_registration();
   void poll_failed(const Error& error, int in_a_row);
   void polls_recovered();
@@ -116,7 +116,7 @@ class Agent::Impl {
   const Clock& clock_;
   Random& random_;
   const std::unique_ptr<DiskCache> cache_;
-  Ledger ledger_;
+  LeaseTable lease_table_;
   Fetcher fetcher_;
   Reporter reporter_;
   LogSharing log_sharing_;
@@ -126,12 +126,12 @@ class Agent::Impl {
   std::atomic<bool> registered_{false};
   std::atomic<int> loops_{0};
 
-  Contact contact_;
-  Wakeup stop_wakeup_;     // stop() was called, or the node was rejected
-  Wakeup room_wakeup_;     // there may be room for leases
-  Wakeup touch_wakeup_;    // a heartbeat is due now
-  Wakeup watch_wakeup_;    // watch() should recheck stage_
-  Wakeup settled_wakeup_;  // something finished that drain() may be waiting for
+  OutageTracker outages_;
+  Wakeup stop_wakeup_;       // stop() was called, or the node was rejected
+  Wakeup room_wakeup_;       // there may be room for leases
+  Wakeup heartbeat_wakeup_;  // a heartbeat is due now
+  Wakeup watch_wakeup_;      // watch() should recheck stage_
+  Wakeup settled_wakeup_;    // something finished that drain() may be waiting for
 
   mutable std::mutex mutex_;  // guards the members below
   Breaker breaker_;
@@ -141,8 +141,8 @@ class Agent::Impl {
   std::optional<milliseconds> lease_time_;
   std::string node_id_;
   std::string paused_;
-  std::string_view hindrance_;  // why the coordinator withholds work
-  std::string poll_failure_;    // why lease requests keep failing
+  std::string_view block_reason_;  // why the coordinator withholds work
+  std::string poll_failure_;       // why lease requests keep failing
   std::optional<Error> refused_;
 
   Workers workers_;  // declared last, because its threads use the other members
@@ -158,21 +158,21 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       clock_(clock),
       random_(random),
       cache_(std::move(cache)),
-      ledger_({.slots = options_.registration.slots,
-               .threads = options_.registration.threads,
-               .memory_mb = options_.memory_mb,
-               .file_bytes = options_.cache_bytes}),
-      fetcher_(executor_, link_, *cache_, ledger_, random_,
-               [this](std::size_t leases) { given_up(leases); }),
-      reporter_(executor_, link_, ledger_, random_,
+      lease_table_({.slots = options_.registration.slots,
+                    .threads = options_.registration.threads,
+                    .memory_mb = options_.memory_mb,
+                    .file_bytes = options_.cache_bytes}),
+      fetcher_(executor_, link_, *cache_, lease_table_, random_,
+               [this](std::size_t leases) { on_fetch_done(leases); }),
+      reporter_(executor_, link_, lease_table_, random_,
                 {.load = [this] { return load(); },
-                 .progressed = [this] { progressed(); },
-                 .forgotten = [this] { lost_registration(); }}),
-      log_sharing_(executor_, link_, ledger_, random_),
-      contact_(clock_),
+                 .on_progress = [this] { on_progress(); },
+                 .on_unknown_node = [this] { lost_registration(); }}),
+      log_sharing_(executor_, link_, lease_table_, random_),
+      outages_(clock_),
       stop_wakeup_(executor_),
       room_wakeup_(executor_),
-      touch_wakeup_(executor_),
+      heartbeat_wakeup_(executor_),
       watch_wakeup_(executor_),
       settled_wakeup_(executor_),
       breaker_({.max_temperature_c = options_.registration.safety_policy.max_temperature_c.value_or(
@@ -182,7 +182,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
                         BreakerLimits().max_consecutive_errors)}),
       others_cpu_percent_(100),
       workers_(
-          {.threads = options_.registration.threads, .rest = options_.rest}, ledger_,
+          {.threads = options_.registration.threads, .rest = options_.rest}, lease_table_,
           std::move(execute), [this](Status status, bool first) { run_finished(status, first); },
           [this] { log_sharing_.notify(); }) {}
 
@@ -194,7 +194,7 @@ Async<Result<>> Agent::Impl::run() {
     co_return Result<>();
   }
   start(watch());
-  start(keep_in_touch());
+  start(heartbeat_loop());
   start(poll());
   reporter_.start();
   std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
@@ -217,9 +217,9 @@ void Agent::Impl::start(Async<void> loop) {
 
 void Agent::Impl::stop() {
   // Otherwise, a pending registration would keep run() waiting for a frozen coordinator.
-  if (!stop_requested_.exchange(true) && !registered_) link_.give_up_after(kLeavingGrace);
+  if (!stop_requested_.exchange(true) && !registered_) link_.cancel_calls_after(kLeavingGrace);
   stop_wakeup_.notify();
-  touch_wakeup_.notify();
+  heartbeat_wakeup_.notify();
 }
 
 // Registration
@@ -234,14 +234,14 @@ Async<Result<>> Agent::Impl::register_node() {
         node_id_ = *registered;
       }
       registered_ = true;
-      contact_.made();
+      outages_.succeeded();
       spdlog::info("registered as {}", *registered);
       co_return Result<>();
     }
     if (is_final(registered.error())) co_return std::unexpected(std::move(registered.error()));
     if (stop_requested_) break;
-    contact_.failed("cannot register", registered.error());
-    co_await touch_wakeup_.wait(std::max(backoff.next(), link_.asked_pause()));
+    outages_.failed("cannot register", registered.error());
+    co_await heartbeat_wakeup_.wait(std::max(backoff.next(), link_.retry_after()));
   }
   co_return Result<>();
 }
@@ -249,7 +249,7 @@ Async<Result<>> Agent::Impl::register_node() {
 /// Registering makes all earlier epochs stale, so the current leases are dropped first.
 Async<void> Agent::Impl::register_again() {
   spdlog::warn("the coordinator no longer knows this node; registering again");
-  ledger_.cancel_all();
+  lease_table_.cancel_all();
   auto registered = co_await register_node();
   if (!registered) {
     std::unique_lock lock(mutex_);
@@ -262,13 +262,13 @@ Async<void> Agent::Impl::register_again() {
 
 void Agent::Impl::lost_registration() {
   registered_ = false;
-  touch_wakeup_.notify();
+  heartbeat_wakeup_.notify();
 }
 
 // Leases
 
 Load Agent::Impl::load() const {
-  Load load = ledger_.load();
+  Load load = lease_table_.load();
   std::scoped_lock lock(mutex_);
   if (latency_ms_) load.round_trip = std::chrono::duration<double, std::milli>(*latency_ms_);
   return load;
@@ -279,7 +279,7 @@ std::uint32_t Agent::Impl::admitted() const {
   std::scoped_lock lock(mutex_);
   if (!paused_.empty()) return 0;
   auto unfinished = static_cast<std::uint32_t>(load.running.size()) + load.waiting;
-  return breaker_.admits(leases_to_ask_for(load), unfinished, clock_.steady());
+  return breaker_.admits(leases_to_request(load), unfinished, clock_.steady());
 }
 
 Async<void> Agent::Impl::poll() {
@@ -291,7 +291,7 @@ Async<void> Agent::Impl::poll() {
       co_await room_wakeup_.wait(seconds(1));
       continue;
     }
-    const auto head_start = head_start_of_results(load(), wanted);
+    const auto head_start = lease_request_delay(load(), wanted);
     if (head_start.count() > 0) {
       co_await pause_for(executor_, head_start);
       wanted = std::max(wanted, admitted());
@@ -305,7 +305,7 @@ Async<void> Agent::Impl::poll() {
       accept(std::move(*leases));
     } else if (stage_ == Stage::running) {
       poll_failed(leases.error(), ++failures);
-      const auto wait = std::max(backoff.next(), link_.asked_pause());
+      const auto wait = std::max(backoff.next(), link_.retry_after());
       std::function<bool()> is_ending = [this] { return stage_ != Stage::running; };
       co_await pause_unless(executor_, wait, std::move(is_ending));
     }
@@ -320,11 +320,11 @@ void Agent::Impl::poll_failed(const Error& error, int in_a_row) {
     const std::scoped_lock lock(mutex_);
     poll_failure_ = reason_of(error);
   }
-  touch_wakeup_.notify();  // a heartbeat will show whether the coordinator is unreachable
+  heartbeat_wakeup_.notify();  // a heartbeat will show whether the coordinator is unreachable
 }
 
 void Agent::Impl::polls_recovered() {
-  if (contact_.outage()) touch_wakeup_.notify();
+  if (outages_.outage()) heartbeat_wakeup_.notify();
   const std::scoped_lock lock(mutex_);
   poll_failure_.clear();
 }
@@ -332,11 +332,12 @@ void Agent::Impl::polls_recovered() {
 void Agent::Impl::accept(std::vector<Lease> leases) {
   std::optional<milliseconds> shortest;
   for (Lease& lease : leases) {
-    if (lease.lasts.count() > 0) shortest = std::min(shortest.value_or(lease.lasts), lease.lasts);
-    if (auto held = ledger_.accept(std::move(lease))) fetcher_.provide(held);
+    if (lease.expires_in.count() > 0)
+      shortest = std::min(shortest.value_or(lease.expires_in), lease.expires_in);
+    if (auto held = lease_table_.accept(std::move(lease))) fetcher_.provide(held);
   }
-  if (is_paused()) ledger_.hand_back_not_begun();  // they were requested before the pause
-  if (ledger_.has_finished())
+  if (is_paused()) lease_table_.hand_back_unstarted();  // they were requested before the pause
+  if (lease_table_.has_finished())
     reporter_.notify();  // report leases that were handed back immediately
   if (!shortest) return;
   auto before = heartbeat_wait();
@@ -344,7 +345,7 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
     std::scoped_lock lock(mutex_);
     lease_time_ = shortest;
   }
-  if (heartbeat_wait() < before) touch_wakeup_.notify();
+  if (heartbeat_wait() < before) heartbeat_wakeup_.notify();
 }
 
 // Results
@@ -359,7 +360,7 @@ void Agent::Impl::run_finished(Status status, bool first) {
 }
 
 /// Counts content that cannot be fetched as a node error, even if the cause is only a full disk.
-void Agent::Impl::given_up(std::size_t leases) {
+void Agent::Impl::on_fetch_done(std::size_t leases) {
   {
     std::scoped_lock lock(mutex_);
     for (; leases > 0; --leases) breaker_.failed(clock_.steady());
@@ -368,14 +369,14 @@ void Agent::Impl::given_up(std::size_t leases) {
   settled_wakeup_.notify();
 }
 
-void Agent::Impl::progressed() {
+void Agent::Impl::on_progress() {
   room_wakeup_.notify();
   settled_wakeup_.notify();
 }
 
 // Heartbeats
 
-Async<void> Agent::Impl::keep_in_touch() {
+Async<void> Agent::Impl::heartbeat_loop() {
   Backoff backoff(random_, milliseconds(200), seconds(5));
   while (stage_ != Stage::stopped) {
     if (!registered_) {
@@ -394,21 +395,21 @@ Async<void> Agent::Impl::keep_in_touch() {
         latency_ms_ = latency_ms_ ? 0.7 * *latency_ms_ + 0.3 * latency.count() : latency.count();
       }
       apply(*reply);
-      contact_.made();
+      outages_.succeeded();
       backoff.reset();
-      co_await touch_wakeup_.wait(heartbeat_wait());
+      co_await heartbeat_wakeup_.wait(heartbeat_wait());
     } else if (is_unknown_node(reply.error())) {
       lost_registration();
     } else if (stage_ != Stage::stopped) {
-      contact_.failed("cannot send a heartbeat", reply.error());
-      auto wait = std::min(heartbeat_wait(), std::max(backoff.next(), link_.asked_pause()));
-      co_await touch_wakeup_.wait(wait);
+      outages_.failed("cannot send a heartbeat", reply.error());
+      auto wait = std::min(heartbeat_wait(), std::max(backoff.next(), link_.retry_after()));
+      co_await heartbeat_wakeup_.wait(wait);
     }
   }
 }
 
 Heartbeat Agent::Impl::make_heartbeat() const {
-  Heartbeat beat{.leases = ledger_.renewals()};
+  Heartbeat beat{.leases = lease_table_.renewals()};
   auto measured = fetcher_.bandwidth_mbps();
   std::scoped_lock lock(mutex_);
   double configured = options_.registration.capabilities.bandwidth_mbps;
@@ -427,11 +428,11 @@ Heartbeat Agent::Impl::make_heartbeat() const {
 void Agent::Impl::apply(const HeartbeatReply& reply) {
   for (const auto& [task_id, epoch] : reply.cancelled) {
     spdlog::debug("lease {} of {} was revoked", std::to_underlying(epoch), task_id);
-    ledger_.cancel(epoch);
+    lease_table_.cancel(epoch);
   }
   if (!reply.cancelled.empty()) room_wakeup_.notify();
   const std::scoped_lock lock(mutex_);
-  hindrance_ = hindrance_of(reply.node_status);
+  block_reason_ = block_reason_of(reply.node_status);
 }
 
 /// Returns at most a third of the lease duration, so that leases survive two lost heartbeats.
@@ -446,14 +447,14 @@ milliseconds Agent::Impl::heartbeat_wait() const {
 
 Async<void> Agent::Impl::watch() {
   while (stage_ == Stage::running) {
-    look_at_machine();
-    ledger_.hand_back_ready_before(Held::Clock::now() - kLongestWaiting);
-    if (ledger_.has_finished()) reporter_.notify();
+    sample_machine();
+    lease_table_.hand_back_ready_before(LeaseEntry::Clock::now() - kMaxQueueTime);
+    if (lease_table_.has_finished()) reporter_.notify();
     co_await watch_wakeup_.wait(kWatchInterval);
   }
 }
 
-void Agent::Impl::look_at_machine() {
+void Agent::Impl::sample_machine() {
   Sample sample = machine_.sample(Steady::now());
   std::unique_lock lock(mutex_);
   // Samples taken in quick succession may see no counter change; keep the previous values then.
@@ -464,14 +465,15 @@ void Agent::Impl::look_at_machine() {
   sample_ = sample;
   breaker_.measured(sample.hottest, clock_.steady());
 
-  Moment moment{
+  Conditions conditions{
       .time_of_day = local_time_of_day(std::chrono::floor<seconds>(clock_.now())),
       .idle = others_cpu_percent_ < kIdleCpuPercent,
       .on_mains = machine_.on_mains(),
   };
   std::string reason = breaker_.reason(clock_.steady());
   lock.unlock();
-  if (std::string why = options_.schedule.why_not(moment); !why.empty()) reason = std::move(why);
+  if (std::string why = options_.schedule.pause_reason(conditions); !why.empty())
+    reason = std::move(why);
   set_paused(std::move(reason));
 }
 
@@ -483,17 +485,17 @@ bool Agent::Impl::is_paused() const {
 void Agent::Impl::set_paused(std::string reason) {
   std::unique_lock lock(mutex_);
   if (reason == paused_) return;
-  const std::string resumes = contact_.outage() ? "is no longer paused" : "takes work";
+  const std::string resumes = outages_.outage() ? "is no longer paused" : "takes work";
   spdlog::info("{}", reason.empty() ? resumes : "takes no work: " + reason);
   paused_ = std::move(reason);
   bool paused = !paused_.empty();
   lock.unlock();
-  touch_wakeup_.notify();  // so that the coordinator can show the reason to waiting clients
+  heartbeat_wakeup_.notify();  // so that the coordinator can show the reason to waiting clients
   if (!paused) {
     room_wakeup_.notify();
     return;
   }
-  ledger_.hand_back_not_begun();
+  lease_table_.hand_back_unstarted();
   reporter_.notify();
 }
 
@@ -501,37 +503,37 @@ void Agent::Impl::set_paused(std::string reason) {
 
 Async<void> Agent::Impl::drain() {
   stage_ = Stage::draining;
-  ledger_.close();
-  ledger_.hand_back_not_begun();
+  lease_table_.close();
+  lease_table_.hand_back_unstarted();
   fetcher_.stop();
   link_.interrupt();
   room_wakeup_.notify();
   watch_wakeup_.notify();
-  reporter_.hurry();
+  reporter_.retry_now();
   log_sharing_.notify();
 
   const auto until = Steady::now() + options_.grace;
-  while (ledger_.running() > 0 && Steady::now() < until) {
+  while (lease_table_.running() > 0 && Steady::now() < until) {
     auto left = std::chrono::ceil<milliseconds>(until - Steady::now());
     co_await settled_wakeup_.wait(left);
   }
-  ledger_.hand_back_running();
+  lease_table_.hand_back_running();
   const auto report_until = Steady::now() + kReportGrace;
   const auto is_in_time = [&] {
     return Steady::now() < report_until || (reporter_.is_sending_files() && Steady::now() < until);
   };
-  while (ledger_.size() > 0 && registered_ && is_in_time()) {
+  while (lease_table_.size() > 0 && registered_ && is_in_time()) {
     co_await settled_wakeup_.wait(milliseconds(100));
   }
 
   stage_ = Stage::stopped;
-  touch_wakeup_.notify();
+  heartbeat_wakeup_.notify();
   const auto calls_until = Steady::now() + kLastCallsGrace;
   while (loops_ > 0 || reporter_.is_active() || fetcher_.active() > 0) {
     reporter_.stop();
     link_.interrupt();  // again, because a request may have started since the last call
-    link_.give_up_files();
-    if (Steady::now() >= calls_until) link_.give_up_after(milliseconds(0));
+    link_.cancel_file_uploads();
+    if (Steady::now() >= calls_until) link_.cancel_calls_after(milliseconds(0));
     co_await settled_wakeup_.wait(milliseconds(100));
   }
   co_await leave();
@@ -543,7 +545,7 @@ Async<void> Agent::Impl::leave() {
   if (!registered_) co_return;
   Registration last = options_.registration;
   last.leaving = true;
-  link_.give_up_after(kLeavingGrace);
+  link_.cancel_calls_after(kLeavingGrace);
   const auto told = co_await link_.register_node(last);
   if (told) co_return;
   spdlog::info("cannot notify the coordinator of the shutdown: {}", told.error().message);
@@ -551,11 +553,11 @@ Async<void> Agent::Impl::leave() {
 
 std::string Agent::Impl::state() const {
   if (stop_requested_) return "is stopping";
-  if (auto outage = contact_.outage()) return std::move(*outage);
+  if (auto outage = outages_.outage()) return std::move(*outage);
   if (!registered_) return "has not reached its coordinator yet";
   const std::scoped_lock lock(mutex_);
   if (!paused_.empty()) return "takes no work: " + paused_;
-  if (!hindrance_.empty()) return "takes no work: " + std::string(hindrance_);
+  if (!block_reason_.empty()) return "takes no work: " + std::string(block_reason_);
   if (!poll_failure_.empty()) return "takes no work: cannot get leases: " + poll_failure_;
   return "takes work";
 }
@@ -563,8 +565,8 @@ std::string Agent::Impl::state() const {
 AgentSummary Agent::Impl::summary() const {
   AgentSummary summary{.registered = registered_,
                        .state = state(),
-                       .running = ledger_.running(),
-                       .held = ledger_.size(),
+                       .running = lease_table_.running(),
+                       .held = lease_table_.size(),
                        .reported = reporter_.accepted()};
   std::scoped_lock lock(mutex_);
   summary.node_id = node_id_;

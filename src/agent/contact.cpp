@@ -19,7 +19,7 @@ constexpr std::size_t kMaxReasonBytes = 2'000;
 
 }  // namespace
 
-void Contact::failed(std::string_view what, const Error& why) {
+void OutageTracker::failed(std::string_view what, const Error& why) {
   const std::scoped_lock lock(mutex_);
   const bool begins = !outage_;
   if (begins) {
@@ -35,7 +35,7 @@ void Contact::failed(std::string_view what, const Error& why) {
   }
 }
 
-void Contact::made() {
+void OutageTracker::succeeded() {
   const std::scoped_lock lock(mutex_);
   if (!outage_) return;
   const auto silence = std::chrono::round<std::chrono::seconds>(std::chrono::steady_clock::now() -
@@ -44,7 +44,7 @@ void Contact::made() {
   outage_.reset();
 }
 
-std::optional<std::string> Contact::outage() const {
+std::optional<std::string> OutageTracker::outage() const {
   const std::scoped_lock lock(mutex_);
   if (!outage_) return std::nullopt;
   return "has been cut off since " + to_rfc3339(outage_->since) + ": " + outage_->reason;

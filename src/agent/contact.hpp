@@ -20,13 +20,13 @@ namespace vcp::agent {
 
 /// Tracks whether the node is cut off from its coordinator, since when, and why. Logs one line when
 /// an outage begins, one for each new reason, and one when it ends. Thread-safe.
-class Contact {
+class OutageTracker {
  public:
   /// The clock must outlive the object.
-  explicit Contact(const Clock& clock) : clock_(clock) {}
+  explicit OutageTracker(const Clock& clock) : clock_(clock) {}
 
   void failed(std::string_view what, const Error& why);
-  void made();
+  void succeeded();
 
   /// Returns "has been cut off since TIME: REASON", or nothing if the coordinator is reachable.
   [[nodiscard]] std::optional<std::string> outage() const;

@@ -79,13 +79,13 @@ Result<std::unique_ptr<DiskCache>> DiskCache::open(fs::path directory, std::uint
   if (!ec) fs::permissions(directory, fs::perms::owner_all, ec);
   if (ec) return fail(Code::io, directory.string() + ": " + ec.message());
   std::unique_ptr<DiskCache> cache(new DiskCache(std::move(directory), max_bytes));
-  cache->take_over();
+  cache->load_existing();
   return cache;
 }
 
 fs::path DiskCache::path_of(const Digest& id) const { return directory_ / id.hex(); }
 
-void DiskCache::take_over() {
+void DiskCache::load_existing() {
   struct Found {
     fs::file_time_type used;
     Entry entry;

@@ -80,7 +80,7 @@ class DiskCache {
   DiskCache(std::filesystem::path directory, std::uint64_t max_bytes)
       : directory_(std::move(directory)), max_bytes_(max_bytes) {}
 
-  void take_over();
+  void load_existing();
   void drop(Entries::iterator entry);
   void forget(Entries::iterator entry);
   void make_room(std::uint64_t bytes);

@@ -19,7 +19,7 @@ constexpr std::size_t kMaxDownloads = 4;
 
 /// The maximum attempts after corrupt downloads, and how long transient failures are retried.
 constexpr int kAttempts = 4;
-constexpr std::chrono::minutes kPatience{1};
+constexpr std::chrono::minutes kRetryPeriod{1};
 
 /// The maximum number of digests remembered as too large for this node.
 constexpr std::size_t kMaxTooLarge = 10'000;
@@ -29,24 +29,24 @@ constexpr std::uint64_t kMeasuredBytes = 256 * 1024;
 
 }  // namespace
 
-Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, Ledger& ledger, Random& random,
-                 std::function<void(std::size_t)> given_up)
+Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, LeaseTable& lease_table,
+                 Random& random, std::function<void(std::size_t)> on_done)
     : executor_(executor),
       link_(link),
       cache_(cache),
-      ledger_(ledger),
+      lease_table_(lease_table),
       random_(random),
-      given_up_(std::move(given_up)) {}
+      on_done_(std::move(on_done)) {}
 
 /// Attaches cached content to the lease. Returns the first digest that is still missing, if any.
-std::optional<Digest> Fetcher::attach_what_is_here(Held& held) {
+std::optional<Digest> Fetcher::attach_cached_content(LeaseEntry& held) {
   // This runs after every download, so it must not rescan thousands of digests each time.
-  if (held.lacking.empty()) {
-    held.lacking = held.lease.contents();
-    std::ranges::reverse(held.lacking);
+  if (held.missing_content.empty()) {
+    held.missing_content = held.lease.contents();
+    std::ranges::reverse(held.missing_content);
   }
-  for (; !held.lacking.empty(); held.lacking.pop_back()) {
-    const Digest& id = held.lacking.back();
+  for (; !held.missing_content.empty(); held.missing_content.pop_back()) {
+    const Digest& id = held.missing_content.back();
     auto& file = held.files[id];
     if (!file) file = cache_.find(id);
     if (!file) return id;
@@ -54,15 +54,15 @@ std::optional<Digest> Fetcher::attach_what_is_here(Held& held) {
   return std::nullopt;
 }
 
-void Fetcher::provide(const HeldPtr& held) {
-  auto missing = attach_what_is_here(*held);
+void Fetcher::provide(const LeaseEntryPtr& held) {
+  auto missing = attach_cached_content(*held);
   if (!missing) {
-    ledger_.ready(held);
+    lease_table_.ready(held);
     return;
   }
-  if (auto why = why_never(*missing)) {
-    ledger_.refuse(held, std::move(*why));
-    given_up_(0);
+  if (auto why = too_large_reason(*missing)) {
+    lease_table_.refuse(held, std::move(*why));
+    on_done_(0);
     return;
   }
   std::unique_lock lock(mutex_);
@@ -74,13 +74,13 @@ void Fetcher::provide(const HeldPtr& held) {
   if (active_ == kMaxDownloads) return;
   ++active_;
   lock.unlock();
-  asio::co_spawn(executor_, work_off(), [](std::exception_ptr thrown) {
+  asio::co_spawn(executor_, process_queue(), [](std::exception_ptr thrown) {
     if (thrown) std::rethrow_exception(thrown);
   });
 }
 
 /// Returns the error of an earlier download if the content was too large for the cache.
-std::optional<std::string> Fetcher::why_never(const Digest& content) const {
+std::optional<std::string> Fetcher::too_large_reason(const Digest& content) const {
   std::scoped_lock lock(mutex_);
   const auto known = too_large_.find(content);
   return known == too_large_.end() ? std::nullopt : std::optional(known->second);
@@ -97,7 +97,7 @@ std::optional<Digest> Fetcher::next() {
   return content;
 }
 
-Async<void> Fetcher::work_off() {
+Async<void> Fetcher::process_queue() {
   while (auto content = next()) {
     auto result = co_await fetch(*content);
     done(*content, result);
@@ -111,18 +111,18 @@ Async<Result<>> Fetcher::fetch(Digest content) {
   for (int attempt = 1;; ++attempt) {
     auto result = co_await try_fetch(content);
     if (result) co_return result;
-    if (!until) until = std::chrono::steady_clock::now() + kPatience;
+    if (!until) until = std::chrono::steady_clock::now() + kRetryPeriod;
     const Code code = result.error().code;
-    const bool again = code == Code::corrupt
-                           ? attempt < kAttempts
-                           : client::may_pass(code) && std::chrono::steady_clock::now() < *until;
+    const bool again = code == Code::corrupt ? attempt < kAttempts
+                                             : client::is_transient(code) &&
+                                                   std::chrono::steady_clock::now() < *until;
     if (!again) co_return result;
     std::function<bool()> stopped = [this] {
       const std::scoped_lock lock(mutex_);
       return stopped_;
     };
     if (stopped()) co_return result;
-    const auto wait = std::max(backoff.next(), link_.asked_pause());
+    const auto wait = std::max(backoff.next(), link_.retry_after());
     co_await pause_unless(executor_, wait, std::move(stopped));
   }
 }
@@ -157,16 +157,16 @@ void Fetcher::done(const Digest& content, const Result<>& result) {
   if (!result) spdlog::warn("{}", why);
   // Running out of disk space is this node's problem, so it must not count against the task.
   const bool no_room = !result && result.error().code == Code::no_space;
-  for (const HeldPtr& held : node.mapped()) {
+  for (const LeaseEntryPtr& held : node.mapped()) {
     if (result) {
       provide(held);
     } else if (too_large) {
-      ledger_.refuse(held, why);
+      lease_table_.refuse(held, why);
     } else {
-      ledger_.abandon(held, no_room ? Status::handed_back : Status::node_error, why);
+      lease_table_.abandon(held, no_room ? Status::handed_back : Status::node_error, why);
     }
   }
-  given_up_(result || too_large ? 0 : node.mapped().size());
+  on_done_(result || too_large ? 0 : node.mapped().size());
 }
 
 std::size_t Fetcher::active() const {

@@ -23,12 +23,12 @@ class Fetcher {
  public:
   /// `on_done` is called after each download with the number of leases that failed because of it,
   /// which is usually zero.
-  Fetcher(Executor executor, Link& link, DiskCache& cache, Ledger& ledger, Random& random,
-          std::function<void(std::size_t)> given_up);
+  Fetcher(Executor executor, Link& link, DiskCache& cache, LeaseTable& lease_table, Random& random,
+          std::function<void(std::size_t)> on_done);
 
   /// Marks `held` ready as soon as its content is available, or ends it if the content cannot be
   /// fetched.
-  void provide(const HeldPtr& held);
+  void provide(const LeaseEntryPtr& held);
 
   /// Returns the number of downloads in progress.
   [[nodiscard]] std::size_t active() const;
@@ -40,25 +40,25 @@ class Fetcher {
   [[nodiscard]] std::optional<double> bandwidth_mbps() const;
 
  private:
-  [[nodiscard]] std::optional<Digest> attach_what_is_here(Held& held);
-  [[nodiscard]] Async<void> work_off();
+  [[nodiscard]] std::optional<Digest> attach_cached_content(LeaseEntry& held);
+  [[nodiscard]] Async<void> process_queue();
   [[nodiscard]] Async<Result<>> fetch(Digest content);
   [[nodiscard]] Async<Result<>> try_fetch(Digest content);
   [[nodiscard]] std::optional<Digest> next();
   void done(const Digest& content, const Result<>& result);
-  [[nodiscard]] std::optional<std::string> why_never(const Digest& content) const;
+  [[nodiscard]] std::optional<std::string> too_large_reason(const Digest& content) const;
   void measured(std::uint64_t bytes, std::chrono::duration<double> time);
 
   Executor executor_;
   Link& link_;
   DiskCache& cache_;
-  Ledger& ledger_;
+  LeaseTable& lease_table_;
   Random& random_;
-  std::function<void(std::size_t)> given_up_;
+  std::function<void(std::size_t)> on_done_;
 
   mutable std::mutex mutex_;
   std::deque<Digest> wanted_;
-  std::unordered_map<Digest, std::vector<HeldPtr>> waiting_;
+  std::unordered_map<Digest, std::vector<LeaseEntryPtr>> waiting_;
   std::unordered_map<Digest, std::string> too_large_;  ///< oversized content, with its error
   std::size_t active_ = 0;
   bool stopped_ = false;

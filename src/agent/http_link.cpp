@@ -46,7 +46,7 @@ constexpr std::chrono::milliseconds kFirstUpdateWait{200};
 constexpr std::chrono::milliseconds kLongestUpdateWait{5'000};
 
 /// The cap on `Retry-After`. Some proxies ask for an hour when a restart takes only seconds.
-constexpr std::chrono::minutes kLongestAskedPause{1};
+constexpr std::chrono::minutes kMaxRetryAfter{1};
 
 constexpr std::uint64_t kMaxLeasesBytes = std::uint64_t{256} << 20;
 constexpr std::uint64_t kMaxContentBytes = std::uint64_t{16} << 30;
@@ -54,16 +54,16 @@ constexpr std::uint64_t kMaxContentBytes = std::uint64_t{16} << 30;
 /// The agent retries every failed call anyway, so any call may fail over to the next coordinator.
 constexpr client::Retries kOneAttempt{.attempts = 1, .all_repeatable = true};
 
-std::chrono::milliseconds asked_pause_of(const client::Api& calls) {
-  return std::min<std::chrono::milliseconds>(calls.asked_pause(), kLongestAskedPause);
+std::chrono::milliseconds retry_after_of(const client::Api& calls) {
+  return std::min<std::chrono::milliseconds>(calls.asked_pause(), kMaxRetryAfter);
 }
 
 /// Parses the coordinator's response with `parse`. A response that cannot be parsed is reported as
 /// `unavailable`, so that the request is retried.
 template <class Parse>
-auto read(const Result<Response>& answer, Parse parse) -> decltype(parse(answer->body)) {
-  if (!answer) return std::unexpected(answer.error());
-  auto value = parse(answer->body);
+auto read(const Result<Response>& response, Parse parse) -> decltype(parse(response->body)) {
+  if (!response) return std::unexpected(response.error());
+  auto value = parse(response->body);
   if (!value) value.error().code = Code::unavailable;
   return value;
 }
@@ -86,7 +86,7 @@ class HttpLink::Impl {
         waiting_calls_(io, *waiting_http_, identity_.token(), random, kOneAttempt),
         files_calls_(io, *files_http_, identity_.token(), random, kOneAttempt),
         node_id_(std::move(node_id)),
-        give_up_timer_(executor_) {}
+        cancel_timer_(executor_) {}
 
   /// Older coordinators reject unknown members, so this retries without them: `leaving` is unknown
   /// up to release 0.2.0, and `features` in 0.1.0.
@@ -119,33 +119,33 @@ class HttpLink::Impl {
       node_id_ = named.node_id = options_.host_name;
       body = wire::registration_body(named);
     }
-    if (auto kept = identity_.keep_name(node_id_); !kept) co_return std::unexpected(kept.error());
+    if (auto kept = identity_.save_name(node_id_); !kept) co_return std::unexpected(kept.error());
     auto key = identity_.registration_key(body, random_);
     if (!key) co_return std::unexpected(std::move(key.error()));
-    auto answer = co_await post_registration(body, options_.join_token, *key);
-    if (!answer && answer.error().code == Code::conflict) {
+    auto response = co_await post_registration(body, options_.join_token, *key);
+    if (!response && response.error().code == Code::conflict) {
       identity_.forget_name();
       co_return fail(Code::conflict, "there is another node named " + node_id_ +
                                          ": choose a different name with --node-id, or remove the "
                                          "other node first if this one replaces it");
     }
-    if (!answer) co_return std::unexpected(std::move(answer.error()));
-    if (answer->token.empty()) {
+    if (!response) co_return std::unexpected(std::move(response.error()));
+    if (response->token.empty()) {
       co_return fail(Code::unavailable, "the coordinator returned no node_token");
     }
-    if (auto kept = identity_.keep_token(answer->token); !kept) {
+    if (auto kept = identity_.save_token(response->token); !kept) {
       co_return std::unexpected(kept.error());
     }
-    co_return settle(*answer);
+    co_return settle(*response);
   }
 
   Async<Result<HeartbeatReply>> heartbeat(const Heartbeat& beat) {
-    auto answer = co_await put_heartbeat(wire::heartbeat_body(beat, plain_heartbeats_));
-    if (!answer && answer.error().code == Code::invalid && !plain_heartbeats_) {
+    auto response = co_await put_heartbeat(wire::heartbeat_body(beat, plain_heartbeats_));
+    if (!response && response.error().code == Code::invalid && !plain_heartbeats_) {
       plain_heartbeats_ = true;
-      answer = co_await put_heartbeat(wire::heartbeat_body(beat, true));
+      response = co_await put_heartbeat(wire::heartbeat_body(beat, true));
     }
-    co_return with_url(read(answer, wire::parse_heartbeat_reply));
+    co_return with_url(read(response, wire::parse_heartbeat_reply));
   }
 
   Async<Result<std::vector<Lease>>> lease(std::uint32_t max, std::chrono::seconds wait) {
@@ -154,8 +154,8 @@ class HttpLink::Impl {
                               "&wait=" + std::to_string(wait.count()),
                     .timeout = wait + kPollMargin,
                     .max_body_bytes = kMaxLeasesBytes};
-    const auto answer = co_await waiting_calls_.call(std::move(request));
-    co_return with_url(read(answer, wire::parse_leases));
+    const auto response = co_await waiting_calls_.call(std::move(request));
+    co_return with_url(read(response, wire::parse_leases));
   }
 
   /// Coordinators up to release 0.2.0 reject a result with `log_cut`, so it is resent without it.
@@ -181,15 +181,15 @@ class HttpLink::Impl {
                     .body = body,
                     .content_type = kJson,
                     .timeout = wait + kPollMargin};
-    const auto answer = co_await waiting_calls_.call(std::move(request));
-    co_return read(answer, wire::parse_followed_logs);
+    const auto response = co_await waiting_calls_.call(std::move(request));
+    co_return read(response, wire::parse_followed_logs);
   }
 
   Async<Result<>> download(const Digest& id, const ByteSink& sink) {
     Request request{.target = "/blobs/" + id.to_string() + "/content",
                     .max_body_bytes = kMaxContentBytes};
-    auto answer = co_await waiting_calls_.call(std::move(request), sink);
-    if (!answer) co_return std::unexpected(std::move(answer.error()));
+    auto response = co_await waiting_calls_.call(std::move(request), sink);
+    if (!response) co_return std::unexpected(std::move(response.error()));
     co_return Result<>();
   }
 
@@ -203,26 +203,26 @@ class HttpLink::Impl {
     return sent.get_future().get();
   }
 
-  [[nodiscard]] std::chrono::milliseconds asked_pause() const {
-    return std::max(asked_pause_of(calls_), asked_pause_of(waiting_calls_));
+  [[nodiscard]] std::chrono::milliseconds retry_after() const {
+    return std::max(retry_after_of(calls_), retry_after_of(waiting_calls_));
   }
 
   void interrupt() {
     asio::post(executor_, [http = waiting_http_.get()] { http->close(); });
   }
 
-  void give_up_files() {
+  void cancel_file_uploads() {
     asio::post(executor_, [http = files_http_.get()] { http->close(); });
   }
 
-  void give_up_after(std::chrono::milliseconds time) {
+  void cancel_calls_after(std::chrono::milliseconds time) {
     // Increment before posting, because the previous deadline's handler may already be queued.
-    const std::uint64_t generation = ++give_up_generation_;
+    const std::uint64_t generation = ++cancel_generation_;
     asio::post(executor_, [this, time, generation] {
-      if (generation != give_up_generation_) return;
-      give_up_timer_.expires_after(time);
-      give_up_timer_.async_wait([this, generation](const boost::system::error_code& error) {
-        if (!error && generation == give_up_generation_) http_->close();
+      if (generation != cancel_generation_) return;
+      cancel_timer_.expires_after(time);
+      cancel_timer_.async_wait([this, generation](const boost::system::error_code& error) {
+        if (!error && generation == cancel_generation_) http_->close();
       });
     });
   }
@@ -254,7 +254,7 @@ class HttpLink::Impl {
     const std::shared_ptr<Http> http = http_->sibling();
     Api calls(io_, *http, identity_.token(), random_, kOneAttempt);
     Wakeup stopped(executor_);
-    const std::stop_callback break_off(stop, [this, &stopped, weak = std::weak_ptr(http)] {
+    const std::stop_callback on_stop(stop, [this, &stopped, weak = std::weak_ptr(http)] {
       stopped.notify();
       asio::post(executor_, [weak] {
         if (const auto open = weak.lock()) open->close();
@@ -269,11 +269,11 @@ class HttpLink::Impl {
                           .timeout = kUpdateTimeout};
     client::Backoff backoff(random_, kFirstUpdateWait, kLongestUpdateWait);
     while (!stop.stop_requested()) {
-      auto answer = co_await calls.call(request);
-      if (answer) co_return Result<>();
-      if (!client::may_pass(answer.error().code)) co_return std::unexpected(answer.error());
-      spdlog::warn("cannot send an update: {}", answer.error().message);
-      co_await stopped.wait(std::max(backoff.next(), asked_pause_of(calls)));
+      auto response = co_await calls.call(request);
+      if (response) co_return Result<>();
+      if (!client::is_transient(response.error().code)) co_return std::unexpected(response.error());
+      spdlog::warn("cannot send an update: {}", response.error().message);
+      co_await stopped.wait(std::max(backoff.next(), retry_after_of(calls)));
     }
     co_return fail(Code::unavailable, "it is no longer needed");
   }
@@ -287,13 +287,13 @@ class HttpLink::Impl {
                     .body = body,
                     .content_type = kJson,
                     .idempotency_key = key};
-    const auto answer = co_await calls_.call(std::move(request));
-    co_return with_url(read(answer, wire::parse_registered));
+    const auto response = co_await calls_.call(std::move(request));
+    co_return with_url(read(response, wire::parse_registered));
   }
 
   /// Adopts the name under which the coordinator knows this node's token.
   Result<std::string> settle(const wire::Registered& registered) {
-    if (auto kept = identity_.keep_name(registered.node_id); !kept) {
+    if (auto kept = identity_.save_name(registered.node_id); !kept) {
       return std::unexpected(kept.error());
     }
     node_id_ = registered.node_id;
@@ -322,8 +322,8 @@ class HttpLink::Impl {
                     .target = node_path() + "/results",
                     .body = body,
                     .content_type = kNdjson};
-    const auto answer = co_await calls_.call(std::move(request));
-    co_return read(answer, wire::parse_settlements);
+    const auto response = co_await calls_.call(std::move(request));
+    co_return read(response, wire::parse_settlements);
   }
 
   Async<Result<std::vector<Settlement>>> report_one(const Report& report) {
@@ -332,8 +332,8 @@ class HttpLink::Impl {
                     .target = "/tasks/" + client::percent_encode(report.task_id) + "/result",
                     .body = body,
                     .content_type = kJson};
-    const auto answer = co_await calls_.call(std::move(request));
-    co_return settlement_of(answer);
+    const auto response = co_await calls_.call(std::move(request));
+    co_return settlement_of(response);
   }
 
   /// Sends a result and its files in one request.
@@ -345,13 +345,13 @@ class HttpLink::Impl {
                     .rest = &report.file_bytes,
                     .content_type = kBytes,
                     .timeout = kUpdateTimeout};
-    const auto answer = co_await files_calls_.call(std::move(request));
-    co_return settlement_of(answer);
+    const auto response = co_await files_calls_.call(std::move(request));
+    co_return settlement_of(response);
   }
 
-  static Result<std::vector<Settlement>> settlement_of(const Result<Response>& answer) {
+  static Result<std::vector<Settlement>> settlement_of(const Result<Response>& response) {
     auto settlement =
-        answer ? read(answer, wire::parse_settled_task) : wire::to_settlement(answer.error());
+        response ? read(response, wire::parse_settled_task) : wire::to_settlement(response.error());
     if (!settlement) return std::unexpected(std::move(settlement.error()));
     return std::vector<Settlement>{*settlement};
   }
@@ -369,8 +369,8 @@ class HttpLink::Impl {
   Api waiting_calls_;
   Api files_calls_;
   std::string node_id_;  // may be empty until the coordinator has returned it
-  Timer give_up_timer_;
-  std::atomic<std::uint64_t> give_up_generation_ = 0;
+  Timer cancel_timer_;
+  std::atomic<std::uint64_t> cancel_generation_ = 0;
 };
 
 Result<std::unique_ptr<HttpLink>> HttpLink::open(asio::io_context& io, HttpLinkOptions options,
@@ -412,10 +412,12 @@ Result<> HttpLink::send_update(const TrainingOrder& round, std::string_view upda
                                const std::stop_token& stop) {
   return impl_->send_update(round, update, stop);
 }
-std::chrono::milliseconds HttpLink::asked_pause() const { return impl_->asked_pause(); }
+std::chrono::milliseconds HttpLink::retry_after() const { return impl_->retry_after(); }
 void HttpLink::interrupt() { impl_->interrupt(); }
-void HttpLink::give_up_files() { impl_->give_up_files(); }
-void HttpLink::give_up_after(std::chrono::milliseconds time) { impl_->give_up_after(time); }
+void HttpLink::cancel_file_uploads() { impl_->cancel_file_uploads(); }
+void HttpLink::cancel_calls_after(std::chrono::milliseconds time) {
+  impl_->cancel_calls_after(time);
+}
 std::uint64_t HttpLink::failovers() const { return impl_->failovers(); }
 
 }  // namespace vcp::agent

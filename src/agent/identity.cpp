@@ -47,7 +47,7 @@ Result<std::string> Identity::name(const std::string& given, const std::string& 
   return given;
 }
 
-Result<> Identity::keep_name(const std::string& name) {
+Result<> Identity::save_name(const std::string& name) {
   if (name == name_) return {};
   auto written = write_line(data_dir_ / kNameFile, name);
   if (written) name_ = name;
@@ -59,7 +59,7 @@ void Identity::forget_name() {
   ::unlink((data_dir_ / kNameFile).c_str());
 }
 
-Result<> Identity::keep_token(std::string token) {
+Result<> Identity::save_token(std::string token) {
   auto written = write_line(data_dir_ / kTokenFile, token);
   if (!written) return written;
   token_ = std::move(token);

@@ -30,13 +30,13 @@ class Identity {
   /// `invalid` if the node has a token and `given` differs from the stored name.
   [[nodiscard]] Result<std::string> name(const std::string& given, const std::string& host) const;
 
-  [[nodiscard]] Result<> keep_name(const std::string& name);
+  [[nodiscard]] Result<> save_name(const std::string& name);
 
   /// Deletes the stored name, after it turned out to belong to another node.
   void forget_name();
 
   /// Writes the token durably and deletes the nonce.
-  [[nodiscard]] Result<> keep_token(std::string token);
+  [[nodiscard]] Result<> save_token(std::string token);
 
   /// Returns the Idempotency-Key for a registration. The same body gets the same key until a token
   /// is saved.

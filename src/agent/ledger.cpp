@@ -20,61 +20,61 @@ constexpr std::chrono::hours kLongestTraining{30 * 24};
 /// Output is buffered outside the program's memory. It may use this fraction of the node's memory
 /// limit, or more if the lease reserves memory for it.
 constexpr std::uint64_t kOutputDivisor = 4;
-constexpr std::uint64_t kLeastOutputMb = 1;
+constexpr std::uint64_t kMinOutputMb = 1;
 
 /// The limit on log bytes in one request. JSON escaping can turn one byte into six.
 constexpr std::size_t kMaxLogBytes = 128 << 10;
 
-bool has_begun(const Held& held) {
-  return held.state == Held::State::running || held.state == Held::State::finished;
+bool has_started(const LeaseEntry& held) {
+  return held.state == LeaseEntry::State::running || held.state == LeaseEntry::State::finished;
 }
 
 /// Returns true if the lease's result is in flight and about to be settled. Results with files are
 /// excluded, because they can take a long time to send.
-bool is_sent(const Held& held) {
-  return held.state == Held::State::finished && !held.report && held.file_bytes == 0;
+bool is_sent(const LeaseEntry& held) {
+  return held.state == LeaseEntry::State::finished && !held.report && held.file_bytes == 0;
 }
 
 /// Returns true if the node is doing work for the lease that does not count towards its time limit.
-bool is_preparing(const Held& held) {
-  return held.file_bytes > 0 || !has_begun(held) ||
-         (held.state == Held::State::running && held.prepares_since);
+bool is_preparing(const LeaseEntry& held) {
+  return held.file_bytes > 0 || !has_started(held) ||
+         (held.state == LeaseEntry::State::running && held.preparing_since);
 }
 
-std::optional<double> progress_of(const Held& held, Held::Clock::time_point now) {
-  if (held.state == Held::State::finished) return 1;
+std::optional<double> progress_of(const LeaseEntry& held, LeaseEntry::Clock::time_point now) {
+  if (held.state == LeaseEntry::State::finished) return 1;
   if (is_preparing(held) || held.lease.max_execution_time.count() <= 0) {
     return std::nullopt;
   }
-  Load::Seconds elapsed = now - held.since - held.prepared;
+  Load::Seconds elapsed = now - held.since - held.preparation_time;
   return std::clamp(elapsed / Load::Seconds(held.lease.max_execution_time), 0.0, 1.0);
 }
 
 }  // namespace
 
-void Ledger::enter(Held& held, Held::State state) {
-  if (!has_begun(held)) --not_begun_;
+void LeaseTable::enter(LeaseEntry& held, LeaseEntry::State state) {
+  if (!has_started(held)) --unstarted_;
   held.state = state;
-  if (!has_begun(held)) ++not_begun_;
-  held.since = Held::Clock::now();
+  if (!has_started(held)) ++unstarted_;
+  held.since = LeaseEntry::Clock::now();
 }
 
-HeldPtr Ledger::accept(Lease lease) {
-  auto held = std::make_shared<Held>();
+LeaseEntryPtr LeaseTable::accept(Lease lease) {
+  auto held = std::make_shared<LeaseEntry>();
   held->lease = std::move(lease);
-  held->since = Held::Clock::now();
+  held->since = LeaseEntry::Clock::now();
   std::scoped_lock lock(mutex_);
   if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // duplicate lease
-  ++not_begun_;
+  ++unstarted_;
   if (std::optional<Refusal> refusal = refusal_of(held->lease)) {
     end(held, Status::handed_back, std::move(refusal->reason), refusal->unfit);
     return nullptr;
   }
-  bound_output(*held);
+  limit_output(*held);
   return held;
 }
 
-std::optional<Ledger::Refusal> Ledger::refusal_of(const Lease& lease) const {
+std::optional<LeaseTable::Refusal> LeaseTable::refusal_of(const Lease& lease) const {
   if (closed_) return Refusal{"the node is shutting down"};
   // Results in flight don't occupy a slot: the coordinator may already have reused it.
   if (held_.size() - sent_ > bounds_.slots) {
@@ -95,80 +95,81 @@ std::optional<Ledger::Refusal> Ledger::refusal_of(const Lease& lease) const {
   return std::nullopt;
 }
 
-void Ledger::bound_output(Held& held) const {
+void LeaseTable::limit_output(LeaseEntry& held) const {
   Limits& limits = held.lease.limits;
   const std::uint64_t counted_mb = held.lease.needed_mb() - limits.memory_mb;
   const std::uint64_t most_mb =
-      std::max({counted_mb, bounds_.memory_mb / kOutputDivisor, kLeastOutputMb});
-  held.output_cut =
-      limits.output_bytes > most_mb << 20 || limits.files_bytes.value_or(0) > file_bytes_each();
+      std::max({counted_mb, bounds_.memory_mb / kOutputDivisor, kMinOutputMb});
+  held.output_capped = limits.output_bytes > most_mb << 20 ||
+                       limits.files_bytes.value_or(0) > file_bytes_per_thread();
   limits.output_bytes = std::min(limits.output_bytes, most_mb << 20);
-  if (limits.files_bytes) limits.files_bytes = std::min(*limits.files_bytes, file_bytes_each());
+  if (limits.files_bytes)
+    limits.files_bytes = std::min(*limits.files_bytes, file_bytes_per_thread());
 }
 
-void Ledger::ready(const HeldPtr& held) {
+void LeaseTable::ready(const LeaseEntryPtr& held) {
   std::scoped_lock lock(mutex_);
-  if (held->state != Held::State::fetching || held->discarded) return;
-  enter(*held, Held::State::waiting);
+  if (held->state != LeaseEntry::State::fetching || held->discarded) return;
+  enter(*held, LeaseEntry::State::waiting);
   waiting_.push_back(held);
   startable_.notify_one();
 }
 
-void Ledger::abandon(const HeldPtr& held, Status status, std::string detail) {
+void LeaseTable::abandon(const LeaseEntryPtr& held, Status status, std::string detail) {
   std::scoped_lock lock(mutex_);
-  if (held->state != Held::State::fetching || held->discarded) return;
+  if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   end(held, status, std::move(detail));
 }
 
-void Ledger::refuse(const HeldPtr& held, std::string detail) {
+void LeaseTable::refuse(const LeaseEntryPtr& held, std::string detail) {
   std::scoped_lock lock(mutex_);
-  if (held->state != Held::State::fetching || held->discarded) return;
+  if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   end(held, Status::handed_back, std::move(detail), true);
 }
 
-bool Ledger::can_start() const {
+bool LeaseTable::can_start() const {
   return !waiting_.empty() && unsent_file_bytes_ <= bounds_.file_bytes &&
          running_memory_mb_ + waiting_.front()->lease.needed_mb() <= bounds_.memory_mb;
 }
 
-HeldPtr Ledger::take() {
+LeaseEntryPtr LeaseTable::take() {
   std::unique_lock lock(mutex_);
   startable_.wait(lock, [this] { return shut_down_ || can_start(); });
   if (shut_down_) return nullptr;
   auto held = std::move(waiting_.front());
   waiting_.pop_front();
-  enter(*held, Held::State::running);
+  enter(*held, LeaseEntry::State::running);
   running_.push_back(held);
   running_memory_mb_ += held->lease.needed_mb();
   if (can_start()) startable_.notify_one();  // a large task may have freed memory for several
   return held;
 }
 
-void Ledger::set_preparing(Held& held, bool preparing) {
+void LeaseTable::set_preparing(LeaseEntry& held, bool preparing) {
   std::scoped_lock lock(mutex_);
-  const auto now = Held::Clock::now();
-  if (held.prepares_since) held.prepared += now - *held.prepares_since;
-  held.prepares_since = preparing ? std::optional(now) : std::nullopt;
+  const auto now = LeaseEntry::Clock::now();
+  if (held.preparing_since) held.preparation_time += now - *held.preparing_since;
+  held.preparing_since = preparing ? std::optional(now) : std::nullopt;
 }
 
-bool Ledger::finish(const HeldPtr& held, Report report, Load::Seconds thread_time) {
+bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds thread_time) {
   std::scoped_lock lock(mutex_);
   std::erase(running_, held);
   running_memory_mb_ -= held->lease.needed_mb();
   if (can_start()) startable_.notify_one();
   // Preparation is done once for many tasks, so it does not predict how long the next one takes.
-  thread_time = std::max(Load::Seconds(thread_time - held->prepared), Load::Seconds(0));
+  thread_time = std::max(Load::Seconds(thread_time - held->preparation_time), Load::Seconds(0));
   double previous = per_task_.value_or(thread_time).count();
   per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
   if (held->discarded) return false;
   if (held->hand_back && report.status == Status::cancelled) {
     end(held, Status::handed_back, "the node is shutting down");
-  } else if (held->output_cut && report.status == Status::output_too_large) {
+  } else if (held->output_capped && report.status == Status::output_too_large) {
     // Memory may be available later, but the owner's limit on files makes the node unfit.
     const bool unfit = held->lease.limits.files_bytes.has_value();
     end(held, Status::handed_back, "it writes more output than this node has room for", unfit);
   } else {
-    enter(*held, Held::State::finished);
+    enter(*held, LeaseEntry::State::finished);
     held->file_bytes = report.file_bytes.size;
     unsent_file_bytes_ += held->file_bytes;
     held->report = std::move(report);
@@ -177,8 +178,8 @@ bool Ledger::finish(const HeldPtr& held, Report report, Load::Seconds thread_tim
   return finished_.size() == 1;
 }
 
-void Ledger::end(const HeldPtr& held, Status status, std::string detail, bool unfit) {
-  enter(*held, Held::State::finished);
+void LeaseTable::end(const LeaseEntryPtr& held, Status status, std::string detail, bool unfit) {
+  enter(*held, LeaseEntry::State::finished);
   held->report = Report{.task_id = held->lease.task_id,
                         .epoch = held->lease.epoch,
                         .rank = held->lease.rank,
@@ -188,7 +189,7 @@ void Ledger::end(const HeldPtr& held, Status status, std::string detail, bool un
   finished_.push_back(held);
 }
 
-std::vector<Report> Ledger::take_finished(std::size_t max_count, std::size_t max_bytes) {
+std::vector<Report> LeaseTable::take_finished(std::size_t max_count, std::size_t max_bytes) {
   std::vector<Report> reports;
   std::size_t bytes = 0;
   std::scoped_lock lock(mutex_);
@@ -204,7 +205,7 @@ std::vector<Report> Ledger::take_finished(std::size_t max_count, std::size_t max
   return reports;
 }
 
-void Ledger::give_back(std::vector<Report> reports) {
+void LeaseTable::requeue(std::vector<Report> reports) {
   std::scoped_lock lock(mutex_);
   for (Report& report : reports) {
     auto found = held_.find(report.epoch);
@@ -219,12 +220,12 @@ void Ledger::give_back(std::vector<Report> reports) {
   }
 }
 
-void Ledger::settle(Epoch epoch) {
+void LeaseTable::settle(Epoch epoch) {
   std::scoped_lock lock(mutex_);
   drop_finished(epoch);
 }
 
-void Ledger::drop_finished(Epoch epoch) {
+void LeaseTable::drop_finished(Epoch epoch) {
   const auto found = held_.find(epoch);
   if (found == held_.end()) return;
   if (is_sent(*found->second)) --sent_;
@@ -235,68 +236,68 @@ void Ledger::drop_finished(Epoch epoch) {
   startable_.notify_one();
 }
 
-void Ledger::cancel(Epoch epoch) {
+void LeaseTable::cancel(Epoch epoch) {
   std::scoped_lock lock(mutex_);
   auto found = held_.find(epoch);
   if (found == held_.end()) return;
   auto held = found->second;
-  if (held->state == Held::State::finished) {
+  if (held->state == LeaseEntry::State::finished) {
     held->discarded = true;  // it is removed when the coordinator responds to its result
   } else {
     discard(held);
   }
 }
 
-void Ledger::cancel_all() {
+void LeaseTable::cancel_all() {
   std::scoped_lock lock(mutex_);
   auto all = std::exchange(held_, {});
   finished_.clear();
   sent_ = 0;
   unsent_file_bytes_ = 0;
   for (auto& [epoch, held] : all) {
-    if (held->state != Held::State::finished) discard(held);
+    if (held->state != LeaseEntry::State::finished) discard(held);
   }
 }
 
-void Ledger::discard(const HeldPtr& held) {
+void LeaseTable::discard(const LeaseEntryPtr& held) {
   held->discarded = true;
   held->stop.request_stop();
-  if (!has_begun(*held)) --not_begun_;
-  if (held->state == Held::State::waiting) drop_waiting(held);
+  if (!has_started(*held)) --unstarted_;
+  if (held->state == LeaseEntry::State::waiting) drop_waiting(held);
   held_.erase(held->lease.epoch);
 }
 
-void Ledger::drop_waiting(const HeldPtr& held) {
+void LeaseTable::drop_waiting(const LeaseEntryPtr& held) {
   std::erase(waiting_, held);
   startable_.notify_one();  // the next lease in the queue may fit
 }
 
-void Ledger::hand_back_not_begun() {
+void LeaseTable::hand_back_unstarted() {
   std::scoped_lock lock(mutex_);
-  std::vector<HeldPtr> leases;
+  std::vector<LeaseEntryPtr> leases;
   for (const auto& [epoch, held] : held_) {
-    if (!has_begun(*held)) leases.push_back(held);
+    if (!has_started(*held)) leases.push_back(held);
   }
   hand_back(leases);
 }
 
-void Ledger::hand_back_ready_before(Held::Clock::time_point time) {
+void LeaseTable::hand_back_ready_before(LeaseEntry::Clock::time_point time) {
   std::scoped_lock lock(mutex_);
-  std::vector<HeldPtr> leases;
-  for (const HeldPtr& held : waiting_) {
+  std::vector<LeaseEntryPtr> leases;
+  for (const LeaseEntryPtr& held : waiting_) {
     if (held->since < time) leases.push_back(held);
   }
   hand_back(leases);
 }
 
-void Ledger::hand_back(const std::vector<HeldPtr>& leases) {
-  for (const HeldPtr& held : leases) {
-    if (held->state == Held::State::waiting) drop_waiting(held);
+void LeaseTable::hand_back(const std::vector<LeaseEntryPtr>& leases) {
+  for (const LeaseEntryPtr& held : leases) {
+    if (held->state == LeaseEntry::State::waiting) drop_waiting(held);
     end(held, Status::handed_back, "the node cannot start it in time");
   }
 }
 
-void Ledger::hand_back_running() {
+void LeaseTable::hand_back_running() {
   std::scoped_lock lock(mutex_);
   for (const auto& held : running_) {
     held->hand_back = true;
@@ -304,35 +305,35 @@ void Ledger::hand_back_running() {
   }
 }
 
-void Ledger::close() {
+void LeaseTable::close() {
   std::scoped_lock lock(mutex_);
   closed_ = true;
 }
 
-void Ledger::shut_down() {
+void LeaseTable::shut_down() {
   std::scoped_lock lock(mutex_);
   shut_down_ = true;
   startable_.notify_all();
 }
 
-Load Ledger::load() const {
+Load LeaseTable::load() const {
   std::scoped_lock lock(mutex_);
   Load load{.slots = bounds_.slots,
             .threads = bounds_.threads,
             .finished = static_cast<std::uint32_t>(finished_.size()),
             .per_task = per_task_};
-  auto now = Held::Clock::now();
+  auto now = LeaseEntry::Clock::now();
   for (const auto& held : running_) load.running.emplace_back(now - held->since);
   load.sent = static_cast<std::uint32_t>(sent_);
   load.held = static_cast<std::uint32_t>(held_.size() - sent_);
-  load.waiting = static_cast<std::uint32_t>(not_begun_);
+  load.waiting = static_cast<std::uint32_t>(unstarted_);
   return load;
 }
 
-std::vector<Renewal> Ledger::renewals() const {
+std::vector<Renewal> LeaseTable::renewals() const {
   std::vector<Renewal> renewals;
   std::scoped_lock lock(mutex_);
-  auto now = Held::Clock::now();
+  auto now = LeaseEntry::Clock::now();
   renewals.reserve(held_.size());
   for (const auto& [epoch, held] : held_) {
     renewals.push_back({held->lease.task_id, epoch, progress_of(*held, now), is_preparing(*held)});
@@ -340,12 +341,13 @@ std::vector<Renewal> Ledger::renewals() const {
   return renewals;
 }
 
-bool Ledger::has_logs() const {
+bool LeaseTable::has_logs() const {
   std::scoped_lock lock(mutex_);
-  return std::ranges::any_of(running_, [](const HeldPtr& held) { return !held->log.empty(); });
+  return std::ranges::any_of(running_,
+                             [](const LeaseEntryPtr& held) { return !held->log.empty(); });
 }
 
-std::vector<LogPart> Ledger::logs(std::span<const FollowedLog> followed) const {
+std::vector<LogPart> LeaseTable::logs(std::span<const FollowedLog> followed) const {
   std::vector<LogPart> parts;
   std::size_t room = kMaxLogBytes;
   std::scoped_lock lock(mutex_);
@@ -364,17 +366,17 @@ std::vector<LogPart> Ledger::logs(std::span<const FollowedLog> followed) const {
   return parts;
 }
 
-std::size_t Ledger::size() const {
+std::size_t LeaseTable::size() const {
   std::scoped_lock lock(mutex_);
   return held_.size();
 }
 
-std::size_t Ledger::running() const {
+std::size_t LeaseTable::running() const {
   std::scoped_lock lock(mutex_);
   return running_.size();
 }
 
-bool Ledger::has_finished() const {
+bool LeaseTable::has_finished() const {
   std::scoped_lock lock(mutex_);
   return !finished_.empty();
 }

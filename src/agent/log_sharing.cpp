@@ -18,13 +18,13 @@ using std::chrono::seconds;
 constexpr milliseconds kWorthSharing{500};
 
 /// The interval between checks for new log output.
-constexpr milliseconds kPace{250};
+constexpr milliseconds kCheckInterval{250};
 
 /// How long one request waits for a client to start following.
 constexpr seconds kSharingWait{30};
 
 /// How often the list of followed logs is refreshed while there is no new output.
-constexpr seconds kAskAgain{2};
+constexpr seconds kRefreshInterval{2};
 
 }  // namespace
 
@@ -33,25 +33,25 @@ Async<void> LogSharing::run(std::function<bool()> over) {
   std::vector<FollowedLog> followed;
   std::chrono::steady_clock::time_point asked;
   while (!over()) {
-    if (!ledger_.has_logs()) {
+    if (!lease_table_.has_logs()) {
       followed.clear();
       co_await begun_.wait(std::chrono::minutes(1));
       co_await pause_unless(executor_, kWorthSharing, over);
       continue;
     }
-    std::vector<LogPart> parts = ledger_.logs(followed);
-    const bool has_news =
-        !parts.empty() || followed.empty() || std::chrono::steady_clock::now() >= asked + kAskAgain;
-    milliseconds pause = kPace;
+    std::vector<LogPart> parts = lease_table_.logs(followed);
+    const bool has_news = !parts.empty() || followed.empty() ||
+                          std::chrono::steady_clock::now() >= asked + kRefreshInterval;
+    milliseconds pause = kCheckInterval;
     if (has_news) {
       const seconds wait = followed.empty() ? kSharingWait : seconds(0);
-      auto answer = co_await link_.share_logs(std::move(parts), wait);
+      auto response = co_await link_.share_logs(std::move(parts), wait);
       asked = std::chrono::steady_clock::now();
-      if (answer) {
+      if (response) {
         backoff.reset();
-        followed = std::move(*answer);
+        followed = std::move(*response);
       } else {
-        spdlog::debug("cannot send logs: {}", answer.error().message);
+        spdlog::debug("cannot send logs: {}", response.error().message);
         followed.clear();
         pause = backoff.next();
       }

@@ -16,8 +16,12 @@ namespace vcp::agent {
 class LogSharing {
  public:
   /// Arguments passed by reference must outlive this object.
-  LogSharing(Executor executor, Link& link, const Ledger& ledger, Random& random)
-      : executor_(executor), link_(link), ledger_(ledger), random_(random), begun_(executor) {}
+  LogSharing(Executor executor, Link& link, const LeaseTable& lease_table, Random& random)
+      : executor_(executor),
+        link_(link),
+        lease_table_(lease_table),
+        random_(random),
+        begun_(executor) {}
 
   /// Runs until `over` returns true. The caller must call notify() once it does.
   [[nodiscard]] Async<void> run(std::function<bool()> over);
@@ -28,7 +32,7 @@ class LogSharing {
  private:
   Executor executor_;
   Link& link_;
-  const Ledger& ledger_;
+  const LeaseTable& lease_table_;
   Random& random_;
   Wakeup begun_;
 };

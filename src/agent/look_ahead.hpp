@@ -28,7 +28,7 @@ struct Load {
 /// and the elapsed time of running ones. As a result, a distant node fills its slots with short
 /// tasks, but leaves long tasks in the queue for other nodes. While all threads are busy, leases
 /// are requested only in batches, because one request per lease costs more than a short task.
-[[nodiscard]] std::uint32_t leases_to_ask_for(const Load& load);
+[[nodiscard]] std::uint32_t leases_to_request(const Load& load);
 
 /// Returns true if results are worth sending while another request is in flight. With only a few
 /// leases, it is cheaper to batch them until that request completes.
@@ -36,12 +36,11 @@ struct Load {
 
 /// Returns how long to wait before submitting results, so that results that are nearly ready can
 /// join the batch instead of waiting a round trip. Zero means that they should be sent now.
-[[nodiscard]] std::chrono::milliseconds time_to_gather(const Load& load);
+[[nodiscard]] std::chrono::milliseconds batching_delay(const Load& load);
 
 /// Returns how long to wait before requesting `wanted` leases, so that results in flight arrive
 /// first and free their slots. A request fills only the slots that are free when it arrives; the
 /// rest would stay empty until the next one.
-[[nodiscard]] std::chrono::milliseconds head_start_of_results(const Load& load,
-                                                              std::uint32_t wanted);
+[[nodiscard]] std::chrono::milliseconds lease_request_delay(const Load& load, std::uint32_t wanted);
 
 }  // namespace vcp::agent

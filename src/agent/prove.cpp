@@ -12,7 +12,7 @@ namespace vcp::agent {
 
 namespace {
 
-using Clock = Deadline::Clock;
+using SteadyClock = Deadline::Clock;
 
 /// The number of proving keys kept open for reuse, each with its domain's roots of unity.
 constexpr std::size_t kOpenKeys = 2;
@@ -88,9 +88,9 @@ Report Proofs::prove(const Job& job, Report report) {
     return failed(std::move(report), Status::handed_back,
                   "the proof needs more memory than the lease states");
   }
-  const auto start = Clock::now();
+  const auto start = SteadyClock::now();
   const Deadline deadline(start + job.lease.max_execution_time - report.execution_time, job.stop);
-  const auto came_to_nothing = [&](const Error& error) {
+  const auto failure_report = [&](const Error& error) {
     const Status status = status_of(error, job, deadline);
     const std::string limit = std::to_string(job.lease.max_execution_time.count()) + " s";
     return failed(std::move(report), status,
@@ -106,12 +106,12 @@ Report Proofs::prove(const Job& job, Report report) {
                                  .output_bytes = (*key)->witness_bytes(),
                                  .time = job.lease.max_execution_time},
                                 deadline.token());
-  if (!witness) return came_to_nothing(witness.error());
+  if (!witness) return failure_report(witness.error());
   const unsigned others = running_++;
   const auto proven = (*key)->prove(witness->wtns, std::max(1U, options_.threads / (others + 1)),
                                     random_, deadline.token());
   --running_;
-  if (!proven) return came_to_nothing(proven.error());
+  if (!proven) return failure_report(proven.error());
   report.proof = on_one_line(zk::to_snarkjs_json(proven->proof));
   report.public_signals = on_one_line(zk::to_snarkjs_json(proven->signals));
   if (job.lease.proof_only()) {
@@ -120,7 +120,7 @@ Report Proofs::prove(const Job& job, Report report) {
             {.text = witness->log, .cut_at = witness->log_cut_at, .omitted = witness->log_omitted});
     report.gas_used = witness->gas_used;
   }
-  report.execution_time += std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - start);
+  report.execution_time += std::chrono::ceil<std::chrono::milliseconds>(SteadyClock::now() - start);
   return report;
 }
 

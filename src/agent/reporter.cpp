@@ -31,10 +31,11 @@ constexpr int kGroupsAtOnce = 2;
 
 }  // namespace
 
-Reporter::Reporter(Executor executor, Link& link, Ledger& ledger, Random& random, Hooks hooks)
+Reporter::Reporter(Executor executor, Link& link, LeaseTable& lease_table, Random& random,
+                   Hooks hooks)
     : executor_(executor),
       link_(link),
-      ledger_(ledger),
+      lease_table_(lease_table),
       random_(random),
       hooks_(std::move(hooks)),
       finished_(executor) {}
@@ -43,14 +44,14 @@ void Reporter::start() {
   for (int i = 0; i < kGroupsAtOnce; ++i) spawn(send_groups());
 }
 
-void Reporter::hurry() {
-  ++hurried_;
+void Reporter::retry_now() {
+  ++retry_now_calls_;
   notify();
 }
 
 void Reporter::stop() {
   stopped_ = true;
-  hurry();  // each call wakes one coroutine
+  retry_now();  // each call wakes one coroutine
 }
 
 void Reporter::spawn(Async<void> work) {
@@ -58,7 +59,7 @@ void Reporter::spawn(Async<void> work) {
   asio::co_spawn(executor_, std::move(work), [this](std::exception_ptr thrown) {
     if (thrown) std::rethrow_exception(thrown);
     --coroutines_;
-    hooks_.progressed();
+    hooks_.on_progress();
   });
 }
 
@@ -69,16 +70,16 @@ Async<void> Reporter::send_groups() {
   while (true) {
     std::vector<Report> reports;
     if (const Load now = hooks_.load(); sending_groups_ == 0 || is_worth_second_request(now)) {
-      if (auto time = time_to_gather(now); time.count() > 0) co_await pause_for(executor_, time);
-      if (pausing_groups_ == 0) reports = ledger_.take_finished(max_reports, kMaxReportBytes);
+      if (auto time = batching_delay(now); time.count() > 0) co_await pause_for(executor_, time);
+      if (pausing_groups_ == 0) reports = lease_table_.take_finished(max_reports, kMaxReportBytes);
     }
-    send_files_apart(reports);
+    send_files_separately(reports);
     if (reports.empty()) {
       if (stopped_) break;
       co_await finished_.wait(seconds(5));
       continue;
     }
-    hooks_.progressed();  // the threads that ran these tasks are free
+    hooks_.on_progress();  // the threads that ran these tasks are free
     ++sending_groups_;
     auto settlements = co_await link_.report(reports);
     --sending_groups_;
@@ -86,7 +87,7 @@ Async<void> Reporter::send_groups() {
       settle(reports, *settlements);
       max_reports = kMaxReports;
     } else if (is_unknown_node(settlements.error())) {
-      hooks_.forgotten();
+      hooks_.on_unknown_node();
     } else {
       spdlog::log(failures++ == 0 ? spdlog::level::warn : spdlog::level::debug,
                   "{} results are waiting to be sent: {}", reports.size(),
@@ -99,7 +100,7 @@ Async<void> Reporter::send_groups() {
       failures = 0;
       continue;
     }
-    ledger_.give_back(std::move(reports));
+    lease_table_.requeue(std::move(reports));
     if (stopped_) break;
     ++pausing_groups_;
     co_await pause_after_failure(backoff);
@@ -108,7 +109,7 @@ Async<void> Reporter::send_groups() {
 }
 
 /// Files can take minutes to send, so each result with files gets a separate, concurrent request.
-void Reporter::send_files_apart(std::vector<Report>& reports) {
+void Reporter::send_files_separately(std::vector<Report>& reports) {
   std::vector<Report> others;
   for (Report& report : reports) {
     if (report.files.empty()) {
@@ -124,19 +125,19 @@ void Reporter::send_files_apart(std::vector<Report>& reports) {
 }
 
 Async<void> Reporter::send_with_files(std::vector<Report> report) {
-  hooks_.progressed();  // the thread that ran this task is free
+  hooks_.on_progress();  // the thread that ran this task is free
   const auto settlement = co_await link_.report(report);
   if (settlement) {
     settle(report, *settlement);
   } else if (is_unknown_node(settlement.error())) {
-    hooks_.forgotten();
+    hooks_.on_unknown_node();
   } else {
     spdlog::warn("a result with files could not be sent: {}", settlement.error().message);
   }
   if (!report.empty() && !stopped_) {
     Backoff backoff(random_, kFilesPause, kFilesPause);
     co_await pause_after_failure(backoff);
-    ledger_.give_back(std::move(report));
+    lease_table_.requeue(std::move(report));
     notify();
   }
   --sending_files_;
@@ -152,20 +153,21 @@ void Reporter::settle(std::vector<Report>& reports, const std::vector<Settlement
       again.push_back(std::move(report));
       continue;
     }
-    ledger_.settle(report.epoch);
+    lease_table_.settle(report.epoch);
     if (settlement == Settlement::accepted) ++accepted_;
     if (settlement == Settlement::refused) {
       spdlog::error("the result of {} was refused", report.task_id);
     }
   }
   reports = std::move(again);
-  hooks_.progressed();
+  hooks_.on_progress();
 }
 
 /// Waits for the next backoff interval, or longer if the coordinator has asked for that.
 Async<void> Reporter::pause_after_failure(Backoff& backoff) {
-  return pause_unless(executor_, std::max(backoff.next(), link_.asked_pause()),
-                      [this, hurried = hurried_.load()] { return hurried_ != hurried; });
+  return pause_unless(
+      executor_, std::max(backoff.next(), link_.retry_after()),
+      [this, calls = retry_now_calls_.load()] { return retry_now_calls_ != calls; });
 }
 
 }  // namespace vcp::agent

@@ -22,12 +22,12 @@ class Reporter {
  public:
   struct Hooks {
     std::function<Load()> load;
-    std::function<void()> progressed;  ///< a thread or a slot is free, or `is_active` may be false
-    std::function<void()> forgotten;   ///< the coordinator no longer knows the node
+    std::function<void()> on_progress;  ///< a thread or a slot is free, or `is_active` may be false
+    std::function<void()> on_unknown_node;  ///< the coordinator no longer knows the node
   };
 
   /// Arguments passed by reference must outlive this object.
-  Reporter(Executor executor, Link& link, Ledger& ledger, Random& random, Hooks hooks);
+  Reporter(Executor executor, Link& link, LeaseTable& lease_table, Random& random, Hooks hooks);
 
   void start();
 
@@ -35,7 +35,7 @@ class Reporter {
   void notify() { finished_.notify(); }
 
   /// Cuts short any backoff, so that failed results are retried promptly.
-  void hurry();
+  void retry_now();
 
   /// Stops retrying. Call it repeatedly until `is_active` returns false.
   void stop();
@@ -49,20 +49,20 @@ class Reporter {
  private:
   void spawn(Async<void> work);
   [[nodiscard]] Async<void> send_groups();
-  void send_files_apart(std::vector<Report>& reports);
+  void send_files_separately(std::vector<Report>& reports);
   [[nodiscard]] Async<void> send_with_files(std::vector<Report> report);
   void settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements);
   [[nodiscard]] Async<void> pause_after_failure(client::Backoff& backoff);
 
   const Executor executor_;
   Link& link_;
-  Ledger& ledger_;
+  LeaseTable& lease_table_;
   Random& random_;
   const Hooks hooks_;
   Wakeup finished_;
 
   std::atomic<bool> stopped_{false};
-  std::atomic<unsigned> hurried_{0};  ///< number of calls to retry_now()
+  std::atomic<unsigned> retry_now_calls_{0};  ///< number of calls to retry_now()
   std::atomic<int> coroutines_{0};
   std::atomic<int> sending_groups_{0};
   std::atomic<int> pausing_groups_{0};  ///< groups in backoff; no others are sent meanwhile

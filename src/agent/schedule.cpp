@@ -67,10 +67,10 @@ Result<> Schedule::add(std::string_view rule) {
   return {};
 }
 
-std::string Schedule::why_not(const Moment& moment) const {
-  if (idle_ && !moment.idle) return "the machine is in use";
-  if (mains_ && !moment.on_mains) return "on battery";
-  const std::chrono::minutes now = moment.time_of_day;
+std::string Schedule::pause_reason(const Conditions& conditions) const {
+  if (idle_ && !conditions.idle) return "the machine is in use";
+  if (mains_ && !conditions.on_mains) return "on battery";
+  const std::chrono::minutes now = conditions.time_of_day;
   const auto within = [now](const Hours& hours) {
     if (hours.from < hours.until) return now >= hours.from && now < hours.until;
     return now >= hours.from || now < hours.until;

@@ -59,7 +59,7 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
     invocation.output_directory = {.storage = storage, .bytes = *lease.limits.files_bytes};
     if (lease.clock_ns) {
       invocation.output_directory->path = "state";
-      invocation.output_directory->keeps_given = true;
+      invocation.output_directory->inputs_writable = true;
       invocation.clock_ns = *lease.clock_ns;
     }
   }

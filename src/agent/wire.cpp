@@ -28,7 +28,7 @@ Result<Message> read(std::string_view body) {
   json::Document document;
   const auto value = document.parse(body, kMaxDepth);
   if (!value) return std::unexpected(value.error());
-  auto message = protocol::read_message<Message>(*value, protocol::Reading::lenient);
+  auto message = protocol::read_message<Message>(*value, protocol::Strictness::lenient);
   if (message) return message;
   return fail(Code::malformed, "the coordinator's response is invalid: " + message.error().message);
 }

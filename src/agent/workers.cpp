@@ -15,7 +15,7 @@ namespace {
 /// The nice value of worker threads. It gives them a third of the weight of a normal thread.
 constexpr int kNiceness = 5;
 
-Job job_of(const Held& held) {
+Job job_of(const LeaseEntry& held) {
   const Lease& lease = held.lease;
   const auto bytes = [&held](const Digest& id) { return held.files.at(id)->bytes(); };
   Job job{.lease = lease,
@@ -46,15 +46,17 @@ Report attempt(const Execute& execute, const Job& job) {
 }
 
 /// Runs a lease. Training logs are not streamed, because they could reveal the node's data.
-Report run(const Execute& execute, const std::function<void()>& on_log, Ledger& ledger,
-           Held& held) {
+Report run(const Execute& execute, const std::function<void()>& on_log, LeaseTable& lease_table,
+           LeaseEntry& held) {
   Job job = job_of(held);
   if (!held.lease.training) {
     job.on_log = [&on_log, &held](std::string_view part) {
       if (held.log.append(part)) on_log();
     };
   }
-  job.on_preparing = [&ledger, &held](bool preparing) { ledger.set_preparing(held, preparing); };
+  job.on_preparing = [&lease_table, &held](bool preparing) {
+    lease_table.set_preparing(held, preparing);
+  };
   Report report = attempt(execute, job);
   report.task_id = held.lease.task_id;
   report.epoch = held.lease.epoch;
@@ -64,10 +66,10 @@ Report run(const Execute& execute, const std::function<void()>& on_log, Ledger& 
 
 }  // namespace
 
-Workers::Workers(Options options, Ledger& ledger, Execute execute, OnFinished on_finished,
+Workers::Workers(Options options, LeaseTable& lease_table, Execute execute, OnFinished on_finished,
                  OnLog on_log)
     : options_(options),
-      ledger_(ledger),
+      lease_table_(lease_table),
       execute_(std::move(execute)),
       on_finished_(std::move(on_finished)),
       on_log_(std::move(on_log)) {
@@ -78,16 +80,17 @@ Workers::Workers(Options options, Ledger& ledger, Execute execute, OnFinished on
 
 void Workers::work(const std::stop_token& stop) {
   setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNiceness);  // this thread only
-  while (HeldPtr held = ledger_.take()) {
-    auto begin = Held::Clock::now();
-    Report report = run(execute_, on_log_, ledger_, *held);
-    Load::Seconds busy = Held::Clock::now() - begin;
+  while (LeaseEntryPtr held = lease_table_.take()) {
+    auto begin = LeaseEntry::Clock::now();
+    Report report = run(execute_, on_log_, lease_table_, *held);
+    Load::Seconds busy = LeaseEntry::Clock::now() - begin;
     Status status = report.status;
-    bool first = ledger_.finish(held, std::move(report), busy * (1 + options_.rest));
+    bool first = lease_table_.finish(held, std::move(report), busy * (1 + options_.rest));
     on_finished_(status, first);
     if (options_.rest > 0) {
-      const auto rest = std::chrono::duration_cast<Held::Clock::duration>(busy * options_.rest);
-      sleep_until(Held::Clock::now() + rest, stop);
+      const auto rest =
+          std::chrono::duration_cast<LeaseEntry::Clock::duration>(busy * options_.rest);
+      sleep_until(LeaseEntry::Clock::now() + rest, stop);
     }
   }
 }

@@ -27,7 +27,8 @@ class Workers {
   using OnLog = std::function<void()>;
 
   /// Starts the threads. They run leases from `lease_table` until it is shut down.
-  Workers(Options options, Ledger& ledger, Execute execute, OnFinished on_finished, OnLog on_log);
+  Workers(Options options, LeaseTable& lease_table, Execute execute, OnFinished on_finished,
+          OnLog on_log);
 
   /// Joins the threads. The lease table must be shut down first.
   ~Workers() = default;
@@ -36,7 +37,7 @@ class Workers {
   void work(const std::stop_token& stop);
 
   Options options_;
-  Ledger& ledger_;
+  LeaseTable& lease_table_;
   Execute execute_;
   OnFinished on_finished_;
   OnLog on_log_;

@@ -11,7 +11,7 @@
 namespace vcp::api {
 
 using coordinator::Created;
-using coordinator::Once;
+using coordinator::IdempotencyKey;
 using http::Request;
 using http::Response;
 using http::Role;
@@ -31,10 +31,10 @@ Response json_response(std::string body, unsigned status) {
 Response no_content() { return {.status = 204, .content_type = {}, .body = {}}; }
 
 Response created_response(Created created, std::string_view location_prefix) {
-  Response response = json_response(std::move(created.answer.body), created.answer.status);
+  Response response = json_response(std::move(created.response.body), created.response.status);
   if (!location_prefix.empty()) {
     append(response.headers.emplace_back("Location", std::string()).second, location_prefix,
-           created.answer.subject);
+           created.response.subject);
   }
   return response;
 }
@@ -43,7 +43,7 @@ std::unexpected<Error> not_found(std::string_view what) {
   return fail(Code::not_found, "there is no such " + std::string(what));
 }
 
-bool sees(const http::Principal& principal, std::string_view owner) {
+bool can_see(const http::Principal& principal, std::string_view owner) {
   return principal.role == Role::admin || principal.owner == owner;
 }
 
@@ -56,7 +56,7 @@ std::optional<std::string> visible_owner(const http::Principal& principal) {
 
 std::optional<TokenId> token_of(const http::Principal& who) { return who.token_id; }
 
-Result<> still_serves(State& api, const http::Principal& who) {
+Result<> check_token(State& api, const http::Principal& who) {
   const auto token = token_of(who);
   if (!token) return {};
   return api.views().tokens.check(*token, api.now());
@@ -64,8 +64,8 @@ Result<> still_serves(State& api, const http::Principal& who) {
 
 // --- Idempotency
 
-Result<std::optional<Once>> once_of(const Request& request, const Digest& body,
-                                    std::string_view subject) {
+Result<std::optional<IdempotencyKey>> idempotency_key_of(const Request& request, const Digest& body,
+                                                         std::string_view subject) {
   if (!request.has_header("Idempotency-Key")) return std::nullopt;
   const std::string_view key = request.header("Idempotency-Key");
   const auto printable = [](char c) { return c >= 0x20 && c < 0x7f; };
@@ -78,16 +78,16 @@ Result<std::optional<Once>> once_of(const Request& request, const Digest& body,
   request_hash.update(body.view());
   const http::Principal& who = request.principal;
   if (subject.empty()) subject = who.subject;
-  return Once{.owner = who.owner,
-              .scope = coordinator::owned_key(to_string(who.role),
-                                              coordinator::owned_key(who.job, subject)),
-              .key = std::string(key),
-              .request = request_hash.finish()};
+  return IdempotencyKey{.owner = who.owner,
+                        .scope = coordinator::owned_key(to_string(who.role),
+                                                        coordinator::owned_key(who.job, subject)),
+                        .key = std::string(key),
+                        .request = request_hash.finish()};
 }
 
-Result<std::optional<Once>> once_of(const Request& request) {
+Result<std::optional<IdempotencyKey>> idempotency_key_of(const Request& request) {
   if (!request.has_header("Idempotency-Key")) return std::nullopt;
-  return once_of(request, sha256(request.body));
+  return idempotency_key_of(request, sha256(request.body));
 }
 
 // --- Queries
@@ -129,9 +129,9 @@ Result<bool> Query::flag(std::string_view name) const {
 }
 
 Result<std::uint64_t> Query::integer(std::string_view name, std::uint64_t least,
-                                     std::uint64_t greatest, std::uint64_t otherwise) const {
+                                     std::uint64_t greatest, std::uint64_t fallback) const {
   const auto text = find(name);
-  if (!text) return otherwise;
+  if (!text) return fallback;
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
   if (error != std::errc{} || end != text->data() + text->size() || value < least ||

@@ -31,7 +31,7 @@ namespace vcp::api {
 [[nodiscard]] std::unexpected<Error> not_found(std::string_view what);
 
 /// Returns whether `principal` may see the resources of `owner`.
-[[nodiscard]] bool sees(const http::Principal& principal, std::string_view owner);
+[[nodiscard]] bool can_see(const http::Principal& principal, std::string_view owner);
 
 /// Returns the owner to filter lists by, or nothing for an administrator, who sees all owners.
 [[nodiscard]] std::optional<std::string> visible_owner(const http::Principal& principal);
@@ -41,29 +41,29 @@ namespace vcp::api {
 
 /// Fails with `unauthenticated` if the request's token has expired or been revoked. Long-running
 /// handlers must call this again whenever they send or receive data.
-[[nodiscard]] Result<> still_serves(State& api, const http::Principal& who);
+[[nodiscard]] Result<> check_token(State& api, const http::Principal& who);
 
 /// Wraps `command` so that it fails if the token is no longer valid by the time it runs.
 template <class T>
-[[nodiscard]] coordinator::Coordinator::Command<T> while_serving(
+[[nodiscard]] coordinator::Coordinator::Command<T> with_token_check(
     const http::Principal& who, coordinator::Coordinator::Command<T> command) {
   return [token = token_of(who), command = std::move(command)](
-             coordinator::Coordinator::Writer& writer) mutable -> Result<T> {
+             coordinator::Coordinator::Transaction& transaction) mutable -> Result<T> {
     if (token) {
-      const Result<> serves = writer.check_token(*token);
-      if (!serves) return std::unexpected(serves.error());
+      const Result<> authorized = transaction.check_token(*token);
+      if (!authorized) return std::unexpected(authorized.error());
     }
-    return command(writer);
+    return command(transaction);
   };
 }
 
 /// Returns the request's Idempotency-Key, if any. Fails with `invalid` if it is malformed. `body`
 /// is a digest that identifies the request body. `subject` is the client or node that the request
 /// acts for, in case its token does not name one.
-[[nodiscard]] Result<std::optional<coordinator::Once>> once_of(const http::Request& request,
-                                                               const Digest& body,
-                                                               std::string_view subject = {});
-[[nodiscard]] Result<std::optional<coordinator::Once>> once_of(const http::Request& request);
+[[nodiscard]] Result<std::optional<coordinator::IdempotencyKey>> idempotency_key_of(
+    const http::Request& request, const Digest& body, std::string_view subject = {});
+[[nodiscard]] Result<std::optional<coordinator::IdempotencyKey>> idempotency_key_of(
+    const http::Request& request);
 
 /// The parsed query parameters of a request.
 class Query {
@@ -87,8 +87,7 @@ class Query {
 
   /// Parses an integer from `least` to `greatest`. Returns `fallback` if the parameter is absent.
   [[nodiscard]] Result<std::uint64_t> integer(std::string_view name, std::uint64_t least,
-                                              std::uint64_t greatest,
-                                              std::uint64_t otherwise) const;
+                                              std::uint64_t greatest, std::uint64_t fallback) const;
 
   /// Parses `?wait=SECONDS`, which may have decimals and must not exceed `most`.
   [[nodiscard]] Result<Duration> wait(Duration most) const;

@@ -15,19 +15,19 @@ using http::Exchange;
 namespace {
 
 /// The time a client may take to read one part, about 1 MB. Slow clients block other backups.
-constexpr std::chrono::minutes kMostForPart{1};
+constexpr std::chrono::minutes kMaxPartTime{1};
 
 Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
   while (true) {
     const auto part = co_await api.services.backups.read(backup);
     if (!part) co_return std::unexpected(part.error());
     if (part->empty()) co_return Result<>{};
-    const Result<> serves = still_serves(api, exchange.request().principal);
-    if (!serves) co_return serves;
+    const Result<> authorized = check_token(api, exchange.request().principal);
+    if (!authorized) co_return authorized;
     const auto start = std::chrono::steady_clock::now();
     const Result<> written = co_await exchange.write(*part);
     if (!written) co_return written;
-    if (std::chrono::steady_clock::now() - start > kMostForPart) {
+    if (std::chrono::steady_clock::now() - start > kMaxPartTime) {
       co_return fail(Code::timed_out, "the client reads too slowly");
     }
   }

@@ -17,10 +17,10 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Coordinator;
 using coordinator::Created;
-using coordinator::Once;
+using coordinator::IdempotencyKey;
+using coordinator::StoredResponse;
 using mesh::TaskPtr;
 
 namespace {
@@ -42,10 +42,10 @@ void append_problem(std::string& out, std::uint64_t index, const Error& error) {
 // --- Submissions
 
 /// Lets groups through in line order, however long each one takes to prepare.
-class Order {
+class Sequencer {
  public:
   /// Completes once every line before `first` has passed.
-  Async<void> turn_of(std::uint64_t first) {
+  Async<void> wait_for_turn(std::uint64_t first) {
     std::shared_ptr<Signal> turn;
     {
       const std::lock_guard lock(mutex_);
@@ -74,7 +74,7 @@ class Order {
 
 /// A scope guard that lets the next group through even if this one throws.
 struct PassOnExit {
-  Order& order;
+  Sequencer& order;
   std::uint64_t next;
 
   ~PassOnExit() { order.pass(next); }
@@ -83,8 +83,9 @@ struct PassOnExit {
 struct BatchContext {
   State& api;
   http::Principal who;
-  std::optional<Once> once;  ///< each line's key is this key plus the line's index
-  Order order = {};
+  std::optional<IdempotencyKey>
+      idempotency_key;  ///< each line's key is this key plus the line's index
+  Sequencer order = {};
 };
 
 Result<Submission> read_submission(json::Document& document, const LineGroup::Line& line) {
@@ -94,35 +95,39 @@ Result<Submission> read_submission(json::Document& document, const LineGroup::Li
   return parse_submission(*body);
 }
 
-std::optional<Once> once_for_line(const BatchContext& context, const LineGroup::Line& line) {
-  if (!context.once || line.too_long) return std::nullopt;
-  Once once = *context.once;
-  once.key += '\n' + std::to_string(line.index);
-  once.request = sha256(line.text);
-  return once;
+std::optional<IdempotencyKey> key_for_line(const BatchContext& context,
+                                           const LineGroup::Line& line) {
+  if (!context.idempotency_key || line.too_long) return std::nullopt;
+  IdempotencyKey idempotency_key = *context.idempotency_key;
+  idempotency_key.key += '\n' + std::to_string(line.index);
+  idempotency_key.request = sha256(line.text);
+  return idempotency_key;
 }
 
 /// Returns the command for one line. Preparation errors are reported from inside the command, so
 /// that a repeated request still gets the stored response.
 Coordinator::Creation creation_of(const http::Principal& who, Result<Prepared>& prepared,
-                                  std::optional<Once> once) {
+                                  std::optional<IdempotencyKey> idempotency_key) {
   Coordinator::Command<Coordinator::Render> command =
-      [&prepared](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+      [&prepared](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     if (!prepared) return std::unexpected(prepared.error());
-    const auto task = submit(writer, std::move(*prepared));
+    const auto task = submit(transaction, std::move(*prepared));
     if (!task) return std::unexpected(task.error());
-    return
-        [id = (*task)->id] { return Answer{.status = 201, .body = {}, .subject = id.to_string()}; };
+    return [id = (*task)->id] {
+      return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
+    };
   };
-  return {.token = token_of(who), .once = std::move(once), .command = std::move(command)};
+  return {.token = token_of(who),
+          .idempotency_key = std::move(idempotency_key),
+          .command = std::move(command)};
 }
 
 /// Makes the group's first command let the next group through, since by then this one is queued.
-void pass_on_first(Coordinator::Creation& first, Order& order, std::uint64_t next) {
+void pass_on_first(Coordinator::Creation& first, Sequencer& order, std::uint64_t next) {
   first.command = [command = std::move(first.command), &order,
-                   next](Coordinator::Writer& writer) mutable {
+                   next](Coordinator::Transaction& transaction) mutable {
     order.pass(next);
-    return command(writer);
+    return command(transaction);
   };
 }
 
@@ -179,15 +184,15 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
   std::vector<Coordinator::Creation> creations;
   creations.reserve(group.size());
   for (std::size_t i = 0; i < group.size(); ++i) {
-    creations.push_back(creation_of(context.who, prepared[i], once_for_line(context, group[i])));
+    creations.push_back(creation_of(context.who, prepared[i], key_for_line(context, group[i])));
   }
   pass_on_first(creations.front(), context.order, group.next_index());
-  co_await context.order.turn_of(group[0].index);
+  co_await context.order.wait_for_turn(group[0].index);
   const auto outcomes = co_await context.api.coordinator().create_all(std::move(creations));
 
-  constexpr std::size_t kUsualAnswerBytes = 72;
+  constexpr std::size_t kTypicalResponseBytes = 72;
   std::string text;
-  text.reserve(group.size() * kUsualAnswerBytes);
+  text.reserve(group.size() * kTypicalResponseBytes);
   for (std::size_t i = 0; i < group.size(); ++i) {
     const std::uint64_t index = group[i].index;
     if (!outcomes) {
@@ -195,7 +200,7 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
     } else if (const Result<Created>& outcome = (*outcomes)[i]; !outcome) {
       append_problem(text, index, outcome.error());
     } else {
-      append(text, R"({"index":)", Numeral(index), R"(,"task_id":")", outcome->answer.subject,
+      append(text, R"({"index":)", Numeral(index), R"(,"task_id":")", outcome->response.subject,
              "\"}\n");
     }
   }
@@ -227,14 +232,14 @@ Async<std::string> settle_group(State& api, const http::Principal& who, const Re
   }
   const auto* const reports = &prepared;
   Coordinator::Command<std::vector<Result<TaskPtr>>> command =
-      [reports](Coordinator::Writer& writer) {
+      [reports](Coordinator::Transaction& transaction) {
         std::vector<Result<TaskPtr>> settled;
         for (const auto& each : *reports) {
-          if (each) settled.push_back(writer.report(each->report));
+          if (each) settled.push_back(transaction.report(each->report));
         }
         return Result<std::vector<Result<TaskPtr>>>(std::move(settled));
       };
-  auto guarded = while_serving(who, std::move(command));
+  auto guarded = with_token_check(who, std::move(command));
   const auto settled = co_await api.coordinator().apply(std::move(guarded));
 
   std::string text;
@@ -248,7 +253,7 @@ Async<std::string> settle_group(State& api, const http::Principal& who, const Re
     } else if (const Result<TaskPtr>& task = (*settled)[next++]; !task) {
       append_problem(text, index, task.error());
     } else {
-      const std::string answer = render_report_answer(who, prepared[i]->report.outcome, **task);
+      const std::string answer = render_report_response(who, prepared[i]->report.outcome, **task);
       append(text, R"({"index":)", Numeral(index), ',', std::string_view(answer).substr(1), '\n');
     }
   }
@@ -258,13 +263,13 @@ Async<std::string> settle_group(State& api, const http::Principal& who, const Re
 }  // namespace
 
 Async<void> post_batch(State& api, http::Exchange& exchange) {
-  BatchContext context{.api = api, .who = exchange.request().principal, .once = {}};
-  auto once = once_of(exchange.request(), Digest{});
-  if (!once) {
-    co_await send_problem(exchange, once.error());
+  BatchContext context{.api = api, .who = exchange.request().principal, .idempotency_key = {}};
+  auto idempotency_key = idempotency_key_of(exchange.request(), Digest{});
+  if (!idempotency_key) {
+    co_await send_problem(exchange, idempotency_key.error());
     co_return;
   }
-  context.once = std::move(*once);
+  context.idempotency_key = std::move(*idempotency_key);
   ProcessGroup process = [&context](const LineGroup& group) {
     return submit_group(context, group);
   };
@@ -274,7 +279,7 @@ Async<void> post_batch(State& api, http::Exchange& exchange) {
 
 Async<void> post_results(State& api, http::Exchange& exchange) {
   const http::Request& request = exchange.request();
-  if (const Result<> own = acts_for(request.principal, request.param("id")); !own) {
+  if (const Result<> own = check_acts_for(request.principal, request.param("id")); !own) {
     co_await send_problem(exchange, own.error());
     co_return;
   }

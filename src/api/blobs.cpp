@@ -10,10 +10,10 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Blob;
 using coordinator::Coordinator;
 using coordinator::Created;
+using coordinator::StoredResponse;
 using http::Role;
 
 namespace {
@@ -76,32 +76,34 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
                                                  std::move(anything));
   if (!received) co_return std::unexpected(received.error());
   const Digest& digest = received->pin.digest();
-  const auto once = once_of(exchange.request(), digest);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(exchange.request(), digest);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   Blob blob{.digest = digest,
             .owner = exchange.request().principal.owner,
             .size = received->size,
             .created_at = api.now()};
   Coordinator::Command<Coordinator::Render> record =
-      [blob = std::move(blob)](Coordinator::Writer& writer) mutable -> Result<Coordinator::Render> {
-    const auto known = writer.views.blobs.find(blob.owner, blob.digest);
-    Answer answer{.status = known ? 200U : 201U,
-                  .body = render(known ? *known : blob),
-                  .subject = blob.digest.to_string()};
+      [blob = std::move(blob)](
+          Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
+    const auto known = transaction.views.blobs.find(blob.owner, blob.digest);
+    StoredResponse answer{.status = known ? 200U : 201U,
+                          .body = render(known ? *known : blob),
+                          .subject = blob.digest.to_string()};
     if (known) {
-      writer.renew_blob(blob);
+      transaction.renew_blob(blob);
     } else {
-      const Result<> may = writer.views.may_store(blob.owner, {blob.digest, blob.size}, 1);
+      const Result<> may = transaction.views.may_store(blob.owner, {blob.digest, blob.size}, 1);
       if (!may) return std::unexpected(may.error());
-      writer.put_blob(std::move(blob));
+      transaction.put_blob(std::move(blob));
     }
     return [answer = std::move(answer)] { return answer; };
   };
   const http::Principal& who = exchange.request().principal;
-  Coordinator::Creation creation{.token = token_of(who),
-                                 .once = *once,
-                                 .command = std::move(record),
-                                 .stands = while_kept(&coordinator::Views::blobs, who.owner)};
+  Coordinator::Creation creation{
+      .token = token_of(who),
+      .idempotency_key = *idempotency_key,
+      .command = std::move(record),
+      .still_exists = exists_in_catalog(&coordinator::Views::blobs, who.owner)};
   co_return co_await api.coordinator().create(std::move(creation));
 }
 
@@ -111,7 +113,7 @@ using BlobPtr = coordinator::Catalog<Blob>::Ptr;
 /// administrator.
 Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::string_view owner) {
   const auto digest = Digest::parse(request.param("id"));
-  if (!digest || !sees(request.principal, owner)) return not_found("blob");
+  if (!digest || !can_see(request.principal, owner)) return not_found("blob");
   BlobPtr blob = api.views().blobs.find(std::string(owner), *digest);
   if (!blob) return not_found("blob");
   return blob;
@@ -125,9 +127,9 @@ Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) 
   const auto found = find_blob_of(api, request, request.principal.owner);
   if (!found) co_return found;
   Coordinator::Command<BlobPtr> renew =
-      [blob = *found](Coordinator::Writer& writer) -> Result<BlobPtr> {
-    if (!writer.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
-    writer.renew_blob(*blob);
+      [blob = *found](Coordinator::Transaction& transaction) -> Result<BlobPtr> {
+    if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
+    transaction.renew_blob(*blob);
     return blob;
   };
   co_return co_await api.coordinator().apply(std::move(renew));
@@ -136,7 +138,7 @@ Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) 
 }  // namespace
 
 std::vector<Schema> blob_schemas() {
-  return {{"ListedBlob", answer_schema("", ListedBlob{})},
+  return {{"ListedBlob", response_schema("", ListedBlob{})},
           {"BlobList", list_schema("ListedBlob", "By owner and hash.")}};
 }
 
@@ -191,12 +193,13 @@ Async<Handled> delete_blob(State& api, http::Request& request) {
   const auto blob =
       owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
   if (!blob) co_return std::unexpected(blob.error());
-  Coordinator::Command<bool> erase = [blob = *blob](Coordinator::Writer& writer) -> Result<bool> {
-    if (!writer.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
-    if (writer.core.uses_content(blob->owner, blob->digest)) {
+  Coordinator::Command<bool> erase =
+      [blob = *blob](Coordinator::Transaction& transaction) -> Result<bool> {
+    if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
+    if (transaction.scheduler.uses_content(blob->owner, blob->digest)) {
       return fail(Code::conflict, "unfinished tasks need this blob");
     }
-    writer.erase_blob(*blob);
+    transaction.erase_blob(*blob);
     return true;
   };
   const auto erased = co_await api.coordinator().apply(std::move(erase));

@@ -3,7 +3,7 @@
 
 namespace vcp::api {
 
-Result<std::optional<std::pair<std::string, Digest>>> place_of(
+Result<std::optional<std::pair<std::string, Digest>>> parse_catalog_cursor(
     const std::optional<std::string>& cursor) {
   if (!cursor) return std::nullopt;
   const std::string& place = *cursor;

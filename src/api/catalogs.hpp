@@ -43,17 +43,17 @@ template <class T>
 /// Returns a check that invalidates a stored response once `owner` has deleted the catalog entry
 /// that the request created.
 template <class T>
-[[nodiscard]] coordinator::Coordinator::Stands while_kept(
+[[nodiscard]] coordinator::Coordinator::StillExists exists_in_catalog(
     coordinator::Catalog<T> coordinator::Views::* catalog, std::string owner) {
-  return [catalog, owner = std::move(owner)](coordinator::Coordinator::Writer& writer,
-                                             const coordinator::KeptAnswer& kept) {
-    const auto digest = Digest::parse(kept.answer.subject);
-    return digest && (writer.views.*catalog).find(owner, *digest);
+  return [catalog, owner = std::move(owner)](coordinator::Coordinator::Transaction& transaction,
+                                             const coordinator::OriginalResponse& kept) {
+    const auto digest = Digest::parse(kept.response.subject);
+    return digest && (transaction.views.*catalog).find(owner, *digest);
   };
 }
 
 /// Decodes a cursor into the owner and digest of the last entry on the previous page.
-[[nodiscard]] Result<std::optional<std::pair<std::string, Digest>>> place_of(
+[[nodiscard]] Result<std::optional<std::pair<std::string, Digest>>> parse_catalog_cursor(
     const std::optional<std::string>& cursor);
 
 /// Returns a page of the entries that the caller may see, each rendered by `render`.
@@ -65,7 +65,7 @@ template <class T>
   if (!query) co_return std::unexpected(query.error());
   const auto asked = page_of(*query);
   if (!asked) co_return std::unexpected(asked.error());
-  const auto after = place_of(asked->cursor);
+  const auto after = parse_catalog_cursor(asked->cursor);
   if (!after) co_return std::unexpected(after.error());
 
   auto entries = catalog.list(visible_owner(request.principal), *after, asked->limit + 1);

@@ -101,20 +101,21 @@ constexpr FileKind kWitnessGenerator{.name = "witness generator",
 
 /// Attaches the file to the circuit, unless unfinished tasks need the current one. Returns whether
 /// the circuit changed.
-Result<bool> record(Coordinator::Writer& writer, const Circuit& checked, const FileKind& kind) {
-  const auto known = writer.views.circuits.find(checked.owner, checked.digest);
+Result<bool> record(Coordinator::Transaction& transaction, const Circuit& checked,
+                    const FileKind& kind) {
+  const auto known = transaction.views.circuits.find(checked.owner, checked.digest);
   if (!known) return not_found("circuit");
   const auto& before = *known.*kind.file;
   if (before == checked.*kind.file) return false;
-  if (before && writer.core.uses_content(known->owner, before->digest)) {
+  if (before && transaction.scheduler.uses_content(known->owner, before->digest)) {
     return fail(Code::conflict, "unfinished tasks need the current " + std::string(kind.name));
   }
-  const Result<> may = writer.views.may_store(known->owner, *(checked.*kind.file));
+  const Result<> may = transaction.views.may_store(known->owner, *(checked.*kind.file));
   if (!may) return std::unexpected(may.error());
   Circuit changed = *known;
   changed.*kind.file = checked.*kind.file;
   if (kind.file == &Circuit::proving_key) changed.proving_mb = checked.proving_mb;
-  writer.put_circuit(std::move(changed));
+  transaction.put_circuit(std::move(changed));
   return true;
 }
 
@@ -128,7 +129,7 @@ Result<bool> replaces_manifest(const http::Request& request, const FileKind& kin
   return value == "true";
 }
 
-Async<Result<http::Response>> take(State& api, Exchange& exchange, const FileKind& kind) {
+Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const FileKind& kind) {
   const auto found = find_in_path(api.views().circuits, exchange.request(), "circuit");
   if (!found) co_return std::unexpected(found.error());
   if ((*found)->format != zk::Format::snarkjs) {
@@ -155,10 +156,10 @@ Async<Result<http::Response>> take(State& api, Exchange& exchange, const FileKin
   };
   const auto checked = co_await api.coordinator().pools().slow.run(std::move(check));
   if (!checked) co_return std::unexpected(checked.error());
-  Coordinator::Command<bool> command = [&circuit, &kind](Coordinator::Writer& writer) {
-    return record(writer, circuit, kind);
+  Coordinator::Command<bool> command = [&circuit, &kind](Coordinator::Transaction& transaction) {
+    return record(transaction, circuit, kind);
   };
-  auto guarded = while_serving(exchange.request().principal, std::move(command));
+  auto guarded = with_token_check(exchange.request().principal, std::move(command));
   const auto fresh = co_await api.coordinator().apply(std::move(guarded));
   if (!fresh) co_return std::unexpected(fresh.error());
   const CircuitPtr now = api.views().circuits.find(circuit.owner, circuit.digest);
@@ -166,7 +167,7 @@ Async<Result<http::Response>> take(State& api, Exchange& exchange, const FileKin
 }
 
 Async<void> put_file(State& api, Exchange& exchange, const FileKind& kind) {
-  auto answer = co_await take(api, exchange, kind);
+  auto answer = co_await receive_file(api, exchange, kind);
   http::Response response = answer ? std::move(*answer) : http::problem(answer.error());
   const Result<> sent = co_await exchange.respond(std::move(response));
   static_cast<void>(sent);
@@ -180,7 +181,7 @@ Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request
   }
   const auto digest = Digest::parse(request.param("id"));
   if (!digest) co_return not_found("circuit");
-  for (CircuitPtr& circuit : api.views().circuits.of_all_owners(*digest)) {
+  for (CircuitPtr& circuit : api.views().circuits.find_all(*digest)) {
     const auto& file = *circuit.*kind.file;
     if (!file) continue;
     const auto held = co_await holds_lease_for(api, request.principal.subject, file->digest);

@@ -11,21 +11,21 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Circuit;
 using coordinator::Contents;
 using coordinator::Coordinator;
 using coordinator::StoredFile;
+using coordinator::StoredResponse;
 
 namespace {
 
 /// A circuit as it appears in responses.
-struct CircuitAnswer {
+struct CircuitResponse {
   const Circuit& circuit;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const CircuitAnswer& r) {
+void describe(Visitor& visit, const CircuitResponse& r) {
   visit(std::string_view("groth16"), {.name = "protocol"});
   visit(std::string_view("bn254"), {.name = "curve"});
   describe(visit, r.circuit);
@@ -52,7 +52,7 @@ Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
   if (!body) return std::unexpected(body.error());
   const auto circuit = api.coordinator().proofs().read(*body);
   if (!circuit) return std::unexpected(circuit.error());
-  const Result<> may = may_take(api, request.principal.owner, circuit->canonical());
+  const Result<> may = check_storage(api, request.principal.owner, circuit->canonical());
   if (!may) return std::unexpected(may.error());
   auto pin = api.coordinator().contents().put(circuit->canonical());
   if (!pin) return std::unexpected(pin.error());
@@ -69,42 +69,45 @@ Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
 }  // namespace
 
 std::vector<Schema> circuit_schemas() {
-  return {{"Circuit", answer_schema("Nodes can prove a snarkjs circuit that has both of its files.",
-                                    CircuitAnswer{.circuit = {}})},
-          {"CircuitFile", answer_schema("", StoredFile{})},
-          {"CircuitList", list_schema("Circuit")}};
+  return {
+      {"Circuit", response_schema("Nodes can prove a snarkjs circuit that has both of its files.",
+                                  CircuitResponse{.circuit = {}})},
+      {"CircuitFile", response_schema("", StoredFile{})},
+      {"CircuitList", list_schema("Circuit")}};
 }
 
 std::string render_circuit(const Circuit& circuit) {
-  return protocol::to_json(CircuitAnswer{circuit}, Empty::written);
+  return protocol::to_json(CircuitResponse{circuit}, Empty::written);
 }
 
 Async<Handled> post_circuit(State& api, http::Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   std::move_only_function<Result<StoredCircuit>()> store = [&api, &request] {
     return store_circuit(api, request);
   };
   auto stored = co_await api.coordinator().pools().quick.run(std::move(store));
   Result<StoredCircuit>* const taken = &stored;
   Coordinator::Command<Coordinator::Render> record =
-      [taken](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+      [taken](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     // Report the error only now, so that a repeated request still gets the stored response.
     if (!*taken) return std::unexpected(taken->error());
     Circuit& circuit = (*taken)->record;
-    const auto known = writer.views.circuits.find(circuit.owner, circuit.digest);
-    Answer answer{.status = known ? 200U : 201U,
-                  .body = render_circuit(known ? *known : circuit),
-                  .subject = circuit.digest.to_string()};
+    const auto known = transaction.views.circuits.find(circuit.owner, circuit.digest);
+    StoredResponse answer{.status = known ? 200U : 201U,
+                          .body = render_circuit(known ? *known : circuit),
+                          .subject = circuit.digest.to_string()};
     if (!known) {
-      const Result<> may = writer.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1);
+      const Result<> may =
+          transaction.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1);
       if (!may) return std::unexpected(may.error());
-      writer.put_circuit(std::move(circuit));
+      transaction.put_circuit(std::move(circuit));
     }
     return [answer = std::move(answer)] { return answer; };
   };
-  Coordinator::Creation creation{
-      .token = token_of(request.principal), .once = *once, .command = std::move(record)};
+  Coordinator::Creation creation{.token = token_of(request.principal),
+                                 .idempotency_key = *idempotency_key,
+                                 .command = std::move(record)};
   const auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
   co_return created_response(*created, "/api/v1/circuits/");

@@ -129,7 +129,7 @@ Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, Con
   }
 
   Response head = whole_head(content, hash);
-  if (auto instead = http::instead_of(exchange.request(), head)) {
+  if (auto instead = http::check_preconditions(exchange.request(), head)) {
     const Result<> sent = co_await exchange.respond(std::move(*instead));
     static_cast<void>(sent);
     co_return;
@@ -146,7 +146,7 @@ Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, Con
   const Result<> started = co_await exchange.start(std::move(head), left);
   if (!started) co_return;
   // If we stop early, the client notices that the body is shorter than its Content-Length.
-  while (left > 0 && still_serves(api, exchange.request().principal)) {
+  while (left > 0 && check_token(api, exchange.request().principal)) {
     std::move_only_function<Result<std::string>()> read = [&api, digest, offset, left] {
       const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
       return api.coordinator().contents().files().read(digest, offset, length);
@@ -168,7 +168,7 @@ Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, Con
 
 Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, ContentHead content) {
   Response response = whole_head(content, digest);
-  if (auto instead = http::instead_of(exchange.request(), response)) {
+  if (auto instead = http::check_preconditions(exchange.request(), response)) {
     const Result<> sent = co_await exchange.respond(std::move(*instead));
     static_cast<void>(sent);
     co_return;
@@ -183,7 +183,7 @@ Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, Con
   static_cast<void>(sent);
 }
 
-Result<> may_take(State& api, const std::string& owner, std::string_view bytes) {
+Result<> check_storage(State& api, const std::string& owner, std::string_view bytes) {
   if (const Result<> room = api.coordinator().has_room(bytes.size()); !room) return room;
   const Result<> may = api.views().may_store(owner, bytes.size());
   // Stored content does not count twice, but hashing is only worthwhile if the size check failed.
@@ -202,8 +202,8 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
   while (true) {
     const auto part = co_await exchange.read();
     if (!part) co_return std::unexpected(part.error());
-    const Result<> serves = still_serves(api, exchange.request().principal);
-    if (!serves) co_return std::unexpected(serves.error());
+    const Result<> authorized = check_token(api, exchange.request().principal);
+    if (!authorized) co_return std::unexpected(authorized.error());
     // Checking and writing a part only touch memory, so they are not worth a trip to the pool.
     if (const Result<> fine = check(*part); !fine) co_return std::unexpected(fine.error());
     if (part->empty()) break;
@@ -233,10 +233,10 @@ Async<void> send_problem(Exchange& exchange, Error error) {
 }
 
 Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest) {
-  coordinator::Coordinator::Command<bool> ask = [node = NodeId{std::move(node)},
-                                                 digest](coordinator::Coordinator::Writer& writer) {
-    return Result<bool>(writer.core.needs_content(node, digest));
-  };
+  coordinator::Coordinator::Command<bool> ask =
+      [node = NodeId{std::move(node)}, digest](coordinator::Coordinator::Transaction& transaction) {
+        return Result<bool>(transaction.scheduler.needs_content(node, digest));
+      };
   co_return co_await api.coordinator().apply(std::move(ask));
 }
 

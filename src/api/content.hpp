@@ -59,7 +59,7 @@ using CheckPart = std::function<Result<>(std::string_view)>;
                                                              std::string owner, CheckPart check);
 
 /// Checks that `bytes` fit on the disk and within the quota of `owner`.
-[[nodiscard]] Result<> may_take(State& api, const std::string& owner, std::string_view bytes);
+[[nodiscard]] Result<> check_storage(State& api, const std::string& owner, std::string_view bytes);
 
 /// Sends `error` as a problem response.
 [[nodiscard]] Async<void> send_problem(http::Exchange& exchange, Error error);

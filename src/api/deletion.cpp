@@ -88,7 +88,7 @@ Result<Query> deletion_query(const http::Request& request,
 Result<std::string> owner_to_free(const http::Principal& who, const Query& query) {
   const std::string_view owner = query.find("owner").value_or(who.owner);
   if (owner.empty()) return fail_field("?owner", "must not be empty");
-  if (!sees(who, owner)) {
+  if (!can_see(who, owner)) {
     return fail(Code::forbidden, "only administrators can delete for another owner");
   }
   return std::string(owner);
@@ -145,27 +145,29 @@ template <class Deletion>
 Async<Result<>> run_steps(State& api, const http::Principal& who,
                           std::shared_ptr<Deletion> deletion) {
   while (!deletion->done()) {
-    Coordinator::Command<bool> step = [deletion](Coordinator::Writer& writer) -> Result<bool> {
-      if (const Result<> done = deletion->step(writer); !done) return std::unexpected(done.error());
+    Coordinator::Command<bool> step =
+        [deletion](Coordinator::Transaction& transaction) -> Result<bool> {
+      if (const Result<> done = deletion->step(transaction); !done)
+        return std::unexpected(done.error());
       return true;
     };
-    step = while_serving(who, std::move(step));
+    step = with_token_check(who, std::move(step));
     const auto stepped = co_await api.coordinator().apply(std::move(step));
     if (!stepped) co_return std::unexpected(stepped.error());
   }
   co_return Result<>();
 }
 
-Async<Result<DeletedTasks>> delete_in_one_turn(State& api, const http::Principal& who,
-                                               std::vector<EndedTask> tasks) {
+Async<Result<DeletedTasks>> delete_in_one_cycle(State& api, const http::Principal& who,
+                                                std::vector<EndedTask> tasks) {
   // The command looks up the tasks' index entries in the store, so those must be written first.
   const Result<> durable = co_await api.coordinator().durable_now();
   if (!durable) co_return std::unexpected(durable.error());
-  Coordinator::Command<DeletedTasks> command = [tasks =
-                                                    std::move(tasks)](Coordinator::Writer& writer) {
-    return coordinator::delete_tasks(writer, tasks);
-  };
-  command = while_serving(who, std::move(command));
+  Coordinator::Command<DeletedTasks> command =
+      [tasks = std::move(tasks)](Coordinator::Transaction& transaction) {
+        return coordinator::delete_tasks(transaction, tasks);
+      };
+  command = with_token_check(who, std::move(command));
   co_return co_await api.coordinator().apply(std::move(command));
 }
 
@@ -191,7 +193,7 @@ Result<DeletionBatch> find_batch(const coordinator::TaskStore& tasks,
       continue;
     }
     weight += batch.tasks.emplace_back(*task).weight();
-    if (weight < coordinator::kMaxDeletedPerTurn) continue;
+    if (weight < coordinator::kMaxDeletedPerCycle) continue;
     batch.next = task->id;
     break;
   }
@@ -209,7 +211,7 @@ Async<Result<TasksOutcome>> delete_matching(State& api, const http::Principal& w
     };
     auto batch = co_await api.coordinator().pools().quick.run(std::move(find));
     if (!batch) co_return std::unexpected(batch.error());
-    const auto counts = co_await delete_in_one_turn(api, who, std::move(batch->tasks));
+    const auto counts = co_await delete_in_one_cycle(api, who, std::move(batch->tasks));
     if (!counts) co_return std::unexpected(counts.error());
     outcome.unfinished += batch->unfinished;
     outcome.ended.deleted += counts->deleted;
@@ -250,9 +252,9 @@ Async<Result<>> try_to_delete(State& api, const http::Principal& who, mesh::SetP
 }  // namespace
 
 std::vector<Schema> deletion_schemas() {
-  return {{"DeletedTasks", answer_schema("Numbers of tasks.", TasksOutcome{})},
-          {"DeletedSets", answer_schema("Numbers of sets.", SetsOutcome{})},
-          {"DeletedBlobs", answer_schema("", BlobsOutcome{})}};
+  return {{"DeletedTasks", response_schema("Numbers of tasks.", TasksOutcome{})},
+          {"DeletedSets", response_schema("Numbers of sets.", SetsOutcome{})},
+          {"DeletedBlobs", response_schema("", BlobsOutcome{})}};
 }
 
 Async<Handled> delete_task(State& api, http::Request& request) {
@@ -264,7 +266,7 @@ Async<Handled> delete_task(State& api, http::Request& request) {
   }
   std::vector<EndedTask> tasks;
   tasks.emplace_back(task);
-  const auto counts = co_await delete_in_one_turn(api, request.principal, std::move(tasks));
+  const auto counts = co_await delete_in_one_cycle(api, request.principal, std::move(tasks));
   if (!counts) co_return std::unexpected(counts.error());
   if (counts->in_sets > 0) {
     co_return fail(Code::conflict, "the task can only be deleted with its set: `vcp sets rm " +

@@ -13,7 +13,7 @@ namespace vcp::api {
 
 namespace {
 
-Async<void> watch_closing(Async<void> closing, std::shared_ptr<Wake> wake) {
+Async<void> watch_closing(Async<void> closing, std::shared_ptr<StreamWakeup> wake) {
   co_await std::move(closing);
   wake->closing = true;
   wake->signal.set();
@@ -33,7 +33,7 @@ Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request)
   return id;
 }
 
-Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<Wake> wake) {
+Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<StreamWakeup> wake) {
   http::Response head{.status = 200, .content_type = "text/event-stream", .body = {}};
   head.headers.emplace_back("Cache-Control", "no-store");
   head.headers.emplace_back("X-Accel-Buffering", "no");  // tell proxies not to buffer events

@@ -24,14 +24,15 @@ inline constexpr std::chrono::seconds kKeepAlive{15};  ///< idle time before a k
 [[nodiscard]] Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request);
 
 /// The signal that wakes a stream when there is data to send, a timer fires or it must close.
-struct Wake {
+struct StreamWakeup {
   Signal signal;
   std::atomic<bool> closing = false;
 };
 
 /// Sends the response header of a stream. Returns false if the client has disconnected. Afterwards,
 /// `wake` is signalled when the stream must close.
-[[nodiscard]] Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<Wake> wake);
+[[nodiscard]] Async<bool> start_events(http::Exchange& exchange,
+                                       std::shared_ptr<StreamWakeup> wake);
 
 /// Appends an event to `out`. `data` must be a single line, as all our JSON is.
 void append_block(std::string& out, std::string_view name, std::string_view data);

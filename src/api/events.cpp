@@ -17,12 +17,12 @@ using http::Request;
 
 namespace {
 
-constexpr std::size_t kMaxWritten = 500;       ///< maximum events per write
-constexpr std::uint64_t kMostBehind = 10'000;  ///< maximum events that a client may lag behind
+constexpr std::size_t kMaxWritten = 500;   ///< maximum events per write
+constexpr std::uint64_t kMaxLag = 10'000;  ///< maximum events that a client may lag behind
 
 // --- Parsing the request
 
-struct Asked {
+struct EventQuery {
   EventFilter filter;
   std::uint64_t after = 0;
 };
@@ -58,10 +58,10 @@ Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
   return id->value_or(newest);
 }
 
-Result<Asked> parse(const Request& request, const EventLog& log) {
+Result<EventQuery> parse(const Request& request, const EventLog& log) {
   const auto query = Query::parse(request, {"types"});
   if (!query) return std::unexpected(query.error());
-  Asked asked{.filter = {.owner = visible_owner(request.principal)}};
+  EventQuery asked{.filter = {.owner = visible_owner(request.principal)}};
   if (const auto types = query->find("types")) {
     const Result<> chosen = choose_types(*types, asked.filter);
     if (!chosen) return std::unexpected(chosen.error());
@@ -118,14 +118,14 @@ void append_gap(std::string& out, std::uint64_t after, std::uint64_t first) {
 
 class EventStream {
  public:
-  EventStream(State& api, Exchange& exchange, const Asked& asked)
+  EventStream(State& api, Exchange& exchange, const EventQuery& asked)
       : api_(api),
         log_(api.views().events),
         exchange_(exchange),
         filter_(asked.filter),
         position_(asked.after),
-        told_(asked.after),
-        most_behind_(log_.newest() - asked.after + kMostBehind),
+        last_sent_id_(asked.after),
+        max_lag_(log_.newest() - asked.after + kMaxLag),
         subscription_(log_, {wake_, &wake_->signal}) {}
 
   Async<void> run() {
@@ -161,7 +161,7 @@ class EventStream {
     if (!page.events.empty()) {
       std::string text;
       for (const auto& [id, event] : page.events) append_event(text, id, event);
-      told_ = page.events.back().first;
+      last_sent_id_ = page.events.back().first;
       co_return co_await send(text);
     }
     if (position_ < log_.newest()) co_return true;
@@ -172,14 +172,14 @@ class EventStream {
     const auto due = last_sent_ + kKeepAlive;
     if (std::chrono::steady_clock::now() >= due) {
       std::string text = ": keep-alive\n";
-      if (told_ != position_) text += "id: " + std::to_string(position_) + "\n";
-      told_ = position_;
+      if (last_sent_id_ != position_) text += "id: " + std::to_string(position_) + "\n";
+      last_sent_id_ = position_;
       text += "\n";
       co_return co_await send(text);
     }
     std::shared_ptr<Signal> signal(wake_, &wake_->signal);
     co_await wait_until(std::move(signal), due);
-    most_behind_ = log_.newest() - position_ + kMostBehind;  // a burst is not the client's fault
+    max_lag_ = log_.newest() - position_ + kMaxLag;  // a burst is not the client's fault
     co_return true;
   }
 
@@ -193,9 +193,9 @@ class EventStream {
 
   std::optional<std::string_view> reason_to_drop() {
     const std::uint64_t behind = log_.newest() - position_;
-    if (behind > most_behind_) return "too slow: too many events are waiting";
-    most_behind_ = std::min(most_behind_, behind + kMostBehind);
-    if (!still_serves(api_, exchange_.request().principal)) {
+    if (behind > max_lag_) return "too slow: too many events are waiting";
+    max_lag_ = std::min(max_lag_, behind + kMaxLag);
+    if (!check_token(api_, exchange_.request().principal)) {
       return "the token was revoked or has expired";
     }
     return std::nullopt;
@@ -214,10 +214,10 @@ class EventStream {
   const EventLog& log_;
   Exchange& exchange_;
   const EventFilter filter_;
-  std::uint64_t position_;     ///< every event up to this id has been sent or filtered out
-  std::uint64_t told_;         ///< the last id sent to the client
-  std::uint64_t most_behind_;  ///< the allowed lag; shrinks as the client catches up
-  std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
+  std::uint64_t position_;      ///< every event up to this id has been sent or filtered out
+  std::uint64_t last_sent_id_;  ///< the last id sent to the client
+  std::uint64_t max_lag_;       ///< the allowed lag; shrinks as the client catches up
+  std::shared_ptr<StreamWakeup> wake_ = std::make_shared<StreamWakeup>();
   EventLog::Subscription subscription_;
   std::chrono::steady_clock::time_point last_sent_ = std::chrono::steady_clock::now();
 };

@@ -31,9 +31,9 @@ bool refuses(const Node& node, const Task& task) {
 Suitable suitable(const std::vector<NodePtr>& nodes, const Task& task) {
   Suitable counted;
   for (const NodePtr& node : nodes) {
-    if (!suits(*node, *task.spec) || refuses(*node, task)) continue;
+    if (!is_suitable(*node, *task.spec) || refuses(*node, task)) continue;
     ++counted.nodes;
-    if (hindrance(*node, *task.spec).empty()) ++counted.with_room;
+    if (busy_reason(*node, *task.spec).empty()) ++counted.with_room;
   }
   return counted;
 }
@@ -58,7 +58,7 @@ std::vector<Removal> removals(const std::vector<NodePtr>& nodes, const mesh::Tas
         std::ranges::count_if(nodes, [&](const NodePtr& node) { return !passes(*node); });
     all.push_back({.constraint = constraint, .nodes = static_cast<std::uint64_t>(removed)});
   };
-  add("status", mesh::takes_work);
+  add("status", mesh::accepts_work);
   add("free_slots", [&](const Node& node) { return has_room(node, spec); });
   add("memory_mb", [&](const Node& node) { return has_memory(node, spec); });
   for (const mesh::ConstraintCheck& constraint : mesh::constraints()) {
@@ -68,27 +68,27 @@ std::vector<Removal> removals(const std::vector<NodePtr>& nodes, const mesh::Tas
   return all;
 }
 
-struct ExplanationAnswer {
+struct ExplanationResponse {
   const Task& task;
-  const mesh::Standing& standing;
+  const mesh::WaitStatus& wait_status;
   const std::vector<NodePtr>& nodes;
   std::uint64_t eligible = 0;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const ExplanationAnswer& r) {
-  const mesh::Standing& standing = r.standing;
+void describe(Visitor& visit, const ExplanationResponse& r) {
+  const mesh::WaitStatus& wait_status = r.wait_status;
   std::vector<mesh::WorkId> before;
-  for (const TaskId& id : standing.tasks_before) before.push_back({id.bytes});
-  for (const mesh::SetId& id : standing.sets_before) before.push_back({id.bytes});
+  for (const TaskId& id : wait_status.tasks_before) before.push_back({id.bytes});
+  for (const mesh::SetId& id : wait_status.sets_before) before.push_back({id.bytes});
   std::vector<std::string_view> preparing;
   for (const mesh::Lease& lease : r.task.leases) {
-    if (prepares(standing, lease)) preparing.push_back(lease.node.value);
+    if (is_preparing(wait_status, lease)) preparing.push_back(lease.node.value);
   }
-  const bool is_reserving = standing.waiting_for == mesh::WaitReason::reservation;
+  const bool is_reserving = wait_status.waiting_for == mesh::WaitReason::reservation;
   visit(r.task.status, {.name = "status", .schema = "TaskStatus"});
   visit(
-      standing.waiting_for,
+      wait_status.waiting_for,
       {.name = "waiting_for",
        .help = "`eligible_nodes`: no node meets the requirements. `free_slots`: all suitable nodes "
                "are busy. `turn`: other tasks are ahead of it. `other_tasks`: those in `after` "
@@ -96,21 +96,21 @@ void describe(Visitor& visit, const ExplanationAnswer& r) {
                "`reservation`: nodes are being kept free for a task that needs several, this one "
                "or another. `back_off`: it will be retried at `not_before`. `result`: it is "
                "running. `verification`: its result is being verified. `nothing`: it has ended."});
-  visit(explain(r.task, standing, r.nodes),
+  visit(explain(r.task, wait_status, r.nodes),
         {.name = "explanation", .help = "The reason in a sentence."});
   visit(r.nodes.size(), {.name = "nodes_total"});
   visit(r.eligible, {.name = "nodes_eligible"});
   visit(removals(r.nodes, *r.task.spec), {.name = "constraints"});
-  visit(standing.position,
+  visit(wait_status.position,
         {.name = "position",
          .help = "While pending: how many tasks, of any owner, are ahead in the queue."});
   visit(before, {.name = "after",
                  .help = "The tasks and sets that must still end first.",
                  .empty = Empty::left_out});
-  visit(standing.until, {.name = "not_before",
-                         .help = "After a failure: when the task will be retried.",
-                         .empty = Empty::left_out});
-  visit(is_reserving ? &standing.nodes_reserved : nullptr,
+  visit(wait_status.until, {.name = "not_before",
+                            .help = "After a failure: when the task will be retried.",
+                            .empty = Empty::left_out});
+  visit(is_reserving ? &wait_status.nodes_reserved : nullptr,
         {.name = "nodes_reserved",
          .help = "While nodes are being reserved for a task that needs several: how many are "
                  "reserved so far.",
@@ -135,8 +135,8 @@ void describe(Visitor& visit, const ExplanationAnswer& r) {
 Schema explanation_schema() {
   Task task;
   task.spec = std::make_shared<const mesh::TaskSpec>();
-  const ExplanationAnswer answer{.task = task, .standing = {}, .nodes = {}};
-  return {"Explanation", answer_schema("", answer)};
+  const ExplanationResponse response{.task = task, .wait_status = {}, .nodes = {}};
+  return {"Explanation", response_schema("", response)};
 }
 
 Async<Handled> explain_task(State& api, http::Request& request) {
@@ -146,17 +146,18 @@ Async<Handled> explain_task(State& api, http::Request& request) {
   const std::vector<NodePtr> nodes = api.views().nodes.all();
 
   const Suitable counted = suitable(nodes, task);
-  Coordinator::Command<mesh::Standing> ask = [id = task.id, counted](Coordinator::Writer& writer) {
-    return writer.core.standing(writer.now, id, counted.nodes, counted.with_room);
+  Coordinator::Command<mesh::WaitStatus> ask = [id = task.id,
+                                                counted](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.wait_status(transaction.now, id, counted.nodes, counted.with_room);
   };
-  const auto standing = co_await api.coordinator().apply(std::move(ask));
-  if (!standing) co_return std::unexpected(standing.error());
+  const auto wait_status = co_await api.coordinator().apply(std::move(ask));
+  if (!wait_status) co_return std::unexpected(wait_status.error());
 
   const Result<> durable = co_await api.coordinator().durable(task.commit);
   if (!durable) co_return std::unexpected(durable.error());
-  const ExplanationAnswer answer{
-      .task = task, .standing = *standing, .nodes = nodes, .eligible = counted.nodes};
-  co_return json_response(protocol::to_json(answer, Empty::written));
+  const ExplanationResponse response{
+      .task = task, .wait_status = *wait_status, .nodes = nodes, .eligible = counted.nodes};
+  co_return json_response(protocol::to_json(response, Empty::written));
 }
 
 }  // namespace vcp::api

@@ -78,7 +78,7 @@ std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) 
   for (const mesh::ConstraintCheck& each : mesh::constraints()) {
     count([&](const Node& node) { return each.passes(node, wanted); }, failing(each.name, wanted));
   }
-  count(mesh::takes_work, "offline, draining or in safe mode");
+  count(mesh::accepts_work, "offline, draining or in safe mode");
   count([&](const Node& node) { return has_memory(node, spec); },
         "below the " + std::to_string(spec.memory_mb()) + " MiB of memory that it needs");
   const std::uint32_t needed = spec.requirements.min_nodes;
@@ -88,21 +88,21 @@ std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) 
 }
 
 std::string busy(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
-  std::vector<std::string> hindrances;
+  std::vector<std::string> busy_reasons;
   for (const NodePtr& node : nodes) {
-    if (!suits(*node, spec)) continue;
-    if (std::string why = hindrance(*node, spec); !why.empty()) {
-      hindrances.push_back(node->id().value + ": " + std::move(why));
+    if (!is_suitable(*node, spec)) continue;
+    if (std::string why = busy_reason(*node, spec); !why.empty()) {
+      busy_reasons.push_back(node->id().value + ": " + std::move(why));
     }
   }
-  return "no node that can run it is free: " + list(hindrances);
+  return "no node that can run it is free: " + list(busy_reasons);
 }
 
-std::string running(const Task& task, const mesh::Standing& standing) {
+std::string running(const Task& task, const mesh::WaitStatus& wait_status) {
   std::vector<std::string> running;
   std::vector<std::string> preparing;
   for (const mesh::Lease& lease : task.leases) {
-    (prepares(standing, lease) ? preparing : running).push_back(lease.node.value);
+    (is_preparing(wait_status, lease) ? preparing : running).push_back(lease.node.value);
   }
   std::string runs = "it is running on " + list(running);
   if (preparing.empty()) return runs;
@@ -111,27 +111,27 @@ std::string running(const Task& task, const mesh::Standing& standing) {
   return running.empty() ? waits : runs + "; " + waits;
 }
 
-std::string predecessors(const mesh::Standing& standing) {
+std::string predecessors(const mesh::WaitStatus& wait_status) {
   std::vector<std::string> names;
-  for (const TaskId& id : standing.tasks_before) names.push_back("task " + id.to_string());
-  for (const mesh::SetId& id : standing.sets_before) names.push_back("set " + id.to_string());
+  for (const TaskId& id : wait_status.tasks_before) names.push_back("task " + id.to_string());
+  for (const mesh::SetId& id : wait_status.sets_before) names.push_back("set " + id.to_string());
   return list(names);
 }
 
-std::string reason(const Task& task, const mesh::Standing& standing,
+std::string reason(const Task& task, const mesh::WaitStatus& wait_status,
                    const std::vector<NodePtr>& nodes) {
-  if (task.spec->borrowed && standing.waiting_for != WaitReason::other_tasks) {
+  if (task.spec->borrowed && wait_status.waiting_for != WaitReason::other_tasks) {
     return "the files that it reads are being copied from the tasks that wrote them";
   }
-  switch (standing.waiting_for) {
+  switch (wait_status.waiting_for) {
     case WaitReason::nothing:
       return "it has ended";
     case WaitReason::result:
-      return running(task, standing);
+      return running(task, wait_status);
     case WaitReason::verification:
       return "its result is being verified";
     case WaitReason::back_off:
-      return "it will be retried at " + to_rfc3339(standing.until.value_or(task.not_before));
+      return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before));
     case WaitReason::eligible_nodes:
       return unsuitable(*task.spec, nodes);
     case WaitReason::free_slots:
@@ -142,33 +142,33 @@ std::string reason(const Task& task, const mesh::Standing& standing,
       return "nodes are being kept free until there are enough for a task that needs several at "
              "once";
     case WaitReason::other_tasks:
-      return "it is waiting for " + predecessors(standing) + ", which must end first";
+      return "it is waiting for " + predecessors(wait_status) + ", which must end first";
     case WaitReason::turn:
       break;
   }
-  const std::uint64_t before = standing.position.value_or(0);
+  const std::uint64_t before = wait_status.position.value_or(0);
   if (before == 0) return "it is next in line";
   return std::to_string(before) + (before == 1 ? " task comes" : " tasks come") + " before it";
 }
 
 }  // namespace
 
-bool suits(const Node& node, const TaskSpec& spec) {
-  return takes_work(node) && has_memory(node, spec) && meets(node, spec.requirements.constraints);
+bool is_suitable(const Node& node, const TaskSpec& spec) {
+  return accepts_work(node) && has_memory(node, spec) && meets(node, spec.requirements.constraints);
 }
 
-bool prepares(const mesh::Standing& standing, const mesh::Lease& lease) {
-  return std::ranges::find(standing.preparing, lease.epoch) != standing.preparing.end();
+bool is_preparing(const mesh::WaitStatus& wait_status, const mesh::Lease& lease) {
+  return std::ranges::find(wait_status.preparing, lease.epoch) != wait_status.preparing.end();
 }
 
-std::string hindrance(const Node& node, const TaskSpec& spec) {
+std::string busy_reason(const Node& node, const TaskSpec& spec) {
   if (node.telemetry && !node.telemetry->paused.empty()) return node.telemetry->paused;
   return has_room(node, spec) ? "" : "busy";
 }
 
-std::string explain(const Task& task, const mesh::Standing& standing,
+std::string explain(const Task& task, const mesh::WaitStatus& wait_status,
                     const std::vector<NodePtr>& nodes) {
-  std::string text = reason(task, standing, nodes);
+  std::string text = reason(task, wait_status, nodes);
   if (task.failures.empty() || is_final(task.status)) return text;
   const mesh::Attempt& last = task.failures.back();
   text += "; the last attempt ended on " + last.node.value + " with " +

@@ -11,13 +11,13 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Coordinator;
 using coordinator::FlJobs;
 using coordinator::FlJobView;
 using coordinator::FlRound;
 using coordinator::FlState;
 using coordinator::FlTerms;
+using coordinator::StoredResponse;
 using http::Request;
 using http::Role;
 
@@ -31,16 +31,15 @@ std::optional<FlState> parse_state(std::string_view name) {
   return std::nullopt;
 }
 
-using Change = Result<FlJobView> (FlJobs::*)(FlJobs::Writer&, const FlJobId&);
+using Change = Result<FlJobView> (FlJobs::*)(FlJobs::Transaction&, const FlJobId&);
 
 /// Applies `change` to the job named in the path and responds with the updated job.
 Async<Handled> change_job(State& api, Request& request, Change change) {
   const auto job = find_fl_job(api, request);
   if (!job) co_return std::unexpected(job.error());
-  Coordinator::Command<FlJobView> command = [&jobs = api.services.fl_jobs, change,
-                                             id = job->job->id](Coordinator::Writer& writer) {
-    return (jobs.*change)(writer, id);
-  };
+  Coordinator::Command<FlJobView> command =
+      [&jobs = api.services.fl_jobs, change, id = job->job->id](
+          Coordinator::Transaction& transaction) { return (jobs.*change)(transaction, id); };
   const auto changed = co_await api.coordinator().apply(std::move(command));
   if (!changed) co_return std::unexpected(changed.error());
   co_return json_response(render_fl_job(*changed));
@@ -53,7 +52,7 @@ bool takes_part(State& api, const coordinator::FlJob& job, std::string_view node
     const auto task = api.views().tasks.find(id);
     if (!task || !*task) return false;
     return std::ranges::any_of((*task)->leases, is_node, &mesh::Lease::node) ||
-           std::ranges::any_of((*task)->answers, [&](const mesh::Answer& answer) {
+           std::ranges::any_of((*task)->node_results, [&](const mesh::NodeResult& answer) {
              return is_node(answer.lease.node);
            });
   });
@@ -61,7 +60,7 @@ bool takes_part(State& api, const coordinator::FlJob& job, std::string_view node
 
 bool may_see(State& api, const http::Principal& who, const coordinator::FlJob& job) {
   if (who.role == Role::node) return takes_part(api, job, who.subject);
-  return sees(who, job.owner) && (who.role != Role::fl_client || who.job == job.id.to_string());
+  return can_see(who, job.owner) && (who.role != Role::fl_client || who.job == job.id.to_string());
 }
 
 /// Checks that nodes can train with the job's module, if it names one.
@@ -110,8 +109,8 @@ Result<std::uint64_t> fl_round_of(const Request& request) {
 }
 
 Async<Handled> post_fl_job(State& api, Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   json::Document document;
   const auto body = document.parse(request.body);
   if (!body) co_return std::unexpected(body.error());
@@ -123,24 +122,26 @@ Async<Handled> post_fl_job(State& api, Request& request) {
   Result<FlRequest>* const parsed = &asked;
   Coordinator::Command<Coordinator::Render> command =
       [&jobs = api.services.fl_jobs, parsed, &owner = request.principal.owner](
-          Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+          Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     // Report the error only now, so that a repeated request still gets the stored response.
     if (!*parsed) return std::unexpected(parsed->error());
     FlRequest& fresh = **parsed;
-    const auto job = jobs.create(writer, owner, std::move(fresh.terms), std::move(fresh.plan));
+    const auto job = jobs.create(transaction, owner, std::move(fresh.terms), std::move(fresh.plan));
     if (!job) return std::unexpected(job.error());
-    Answer answer{.status = 201, .body = render_fl_job(*job), .subject = job->job->id.to_string()};
+    StoredResponse answer{
+        .status = 201, .body = render_fl_job(*job), .subject = job->job->id.to_string()};
     return [answer = std::move(answer)] { return answer; };
   };
-  Coordinator::Stands stands = [&jobs = api.services.fl_jobs](Coordinator::Writer&,
-                                                              const coordinator::KeptAnswer& kept) {
-    const auto id = FlJobId::parse(kept.answer.subject);
+  Coordinator::StillExists still_exists = [&jobs = api.services.fl_jobs](
+                                              Coordinator::Transaction&,
+                                              const coordinator::OriginalResponse& kept) {
+    const auto id = FlJobId::parse(kept.response.subject);
     return id && jobs.find(*id);
   };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .once = *once,
+                                 .idempotency_key = *idempotency_key,
                                  .command = std::move(command),
-                                 .stands = std::move(stands)};
+                                 .still_exists = std::move(still_exists)};
   const auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
   co_return created_response(*created, "/api/v1/fl/jobs/");
@@ -195,8 +196,8 @@ Async<Handled> delete_fl_job(State& api, Request& request) {
   const auto job = find_fl_job(api, request);
   if (!job) co_return std::unexpected(job.error());
   Coordinator::Command<bool> command = [&jobs = api.services.fl_jobs, id = job->job->id](
-                                           Coordinator::Writer& writer) -> Result<bool> {
-    if (const Result<> erased = jobs.erase(writer, id); !erased) {
+                                           Coordinator::Transaction& transaction) -> Result<bool> {
+    if (const Result<> erased = jobs.erase(transaction, id); !erased) {
       return std::unexpected(erased.error());
     }
     return true;

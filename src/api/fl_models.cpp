@@ -14,7 +14,6 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Contents;
 using coordinator::Coordinator;
 using coordinator::Created;
@@ -25,6 +24,7 @@ using coordinator::FlModel;
 using coordinator::FlState;
 using coordinator::FlUpdate;
 using coordinator::StoredFile;
+using coordinator::StoredResponse;
 using http::Exchange;
 using http::Request;
 using http::Role;
@@ -107,11 +107,10 @@ Async<Result<FlJobView>> set_model(State& api, Exchange& exchange) {
   const auto received = co_await receive(api, exchange, job->job->owner, std::move(incoming),
                                          api.services.limits.fl_model_bytes);
   if (!received) co_return std::unexpected(received.error());
-  Coordinator::Command<FlJobView> command = [&jobs = api.services.fl_jobs, id = job->job->id,
-                                             file = received->file()](Coordinator::Writer& writer) {
-    return jobs.set_model(writer, id, file);
-  };
-  auto guarded = while_serving(exchange.request().principal, std::move(command));
+  Coordinator::Command<FlJobView> command =
+      [&jobs = api.services.fl_jobs, id = job->job->id, file = received->file()](
+          Coordinator::Transaction& transaction) { return jobs.set_model(transaction, id, file); };
+  auto guarded = with_token_check(exchange.request().principal, std::move(command));
   co_return co_await api.coordinator().apply(std::move(guarded));
 }
 
@@ -211,8 +210,8 @@ Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile
 }
 
 /// Receives the update's file, and completes `update` with its metadata and norm.
-Async<Result<Contents::Pin>> take_update(State& api, Exchange& exchange, const FlJob& job,
-                                         FlUpdate& update) {
+Async<Result<Contents::Pin>> receive_update(State& api, Exchange& exchange, const FlJob& job,
+                                            FlUpdate& update) {
   const FlModel* const model = job.model(update.round);
   if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not stored");
   coordinator::Pool& pool = api.coordinator().pools().quick;
@@ -265,29 +264,30 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const FlJob
     const Result<> may = api.services.fl_jobs.may_send(view.job->id, round, update->client);
     if (!may) co_return std::unexpected(may.error());
   }
-  const auto pin = co_await take_update(api, exchange, *view.job, *update);
+  const auto pin = co_await receive_update(api, exchange, *view.job, *update);
   if (!pin) co_return std::unexpected(pin.error());
-  const auto once = once_of(request, fingerprint(request, pin->digest()), update->client);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key =
+      idempotency_key_of(request, fingerprint(request, pin->digest()), update->client);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   Coordinator::Command<Coordinator::Render> command =
       [&jobs = api.services.fl_jobs, &job = *view.job,
-       &update = *update](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    const auto repeated = jobs.accept(writer, job.id, update);
+       &update = *update](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    const auto repeated = jobs.accept(transaction, job.id, update);
     if (!repeated) return std::unexpected(repeated.error());
-    Answer answer{.status = *repeated ? 200U : 202U,
-                  .body = render_fl_update(job, update),
-                  .subject = update.client};
+    StoredResponse answer{.status = *repeated ? 200U : 202U,
+                          .body = render_fl_update(job, update),
+                          .subject = update.client};
     return [answer = std::move(answer)] { return answer; };
   };
-  Coordinator::Stands stands = [&jobs = api.services.fl_jobs, &job = *view.job,
-                                &client = update->client](Coordinator::Writer&,
-                                                          const coordinator::KeptAnswer& kept) {
-    return jobs.find(job.id) && kept.answer.subject == client;
-  };
+  Coordinator::StillExists still_exists =
+      [&jobs = api.services.fl_jobs, &job = *view.job, &client = update->client](
+          Coordinator::Transaction&, const coordinator::OriginalResponse& kept) {
+        return jobs.find(job.id) && kept.response.subject == client;
+      };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .once = *once,
+                                 .idempotency_key = *idempotency_key,
                                  .command = std::move(command),
-                                 .stands = std::move(stands)};
+                                 .still_exists = std::move(still_exists)};
   co_return co_await api.coordinator().create(std::move(creation));
 }
 

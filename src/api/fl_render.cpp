@@ -35,13 +35,13 @@ void describe(Visitor& visit, const Cohort& r) {
   visit(r.target, {.name = "target_clients"});
 }
 
-struct FlJobAnswer {
+struct FlJobResponse {
   const FlJobView& view;
   std::optional<fl::Privacy> privacy = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const FlJobAnswer& r) {
+void describe(Visitor& visit, const FlJobResponse& r) {
   const FlJob& job = *r.view.job;
   const FlTerms& terms = job.terms;
   const fl::PrivacyPlan* const plan = r.view.plan.get();
@@ -119,7 +119,7 @@ void describe(Visitor& visit, const FlMember& r) {
          .help = "The L2 norm of the difference from the round's model; null if not finite."});
 }
 
-struct FlRoundAnswer {
+struct FlRoundResponse {
   const FlJobView& view;
   const FlRound& round;
 };
@@ -131,7 +131,7 @@ std::string_view state_of(const FlJobView& view, const FlRound& round) {
 }
 
 template <class Visitor>
-void describe(Visitor& visit, const FlRoundAnswer& r) {
+void describe(Visitor& visit, const FlRoundResponse& r) {
   static constexpr std::array<std::string_view, 4> kStates{"open", "aggregating", "paused",
                                                            "closed"};
   const FlRound& round = r.round;
@@ -159,13 +159,13 @@ void describe(Visitor& visit, const FlRoundAnswer& r) {
   visit(r.view.epsilon_after(is_closed ? round.round : round.round - 1), {.name = "epsilon_spent"});
 }
 
-struct FlUpdateAnswer {
+struct FlUpdateResponse {
   const FlJob& job;
   const FlUpdate& update;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const FlUpdateAnswer& r) {
+void describe(Visitor& visit, const FlUpdateResponse& r) {
   visit(r.job.id, {.name = "job_id"});
   visit(r.update.round, {.name = "round"});
   describe(visit, Sender{r.update.client});
@@ -193,31 +193,31 @@ std::vector<Schema> fl_schemas() {
                                         "parameters. Responses include the defaults.",
                                         fl::Strategy{})},
           {"FlPrivacy", request_schema(kPrivacy, fl::Privacy{})},
-          {"FlJob", answer_schema("", FlJobAnswer{.view = job})},
+          {"FlJob", response_schema("", FlJobResponse{.view = job})},
           {"FlJobList", list_schema("FlJob")},
-          {"FlRound", answer_schema("Private jobs show neither `clients` nor `metrics`.",
-                                    FlRoundAnswer{.view = job, .round = {}})},
-          {"FlUpdate", answer_schema("", FlUpdateAnswer{.job = *job.job, .update = {}})},
+          {"FlRound", response_schema("Private jobs show neither `clients` nor `metrics`.",
+                                      FlRoundResponse{.view = job, .round = {}})},
+          {"FlUpdate", response_schema("", FlUpdateResponse{.job = *job.job, .update = {}})},
           {"FlState", names_schema(names_of(FlState{}))},
           {"FlClient", request_schema("", coordinator::FlClient{})}};
 }
 
 std::string render_fl_job(const FlJobView& view) {
-  FlJobAnswer answer{.view = view};
+  FlJobResponse response{.view = view};
   if (view.plan) {
-    answer.privacy = view.job->terms.privacy;
-    answer.privacy->clip = view.job->clip;
-    answer.privacy->noise_multiplier = view.plan->noise_multiplier();
+    response.privacy = view.job->terms.privacy;
+    response.privacy->clip = view.job->clip;
+    response.privacy->noise_multiplier = view.plan->noise_multiplier();
   }
-  return protocol::to_json(answer, Empty::written);
+  return protocol::to_json(response, Empty::written);
 }
 
 std::string render_fl_round(const FlJobView& view, const FlRound& round) {
-  return protocol::to_json(FlRoundAnswer{.view = view, .round = round}, Empty::written);
+  return protocol::to_json(FlRoundResponse{.view = view, .round = round}, Empty::written);
 }
 
 std::string render_fl_update(const FlJob& job, const FlUpdate& update) {
-  return protocol::to_json(FlUpdateAnswer{.job = job, .update = update}, Empty::written);
+  return protocol::to_json(FlUpdateResponse{.job = job, .update = update}, Empty::written);
 }
 
 }  // namespace vcp::api

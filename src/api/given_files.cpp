@@ -130,7 +130,7 @@ void borrow(std::vector<BorrowedFiles> files, mesh::TaskSpec& spec) {
 
 }  // namespace
 
-Result<> take_files(State& api, const Principal& who, Submission& submission) {
+Result<> resolve_files(State& api, const Principal& who, Submission& submission) {
   if (Result<> good = check_borrowed(api, who.owner, submission.files); !good) return good;
   GivenFiles files(api.views().blobs);
   std::vector<BorrowedFiles> borrowed;
@@ -150,7 +150,7 @@ Result<> take_files(State& api, const Principal& who, Submission& submission) {
   return {};
 }
 
-Result<std::vector<Contents::Pin>> keep_files(Contents& contents, mesh::TaskFiles& files) {
+Result<std::vector<Contents::Pin>> store_files(Contents& contents, mesh::TaskFiles& files) {
   std::vector<Contents::Pin> pins;
   for (mesh::Payload& content : files.contents) {
     if (!content.content && content.bytes.size() <= coordinator::kMaxRecordBytes) continue;

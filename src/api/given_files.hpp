@@ -16,11 +16,12 @@ namespace vcp::api {
 
 /// Looks up the blobs and tasks that the files come from, and makes the new task wait for those
 /// tasks. Inline files are concatenated into one payload, which is still in memory.
-[[nodiscard]] Result<> take_files(State& api, const http::Principal& who, Submission& submission);
+[[nodiscard]] Result<> resolve_files(State& api, const http::Principal& who,
+                                     Submission& submission);
 
 /// Moves payloads that are too large for the task's record to the content store. Returns pins that
 /// protect all of the task's stored files until it is recorded. Blocks on disk I/O.
-[[nodiscard]] Result<std::vector<coordinator::Contents::Pin>> keep_files(
+[[nodiscard]] Result<std::vector<coordinator::Contents::Pin>> store_files(
     coordinator::Contents& contents, mesh::TaskFiles& files);
 
 /// Checks that the module can read and write files if the task needs it to, and that `files_bytes`

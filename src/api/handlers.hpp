@@ -91,7 +91,7 @@ Async<Handled> cancel_tasks(State& api, http::Request& request);
 Async<Handled> retry_task(State& api, http::Request& request);
 
 /// Renders a task in full, reading its output from disk if necessary.
-[[nodiscard]] Async<Result<std::string>> render_whole(State& api, mesh::TaskPtr task);
+[[nodiscard]] Async<Result<std::string>> render_with_output(State& api, mesh::TaskPtr task);
 
 // Sets
 Async<Handled> post_set(State& api, http::Request& request);
@@ -116,7 +116,7 @@ Async<Handled> delete_blobs(State& api, http::Request& request);
 
 /// Prevents other requests from retrying or deleting the set. Fails with `conflict` if another
 /// request is already doing so.
-[[nodiscard]] Result<KeysUnderWay::Hold> hold_set(State& api, const mesh::SetId& id);
+[[nodiscard]] Result<InFlightKeys::Hold> hold_set(State& api, const mesh::SetId& id);
 
 /// Returns the task named in the path, if the caller may see it.
 [[nodiscard]] Result<mesh::TaskPtr> find_task(State& api, const http::Request& request);
@@ -147,6 +147,6 @@ Async<Handled> list_tokens(State& api, http::Request& request);
 Async<Handled> delete_token(State& api, http::Request& request);
 
 /// Fails with `forbidden` if the caller is a node other than `node`.
-[[nodiscard]] Result<> acts_for(const http::Principal& who, std::string_view node);
+[[nodiscard]] Result<> check_acts_for(const http::Principal& who, std::string_view node);
 
 }  // namespace vcp::api

@@ -14,8 +14,9 @@ constexpr Duration kMaxWait{60'000};
 /// Revokes leases that will never be delivered, so that other nodes get the tasks immediately.
 Async<void> take_back(State& api, const std::vector<mesh::Offer>& offers) {
   coordinator::Coordinator::Command<bool> command =
-      [&offers](coordinator::Coordinator::Writer& writer) {
-        for (const mesh::Offer& offer : offers) writer.core.take_back(writer.now, offer.lease);
+      [&offers](coordinator::Coordinator::Transaction& transaction) {
+        for (const mesh::Offer& offer : offers)
+          transaction.scheduler.take_back(transaction.now, offer.lease);
         return Result<bool>(true);
       };
   const auto taken = co_await api.coordinator().apply(std::move(command));
@@ -26,7 +27,7 @@ Async<void> take_back(State& api, const std::vector<mesh::Offer>& offers) {
 
 Async<Handled> post_leases(State& api, http::Request& request) {
   NodeId id{std::string(request.param("id"))};
-  if (const Result<> own = acts_for(request.principal, id.value); !own) {
+  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
     co_return std::unexpected(own.error());
   }
   const auto query = Query::parse(request, {"max", "wait"});
@@ -39,9 +40,9 @@ Async<Handled> post_leases(State& api, http::Request& request) {
   const auto offers =
       co_await api.coordinator().lease(std::move(id), static_cast<std::uint32_t>(*max), *wait);
   if (!offers) co_return std::unexpected(offers.error());
-  if (const Result<> serves = still_serves(api, request.principal); !serves) {
+  if (const Result<> authorized = check_token(api, request.principal); !authorized) {
     co_await take_back(api, *offers);
-    co_return std::unexpected(serves.error());
+    co_return std::unexpected(authorized.error());
   }
   auto inputs = co_await coordinator::read_inputs(api.coordinator(), *offers);
   const Time now = api.now();

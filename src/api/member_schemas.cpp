@@ -21,7 +21,7 @@ std::string_view key_pattern_of(Text text) {
 }
 
 void write_bound(json::Writer& writer, std::string_view name, double bound) {
-  if (bound != About::kAny) writer.key(name).raw(fmt::format("{}", bound));
+  if (bound != FieldSpec::kAny) writer.key(name).raw(fmt::format("{}", bound));
 }
 
 void write_reference(json::Writer& writer, std::string_view schema) {
@@ -45,7 +45,7 @@ void MemberSchemas::write_object_to(json::Writer& writer, bool or_null) const {
   writer.key("properties").raw("{" + properties_ + "}");
 }
 
-About MemberSchemas::element(const About& about) {
+FieldSpec MemberSchemas::element(const FieldSpec& about) {
   return {.name = about.name,
           .least = about.least,
           .greatest = about.greatest,
@@ -64,7 +64,7 @@ void MemberSchemas::write_type(std::string_view type) {
   }
 }
 
-void MemberSchemas::write_format(std::string_view format, const About& about) {
+void MemberSchemas::write_format(std::string_view format, const FieldSpec& about) {
   write_type("string");
   writer_.member("format", format);
   write_help(about);
@@ -72,13 +72,13 @@ void MemberSchemas::write_format(std::string_view format, const About& about) {
 
 /// Writes the schema of a time. Requests may use any RFC 3339 form; responses always use the same
 /// one.
-void MemberSchemas::write_time(const About& about) {
+void MemberSchemas::write_time(const FieldSpec& about) {
   of_ == Of::request ? write_format("date-time", about) : write_named("Time", about);
 }
 
 /// Writes a reference. If it needs sibling keywords it is wrapped, because some client generators
 /// do not support those next to `$ref`.
-void MemberSchemas::write_named(std::string_view schema, const About& about) {
+void MemberSchemas::write_named(std::string_view schema, const FieldSpec& about) {
   const bool or_null = std::exchange(null_, false);
   if (about.help.empty() && !or_null) return write_reference(writer_, schema);
   writer_.key(std::string_view(or_null ? "anyOf" : "allOf")).begin_array().begin_object();
@@ -89,8 +89,8 @@ void MemberSchemas::write_named(std::string_view schema, const About& about) {
   write_help(about);
 }
 
-void MemberSchemas::write_names(std::span<const std::string_view> names, const About& about) {
-  if (about.greatest != About::kAny) {
+void MemberSchemas::write_names(std::span<const std::string_view> names, const FieldSpec& about) {
+  if (about.greatest != FieldSpec::kAny) {
     names = names.first(static_cast<std::size_t>(about.greatest) + 1);
   }
   const bool or_null = null_;
@@ -102,25 +102,25 @@ void MemberSchemas::write_names(std::span<const std::string_view> names, const A
   write_help(about);
 }
 
-void MemberSchemas::write_number(std::string_view type, double usual, bool may_be_negative,
-                                 const About& about) {
+void MemberSchemas::write_number(std::string_view type, double default_value, bool may_be_negative,
+                                 const FieldSpec& about) {
   write_type(type);
   if (!may_be_negative) {
     write_bound(writer_, about.above ? "exclusiveMinimum" : "minimum", about.least);
   }
   write_bound(writer_, about.below ? "exclusiveMaximum" : "maximum", about.greatest);
   // A default below the minimum is a placeholder for one that depends on other members.
-  write_help(about, usual >= about.least ? fmt::format("{}", usual) : "");
+  write_help(about, default_value >= about.least ? fmt::format("{}", default_value) : "");
 }
 
-void MemberSchemas::write_text(const About& about) {
+void MemberSchemas::write_text(const FieldSpec& about) {
   if (!about.schema.empty()) return write_named(about.schema, about);
   if (!about.names.empty()) return write_names(about.names, about);
   if (about.text == Text::base64) return write_named("Base64", about);
   if (about.text == Text::json_array) {
     write_type("array");
     writer_.key("items").begin_object().end_object();
-    if (about.count != About::kAnyCount) writer_.member("maxItems", about.count);
+    if (about.count != FieldSpec::kAnyCount) writer_.member("maxItems", about.count);
   } else if (about.text != Text::json) {
     write_type("string");
     if (about.least > 0) write_bound(writer_, "minLength", about.least);
@@ -133,11 +133,11 @@ void MemberSchemas::write_text(const About& about) {
 }
 
 /// Writes the schema of an object with arbitrary keys.
-void MemberSchemas::write_map(const About& about) {
+void MemberSchemas::write_map(const FieldSpec& about) {
   write_type("object");
-  if (about.count != About::kAnyCount) writer_.member("maxProperties", about.count);
+  if (about.count != FieldSpec::kAnyCount) writer_.member("maxProperties", about.count);
   writer_.key("propertyNames").begin_object().member("minLength", 1);
-  if (about.key != About::kAnyCount) writer_.member("maxLength", about.key);
+  if (about.key != FieldSpec::kAnyCount) writer_.member("maxLength", about.key);
   if (const auto pattern = key_pattern_of(about.text); !pattern.empty()) {
     writer_.member("pattern", pattern);
   }
@@ -146,10 +146,10 @@ void MemberSchemas::write_map(const About& about) {
 
 /// Writes the description, which also states the default: some generators treat a member with
 /// `default` as required.
-void MemberSchemas::write_help(const About& about, std::string_view usual) {
+void MemberSchemas::write_help(const FieldSpec& about, std::string_view default_value) {
   std::string help(about.help);
-  if (!usual.empty() && of_ == Of::request && !about.required && !optional_) {
-    help.append(help.empty() ? "Default: " : " Default: ").append(usual).append(".");
+  if (!default_value.empty() && of_ == Of::request && !about.required && !optional_) {
+    help.append(help.empty() ? "Default: " : " Default: ").append(default_value).append(".");
   }
   if (!help.empty()) writer_.member("description", help);
   if (!about.example.empty()) writer_.key("examples").begin_array().raw(about.example).end_array();

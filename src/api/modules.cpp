@@ -9,10 +9,10 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Contents;
 using coordinator::Coordinator;
 using coordinator::Module;
+using coordinator::StoredResponse;
 using http::Role;
 
 namespace {
@@ -56,7 +56,7 @@ Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
 }
 
 /// Validates and stores the module in the request body.
-Async<Result<StoredModule>> take_module(State& api, const http::Request& request) {
+Async<Result<StoredModule>> receive_module(State& api, const http::Request& request) {
   auto binary = co_await binary_of(api, request);
   if (!binary) co_return std::unexpected(binary.error());
   auto stored = co_await store_module(api, request.principal.owner, std::move(*binary));
@@ -99,24 +99,24 @@ Result<Naming> naming_of(const http::Request& request) {
 
 /// Assigns the name to `module` and removes it from its previous holder. `module` must include its
 /// description.
-Result<> name_module(Coordinator::Writer& writer, Module& module, const Naming& naming) {
+Result<> name_module(Coordinator::Transaction& transaction, Module& module, const Naming& naming) {
   if (naming.name.empty() || naming.name == module.name) return {};
   if (!module.name.empty() && !naming.replaces) {
     return fail(Code::conflict, "the module already has the name " + module.name +
                                     "; to change it, add replace=true");
   }
-  if (const auto holder = writer.views.modules.find_named(module.owner, naming.name)) {
+  if (const auto holder = transaction.views.modules.find_named(module.owner, naming.name)) {
     if (!naming.replaces) {
       return fail(Code::conflict, "the name " + naming.name + " already belongs to " +
                                       holder->digest.to_string() +
                                       "; to give it to this module, add replace=true");
     }
-    auto description = writer.views.description_of(*holder);
+    auto description = transaction.views.description_of(*holder);
     if (!description) return std::unexpected(description.error());
     Module nameless = *holder;
     nameless.description = std::move(*description);
     nameless.name.clear();
-    writer.change_module(std::move(nameless));
+    transaction.change_module(std::move(nameless));
   }
   module.name = naming.name;
   return {};
@@ -154,7 +154,7 @@ std::string describe(const wasm::ModuleInfo& info) {
   return body.substr(1, body.size() - 2);
 }
 
-Async<Result<ModuleInfos::Ptr>> module_info(State& api, Digest module) {
+Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
   if (auto known = api.modules.find(module)) co_return known;
   std::move_only_function<Result<wasm::ModuleInfo>()> inspect =
       [&api, module]() -> Result<wasm::ModuleInfo> {
@@ -178,7 +178,7 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
     if (const Result<> valid = api.services.compiler.validate(binary); !valid) {
       return std::unexpected(valid.error());
     }
-    if (const Result<> may = may_take(api, owner, binary); !may) {
+    if (const Result<> may = check_storage(api, owner, binary); !may) {
       return std::unexpected(may.error());
     }
     auto pin = api.coordinator().contents().put(binary);
@@ -193,50 +193,51 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
                 .size = binary.size(),
                 .description = describe(checked->info),
                 .created_at = api.now()};
-  ModuleInfos::Ptr info = api.modules.put(record.digest, std::move(checked->info));
+  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked->info));
   StoredModule stored{
       .record = std::move(record), .pin = std::move(checked->pin), .info = std::move(info)};
   co_return stored;
 }
 
 Async<Handled> post_module(State& api, http::Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   const auto naming = naming_of(request);
   if (!naming) co_return std::unexpected(naming.error());
-  auto stored = co_await take_module(api, request);
+  auto stored = co_await receive_module(api, request);
   Result<StoredModule>* const taken = &stored;
   Coordinator::Command<Coordinator::Render> record =
-      [taken, &naming](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+      [taken, &naming](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     // Report the error only now, so that a repeated request still gets the stored response.
     if (!*taken) return std::unexpected(taken->error());
     Module& module = (*taken)->record;
-    const auto known = writer.views.modules.find(module.owner, module.digest);
+    const auto known = transaction.views.modules.find(module.owner, module.digest);
     if (known) {
       module.created_at = known->created_at;
       module.name = known->name;
     } else {
-      const Result<> may = writer.views.may_store(module.owner, {module.digest, module.size}, 1);
+      const Result<> may =
+          transaction.views.may_store(module.owner, {module.digest, module.size}, 1);
       if (!may) return std::unexpected(may.error());
     }
-    if (const Result<> named = name_module(writer, module, *naming); !named) {
+    if (const Result<> named = name_module(transaction, module, *naming); !named) {
       return std::unexpected(named.error());
     }
-    Answer answer{.status = known ? 200U : 201U,
-                  .body = render(module, module.description),
-                  .subject = module.digest.to_string()};
+    StoredResponse answer{.status = known ? 200U : 201U,
+                          .body = render(module, module.description),
+                          .subject = module.digest.to_string()};
     if (!known) {
-      writer.put_module(std::move(module));
+      transaction.put_module(std::move(module));
     } else if (known->name != module.name) {
-      writer.change_module(std::move(module));
+      transaction.change_module(std::move(module));
     }
     return [answer = std::move(answer)] { return answer; };
   };
   Coordinator::Creation creation{
       .token = token_of(request.principal),
-      .once = *once,
+      .idempotency_key = *idempotency_key,
       .command = std::move(record),
-      .stands = while_kept(&coordinator::Views::modules, request.principal.owner)};
+      .still_exists = exists_in_catalog(&coordinator::Views::modules, request.principal.owner)};
   const auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
   co_return created_response(*created, "/api/v1/modules/");
@@ -281,17 +282,17 @@ Async<Handled> delete_module(State& api, http::Request& request) {
   const auto module = find_in_path(api.views().modules, request, "module");
   if (!module) co_return std::unexpected(module.error());
   Coordinator::Command<bool> erase = [&jobs = api.services.fl_jobs, module = *module](
-                                         Coordinator::Writer& writer) -> Result<bool> {
-    if (!writer.views.modules.find(module->owner, module->digest)) {
+                                         Coordinator::Transaction& transaction) -> Result<bool> {
+    if (!transaction.views.modules.find(module->owner, module->digest)) {
       return not_found("module");
     }
     if (jobs.uses_module(module->owner, module->digest)) {
       return fail(Code::conflict, "unfinished federated learning jobs need this module");
     }
-    if (writer.core.uses_content(module->owner, module->digest)) {
+    if (transaction.scheduler.uses_content(module->owner, module->digest)) {
       return fail(Code::conflict, "unfinished tasks need this module");
     }
-    writer.erase_module(*module);
+    transaction.erase_module(*module);
     return true;
   };
   const auto erased = co_await api.coordinator().apply(std::move(erase));

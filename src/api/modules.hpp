@@ -14,7 +14,7 @@ inline constexpr std::size_t kMaxModuleName = 64;
 struct StoredModule {
   coordinator::Module record;
   coordinator::Contents::Pin pin;
-  ModuleInfos::Ptr info;
+  ModuleInfoCache::Ptr info;
 };
 
 /// Validates a module and stores it. Fails with `invalid` and the reason if it cannot run here.
@@ -22,7 +22,7 @@ struct StoredModule {
                                                        std::string binary);
 
 /// Returns the exports and imports of a stored module.
-[[nodiscard]] Async<Result<ModuleInfos::Ptr>> module_info(State& api, Digest module);
+[[nodiscard]] Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module);
 
 /// Renders `abi`, `exports`, `functions` and `imports` as JSON members, without enclosing braces.
 [[nodiscard]] std::string describe(const wasm::ModuleInfo& info);

@@ -20,13 +20,13 @@ namespace {
 
 constexpr std::size_t kMaxLinesPerGroup = 512;
 constexpr std::size_t kMaxGroupBytes = std::size_t{1} << 20;
-constexpr std::size_t kMaxGroupsUnderWay = 16;
-constexpr std::size_t kMaxBytesUnderWay = std::size_t{64} << 20;
+constexpr std::size_t kMaxGroupsInFlight = 16;
+constexpr std::size_t kMaxBytesInFlight = std::size_t{64} << 20;
 
 /// Splits a request body into groups of lines.
-class LineCutter {
+class LineSplitter {
  public:
-  explicit LineCutter(std::size_t max_line_bytes) : max_line_bytes_(max_line_bytes) {}
+  explicit LineSplitter(std::size_t max_line_bytes) : max_line_bytes_(max_line_bytes) {}
 
   /// Moves complete lines from `bytes` to `group` until it is full. Buffers a trailing partial
   /// line.
@@ -89,9 +89,10 @@ class LineCutter {
 };
 
 /// A queue that puts the responses of groups back in order. Thread-safe.
-class Answers {
+class ResponseQueue {
  public:
-  explicit Answers(std::filesystem::path spool_directory) : spool_(std::move(spool_directory)) {}
+  explicit ResponseQueue(std::filesystem::path spool_directory)
+      : spool_(std::move(spool_directory)) {}
 
   /// Adds the response for group `number`.
   void put(std::uint64_t number, std::string text) {
@@ -103,7 +104,7 @@ class Answers {
         early_.erase(next);
       }
     }
-    news_.set();
+    changed_.set();
   }
 
   /// Records that a group failed to produce a response.
@@ -112,7 +113,7 @@ class Answers {
       const std::lock_guard lock(mutex_);
       if (!failure_) failure_ = std::move(error);
     }
-    news_.set();
+    changed_.set();
   }
 
   /// Discards all further responses, because they can no longer be sent.
@@ -132,7 +133,7 @@ class Answers {
       const std::lock_guard lock(mutex_);
       closed_ = true;
     }
-    news_.set();
+    changed_.set();
   }
 
   /// Returns the next bytes to send, or an empty string at the end. Fails if a response was lost.
@@ -144,9 +145,9 @@ class Answers {
         if (!spool_.empty()) co_return spool_.pop();
         if (failure_) co_return std::unexpected(*failure_);
         if (closed_) co_return std::string();
-        news_.reset();
+        changed_.reset();
       }
-      co_await news_.wait();
+      co_await changed_.wait();
     }
   }
 
@@ -162,11 +163,11 @@ class Answers {
   bool closed_ = false;
   bool unwanted_ = false;
   std::optional<Error> failure_;
-  Signal news_;
+  Signal changed_;
 };
 
 /// Counts the groups being processed, so that the reader can pause when there are too many.
-class UnderWay {
+class InFlightGroups {
  public:
   void begin(std::size_t bytes) {
     const std::lock_guard lock(mutex_);
@@ -206,23 +207,23 @@ class UnderWay {
 struct Pipeline {
   Exchange& exchange;
   ProcessGroup process;
-  Answers answers;
-  UnderWay under_way;
+  ResponseQueue responses;
+  InFlightGroups in_flight;
   Result<> outcome;  ///< an error if responses were lost
   Signal written;
 };
 
 Async<void> run_group(Pipeline& pipeline, LineGroup group, std::uint64_t number) {
   std::string text = co_await pipeline.process(group);
-  pipeline.answers.put(number, std::move(text));
+  pipeline.responses.put(number, std::move(text));
 }
 
 /// Sends the responses to the client. Fails if one was lost, but not if the client disconnects.
-Async<Result<>> write_answers(Pipeline& pipeline) {
+Async<Result<>> write_responses(Pipeline& pipeline) {
   http::Response head{.status = 200, .content_type = "application/x-ndjson", .body = {}};
   Result<> sent = co_await pipeline.exchange.start(std::move(head), std::nullopt);
   while (sent) {
-    const auto part = co_await pipeline.answers.next();
+    const auto part = co_await pipeline.responses.next();
     if (!part) co_return std::unexpected(part.error());
     if (part->empty()) break;
     sent = co_await pipeline.exchange.write(*part);
@@ -241,33 +242,33 @@ Error error_of(const std::exception_ptr& escaped) {
 /// Reads the body and starts a coroutine for each group. Stops early if a response was lost.
 Async<Result<>> read_lines(Pipeline& pipeline, std::size_t max_line_bytes) {
   const Executor executor = co_await asio::this_coro::executor;
-  LineCutter cutter(max_line_bytes);
+  LineSplitter splitter(max_line_bytes);
   std::uint64_t number = 0;
   LineGroup group(0);
   const auto begin_group = [&] {
     LineGroup full = std::exchange(group, LineGroup(group.next_index()));
-    cutter.begin_group();
+    splitter.begin_group();
     const std::size_t bytes = full.bytes();
-    pipeline.under_way.begin(bytes);
+    pipeline.in_flight.begin(bytes);
     asio::co_spawn(executor, run_group(pipeline, std::move(full), number++),
                    [&pipeline, bytes](const std::exception_ptr& escaped) {
-                     if (escaped) pipeline.answers.fail(error_of(escaped));
-                     pipeline.under_way.end(bytes);
+                     if (escaped) pipeline.responses.fail(error_of(escaped));
+                     pipeline.in_flight.end(bytes);
                    });
   };
   while (true) {
     const auto part = co_await pipeline.exchange.read();
     if (!part) co_return std::unexpected(part.error());
-    if (pipeline.answers.failed()) co_return Result<>{};
+    if (pipeline.responses.failed()) co_return Result<>{};
     if (part->empty()) break;
     std::string_view rest = *part;
     while (!rest.empty()) {
-      cutter.cut(rest, group);
+      splitter.cut(rest, group);
       if (group.size() > 0) begin_group();
-      co_await pipeline.under_way.below(kMaxGroupsUnderWay, kMaxBytesUnderWay);
+      co_await pipeline.in_flight.below(kMaxGroupsInFlight, kMaxBytesInFlight);
     }
   }
-  cutter.finish(group);
+  splitter.finish(group);
   if (group.size() > 0) begin_group();
   co_return Result<>{};
 }
@@ -278,16 +279,16 @@ Async<void> serve_lines(Exchange& exchange, ProcessGroup process, std::size_t ma
                         std::filesystem::path spool_directory) {
   Pipeline pipeline{.exchange = exchange,
                     .process = std::move(process),
-                    .answers = Answers(std::move(spool_directory)),
-                    .under_way = {},
+                    .responses = ResponseQueue(std::move(spool_directory)),
+                    .in_flight = {},
                     .outcome = {},
                     .written = {}};
   const Executor executor = co_await asio::this_coro::executor;
-  asio::co_spawn(executor, write_answers(pipeline),
+  asio::co_spawn(executor, write_responses(pipeline),
                  [&pipeline](const std::exception_ptr& escaped, Result<> outcome) {
                    pipeline.outcome =
                        escaped ? std::unexpected(error_of(escaped)) : std::move(outcome);
-                   pipeline.answers.drop();
+                   pipeline.responses.drop();
                    pipeline.written.set();
                  });
   // A truncated body closes the connection, but the lines already read still take effect.
@@ -296,10 +297,10 @@ Async<void> serve_lines(Exchange& exchange, ProcessGroup process, std::size_t ma
     if (!read) spdlog::info("a batch was interrupted: {}", read.error().message);
   } catch (const std::exception&) {
     // Running groups refer to the pipeline, so we must wait for them even when out of memory.
-    pipeline.answers.fail(error_of(std::current_exception()));
+    pipeline.responses.fail(error_of(std::current_exception()));
   }
-  co_await pipeline.under_way.below(1, 1);
-  pipeline.answers.close();
+  co_await pipeline.in_flight.below(1, 1);
+  pipeline.responses.close();
   co_await pipeline.written.wait();
   // An incomplete response must not look complete. Throwing aborts the connection.
   if (!pipeline.outcome) throw std::runtime_error(pipeline.outcome.error().message);

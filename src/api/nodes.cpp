@@ -14,8 +14,8 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Coordinator;
+using coordinator::StoredResponse;
 using coordinator::Token;
 using http::Principal;
 using http::Request;
@@ -57,36 +57,37 @@ RegistrationRequest read_registration(Fields& fields, const Principal& who) {
 }
 
 /// Fails with `forbidden` if the caller's join token has reached its node limit.
-Result<> check_limit(Coordinator::Writer& writer, const Principal& who) {
+Result<> check_limit(Coordinator::Transaction& transaction, const Principal& who) {
   const auto id = token_of(who);
-  const auto token = id ? writer.views.tokens.find(*id) : nullptr;
+  const auto token = id ? transaction.views.tokens.find(*id) : nullptr;
   if (!token || who.role != Role::join) return {};
   const std::uint32_t most = token->max_nodes.value_or(kMaxJoined);
-  const std::uint64_t joined = writer.core.nodes_joined_with(*id);
+  const std::uint64_t joined = transaction.scheduler.nodes_joined_with(*id);
   if (joined < most) return {};
   return fail(Code::forbidden, "this token has registered " + std::to_string(joined) +
                                    " nodes; its limit is " + std::to_string(most));
 }
 
 /// Replaces the node's token with a new one and returns its secret.
-std::string renew_token(Coordinator::Writer& writer, const NodeId& node, const std::string& owner) {
-  if (const auto old = writer.views.tokens.find_for_node(node)) {
-    writer.erase_token(old->id);
+std::string renew_token(Coordinator::Transaction& transaction, const NodeId& node,
+                        const std::string& owner) {
+  if (const auto old = transaction.views.tokens.find_for_node(node)) {
+    transaction.erase_token(old->id);
   }
-  std::string secret = make_secret(writer.random);
-  writer.put_token({.id = writer.next_token_id(),
-                    .secret = sha256(secret),
-                    .role = std::string(to_string(Role::node)),
-                    .owner = owner,
-                    .name = node.value,
-                    .node = node.value,
-                    .created_at = writer.now,
-                    .expires_at = {}});
+  std::string secret = make_secret(transaction.random);
+  transaction.put_token({.id = transaction.next_token_id(),
+                         .secret = sha256(secret),
+                         .role = std::string(to_string(Role::node)),
+                         .owner = owner,
+                         .name = node.value,
+                         .node = node.value,
+                         .created_at = transaction.now,
+                         .expires_at = {}});
   return secret;
 }
 
 /// Adds `node_token` to a response that contains a rendered node.
-void add_token(Answer& answer, const std::string& secret) {
+void add_token(StoredResponse& answer, const std::string& secret) {
   answer.body.pop_back();
   answer.body += ",\"node_token\":" + json::quote(secret) + "}";
 }
@@ -97,8 +98,8 @@ NodePtr find_node(State& api, const Request& request) {
 
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   const NodeId id{std::string(request.param("id"))};
-  Coordinator::Command<NodePtr> command = [id, draining](Coordinator::Writer& writer) {
-    return writer.core.set_draining(writer.now, id, draining);
+  Coordinator::Command<NodePtr> command = [id, draining](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.set_draining(transaction.now, id, draining);
   };
   const auto node = co_await api.coordinator().apply(std::move(command));
   if (!node) co_return std::unexpected(node.error());
@@ -108,7 +109,7 @@ Async<Handled> set_draining(State& api, const Request& request, bool draining) {
 
 }  // namespace
 
-Result<> acts_for(const Principal& who, std::string_view node) {
+Result<> check_acts_for(const Principal& who, std::string_view node) {
   if (who.role == Role::node && who.subject != node) {
     return fail(Code::forbidden, "this token is for the node " + who.subject + " only");
   }
@@ -123,10 +124,10 @@ Async<Handled> post_node(State& api, Request& request) {
       *body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
   if (!registration) co_return std::unexpected(registration.error());
   const NodeId id = registration->node.id;
-  const auto once = once_of(request, sha256(request.body), id.value);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request, sha256(request.body), id.value);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   const Principal& who = request.principal;
-  if (const Result<> own = acts_for(who, id.value); !own) {
+  if (const Result<> own = check_acts_for(who, id.value); !own) {
     co_return std::unexpected(own.error());
   }
   if (id.value == api.services.own_node) {
@@ -138,36 +139,39 @@ Async<Handled> post_node(State& api, Request& request) {
   std::string secret;
   Coordinator::Command<Coordinator::Render> command =
       [again, &who, &id, &secret, registration = std::move(*registration)](
-          Coordinator::Writer& writer) mutable -> Result<Coordinator::Render> {
-    if (const Result<> may = check_limit(writer, who); !may) return std::unexpected(may.error());
-    auto node = writer.core.register_node(writer.now, std::move(registration.node), again);
-    if (node && registration.leaving) node = writer.core.set_offline(writer.now, id);
+          Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
+    if (const Result<> may = check_limit(transaction, who); !may)
+      return std::unexpected(may.error());
+    auto node =
+        transaction.scheduler.register_node(transaction.now, std::move(registration.node), again);
+    if (node && registration.leaving) node = transaction.scheduler.set_offline(transaction.now, id);
     if (!node) return std::unexpected(node.error());
-    if (!again) secret = renew_token(writer, id, (*node)->registration.owner);
+    if (!again) secret = renew_token(transaction, id, (*node)->registration.owner);
     return [node = *node, again] {
-      return Answer{.status = again ? 200U : 201U,
-                    .body = render_node(coordinator::without_record(*node)),
-                    .subject = node->id().value};
+      return StoredResponse{.status = again ? 200U : 201U,
+                            .body = render_node(coordinator::without_track_record(*node)),
+                            .subject = node->id().value};
     };
   };
   // A repeated registration gets a new token; otherwise a node that missed the first response would
   // be locked out. First check that the id has not been taken over by a different node since.
-  Coordinator::Stands stands = [again, &id, &secret](Coordinator::Writer& writer,
-                                                     const coordinator::KeptAnswer& kept) {
-    const NodePtr node = writer.core.find_node(id);
+  Coordinator::StillExists still_exists = [again, &id, &secret](
+                                              Coordinator::Transaction& transaction,
+                                              const coordinator::OriginalResponse& kept) {
+    const NodePtr node = transaction.scheduler.find_node(id);
     if (again || !node || node->registered_at != kept.made_at) return again;
-    secret = renew_token(writer, id, node->registration.owner);
+    secret = renew_token(transaction, id, node->registration.owner);
     return true;
   };
   Coordinator::Creation creation{.token = token_of(who),
-                                 .once = *once,
+                                 .idempotency_key = *idempotency_key,
                                  .command = std::move(command),
-                                 .stands = std::move(stands)};
+                                 .still_exists = std::move(still_exists)};
   auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
   // A node re-registers with its own token at every start and stop, which is not worth logging.
-  if (!secret.empty()) log_change(request, "node " + created->answer.subject + " was registered");
-  if (!secret.empty()) add_token(created->answer, secret);
+  if (!secret.empty()) log_change(request, "node " + created->response.subject + " was registered");
+  if (!secret.empty()) add_token(created->response, secret);
   http::Response response = created_response(*created, "/api/v1/nodes/");
   response.headers.emplace_back("Cache-Control", "no-store");
   co_return response;
@@ -279,8 +283,8 @@ Async<Handled> get_node(State& api, Request& request) {
 
 Async<Handled> delete_node(State& api, Request& request) {
   const NodeId id{std::string(request.param("id"))};
-  Coordinator::Command<bool> command = [id](Coordinator::Writer& writer) -> Result<bool> {
-    if (const Result<> removed = writer.remove_node(id); !removed) {
+  Coordinator::Command<bool> command = [id](Coordinator::Transaction& transaction) -> Result<bool> {
+    if (const Result<> removed = transaction.remove_node(id); !removed) {
       return std::unexpected(removed.error());
     }
     return true;
@@ -299,7 +303,7 @@ Async<Handled> undrain_node(State& api, Request& request) {
 
 Async<Handled> put_heartbeat(State& api, Request& request) {
   const NodeId id{std::string(request.param("id"))};
-  if (const Result<> own = acts_for(request.principal, id.value); !own) {
+  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
     co_return std::unexpected(own.error());
   }
   json::Document document;
@@ -308,7 +312,7 @@ Async<Handled> put_heartbeat(State& api, Request& request) {
   const auto beat = protocol::read_message<protocol::Heartbeat>(*body);
   if (!beat) co_return std::unexpected(beat.error());
 
-  const auto reply = co_await coordinator::take_heartbeat(api.coordinator(), id, *beat);
+  const auto reply = co_await coordinator::handle_heartbeat(api.coordinator(), id, *beat);
   if (!reply) co_return std::unexpected(reply.error());
   co_return json_response(protocol::to_json(*reply));
 }

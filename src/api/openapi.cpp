@@ -318,7 +318,7 @@ bool mentions(const Route& route, unsigned status) {
   return route.summary.contains(text) || route.detail.contains(text);
 }
 
-bool may_answer(const Route& route, unsigned status) {
+bool may_return(const Route& route, unsigned status) {
   const bool has_path_parameter = route.pattern.contains('{');
   switch (status) {
     case 400:
@@ -549,7 +549,7 @@ void write_responses(Writer& writer, const Route& route) {
     writer.key("304").begin_object().member("description", "Nothing has changed.").end_object();
   }
   for (const Status& problem : kProblems) {
-    if (!may_answer(route, problem.number)) continue;
+    if (!may_return(route, problem.number)) continue;
     write_reference(writer.key(std::to_string(problem.number)), "responses", problem.name);
   }
   write_reference(writer.key("default"), "responses", "Problem");

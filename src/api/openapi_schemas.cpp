@@ -93,7 +93,7 @@ std::span<const Schema> schemas() {
   static const std::vector<Schema> all = [] {
     std::vector<Schema> joined{explanation_schema()};
     for (auto& part :
-         {task_schemas(), task_answer_schemas(), set_schemas(), node_schemas(), token_schemas(),
+         {task_schemas(), task_response_schemas(), set_schemas(), node_schemas(), token_schemas(),
           usage_schemas(), blob_schemas(), deletion_schemas(), system_schemas(), common_schemas(),
           circuit_schemas(), proof_schemas(), fl_schemas()}) {
       joined.insert(joined.end(), part.begin(), part.end());

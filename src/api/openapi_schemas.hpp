@@ -24,7 +24,7 @@ struct Schema {
 
 // The parts of `schemas()`. Where possible, each is defined next to the code that it describes.
 [[nodiscard]] std::vector<Schema> task_schemas();
-[[nodiscard]] std::vector<Schema> task_answer_schemas();
+[[nodiscard]] std::vector<Schema> task_response_schemas();
 [[nodiscard]] Schema explanation_schema();
 [[nodiscard]] std::vector<Schema> set_schemas();
 [[nodiscard]] std::vector<Schema> node_schemas();

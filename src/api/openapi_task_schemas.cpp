@@ -114,7 +114,7 @@ std::vector<Schema> task_schemas() {
       {"Receipt", kReceipt},
       {"Module", kModule},
       {"ModuleList", list_schema("Module", "By owner and hash.")},
-      {"Blob", answer_schema("", coordinator::Blob{})},
+      {"Blob", response_schema("", coordinator::Blob{})},
       {"LineProblem", kLineProblem},
       {"TaskType", names_schema(names_of(mesh::TaskType{}))},
       {"TaskStatus", names_schema(names_of(mesh::TaskStatus{}))},

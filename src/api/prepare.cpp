@@ -25,7 +25,7 @@ std::unexpected<Error> no_such_module() {
 std::unexpected<Error> no_such_blob() { return fail_field("/input_blob", "there is no such blob"); }
 
 /// Resolves the module's name to its digest, if the submission uses a name.
-Result<> take_name(State& api, const http::Principal& who, Submission& submission) {
+Result<> resolve_module_name(State& api, const http::Principal& who, Submission& submission) {
   if (submission.module.empty()) return {};
   const auto module = api.views().modules.find_named(who.owner, submission.module);
   if (!module) return fail_field("/module", "there is no module with this name");
@@ -38,7 +38,7 @@ Result<> check_call(const wasm::ModuleInfo& info, const mesh::TaskSpec& spec) {
 }
 
 /// Resolves `input_blob` to the task's input, if the submission uses a blob.
-Result<> take_blob(State& api, const http::Principal& who, Submission& submission) {
+Result<> resolve_input_blob(State& api, const http::Principal& who, Submission& submission) {
   if (!submission.input_blob) return {};
   const auto blob = api.views().blobs.find(who.owner, *submission.input_blob);
   if (!blob) return no_such_blob();
@@ -61,7 +61,7 @@ std::optional<mesh::ProvingFiles> proving_files(const coordinator::Circuit& circ
 /// to generate the proof.
 Result<> prepare_proof(const Views& views, const std::string& owner, mesh::TaskSpec& spec) {
   if (!spec.verification.proof) return {};
-  mesh::ProofDemand demand = *spec.verification.proof;
+  mesh::ProofRequirement demand = *spec.verification.proof;
   const bool proves = spec.type == mesh::TaskType::zk_proof;
   const auto circuit = views.circuits.find(owner, demand.circuit);
   if (!circuit) {
@@ -107,13 +107,13 @@ std::size_t bytes_of(const wasm::ModuleInfo& info) {
 
 }  // namespace
 
-ModuleInfos::Ptr ModuleInfos::find(const Digest& digest) const {
+ModuleInfoCache::Ptr ModuleInfoCache::find(const Digest& digest) const {
   const std::lock_guard lock(mutex_);
   const auto found = infos_.find(digest);
   return found == infos_.end() ? nullptr : found->second;
 }
 
-ModuleInfos::Ptr ModuleInfos::put(const Digest& digest, wasm::ModuleInfo info) {
+ModuleInfoCache::Ptr ModuleInfoCache::put(const Digest& digest, wasm::ModuleInfo info) {
   auto record = std::make_shared<const wasm::ModuleInfo>(std::move(info));
   const std::lock_guard lock(mutex_);
   const auto [entry, fresh] = infos_.try_emplace(digest, std::move(record));
@@ -148,7 +148,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
     }
     has_room_ = true;
   }
-  if (const Result<> found = take_name(api_, who_, submission); !found) {
+  if (const Result<> found = resolve_module_name(api_, who_, submission); !found) {
     return std::unexpected(found.error());
   }
   if (runs_module(spec)) {
@@ -160,7 +160,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   const Result<> provable = prepare_proof(api_.views(), who_.owner, spec);
   if (!provable) return std::unexpected(provable.error());
   if (is_proved_call(api_, who_.owner, submission)) return false;
-  if (const Result<> found = take_blob(api_, who_, submission); !found) {
+  if (const Result<> found = resolve_input_blob(api_, who_, submission); !found) {
     return std::unexpected(found.error());
   }
   const Result<> callable = runs_module(spec) ? check_call(*info_, spec) : Result<>();
@@ -180,23 +180,23 @@ std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& w
 Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submission submission) {
   Prepared prepared;
   mesh::TaskSpec& spec = submission.spec;
-  if (const Result<> may = may_take(api, who.owner, spec.input.bytes); !may) {
+  if (const Result<> may = check_storage(api, who.owner, spec.input.bytes); !may) {
     co_return std::unexpected(may.error());
   }
-  if (const Result<> found = take_name(api, who, submission); !found) {
+  if (const Result<> found = resolve_module_name(api, who, submission); !found) {
     co_return std::unexpected(found.error());
   }
-  if (const Result<> found = take_blob(api, who, submission); !found) {
+  if (const Result<> found = resolve_input_blob(api, who, submission); !found) {
     co_return std::unexpected(found.error());
   }
-  if (const Result<> found = take_files(api, who, submission); !found) {
+  if (const Result<> found = resolve_files(api, who, submission); !found) {
     co_return std::unexpected(found.error());
   }
   if (const Result<> provable = prepare_proof(api.views(), who.owner, spec); !provable) {
     co_return std::unexpected(provable.error());
   }
 
-  ModuleInfos::Ptr info;
+  ModuleInfoCache::Ptr info;
   if (submission.wasm_module) {
     auto stored = co_await store_module(api, who.owner, std::move(*submission.wasm_module));
     if (!stored) {
@@ -227,7 +227,7 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
   if (spec.files) {
     mesh::TaskFiles files = *spec.files;
     std::move_only_function<Result<std::vector<Contents::Pin>>()> keep = [&api, &files] {
-      return keep_files(api.coordinator().contents(), files);
+      return store_files(api.coordinator().contents(), files);
     };
     auto pins = co_await api.coordinator().pools().quick.run(std::move(keep));
     if (!pins) co_return std::unexpected(pins.error());
@@ -257,33 +257,33 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
   co_return prepared;
 }
 
-Result<mesh::TaskPtr> submit(Coordinator::Writer& writer, Prepared&& prepared) {
+Result<mesh::TaskPtr> submit(Coordinator::Transaction& transaction, Prepared&& prepared) {
   mesh::TaskSpec& spec = prepared.spec;
   std::vector<coordinator::StoredFile> contents;
   if (prepared.module) contents.push_back({prepared.module->digest, prepared.module->size});
   for (const mesh::Payload* payload : spec.payloads()) {
     contents.push_back({*payload->content, payload->size});
   }
-  const std::uint64_t bytes = writer.views.added_bytes(spec.owner, contents);
+  const std::uint64_t bytes = transaction.views.added_bytes(spec.owner, contents);
   const bool begins_run = spec.segments && !spec.set;
   const std::uint64_t objects =
       std::uint64_t{prepared.module.has_value()} + std::uint64_t{begins_run};
-  const Result<> may = writer.views.may_store(spec.owner, bytes, objects);
+  const Result<> may = transaction.views.may_store(spec.owner, bytes, objects);
   if (!may) return std::unexpected(may.error());
-  const auto known = [&] { return writer.has_module(spec.owner, spec.module); };
-  if (prepared.module && !known()) writer.put_module(std::move(*prepared.module));
+  const auto known = [&] { return transaction.has_module(spec.owner, spec.module); };
+  if (prepared.module && !known()) transaction.put_module(std::move(*prepared.module));
   if (runs_module(spec) && !known()) return no_such_module();
   // Check the circuit again: its files may have been replaced since the task was prepared.
-  const Result<> provable = prepare_proof(writer.views, spec.owner, spec);
+  const Result<> provable = prepare_proof(transaction.views, spec.owner, spec);
   if (!provable) return std::unexpected(provable.error());
   const auto pins_input = [&spec](const Contents::Pin& pin) {
     return pin.digest() == *spec.input.content;
   };
   if (spec.input.content && std::ranges::none_of(prepared.pins, pins_input) &&
-      !writer.views.blobs.find(spec.owner, *spec.input.content)) {
+      !transaction.views.blobs.find(spec.owner, *spec.input.content)) {
     return no_such_blob();
   }
-  return writer.submit(std::move(spec), prepared.again);
+  return transaction.submit(std::move(spec), prepared.replaced_status);
 }
 
 }  // namespace vcp::api

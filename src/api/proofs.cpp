@@ -23,10 +23,10 @@ namespace {
 
 constexpr std::size_t kMaxTaskId = 128;
 constexpr std::size_t kMaxProofs = 10'000;
-constexpr std::size_t kProofsAtOnce = 500;
+constexpr std::size_t kProofsPerJob = 500;
 
 /// Loads the circuit named in the request, ready for verification.
-Result<zk::Circuit> take_circuit(State& api, const http::Principal& who, Fields& fields) {
+Result<zk::Circuit> load_circuit(State& api, const http::Principal& who, Fields& fields) {
   const auto id = fields.digest("circuit_id");
   const bool known = id && find_visible(api.views().circuits, who, *id);
   if (known) return api.coordinator().proofs().load(*id);
@@ -36,8 +36,8 @@ Result<zk::Circuit> take_circuit(State& api, const http::Principal& who, Fields&
 }
 
 /// Parses the proof and its statement. The caller must already have read all other members.
-Result<zk::Presentation> take_presentation(const zk::Circuit& circuit, const Value& object,
-                                           Fields& fields) {
+Result<zk::Presentation> parse_presentation(const zk::Circuit& circuit, const Value& object,
+                                            Fields& fields) {
   static_cast<void>(fields.value("proof"));
   static_cast<void>(fields.value(zk::statement_member(circuit.format())));
   fields.finish();
@@ -60,17 +60,17 @@ Result<std::string> verify_one(State& api, const http::Request& request) {
   FieldErrors errors;
   Fields fields(*body, errors);
   const auto task = fields.text("task_id", {0, kMaxTaskId});
-  const auto circuit = take_circuit(api, request.principal, fields);
+  const auto circuit = load_circuit(api, request.principal, fields);
   if (!circuit) return std::unexpected(circuit.error());
-  const auto presentation = take_presentation(*circuit, *body, fields);
+  const auto presentation = parse_presentation(*circuit, *body, fields);
   if (!presentation) return std::unexpected(presentation.error());
 
   const CheckedProof checked = api.coordinator().proofs().verify(*presentation);
   if (const auto& misread = checked.outcome.misread) {
     return fail_field(misread->pointer, misread->detail);
   }
-  std::string answer;
-  json::Writer writer(answer);
+  std::string response;
+  json::Writer writer(response);
   writer.begin_object()
       .member("valid", checked.outcome.valid)
       .member("circuit_id", circuit->id().to_string());
@@ -79,7 +79,7 @@ Result<std::string> verify_one(State& api, const http::Request& request) {
       .member("verification_time_ms", checked.seconds * 1e3);
   if (!checked.outcome.valid) writer.member("reason", checked.outcome.reason);
   writer.end_object();
-  return answer;
+  return response;
 }
 
 /// A batch of proofs, shared by the jobs that verify it. The values point into `document`.
@@ -104,7 +104,7 @@ Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) 
   }
   static_cast<void>(fields.value("circuit_id"));
   fields.finish();
-  auto circuit = take_circuit(api, request.principal, fields);
+  auto circuit = load_circuit(api, request.principal, fields);
   if (!circuit) return std::unexpected(circuit.error());
   if (const Result<> right = errors.result(); !right) return std::unexpected(right.error());
   batch.circuit = std::move(*circuit);
@@ -118,16 +118,16 @@ Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) 
 zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) {
   FieldErrors errors;
   Fields fields(item, errors);
-  auto presentation = take_presentation(circuit, item, fields);
+  auto presentation = parse_presentation(circuit, item, fields);
   if (presentation) return std::move(*presentation);
   return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};
 }
 
 /// Claims and verifies the next chunk of proofs. Returns false if none are left.
 Result<bool> verify_next(State& api, Batch& batch) {
-  const std::size_t first = batch.taken.fetch_add(kProofsAtOnce);
+  const std::size_t first = batch.taken.fetch_add(kProofsPerJob);
   if (first >= batch.proofs.size()) return false;
-  const std::size_t last = std::min(first + kProofsAtOnce, batch.proofs.size());
+  const std::size_t last = std::min(first + kProofsPerJob, batch.proofs.size());
   std::vector<zk::Presentation> presentations;
   presentations.reserve(last - first);
   for (std::size_t i = first; i < last; ++i) {
@@ -160,8 +160,8 @@ Async<Result<bool>> verify_rest(State& api, Batch& batch, std::size_t jobs) {
 }
 
 std::string render(const Batch& batch) {
-  std::string answer;
-  json::Writer writer(answer);
+  std::string response;
+  json::Writer writer(response);
   writer.begin_object().key("results").begin_array();
   for (std::size_t i = 0; i < batch.outcomes.size(); ++i) {
     const zk::Outcome& outcome = batch.outcomes[i];
@@ -170,7 +170,7 @@ std::string render(const Batch& batch) {
     writer.end_object();
   }
   writer.end_array().end_object();
-  return answer;
+  return response;
 }
 
 }  // namespace
@@ -179,9 +179,9 @@ Async<Handled> post_proof(State& api, http::Request& request) {
   std::move_only_function<Result<std::string>()> verify = [&api, &request] {
     return verify_one(api, request);
   };
-  auto answer = co_await api.coordinator().pools().quick.run(std::move(verify));
-  if (!answer) co_return std::unexpected(answer.error());
-  co_return json_response(std::move(*answer));
+  auto response = co_await api.coordinator().pools().quick.run(std::move(verify));
+  if (!response) co_return std::unexpected(response.error());
+  co_return json_response(std::move(*response));
 }
 
 Async<Handled> post_proofs(State& api, http::Request& request) {
@@ -192,7 +192,7 @@ Async<Handled> post_proofs(State& api, http::Request& request) {
   };
   auto done = co_await pool.run(std::move(open));
   if (done) {
-    const std::size_t parts = (batch.proofs.size() + kProofsAtOnce - 1) / kProofsAtOnce;
+    const std::size_t parts = (batch.proofs.size() + kProofsPerJob - 1) / kProofsPerJob;
     done = co_await verify_rest(api, batch, std::min(parts, pool.threads()));
   }
   if (!done) co_return std::unexpected(done.error());

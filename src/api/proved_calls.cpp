@@ -55,20 +55,20 @@ Result<> check_manifest(const Circuit& circuit, const ProvedFunction& function) 
 
 /// Records the circuit's manifest, unless unfinished tasks need the current one. Returns whether
 /// the circuit changed.
-Result<bool> record(Coordinator::Writer& writer, const Circuit& given) {
-  const auto known = writer.views.circuits.find(given.owner, given.digest);
+Result<bool> record(Coordinator::Transaction& transaction, const Circuit& given) {
+  const auto known = transaction.views.circuits.find(given.owner, given.digest);
   if (!known) return not_found("circuit");
   if (known->function == given.function) return false;
   if (const Result<> good = check_manifest(*known, *given.function); !good) {
     return std::unexpected(good.error());
   }
   if (known->function && known->proving_key &&
-      writer.core.uses_content(known->owner, known->proving_key->digest)) {
+      transaction.scheduler.uses_content(known->owner, known->proving_key->digest)) {
     return fail(Code::conflict, "unfinished tasks need the current manifest");
   }
   Circuit changed = *known;
   changed.function = given.function;
-  writer.put_circuit(std::move(changed));
+  transaction.put_circuit(std::move(changed));
   return true;
 }
 
@@ -96,7 +96,7 @@ bool is_proved_call(State& api, const std::string& owner, const Submission& subm
 
 Result<> tie_to_call(State& api, const std::string& owner, Submission& submission) {
   TaskSpec& spec = submission.spec;
-  mesh::ProofDemand demand = *spec.verification.proof;
+  mesh::ProofRequirement demand = *spec.verification.proof;
   const auto circuit = api.views().circuits.find(owner, demand.circuit);
   const ProvedFunction* const function = circuit ? find_function(*circuit, spec) : nullptr;
   const bool hides = function != nullptr && !function->private_arguments.empty();
@@ -130,7 +130,7 @@ Result<> tie_to_call(State& api, const std::string& owner, Submission& submissio
 
 TaskSpec without_call(TaskSpec spec) {
   if (!spec.verification.proof || !spec.verification.proof->call) return spec;
-  mesh::ProofDemand demand = *spec.verification.proof;
+  mesh::ProofRequirement demand = *spec.verification.proof;
   if (demand.call->is_private()) spec.args = demand.call->private_args;
   demand.call.reset();
   spec.verification.proof = std::move(demand);
@@ -174,10 +174,10 @@ Async<Handled> put_manifest(State& api, http::Request& request) {
   if (!function) co_return std::unexpected(function.error());
   Circuit circuit = **found;
   circuit.function = std::move(*function);
-  Coordinator::Command<bool> command = [&circuit](Coordinator::Writer& writer) {
-    return record(writer, circuit);
+  Coordinator::Command<bool> command = [&circuit](Coordinator::Transaction& transaction) {
+    return record(transaction, circuit);
   };
-  auto guarded = while_serving(request.principal, std::move(command));
+  auto guarded = with_token_check(request.principal, std::move(command));
   const auto fresh = co_await api.coordinator().apply(std::move(guarded));
   if (!fresh) co_return std::unexpected(fresh.error());
   co_return json_response(render_circuit(circuit), *fresh ? 201 : 200);

@@ -12,8 +12,8 @@ using http::Response;
 namespace {
 
 constexpr Duration kMaxPublishWait{1'000};
-constexpr std::string_view kForEver = "public, max-age=31536000, immutable";
-constexpr std::string_view kForNow = "no-cache";
+constexpr std::string_view kCacheForever = "public, max-age=31536000, immutable";
+constexpr std::string_view kRevalidate = "no-cache";
 
 Response log_response(std::string body, std::string_view media_type, std::string_view caching) {
   Response response{.status = 200, .content_type = media_type, .body = std::move(body)};
@@ -80,24 +80,24 @@ Handled get_checkpoint(State& api, Request& request) {
   const auto published = api.coordinator().receipts().published();
   const auto shown = *witnessed ? api.services.witnessing.latest_agreed()
                                 : cosigned_or(api, published->tree.size(), published);
-  return log_response(shown->checkpoint, "text/plain; charset=utf-8", kForNow);
+  return log_response(shown->checkpoint, "text/plain; charset=utf-8", kRevalidate);
 }
 
 Handled get_log_key(State& api, Request&) {
   return log_response(api.coordinator().receipts().verifier_keys(), "text/plain; charset=utf-8",
-                      kForNow);
+                      kRevalidate);
 }
 
 Handled get_ended_checkpoint(State& api, Request& request) {
   const ReceiptLog::Ended* const log = find_ended(api, request);
   if (log == nullptr) return not_found("log");
-  return log_response(log->checkpoint, "text/plain; charset=utf-8", kForEver);
+  return log_response(log->checkpoint, "text/plain; charset=utf-8", kCacheForever);
 }
 
 Handled get_ended_log_key(State& api, Request& request) {
   const ReceiptLog::Ended* const log = find_ended(api, request);
   if (log == nullptr) return not_found("log");
-  return log_response(log->keys, "text/plain; charset=utf-8", kForEver);
+  return log_response(log->keys, "text/plain; charset=utf-8", kCacheForever);
 }
 
 Handled get_tile(State& api, Request& request) {
@@ -105,7 +105,7 @@ Handled get_tile(State& api, Request& request) {
   if (!path) return not_found("tile");
   auto bytes = api.coordinator().receipts().read(*path);
   if (!bytes) return std::unexpected(bytes.error());
-  return log_response(std::move(*bytes), "application/octet-stream", kForEver);
+  return log_response(std::move(*bytes), "application/octet-stream", kCacheForever);
 }
 
 }  // namespace vcp::api

@@ -17,13 +17,13 @@ using mesh::TaskSpec;
 namespace {
 
 /// One run of a task. Its output, log and files are shown only if `output` is set.
-struct RunAnswer {
+struct RunResponse {
   const mesh::TaskResult* result = nullptr;
   const std::string* output = nullptr;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const RunAnswer& r) {
+void describe(Visitor& visit, const RunResponse& r) {
   const mesh::TaskResult& run = *r.result;
   const bool is_text = r.output && is_utf8(*r.output);
   visit(r.output, {.name = "output", .text = Text::base64, .empty = Empty::left_out});
@@ -57,26 +57,26 @@ void describe(Visitor& visit, const RunAnswer& r) {
 }
 
 /// The result of one rank of a gang.
-struct PartAnswer {
+struct PartResponse {
   std::uint32_t rank = 0;
   std::string_view node = {};
-  RunAnswer run = {};
+  RunResponse run = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const PartAnswer& r) {
+void describe(Visitor& visit, const PartResponse& r) {
   visit(r.rank, {.name = "rank"});
   visit(r.node, {.name = "node_id", .schema = "NodeId"});
   describe(visit, r.run);
 }
 
-struct ResultAnswer {
-  RunAnswer whole = {};
-  std::vector<PartAnswer> parts = {};
+struct ResultResponse {
+  RunResponse whole = {};
+  std::vector<PartResponse> parts = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const ResultAnswer& r) {
+void describe(Visitor& visit, const ResultResponse& r) {
   describe(visit, r.whole);
   visit(r.parts, {.name = "parts",
                   .help = "Only if several nodes ran the task: the result of each rank, in order. "
@@ -85,12 +85,12 @@ void describe(Visitor& visit, const ResultAnswer& r) {
                   .schema = "TaskPart"});
 }
 
-std::optional<ResultAnswer> result_of(const Task& task, const Outputs* outputs) {
+std::optional<ResultResponse> result_of(const Task& task, const Outputs* outputs) {
   const mesh::TaskResult* const run = task.last_run();
   if (!run) return std::nullopt;
-  ResultAnswer result{.whole = {.result = run, .output = outputs ? &outputs->whole : nullptr}};
+  ResultResponse result{.whole = {.result = run, .output = outputs ? &outputs->whole : nullptr}};
   for (std::uint32_t rank = 0; task.assembled && rank < task.spec->requirements.min_nodes; ++rank) {
-    const mesh::Answer* const answer = task.accepted(rank);
+    const mesh::NodeResult* const answer = task.accepted(rank);
     if (!answer) continue;
     result.parts.push_back({.rank = rank,
                             .node = answer->lease.node.value,
@@ -101,13 +101,13 @@ std::optional<ResultAnswer> result_of(const Task& task, const Outputs* outputs) 
 }
 
 /// A node's result and the judgement on it.
-struct NodesAnswer {
-  const mesh::Answer* answer = nullptr;
+struct NodeResultResponse {
+  const mesh::NodeResult* answer = nullptr;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const NodesAnswer& r) {
-  const mesh::Answer& answer = *r.answer;
+void describe(Visitor& visit, const NodeResultResponse& r) {
+  const mesh::NodeResult& answer = *r.answer;
   visit(answer.lease.node, {.name = "node_id"});
   visit(answer.lease.epoch, {.name = "epoch"});
   visit(answer.lease.rank, {.name = "rank"});
@@ -121,13 +121,13 @@ void describe(Visitor& visit, const NodesAnswer& r) {
 }
 
 /// The requested verification and, in `auto` mode, the method that was chosen.
-struct VerificationAnswer {
+struct VerificationResponse {
   const mesh::Verification& asked;
   const mesh::Plan* plan = nullptr;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const VerificationAnswer& r) {
+void describe(Visitor& visit, const VerificationResponse& r) {
   describe(visit, r.asked);
   visit(r.plan ? &r.plan->verification : nullptr,
         {.name = "plan",
@@ -141,12 +141,12 @@ void describe(Visitor& visit, const VerificationAnswer& r) {
          .empty = Empty::left_out});
 }
 
-struct FailureAnswer {
+struct FailureResponse {
   const Task* task = nullptr;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const FailureAnswer& r) {
+void describe(Visitor& visit, const FailureResponse& r) {
   visit(*r.task->reason, {.name = "reason", .schema = "FailureReason"});
   visit(r.task->detail, {.name = "detail"});
   visit(r.task->failures, {.name = "attempts",
@@ -154,7 +154,7 @@ void describe(Visitor& visit, const FailureAnswer& r) {
                            .schema = "TaskAttempt"});
 }
 
-struct TaskAnswer {
+struct TaskResponse {
   const Task& task;
   const Outputs* outputs = nullptr;
 };
@@ -163,20 +163,21 @@ struct TaskAnswer {
 std::vector<std::string_view> assigned(const Task& task) {
   std::vector<std::string_view> nodes;
   for (const mesh::Lease& lease : task.leases) nodes.push_back(lease.node.value);
-  for (const mesh::Answer& answer : task.answers) {
-    if (answer.stands()) nodes.push_back(answer.lease.node.value);
+  for (const mesh::NodeResult& answer : task.node_results) {
+    if (answer.is_viable()) nodes.push_back(answer.lease.node.value);
   }
   return nodes;
 }
 
 template <class Visitor>
-void describe(Visitor& visit, const TaskAnswer& r) {
+void describe(Visitor& visit, const TaskResponse& r) {
   const Task& task = r.task;
   const TaskSpec& spec = *task.spec;
   const mesh::Evidence* const proof = task.evidence();
-  const mesh::After* const after = spec.after.is_usual() ? nullptr : &*spec.after;
-  const auto answers = std::views::transform(
-      task.answers, [](const mesh::Answer& answer) { return NodesAnswer{&answer}; });
+  const mesh::After* const after = spec.after.is_default() ? nullptr : &*spec.after;
+  const auto answers = std::views::transform(task.node_results, [](const mesh::NodeResult& answer) {
+    return NodeResultResponse{&answer};
+  });
   visit(task.id, {.name = "task_id", .schema = "TaskId"});
   visit(spec.type, {.name = "task_type", .schema = "TaskType"});
   visit(task.status, {.name = "status", .schema = "TaskStatus"});
@@ -196,7 +197,7 @@ void describe(Visitor& visit, const TaskAnswer& r) {
   visit(result_of(task, r.outputs), {.name = "result", .schema = "TaskResult"});
   visit(proof ? &proof->id : nullptr,
         {.name = "proof_id", .help = "The proof with which the result was accepted."});
-  visit(VerificationAnswer{.asked = spec.verification, .plan = task.plan ? &*task.plan : nullptr},
+  visit(VerificationResponse{.asked = spec.verification, .plan = task.plan ? &*task.plan : nullptr},
         {.name = "verification", .help = "As submitted."});
   visit(answers, {.name = "answers",
                   .help = "What each node returned, and whether it was accepted.",
@@ -204,7 +205,7 @@ void describe(Visitor& visit, const TaskAnswer& r) {
   visit(task.receipt, {.name = "receipt_id",
                        .help = "The SHA-256 of the receipt, which is its entry in the log; null "
                                "until the task completes."});
-  visit(task.reason ? std::optional(FailureAnswer{&task}) : std::nullopt,
+  visit(task.reason ? std::optional(FailureResponse{&task}) : std::nullopt,
         {.name = "failure", .schema = "TaskFailure"});
   visit(spec, protocol::Shown{});
   visit(task.reused ? &task.reused->task : nullptr,
@@ -237,38 +238,38 @@ void describe(Visitor& visit, const TaskAnswer& r) {
 
 }  // namespace
 
-std::vector<Schema> task_answer_schemas() {
-  mesh::Answer answer;
+std::vector<Schema> task_response_schemas() {
+  mesh::NodeResult answer;
   answer.result = std::make_shared<const mesh::TaskResult>();
   Task task;
   task.spec = std::make_shared<const TaskSpec>();
   task.reason = mesh::Outcome::trap;
-  const RunAnswer run{.result = answer.result.get()};
-  return {{"TaskInfo", answer_schema("", TaskAnswer{.task = task})},
+  const RunResponse run{.result = answer.result.get()};
+  return {{"TaskInfo", response_schema("", TaskResponse{.task = task})},
           {"TaskResult",
-           answer_schema("Lists omit `output`, `output_text`, `log`, `log_cut` and `files`. A "
-                         "failed task can have a "
-                         "result too, for its `log`; only `exit_code` failures keep the output.",
-                         ResultAnswer{.whole = run})},
-          {"TaskFile", answer_schema("", mesh::TaskFile{})},
-          {"TaskPart", answer_schema("", PartAnswer{.run = run})},
-          {"TaskAnswer", answer_schema("", NodesAnswer{&answer})},
-          {"TaskAttempt", answer_schema("", mesh::Attempt{})},
-          {"TaskFailure", answer_schema("", FailureAnswer{&task})}};
+           response_schema("Lists omit `output`, `output_text`, `log`, `log_cut` and `files`. A "
+                           "failed task can have a "
+                           "result too, for its `log`; only `exit_code` failures keep the output.",
+                           ResultResponse{.whole = run})},
+          {"TaskFile", response_schema("", mesh::TaskFile{})},
+          {"TaskPart", response_schema("", PartResponse{.run = run})},
+          {"TaskAnswer", response_schema("", NodeResultResponse{&answer})},
+          {"TaskAttempt", response_schema("", mesh::Attempt{})},
+          {"TaskFailure", response_schema("", FailureResponse{&task})}};
 }
 
 Task visible(Task task) {
   if (!task.spec->training || !task.spec->training->anonymous) return task;
   task.leases.clear();
-  task.answers.clear();
+  task.node_results.clear();
   task.failures.clear();
-  task.cut_off.reset();
+  task.aborted_run.reset();
   return task;
 }
 
 std::string render_task(const Task& task, const Outputs* outputs) {
   const auto to_text = [outputs](const Task& shown) {
-    return protocol::to_json(TaskAnswer{.task = shown, .outputs = outputs}, Empty::written);
+    return protocol::to_json(TaskResponse{.task = shown, .outputs = outputs}, Empty::written);
   };
   const bool anonymous = task.spec->training && task.spec->training->anonymous;
   return anonymous ? to_text(visible(task)) : to_text(task);

@@ -9,13 +9,13 @@ namespace vcp::api {
 
 namespace {
 
-struct NodeAnswer {
+struct NodeResponse {
   const mesh::Node& node;
   std::string_view token = {};  ///< used only for the schema; post_node adds the real token
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const NodeAnswer& r) {
+void describe(Visitor& visit, const NodeResponse& r) {
   const mesh::Node& node = r.node;
   const mesh::Registration& registered = node.registration;
   const mesh::SafetyPolicy& policy = registered.safety_policy;
@@ -74,7 +74,7 @@ constexpr std::string_view kReport =
     "How a lease ended. Needs a `node_id` when sent to a task's route, and a `task_id` when sent "
     "to a node's.";
 
-constexpr const char* kTaskResultAnswer = R"({
+constexpr const char* kTaskResultResponse = R"({
   "type": "object",
   "description": "Always `completed`, or `pending` after `handed_back`.",
   "required": ["task_id", "status"],
@@ -102,8 +102,8 @@ constexpr const char* kResultOutcome = R"({
 
 /// Returns the schema of a message from the server to a node. These messages omit empty members.
 template <class Message>
-std::string message_schema(std::string_view description, const Message& usual) {
-  return answer_schema(description, usual, Empty::left_out);
+std::string message_schema(std::string_view description, const Message& default_value) {
+  return response_schema(description, default_value, Empty::left_out);
 }
 
 }  // namespace
@@ -113,12 +113,12 @@ std::vector<Schema> node_schemas() {
       {"NodeRegistration", request_schema("", protocol::Registration{.slots = 0, .threads = 0})},
       {"Capabilities", request_schema("", protocol::Capabilities{})},
       {"SafetyPolicy", request_schema(kSafetyPolicy, protocol::SafetyPolicy{})},
-      {"Node", answer_schema("", NodeAnswer{.node = {}})},
+      {"Node", response_schema("", NodeResponse{.node = {}})},
       {"NodeList", list_schema("Node", "Sorted by id, unless `sort` says otherwise.")},
       {"Heartbeat", request_schema("", protocol::Heartbeat{})},
       {"Telemetry",
-       answer_schema("What the node measured on its machine; null for values it does not have.",
-                     protocol::Telemetry{})},
+       response_schema("What the node measured on its machine; null for values it does not have.",
+                       protocol::Telemetry{})},
       {"HeartbeatReply", message_schema("", protocol::HeartbeatReply{})},
       {"Leases", message_schema("", protocol::Leases{})},
       {"Lease", message_schema(kLease, protocol::Lease{.input_blob = Digest{}})},
@@ -128,7 +128,7 @@ std::vector<Schema> node_schemas() {
       {"FollowedLogs", message_schema("The node's leases whose logs are being followed.",
                                       protocol::FollowedLogs{})},
       {"TaskResultReport", request_schema(kReport, ResultNames{}, protocol::Report{})},
-      {"TaskResultAnswer", kTaskResultAnswer},
+      {"TaskResultAnswer", kTaskResultResponse},
       {"ResultOutcome", kResultOutcome},
       {"NodeType", names_schema(names_of(mesh::NodeType{}))},
       {"NodeStatus", names_schema(names_of(mesh::NodeStatus{}))},
@@ -136,7 +136,7 @@ std::vector<Schema> node_schemas() {
 }
 
 std::string render_node(const mesh::Node& node) {
-  return protocol::to_json(NodeAnswer{.node = node}, Empty::written);
+  return protocol::to_json(NodeResponse{.node = node}, Empty::written);
 }
 
 }  // namespace vcp::api

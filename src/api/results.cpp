@@ -43,10 +43,10 @@ void check_names(Fields& fields, ResultNames names, const ReportContext& known, 
 Async<Result<TaskPtr>> settle(State& api, const http::Principal& who,
                               coordinator::PreparedReport prepared) {
   const mesh::Report* const report = &prepared.report;
-  Coordinator::Command<TaskPtr> command = [report](Coordinator::Writer& writer) {
-    return writer.report(*report);
+  Coordinator::Command<TaskPtr> command = [report](Coordinator::Transaction& transaction) {
+    return transaction.report(*report);
   };
-  auto guarded = while_serving(who, std::move(command));
+  auto guarded = with_token_check(who, std::move(command));
   co_return co_await api.coordinator().apply(std::move(guarded));
 }
 
@@ -65,11 +65,11 @@ Result<SentReport> parse_report(json::Value body, const ReportContext& known) {
     }
     return sent;
   };
-  return protocol::read_object(body, read, protocol::Reading::nullable);
+  return protocol::read_object(body, read, protocol::Strictness::nullable);
 }
 
-std::string render_report_answer(const http::Principal& who, mesh::Outcome reported,
-                                 const mesh::Task& task) {
+std::string render_report_response(const http::Principal& who, mesh::Outcome reported,
+                                   const mesh::Task& task) {
   mesh::TaskStatus told = task.status;
   if (who.role == http::Role::node) {
     told =
@@ -97,21 +97,21 @@ Result<SentReport> read_report(const http::Request& request, std::string_view te
   known.task = *id;
   auto sent = parse_report(*body, known);
   if (!sent) return sent;
-  if (const Result<> own = acts_for(request.principal, sent->node.value); !own) {
+  if (const Result<> own = check_acts_for(request.principal, sent->node.value); !own) {
     return std::unexpected(own.error());
   }
   return sent;
 }
 
-Async<Handled> take(State& api, const http::Principal& who, SentReport sent,
-                    std::optional<coordinator::ReceivedFiles> files) {
+Async<Handled> accept_report(State& api, const http::Principal& who, SentReport sent,
+                             std::optional<coordinator::ReceivedFiles> files) {
   auto prepared = co_await coordinator::prepare_report(api.coordinator(), std::move(sent.node),
                                                        std::move(sent.report), std::move(files));
   if (!prepared) co_return std::unexpected(prepared.error());
   const Outcome reported = prepared->report.outcome;
   const auto task = co_await settle(api, who, std::move(*prepared));
   if (!task) co_return std::unexpected(task.error());
-  co_return json_response(render_report_answer(who, reported, **task));
+  co_return json_response(render_report_response(who, reported, **task));
 }
 
 /// Reads the first line of the body. Sets `rest` to any bytes that were read beyond it.
@@ -133,9 +133,10 @@ Async<Result<std::string>> read_line(http::Exchange& exchange, std::string_view&
 }
 
 /// The part of a request body that follows its first line.
-class Rest final : public coordinator::Incoming {
+class RemainingBody final : public coordinator::IncomingBytes {
  public:
-  Rest(http::Exchange& exchange, std::string_view read) : exchange_(exchange), read_(read) {}
+  RemainingBody(http::Exchange& exchange, std::string_view read)
+      : exchange_(exchange), read_(read) {}
 
   Async<Result<std::string_view>> next() override {
     if (!read_.empty()) co_return std::exchange(read_, {});
@@ -147,18 +148,19 @@ class Rest final : public coordinator::Incoming {
   std::string_view read_;  // bytes that were read together with the first line
 };
 
-Async<Handled> take_with_files(State& api, http::Exchange& exchange) {
+Async<Handled> accept_report_with_files(State& api, http::Exchange& exchange) {
   std::string_view behind;
   const auto line = co_await read_line(exchange, behind);
   if (!line) co_return std::unexpected(line.error());
   auto sent = read_report(exchange.request(), *line);
   if (!sent) co_return std::unexpected(sent.error());
-  Rest rest(exchange, behind);
+  RemainingBody rest(exchange, behind);
   auto received =
       co_await coordinator::receive_files(api.coordinator(), sent->node, sent->report, rest);
   if (!received) co_return std::unexpected(received.error());
   std::optional<coordinator::ReceivedFiles> files(std::move(*received));
-  co_return co_await take(api, exchange.request().principal, std::move(*sent), std::move(files));
+  co_return co_await accept_report(api, exchange.request().principal, std::move(*sent),
+                                   std::move(files));
 }
 
 }  // namespace
@@ -166,11 +168,11 @@ Async<Handled> take_with_files(State& api, http::Exchange& exchange) {
 Async<Handled> post_result(State& api, http::Request& request) {
   auto sent = read_report(request, request.body);
   if (!sent) co_return std::unexpected(sent.error());
-  co_return co_await take(api, request.principal, std::move(*sent), std::nullopt);
+  co_return co_await accept_report(api, request.principal, std::move(*sent), std::nullopt);
 }
 
 Async<void> post_result_files(State& api, http::Exchange& exchange) {
-  auto taken = co_await take_with_files(api, exchange);
+  auto taken = co_await accept_report_with_files(api, exchange);
   if (!taken) {
     co_await send_problem(exchange, taken.error());
     co_return;

@@ -45,7 +45,7 @@ struct ReportContext {
 
 /// Renders the `{"task_id", "status"}` response to a result. A node gets the same status whatever
 /// happened to the task; otherwise it could learn which of its results are verified.
-[[nodiscard]] std::string render_report_answer(const http::Principal& who, mesh::Outcome reported,
-                                               const mesh::Task& task);
+[[nodiscard]] std::string render_report_response(const http::Principal& who, mesh::Outcome reported,
+                                                 const mesh::Task& task);
 
 }  // namespace vcp::api

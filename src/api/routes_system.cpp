@@ -5,8 +5,8 @@
 namespace vcp::api {
 namespace {
 
-constexpr Roles kEverybody{Role::admin, Role::submitter, Role::reader,
-                           Role::join,  Role::node,      Role::fl_client};
+constexpr Roles kAllRoles{Role::admin, Role::submitter, Role::reader,
+                          Role::join,  Role::node,      Role::fl_client};
 
 }  // namespace
 
@@ -71,7 +71,7 @@ std::vector<Route> system_routes(const Binder& to) {
        .response_schema = "History"},
       {.method = Method::get,
        .pattern = "/api/v1/whoami",
-       .roles = kEverybody,
+       .roles = kAllRoles,
        .handler = to(get_whoami),
        .tag = "System",
        .summary = "The role and owner of your token",

@@ -16,9 +16,9 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Coordinator;
 using coordinator::SetPage;
+using coordinator::StoredResponse;
 using http::Request;
 using mesh::SetId;
 using mesh::SetPtr;
@@ -32,13 +32,13 @@ constexpr std::string_view kSets = "/api/v1/sets/";
 constexpr std::size_t kRetriedTogether = 500;
 
 /// A set as it appears in responses.
-struct SetAnswer {
+struct SetResponse {
   const mesh::Set& set;
   Time now;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const SetAnswer& r) {
+void describe(Visitor& visit, const SetResponse& r) {
   const mesh::Set& set = r.set;
   const auto left = set.time_left(r.now);
   visit(set.id, {.name = "set_id"});
@@ -68,7 +68,7 @@ void describe(Visitor& visit, const SetAnswer& r) {
 }
 
 std::string render_set(const mesh::Set& set, Time now) {
-  return protocol::to_json(SetAnswer{.set = set, .now = now}, Empty::written);
+  return protocol::to_json(SetResponse{.set = set, .now = now}, Empty::written);
 }
 
 Async<Handled> show(State& api, SetPtr set) {
@@ -91,7 +91,7 @@ using Renewed = std::unordered_map<mesh::WorkId, mesh::WorkId>;
 
 /// Updates `spec.after` to wait for the replacements of retried tasks.
 void follow_renewed(mesh::TaskSpec& spec, const Renewed& renewed) {
-  if (spec.after.is_usual()) return;
+  if (spec.after.is_default()) return;
   mesh::After after = *spec.after;
   for (mesh::WorkId& id : after.work) {
     const auto found = renewed.find(id);
@@ -112,20 +112,21 @@ Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<
     auto prepared = prepare_now(api, owner, *submission);
     if (!prepared) prepared = co_await prepare(api, owner, std::move(*submission));
     if (!*prepared) co_return std::unexpected(prepared->error());
-    (*prepared)->again = task->status;
+    (*prepared)->replaced_status = task->status;
     Coordinator::Command<Coordinator::Render> command =
         [prepared = std::move(**prepared), old = task->id,
-         &renewed](Coordinator::Writer& writer) mutable -> Result<Coordinator::Render> {
+         &renewed](Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
       follow_renewed(prepared.spec, renewed);
-      const auto made = submit(writer, std::move(prepared));
+      const auto made = submit(transaction, std::move(prepared));
       if (!made) return std::unexpected(made.error());
-      coordinator::note_replaced(writer.batch, (*made)->spec->set->set, old);
+      coordinator::note_replaced(transaction.batch, (*made)->spec->set->set, old);
       renewed[{old.bytes}] = {(*made)->id.bytes};
       return [id = (*made)->id] {
-        return Answer{.status = 201, .body = {}, .subject = id.to_string()};
+        return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
       };
     };
-    creations.push_back({.token = token_of(who), .once = {}, .command = std::move(command)});
+    creations.push_back(
+        {.token = token_of(who), .idempotency_key = {}, .command = std::move(command)});
   }
   if (creations.empty()) co_return Result<>{};
   const auto outcomes = co_await api.coordinator().create_all(std::move(creations));
@@ -137,8 +138,8 @@ Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<
 }
 
 Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) {
-  Coordinator::Command<SetPtr> reopen = [id](Coordinator::Writer& writer) {
-    return writer.core.reopen_set(writer.now, id);
+  Coordinator::Command<SetPtr> reopen = [id](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.reopen_set(transaction.now, id);
   };
   // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
   const auto reopened = co_await api.coordinator().apply(std::move(reopen));
@@ -158,20 +159,22 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) 
 /// Returns the stored response for the idempotency key. If there is none, renders the set and
 /// stores that response, or fails with `not_found` if `id` is empty.
 Async<Handled> respond_once(State& api, const http::Principal& who,
-                            const std::optional<coordinator::Once>& once, std::optional<SetId> id) {
+                            const std::optional<coordinator::IdempotencyKey>& idempotency_key,
+                            std::optional<SetId> id) {
   Coordinator::Command<Coordinator::Render> command =
-      [id](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    SetPtr set = id ? writer.core.find_set(*id) : nullptr;
+      [id](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    SetPtr set = id ? transaction.scheduler.find_set(*id) : nullptr;
     if (!set) return not_found("set");
-    return [set = std::move(set), now = writer.now] {
-      return Answer{.status = 200, .body = render_set(*set, now), .subject = set->id.to_string()};
+    return [set = std::move(set), now = transaction.now] {
+      return StoredResponse{
+          .status = 200, .body = render_set(*set, now), .subject = set->id.to_string()};
     };
   };
   Coordinator::Creation creation{
-      .token = token_of(who), .once = once, .command = std::move(command)};
+      .token = token_of(who), .idempotency_key = idempotency_key, .command = std::move(command)};
   auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
-  co_return json_response(std::move(created->answer.body));
+  co_return json_response(std::move(created->response.body));
 }
 
 Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
@@ -189,24 +192,24 @@ Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
 
 std::vector<Schema> set_schemas() {
   return {{"SetRequest", request_schema("", mesh::SetSpec{})},
-          {"Set", answer_schema("", SetAnswer{.set = {}, .now = {}})},
+          {"Set", response_schema("", SetResponse{.set = {}, .now = {}})},
           {"SetList", list_schema("Set", "Newest first.")}};
 }
 
 Result<SetPtr> find_set(State& api, const Request& request) {
   const auto id = SetId::parse(request.param("id"));
   SetPtr set = id ? api.views().sets.find(*id) : nullptr;
-  if (!set || !sees(request.principal, set->spec.owner)) return not_found("set");
+  if (!set || !can_see(request.principal, set->spec.owner)) return not_found("set");
   return set;
 }
 
-Result<KeysUnderWay::Hold> hold_set(State& api, const SetId& id) {
+Result<InFlightKeys::Hold> hold_set(State& api, const SetId& id) {
   return api.keys.hold("set " + id.to_string(), "the set is already being retried or deleted");
 }
 
 Async<Handled> post_set(State& api, Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   json::Document document;
   const auto body = document.parse(request.body);
   if (!body) co_return std::unexpected(body.error());
@@ -214,15 +217,18 @@ Async<Handled> post_set(State& api, Request& request) {
   if (!spec) co_return std::unexpected(spec.error());
   spec->owner = request.principal.owner;
   Coordinator::Command<Coordinator::Render> command =
-      [spec = std::move(*spec)](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
-    const Result<> may = writer.views.may_store(spec.owner, 0, 1);
+      [spec =
+           std::move(*spec)](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    const Result<> may = transaction.views.may_store(spec.owner, 0, 1);
     if (!may) return std::unexpected(may.error());
-    return [set = writer.core.create_set(writer.now, spec), now = writer.now] {
-      return Answer{.status = 201, .body = render_set(*set, now), .subject = set->id.to_string()};
+    return [set = transaction.scheduler.create_set(transaction.now, spec), now = transaction.now] {
+      return StoredResponse{
+          .status = 201, .body = render_set(*set, now), .subject = set->id.to_string()};
     };
   };
-  Coordinator::Creation creation{
-      .token = token_of(request.principal), .once = *once, .command = std::move(command)};
+  Coordinator::Creation creation{.token = token_of(request.principal),
+                                 .idempotency_key = *idempotency_key,
+                                 .command = std::move(command)};
   const auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
   co_return created_response(*created, kSets);
@@ -293,7 +299,7 @@ Async<Handled> list_set_tasks(State& api, Request& request) {
   std::uint64_t commit = 0;
   std::optional<std::uint32_t> next = page->next;
   for (const TaskPtr& task : page->tasks) {
-    const auto shown = co_await render_whole(api, task);
+    const auto shown = co_await render_with_output(api, task);
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     if (!shown) co_return std::unexpected(shown.error());
     commit = std::max(commit, task->commit);
@@ -312,23 +318,23 @@ Async<Handled> list_set_tasks(State& api, Request& request) {
 Async<Handled> cancel_set(State& api, Request& request) {
   const auto set = find_set(api, request);
   if (!set) co_return std::unexpected(set.error());
-  Coordinator::Command<SetPtr> command = [id = (*set)->id](Coordinator::Writer& writer) {
-    return writer.core.cancel_set(writer.now, id);
+  Coordinator::Command<SetPtr> command = [id = (*set)->id](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.cancel_set(transaction.now, id);
   };
   auto cancelled = co_await api.coordinator().apply(std::move(command));
   co_return co_await show(api, std::move(cancelled));
 }
 
 Async<Handled> retry_set(State& api, Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
-  std::optional<KeysUnderWay::Hold> key;
-  if (*once) {
-    auto held = api.keys.hold(**once);
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  std::optional<InFlightKeys::Hold> key;
+  if (*idempotency_key) {
+    auto held = api.keys.hold(**idempotency_key);
     if (!held) co_return std::unexpected(held.error());
     key.emplace(std::move(*held));
     // A retry spans many commit cycles, so look for a stored response first and store ours last.
-    Handled earlier = co_await respond_once(api, request.principal, *once, std::nullopt);
+    Handled earlier = co_await respond_once(api, request.principal, *idempotency_key, std::nullopt);
     if (earlier || earlier.error().code != Code::not_found) co_return earlier;
   }
   const auto set = find_set(api, request);
@@ -338,7 +344,7 @@ Async<Handled> retry_set(State& api, Request& request) {
   if (!hold) co_return std::unexpected(hold.error());
   const Result<> retried = co_await retry_members(api, request.principal, id);
   if (!retried) co_return std::unexpected(retried.error());
-  co_return co_await respond_once(api, request.principal, *once, id);
+  co_return co_await respond_once(api, request.principal, *idempotency_key, id);
 }
 
 }  // namespace vcp::api

@@ -16,7 +16,7 @@ namespace vcp::api {
 
 /// A cache of the exports and imports of modules. Evicts the oldest entries when it exceeds its
 /// limit on entries or bytes. Thread-safe.
-class ModuleInfos {
+class ModuleInfoCache {
  public:
   using Ptr = std::shared_ptr<const wasm::ModuleInfo>;
 
@@ -35,27 +35,27 @@ class ModuleInfos {
 
 /// The Idempotency-Keys of requests in progress, including requests that are waiting for a task.
 /// Also holds keys for other operations that only one request may perform at a time. Thread-safe.
-class KeysUnderWay {
+class InFlightKeys {
  public:
   /// A claim on a key, which is released on destruction.
   class Hold {
    public:
-    Hold(KeysUnderWay& keys, std::string key) : keys_(&keys), key_(std::move(key)) {}
+    Hold(InFlightKeys& keys, std::string key) : keys_(&keys), key_(std::move(key)) {}
     Hold(Hold&& other) noexcept
         : keys_(std::exchange(other.keys_, nullptr)), key_(std::move(other.key_)) {}
     Hold& operator=(Hold&&) = delete;
     ~Hold();
 
    private:
-    KeysUnderWay* keys_;
+    InFlightKeys* keys_;
     std::string key_;
   };
 
   /// Claims an Idempotency-Key. Fails with `conflict` if another request holds it.
-  [[nodiscard]] Result<Hold> hold(const coordinator::Once& once);
+  [[nodiscard]] Result<Hold> hold(const coordinator::IdempotencyKey& idempotency_key);
 
   /// Claims an arbitrary key. Fails with `conflict` and `message` if another request holds it.
-  [[nodiscard]] Result<Hold> hold(std::string key, std::string otherwise);
+  [[nodiscard]] Result<Hold> hold(std::string key, std::string message);
 
  private:
   std::mutex mutex_;
@@ -66,8 +66,8 @@ struct Api::State {
   explicit State(Services given) : services(std::move(given)) {}
 
   Services services;
-  ModuleInfos modules;
-  KeysUnderWay keys;
+  ModuleInfoCache modules;
+  InFlightKeys keys;
   std::string openapi;
   std::string docs;
 

@@ -64,7 +64,7 @@ void check_files(Fields& fields, const std::vector<GivenFile>& files) {
       fields.errors().add(json::pointer(pointer, "from_path"), "needs from");
     }
     if (file.path.empty()) continue;  // already reported
-    const std::string_view flaw = path_flaw(file.path);
+    const std::string_view flaw = path_problem(file.path);
     const std::string other = flaw.empty() ? paths.add(file.path) : std::string();
     if (!flaw.empty()) fields.errors().add(json::pointer(pointer, "path"), std::string(flaw));
     if (!other.empty()) {
@@ -104,8 +104,8 @@ void check_segments(Fields& fields, const Sources& sources, TaskSpec& spec) {
     if (spec.keep_state) fields.fail("keep_state", "needs segments");
     return;
   }
-  constexpr std::uint64_t kUsualStateBytes = std::uint64_t{1} << 30;
-  if (spec.limits.files_bytes == 0) spec.limits.files_bytes = kUsualStateBytes;
+  constexpr std::uint64_t kDefaultStateBytes = std::uint64_t{1} << 30;
+  if (spec.limits.files_bytes == 0) spec.limits.files_bytes = kDefaultStateBytes;
   if (sources.set)
     fields.fail("segments",
                 "cannot be combined with set_id, because a segmented run creates its own set");
@@ -144,13 +144,13 @@ void set_circuit(Fields& fields, const Sources& sources, mesh::Verification& ask
   }
   if (!fields.has("verification")) {
     asked.mode = VerificationMode::proof;
-    asked.proof = mesh::ProofDemand{.circuit = circuit, .bind = {}};
+    asked.proof = mesh::ProofRequirement{.circuit = circuit, .bind = {}};
   } else if (!asked.proof || asked.proof->circuit != circuit) {
     fields.fail("verification", "a zk_proof task is verified by its proof under its own circuit");
   }
 }
 
-void check_bind(Fields& fields, const mesh::ProofDemand& demand) {
+void check_bind(Fields& fields, const mesh::ProofRequirement& demand) {
   for (std::size_t i = 0; i < demand.bind.size(); ++i) {
     if (demand.bind[i].empty() || coordinator::parse_binding(demand.bind[i])) continue;
     const std::string bind = json::pointer(fields.pointer("verification"), "bind");
@@ -218,7 +218,8 @@ void set_place(Fields& fields, const Sources& sources, TaskSpec& spec) {
   }
   const auto id = mesh::SetId::parse(*sources.set);
   if (!id) return fields.fail("set_id", "there is no such set");
-  spec.set = mesh::SetPlace{.set = *id, .index = sources.set_index.value_or(mesh::SetPlace::kNext)};
+  spec.set =
+      mesh::SetPosition{.set = *id, .index = sources.set_index.value_or(mesh::SetPosition::kNext)};
 }
 
 void set_order(Fields& fields, const Sources& sources, TaskSpec& spec) {

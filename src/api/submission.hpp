@@ -131,7 +131,7 @@ struct Prepared {
   std::optional<coordinator::Module> module = {};  ///< to be recorded together with the task
   std::vector<coordinator::Contents::Pin> pins = {};
   /// The final status of the task that this one replaces, when a set is retried.
-  std::optional<mesh::TaskStatus> again = {};
+  std::optional<mesh::TaskStatus> replaced_status = {};
 };
 
 /// Reconstructs the submission of a task, so that it can be submitted again.
@@ -153,7 +153,7 @@ class QuickPreparer {
   const http::Principal& who_;
   bool has_room_ = false;
   std::optional<Digest> module_;
-  ModuleInfos::Ptr info_;  ///< for `module_`; null if it must be read from disk first
+  ModuleInfoCache::Ptr info_;  ///< for `module_`; null if it must be read from disk first
 };
 
 /// Prepares a single submission on the fast path. Returns nothing if it needs `prepare`.
@@ -166,7 +166,7 @@ class QuickPreparer {
 
 /// Records the task, and its module if one was sent with it. Fails with `invalid` if something that
 /// it refers to has been deleted since it was prepared. Must be called from a command.
-[[nodiscard]] Result<mesh::TaskPtr> submit(coordinator::Coordinator::Writer& writer,
+[[nodiscard]] Result<mesh::TaskPtr> submit(coordinator::Coordinator::Transaction& transaction,
                                            Prepared&& prepared);
 
 }  // namespace vcp::api

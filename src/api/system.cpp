@@ -29,23 +29,23 @@ void describe(Visitor& visit, const WitnessStatus& r) {
 namespace {
 
 /// The response to a liveness or readiness probe.
-struct ProbeAnswer {
+struct ProbeResponse {
   std::string_view status = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const ProbeAnswer& r) {
+void describe(Visitor& visit, const ProbeResponse& r) {
   static constexpr std::array<std::string_view, 2> kStatuses{"ok", "ready"};
   visit(r.status, {.name = "status", .names = kStatuses});
 }
 
-struct HealthAnswer {
+struct HealthResponse {
   Time now = {};
   std::vector<WitnessStatus> witnesses = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const HealthAnswer& r) {
+void describe(Visitor& visit, const HealthResponse& r) {
   visit(std::string_view("healthy"), {.name = "status"});
   visit(kVersion, {.name = "version", .example = R"("0.1.0")"});
   visit(r.now, {.name = "timestamp"});
@@ -55,22 +55,22 @@ void describe(Visitor& visit, const HealthAnswer& r) {
 }
 
 /// The caller's role and owner.
-struct WhoAmIAnswer {
+struct WhoAmIResponse {
   const http::Principal& who;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const WhoAmIAnswer& r) {
+void describe(Visitor& visit, const WhoAmIResponse& r) {
   visit(r.who.role, {.name = "role"});
   visit(r.who.owner, {.name = "owner", .schema = "Owner"});
 }
 
-struct StatisticsAnswer {
+struct StatisticsResponse {
   const coordinator::Statistics& now;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const StatisticsAnswer& r) {
+void describe(Visitor& visit, const StatisticsResponse& r) {
   const auto& [active, ended] = r.now;
   const std::uint64_t running = active.running + active.verifying;
   visit(active.all_nodes(), {.name = "total_nodes"});
@@ -87,33 +87,33 @@ void describe(Visitor& visit, const StatisticsAnswer& r) {
         {.name = "total_compute_capacity", .help = "Cores of all nodes that are not offline."});
 }
 
-template <class Answer>
-Handled respond(const Answer& answer) {
-  return json_response(protocol::to_json(answer, Empty::written));
+template <class Body>
+Handled respond(const Body& body) {
+  return json_response(protocol::to_json(body, Empty::written));
 }
 
 }  // namespace
 
 std::vector<Schema> system_schemas() {
-  return {{"Status", answer_schema("", ProbeAnswer{})},
-          {"Health", answer_schema("", HealthAnswer{})},
-          {"WhoAmI", answer_schema("", WhoAmIAnswer{.who = {}})},
-          {"Statistics", answer_schema("", StatisticsAnswer{.now = {}})},
-          {"History", answer_schema("", History::Series{})}};
+  return {{"Status", response_schema("", ProbeResponse{})},
+          {"Health", response_schema("", HealthResponse{})},
+          {"WhoAmI", response_schema("", WhoAmIResponse{.who = {}})},
+          {"Statistics", response_schema("", StatisticsResponse{.now = {}})},
+          {"History", response_schema("", History::Series{})}};
 }
 
-Handled get_liveness(State&, Request&) { return respond(ProbeAnswer{.status = "ok"}); }
+Handled get_liveness(State&, Request&) { return respond(ProbeResponse{.status = "ok"}); }
 
 Handled get_readiness(State& api, Request&) {
   if (const Result<> writable = api.coordinator().can_write(); !writable) {
     return fail(Code::unavailable, writable.error().message);
   }
   if (api.services.draining()) return fail(Code::unavailable, "the server is shutting down");
-  return respond(ProbeAnswer{.status = "ready"});
+  return respond(ProbeResponse{.status = "ready"});
 }
 
 Handled get_health(State& api, Request&) {
-  return respond(HealthAnswer{.now = api.now(), .witnesses = api.services.witnessing.status()});
+  return respond(HealthResponse{.now = api.now(), .witnesses = api.services.witnessing.status()});
 }
 
 Handled get_metrics(State& api, Request& request) {
@@ -127,14 +127,14 @@ Handled get_metrics(State& api, Request& request) {
 Handled get_openapi(State& api, Request&) { return json_response(api.openapi); }
 
 Handled get_whoami(State&, Request& request) {
-  return respond(WhoAmIAnswer{.who = request.principal});
+  return respond(WhoAmIResponse{.who = request.principal});
 }
 
 Async<Handled> get_statistics(State& api, Request&) {
   const coordinator::Statistics now = api.coordinator().statistics();
   const Result<> durable = co_await api.coordinator().durable_now();
   if (!durable) co_return std::unexpected(durable.error());
-  co_return respond(StatisticsAnswer{.now = now});
+  co_return respond(StatisticsResponse{.now = now});
 }
 
 Async<Handled> get_history(State& api, Request&) {

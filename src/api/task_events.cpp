@@ -77,7 +77,7 @@ class TaskStream {
   Async<bool> step() {
     const auto found = api_.views().tasks.find(task_);
     if (!found || !*found) co_return co_await drop("the task was deleted");
-    if (!still_serves(api_, exchange_.request().principal)) {
+    if (!check_token(api_, exchange_.request().principal)) {
       co_return co_await drop("the token was revoked or has expired");
     }
     const Task& task = **found;
@@ -179,7 +179,7 @@ class TaskStream {
   std::size_t begin_;  ///< the offset at which this stream started
   std::string sent_;   ///< the log bytes sent since then
   const SteadyClock::time_point until_;
-  std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
+  std::shared_ptr<StreamWakeup> wake_ = std::make_shared<StreamWakeup>();
   std::unique_ptr<LiveLogs::Follower> follower_;  ///< null if the task had already ended
   SteadyClock::time_point last_sent_ = SteadyClock::now();
 };
@@ -205,7 +205,7 @@ Async<void> get_task_events(State& api, http::Exchange& exchange) {
 
 Async<Handled> post_logs(State& api, http::Request& request) {
   NodeId id{std::string(request.param("id"))};
-  if (const Result<> own = acts_for(request.principal, id.value); !own) {
+  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
     co_return std::unexpected(own.error());
   }
   const auto query = Query::parse(request, {"wait"});
@@ -219,13 +219,13 @@ Async<Handled> post_logs(State& api, http::Request& request) {
   if (!sent) co_return std::unexpected(sent.error());
   if (!api.views().nodes.find(id)) co_return not_found("node");
 
-  protocol::FollowedLogs answer;
-  answer.followed =
+  protocol::FollowedLogs response;
+  response.followed =
       co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent->parts), *wait);
-  if (const Result<> serves = still_serves(api, request.principal); !serves) {
-    co_return std::unexpected(serves.error());
+  if (const Result<> authorized = check_token(api, request.principal); !authorized) {
+    co_return std::unexpected(authorized.error());
   }
-  co_return json_response(protocol::to_json(answer));
+  co_return json_response(protocol::to_json(response));
 }
 
 }  // namespace vcp::api

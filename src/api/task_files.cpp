@@ -210,7 +210,7 @@ Async<void> get_files_archive(State& api, http::Exchange& exchange) {
   const Result<> started = co_await exchange.start(std::move(head), archive.size());
   if (!started) co_return;
   // If we stop early, the client notices that the body is shorter than its Content-Length.
-  while (still_serves(api, exchange.request().principal)) {
+  while (check_token(api, exchange.request().principal)) {
     std::move_only_function<Result<std::string>()> read = [&archive] { return archive.next(); };
     const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
     if (!part)

@@ -13,10 +13,10 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Coordinator;
 using coordinator::Created;
-using coordinator::Once;
+using coordinator::IdempotencyKey;
+using coordinator::StoredResponse;
 using coordinator::TaskFilter;
 using coordinator::TaskPage;
 using http::Request;
@@ -33,7 +33,7 @@ constexpr std::size_t kMaxIds = 200;  ///< about as many as fit in a request lin
 
 }  // namespace
 
-Async<Result<std::string>> render_whole(State& api, TaskPtr task) {
+Async<Result<std::string>> render_with_output(State& api, TaskPtr task) {
   Outputs outputs;
   if (const mesh::TaskResult* result = task->result()) {
     auto read = co_await read_payload(api, result->output);
@@ -42,7 +42,7 @@ Async<Result<std::string>> render_whole(State& api, TaskPtr task) {
   }
   for (std::uint32_t rank = 0; task->assembled && rank < task->spec->requirements.min_nodes;
        ++rank) {
-    const mesh::Answer* answer = task->accepted(rank);
+    const mesh::NodeResult* answer = task->accepted(rank);
     if (!answer) break;
     auto read = co_await read_payload(api, answer->result->output);
     if (!read) co_return std::unexpected(read.error());
@@ -54,7 +54,7 @@ Async<Result<std::string>> render_whole(State& api, TaskPtr task) {
 namespace {
 
 Async<Handled> show(State& api, TaskPtr task, unsigned status) {
-  auto shown = co_await render_whole(api, std::move(task));
+  auto shown = co_await render_with_output(api, std::move(task));
   if (!shown) co_return std::unexpected(shown.error());
   co_return json_response(std::move(*shown), status);
 }
@@ -137,8 +137,8 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   for (; next < ids->size() && items.size() < kPageBytes; ++next) {
     const auto task = api.views().tasks.find((*ids)[next]);
     if (!task) co_return std::unexpected(task.error());
-    if (!*task || !sees(request.principal, (*task)->spec->owner)) continue;
-    const auto shown = co_await render_whole(api, *task);
+    if (!*task || !can_see(request.principal, (*task)->spec->owner)) continue;
+    const auto shown = co_await render_with_output(api, *task);
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     if (!shown) co_return std::unexpected(shown.error());
     commit = std::max(commit, (*task)->commit);
@@ -185,7 +185,7 @@ Async<void> send_payload(State& api, http::Exchange& exchange, const Task& task,
 
 /// Waits for the new task to end and updates the response body. If that fails, the original body is
 /// kept, because the task has been created regardless.
-Async<void> await_end(State& api, Duration wait, Answer& answer) {
+Async<void> await_end(State& api, Duration wait, StoredResponse& answer) {
   const auto task = co_await wait_for(api, *TaskId::parse(answer.subject), wait);
   if (!task) co_return;
   auto shown = co_await show(api, *task, answer.status);
@@ -195,27 +195,28 @@ Async<void> await_end(State& api, Duration wait, Answer& answer) {
 /// Records the task and renders the response. `prepared` must outlive the operation. The stored
 /// response remains valid even if the task is deleted, so that a repeated request never runs twice.
 Async<Result<Created>> create_task(State& api, const http::Principal& who,
-                                   const std::optional<Once>& once, Result<Prepared>& prepared) {
+                                   const std::optional<IdempotencyKey>& idempotency_key,
+                                   Result<Prepared>& prepared) {
   Coordinator::Command<Coordinator::Render> command =
-      [&prepared](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+      [&prepared](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     // Report the error only now, so that a repeated request still gets the stored response.
     if (!prepared) return std::unexpected(prepared.error());
-    auto task = submit(writer, std::move(*prepared));
+    auto task = submit(transaction, std::move(*prepared));
     if (!task) return std::unexpected(task.error());
     return [task = std::move(*task)] {
       const Outputs no_output;
-      return Answer{
+      return StoredResponse{
           .status = 201, .body = render_task(*task, &no_output), .subject = task->id.to_string()};
     };
   };
   return api.coordinator().create(
-      {.token = token_of(who), .once = once, .command = std::move(command)});
+      {.token = token_of(who), .idempotency_key = idempotency_key, .command = std::move(command)});
 }
 
 /// Removes deleted tasks and sets from `after`. Those whose files are still needed are kept, so
 /// that the submission is rejected.
 void drop_deleted_predecessors(const coordinator::Views& views, mesh::TaskSpec& spec) {
-  if (spec.after.is_usual()) return;
+  if (spec.after.is_default()) return;
   std::unordered_set<mesh::WorkId> lenders;
   if (spec.borrowed) {
     for (const mesh::BorrowedFiles& files : *spec.borrowed) lenders.insert(files.from);
@@ -297,37 +298,37 @@ Result<TaskPtr> find_task(State& api, const Request& request) {
   if (!id) return not_found("task");
   auto task = api.views().tasks.find(*id);
   if (!task) return std::unexpected(task.error());
-  if (!*task || !sees(request.principal, (*task)->spec->owner)) return not_found("task");
+  if (!*task || !can_see(request.principal, (*task)->spec->owner)) return not_found("task");
   return task;
 }
 
-Result<KeysUnderWay::Hold> KeysUnderWay::hold(const coordinator::Once& once) {
-  return hold(once.name(), "a request with this Idempotency-Key is being answered");
+Result<InFlightKeys::Hold> InFlightKeys::hold(const coordinator::IdempotencyKey& idempotency_key) {
+  return hold(idempotency_key.name(), "a request with this Idempotency-Key is being answered");
 }
 
-Result<KeysUnderWay::Hold> KeysUnderWay::hold(std::string key, std::string otherwise) {
+Result<InFlightKeys::Hold> InFlightKeys::hold(std::string key, std::string message) {
   const std::lock_guard lock(mutex_);
-  if (!held_.insert(key).second) return fail(Code::conflict, std::move(otherwise));
+  if (!held_.insert(key).second) return fail(Code::conflict, std::move(message));
   return Hold(*this, std::move(key));
 }
 
-KeysUnderWay::Hold::~Hold() {
+InFlightKeys::Hold::~Hold() {
   if (!keys_) return;
   const std::lock_guard lock(keys_->mutex_);
   keys_->held_.erase(key_);
 }
 
 Async<Handled> post_task(State& api, Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   const auto query = Query::parse(request, {"wait"});
   if (!query) co_return std::unexpected(query.error());
   const auto wait = query->wait(kMaxTaskWait);
   if (!wait) co_return std::unexpected(wait.error());
 
-  std::optional<KeysUnderWay::Hold> hold;
-  if (*once) {
-    auto held = api.keys.hold(**once);
+  std::optional<InFlightKeys::Hold> hold;
+  if (*idempotency_key) {
+    auto held = api.keys.hold(**idempotency_key);
     if (!held) co_return std::unexpected(held.error());
     hold.emplace(std::move(*held));
   }
@@ -339,19 +340,19 @@ Async<Handled> post_task(State& api, Request& request) {
   if (!submission) co_return std::unexpected(submission.error());
   auto prepared = prepare_now(api, request.principal, *submission);
   if (!prepared) prepared = co_await prepare(api, request.principal, std::move(*submission));
-  auto created = co_await create_task(api, request.principal, *once, *prepared);
+  auto created = co_await create_task(api, request.principal, *idempotency_key, *prepared);
   if (!created) co_return std::unexpected(created.error());
   if (*wait > Duration::zero()) {
-    co_await await_end(api, *wait, created->answer);
+    co_await await_end(api, *wait, created->response);
   }
   co_return created_response(std::move(*created), kTasks);
 }
 
 Async<Handled> retry_task(State& api, Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   auto prepared = co_await prepare_retry(api, request);
-  auto created = co_await create_task(api, request.principal, *once, prepared);
+  auto created = co_await create_task(api, request.principal, *idempotency_key, prepared);
   if (!created) co_return std::unexpected(created.error());
   co_return created_response(std::move(*created), kTasks);
 }
@@ -430,8 +431,8 @@ Async<Handled> cancel_task(State& api, Request& request) {
   const auto task = find_task(api, request);
   if (!task) co_return std::unexpected(task.error());
   const TaskId id = (*task)->id;
-  Coordinator::Command<TaskPtr> command = [id](Coordinator::Writer& writer) {
-    return writer.cancel(id);
+  Coordinator::Command<TaskPtr> command = [id](Coordinator::Transaction& transaction) {
+    return transaction.cancel(id);
   };
   const auto cancelled = co_await api.coordinator().apply(std::move(command));
   if (!cancelled) co_return std::unexpected(cancelled.error());
@@ -447,14 +448,14 @@ Async<Handled> cancel_tasks(State& api, Request& request) {
   for (const TaskId& id : *ids) {
     const auto task = api.views().tasks.find(id);
     if (!task) co_return std::unexpected(task.error());
-    const bool seen = *task && sees(request.principal, (*task)->spec->owner);
+    const bool seen = *task && can_see(request.principal, (*task)->spec->owner);
     if (seen && !is_final((*task)->status)) active.push_back(id);
   }
   // Cancel them all in one command, which takes a single disk write.
   Coordinator::Command<std::vector<TaskId>> command =
-      [active =
-           std::move(active)](Coordinator::Writer& writer) mutable -> Result<std::vector<TaskId>> {
-    std::erase_if(active, [&writer](const TaskId& id) { return !writer.cancel(id); });
+      [active = std::move(active)](
+          Coordinator::Transaction& transaction) mutable -> Result<std::vector<TaskId>> {
+    std::erase_if(active, [&transaction](const TaskId& id) { return !transaction.cancel(id); });
     return std::move(active);
   };
   const auto cancelled = co_await api.coordinator().apply(std::move(command));

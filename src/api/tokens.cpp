@@ -13,8 +13,8 @@
 
 namespace vcp::api {
 
-using coordinator::Answer;
 using coordinator::Coordinator;
+using coordinator::StoredResponse;
 using coordinator::Token;
 using http::Role;
 using protocol::consists_of_name_characters;
@@ -25,13 +25,13 @@ namespace {
 using TokenPtr = coordinator::TokenRegistry::Ptr;
 
 /// A token as it appears in responses.
-struct TokenAnswer {
+struct TokenResponse {
   const Token& token;
   std::string_view secret = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const TokenAnswer& r) {
+void describe(Visitor& visit, const TokenResponse& r) {
   const Token& token = r.token;
   visit(r.secret, {.name = "token",
                    .help = "The secret. It appears only in the first response to the request that "
@@ -57,7 +57,7 @@ void describe(Visitor& visit, const TokenAnswer& r) {
 }
 
 std::string render(const Token& token, std::string_view secret = {}) {
-  return protocol::to_json(TokenAnswer{.token = token, .secret = secret}, Empty::written);
+  return protocol::to_json(TokenResponse{.token = token, .secret = secret}, Empty::written);
 }
 
 /// Checks that an `fl_client` token has a valid client id and is for a job that its creator may
@@ -69,7 +69,7 @@ void check_fl_client(Fields& fields, State& api, const http::Principal& maker, T
                         "must be 1 to 64 letters, digits, '_', '-' and '.'");
   }
   const auto job = api.services.fl_jobs.find(token.fl->job);
-  if (!job || !sees(maker, job->job->owner)) {
+  if (!job || !can_see(maker, job->job->owner)) {
     return fields.errors().add(json::pointer(pointer, "job_id"), "there is no such FL job");
   }
   if (fields.has("owner") && token.owner != job->job->owner) {
@@ -102,7 +102,7 @@ bool may_make(Role maker, json::Value body) {
 
 std::vector<Schema> token_schemas() {
   return {{"TokenRequest", request_schema("", Token{})},
-          {"Token", answer_schema("", TokenAnswer{.token = {}})},
+          {"Token", response_schema("", TokenResponse{.token = {}})},
           {"TokenList", list_schema("Token", "Oldest first.")}};
 }
 
@@ -114,15 +114,15 @@ std::string make_secret(Random& random) {
 
 Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
   const std::string secret = make_secret(coordinator.random());
-  Coordinator::Command<bool> record = [&secret](Coordinator::Writer& writer) {
-    writer.put_token({.id = writer.next_token_id(),
-                      .secret = sha256(secret),
-                      .role = std::string(to_string(Role::admin)),
-                      .owner = "default",
-                      .name = "made at the first start",
-                      .node = {},
-                      .created_at = writer.now,
-                      .expires_at = {}});
+  Coordinator::Command<bool> record = [&secret](Coordinator::Transaction& transaction) {
+    transaction.put_token({.id = transaction.next_token_id(),
+                           .secret = sha256(secret),
+                           .role = std::string(to_string(Role::admin)),
+                           .owner = "default",
+                           .name = "made at the first start",
+                           .node = {},
+                           .created_at = transaction.now,
+                           .expires_at = {}});
     return Result<bool>(true);
   };
   const auto recorded = co_await coordinator.apply(std::move(record));
@@ -131,8 +131,8 @@ Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
 }
 
 Async<Handled> post_token(State& api, http::Request& request) {
-  const auto once = once_of(request);
-  if (!once) co_return std::unexpected(once.error());
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
   json::Document document;
   const auto body = document.parse(request.body);
   if (!body) co_return std::unexpected(body.error());
@@ -144,37 +144,37 @@ Async<Handled> post_token(State& api, http::Request& request) {
   const std::string secret = make_secret(api.coordinator().random());
   Result<Token>* const made = &token;
   Coordinator::Command<Coordinator::Render> record =
-      [made, &secret,
-       &jobs = api.services.fl_jobs](Coordinator::Writer& writer) -> Result<Coordinator::Render> {
+      [made, &secret, &jobs = api.services.fl_jobs](
+          Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     // Report the error only now, so that a repeated request still gets the stored response even
     // after the token has expired.
     if (!*made) return std::unexpected(made->error());
     Token& fresh = **made;
     if (fresh.fl) {
       if (!jobs.find(fresh.fl->job)) return not_found("FL job");  // deleted meanwhile
-      const Result<> may = writer.views.may_store(fresh.owner, 0, 1);
+      const Result<> may = transaction.views.may_store(fresh.owner, 0, 1);
       if (!may) return std::unexpected(may.error());
     }
     fresh.secret = sha256(secret);
-    fresh.id = writer.next_token_id();
-    writer.put_token(fresh);
+    fresh.id = transaction.next_token_id();
+    transaction.put_token(fresh);
     // The stored response must not contain the secret.
-    Answer answer{.status = 201, .body = render(fresh), .subject = fresh.id.to_string()};
+    StoredResponse answer{.status = 201, .body = render(fresh), .subject = fresh.id.to_string()};
     return [answer = std::move(answer)] { return answer; };
   };
-  Coordinator::Stands stands = [](Coordinator::Writer& writer,
-                                  const coordinator::KeptAnswer& kept) {
-    const auto id = TokenId::parse(kept.answer.subject);
-    return id && writer.views.tokens.find(*id);
+  Coordinator::StillExists still_exists = [](Coordinator::Transaction& transaction,
+                                             const coordinator::OriginalResponse& kept) {
+    const auto id = TokenId::parse(kept.response.subject);
+    return id && transaction.views.tokens.find(*id);
   };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .once = *once,
+                                 .idempotency_key = *idempotency_key,
                                  .command = std::move(record),
-                                 .stands = std::move(stands)};
+                                 .still_exists = std::move(still_exists)};
   auto created = co_await api.coordinator().create(std::move(creation));
   if (!created) co_return std::unexpected(created.error());
   if (!created->replayed) {
-    created->answer.body = render(*token, secret);
+    created->response.body = render(*token, secret);
     log_change(request, "token " + token->id.to_string() + " was created: " + token->role + " of " +
                             token->owner);
   }
@@ -214,11 +214,11 @@ Async<Handled> list_tokens(State& api, http::Request& request) {
 
 Async<Handled> delete_token(State& api, http::Request& request) {
   const auto id = TokenId::parse(request.param("id"));
-  Coordinator::Command<bool> erase = [id](Coordinator::Writer& writer) -> Result<bool> {
-    const TokenPtr token = id ? writer.views.tokens.find(*id) : nullptr;
+  Coordinator::Command<bool> erase = [id](Coordinator::Transaction& transaction) -> Result<bool> {
+    const TokenPtr token = id ? transaction.views.tokens.find(*id) : nullptr;
     if (!token) return not_found("token");
-    writer.erase_token(*id);
-    if (!token->node.empty()) writer.core.end_polls(NodeId{token->node});
+    transaction.erase_token(*id);
+    if (!token->node.empty()) transaction.scheduler.end_polls(NodeId{token->node});
     return true;
   };
   const auto erased = co_await api.coordinator().apply(std::move(erase));

@@ -22,14 +22,14 @@ Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
 }
 
 /// An owner's storage usage and limit.
-struct UsageAnswer {
+struct UsageResponse {
   std::string_view owner = {};
   std::uint64_t stored = 0;
   std::optional<std::uint64_t> most = {};
 };
 
 template <class Visitor>
-void describe(Visitor& visit, const UsageAnswer& r) {
+void describe(Visitor& visit, const UsageResponse& r) {
   visit(r.owner, {.name = "owner", .schema = "Owner"});
   visit(
       r.stored,
@@ -42,7 +42,7 @@ void describe(Visitor& visit, const UsageAnswer& r) {
 }  // namespace
 
 std::vector<Schema> usage_schemas() {
-  return {{"Usage", answer_schema("", UsageAnswer{})}, {"UsageList", list_schema("Usage")}};
+  return {{"Usage", response_schema("", UsageResponse{})}, {"UsageList", list_schema("Usage")}};
 }
 
 Async<Handled> list_usage(State& api, http::Request& request) {
@@ -69,9 +69,9 @@ Async<Handled> list_usage(State& api, http::Request& request) {
     const auto& [owner, bytes] = *at;
     const std::uint64_t most = api.views().policy(owner).max_stored_bytes;
     last = owner;
-    UsageAnswer answer{.owner = owner, .stored = bytes};
-    if (most != UINT64_MAX) answer.most = most;
-    protocol::write_value(writer, answer, Text::any, Empty::written);
+    UsageResponse response{.owner = owner, .stored = bytes};
+    if (most != UINT64_MAX) response.most = most;
+    protocol::write_value(writer, response, Text::any, Empty::written);
   }
   writer.end_array();
   co_return list_response(request, std::move(items), next);

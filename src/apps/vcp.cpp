@@ -53,7 +53,7 @@ void declare(CLI::App& app, Settings& settings) {
 }
 
 void print(const vcp::Error& error) {
-  std::cerr << "vcp: " << vcp::wasm::with_limits_named(error.message) << '\n';
+  std::cerr << "vcp: " << vcp::wasm::with_limit_hint(error.message) << '\n';
   if (error.code == vcp::Code::unauthenticated) {
     std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n";
   }

@@ -82,7 +82,7 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
   auto join_token = settings.token_file.empty() ? Result<std::string>("")
                                                 : vcp::client::read_token_file(settings.token_file);
   if (!join_token) return std::unexpected(join_token.error());
-  auto data_dir = node::take_dir_of(settings.data_dir, settings.node_id);
+  auto data_dir = node::lock_node_dir(settings.data_dir, settings.node_id);
   if (!data_dir) return std::unexpected(data_dir.error());
   options.cache_directory = *data_dir / "content";
 
@@ -148,7 +148,7 @@ Result<> run(const node::Settings& settings, vcp::agent::AgentOptions options,
 }
 
 int report(const vcp::Error& error, int status) {
-  vcp::systemd::print_error("vcp-node: " + vcp::wasm::with_limits_named(error.message));
+  vcp::systemd::print_error("vcp-node: " + vcp::wasm::with_limit_hint(error.message));
   if (error.fields.size() < 2) return status;  // the message already names the field
   for (const auto& [pointer, detail] : error.fields) {
     vcp::systemd::print_error("  " + pointer + ": " + detail);

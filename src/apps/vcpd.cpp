@@ -67,9 +67,9 @@ struct Configuration {
 };
 
 /// Loads the mesh from the store and serves it. `lead` is null unless the store is shared.
-Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuard& guard,
-                           vcp::store::Backend& store, const vcp::store::SharedStore* shared,
-                           vcp::store::SharedStore::Lead* lead) {
+Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::MeshGuard& guard,
+                                  vcp::store::Backend& store, const vcp::store::SharedStore* shared,
+                                  vcp::store::SharedStore::Leadership* lead) {
   const daemon_::Settings& settings = configuration.settings;
   const std::filesystem::path data_dir = settings.data_dir;
   vcp::coordinator::Options options = configuration.coordinator;
@@ -148,8 +148,9 @@ Result<daemon_::End> serve(const Configuration& configuration, daemon_::MeshGuar
                      .witnessing = (*witnesses)->services(),
                      .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId)
                                                           : std::string()});
-  auto authenticate =
-      settings.insecure_no_auth ? daemon_::trusting(api.authenticator()) : api.authenticator();
+  auto authenticate = settings.insecure_no_auth
+                          ? daemon_::allow_anonymous_admin(api.authenticator())
+                          : api.authenticator();
   auto server = vcp::http::Server::listen(
       io, server_options, api.routes(), std::move(authenticate),
       [&metrics](const vcp::http::Observation& request) { metrics.observe(request); });
@@ -191,8 +192,8 @@ Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
     if (!*lead) return {};
     const auto ended = serve(configuration, guard, (*lead)->records(), store->get(), lead->get());
     // If the database failed while the mesh was loading, the next term tries again.
-    const bool deposed =
-        ended ? *ended == daemon_::End::leads_no_more : (*lead)->records().outage().has_value();
+    const bool deposed = ended ? *ended == daemon_::StopReason::lost_leadership
+                               : (*lead)->records().outage().has_value();
     if (deposed) continue;
     if (!ended) return std::unexpected(ended.error());
     return {};
@@ -235,7 +236,7 @@ Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOpt
 }
 
 int report(const vcp::Error& error, int status) {
-  vcp::systemd::print_error("vcpd: " + vcp::wasm::with_limits_named(error.message));
+  vcp::systemd::print_error("vcpd: " + vcp::wasm::with_limit_hint(error.message));
   return status;
 }
 

@@ -19,7 +19,7 @@ bool is_flag(std::string_view argument) {
          std::string_view("0123456789.").find(argument[1]) == std::string_view::npos;
 }
 
-std::vector<const CLI::App*> verbs_of(const CLI::App& app) {
+std::vector<const CLI::App*> subcommands_of(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App*) { return true; });
 }
 
@@ -100,10 +100,10 @@ class Arrangement {
   /// Handles a subcommand, a positional argument, or another value of the preceding flag.
   Result<> take_argument(const std::string& argument) {
     if (last_.empty()) {
-      for (const CLI::App* verb : verbs_of(*app_)) {
-        if (!verb->check_name(argument)) continue;
+      for (const CLI::App* subcommand : subcommands_of(*app_)) {
+        if (!subcommand->check_name(argument)) continue;
         arranged_.push_back(argument);
-        enter(*verb);
+        enter(*subcommand);
         return {};
       }
     }
@@ -140,16 +140,18 @@ class Arrangement {
   }
 
   [[nodiscard]] std::unexpected<Error> unexpected_argument(const std::string& argument) const {
-    Texts verbs;
-    for (const CLI::App* verb : verbs_of(*app_)) verbs.push_back(verb->get_name());
-    if (verbs.empty()) {
+    Texts subcommands;
+    for (const CLI::App* subcommand : subcommands_of(*app_))
+      subcommands.push_back(subcommand->get_name());
+    if (subcommands.empty()) {
       return fail(Code::invalid, "'" + argument + "': unexpected argument; see --help");
     }
     std::string message = "'" + argument + "': unknown command";
-    if (const auto meant = nearest(argument, verbs)) {
+    if (const auto meant = nearest(argument, subcommands)) {
       return fail(Code::invalid, message + "; did you mean " + *meant + "?");
     }
-    return fail(Code::invalid, message + "; the commands are " + CLI::detail::join(verbs, ", "));
+    return fail(Code::invalid,
+                message + "; the commands are " + CLI::detail::join(subcommands, ", "));
   }
 
   const CLI::App* app_ = nullptr;         ///< the innermost subcommand so far

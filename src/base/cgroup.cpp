@@ -183,8 +183,8 @@ std::optional<double> Cgroup::memory_percent() const {
 
 std::uint32_t detail::count_processors(
     const std::function<bool(std::size_t bytes, void* mask)>& read) {
-  constexpr std::size_t kMostWords = 1 << 14;  // enough for a million processors
-  for (std::size_t words = 16; words <= kMostWords; words *= 2) {
+  constexpr std::size_t kMaxMaskWords = 1 << 14;  // enough for a million processors
+  for (std::size_t words = 16; words <= kMaxMaskWords; words *= 2) {
     std::vector<unsigned long> mask(words);
     if (!read(words * sizeof mask[0], mask.data())) continue;
     std::uint32_t count = 0;

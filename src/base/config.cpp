@@ -221,7 +221,7 @@ class Settings {
   }
 
   /// Returns "; did you mean …?" if `key` is close to a known key, and "" otherwise.
-  [[nodiscard]] std::string meant_by(const std::string& key) const {
+  [[nodiscard]] std::string suggestion_for(const std::string& key) const {
     Texts known;
     for (const auto& [name, option] : options_) {
       if (option != config_) known.push_back(name);
@@ -466,7 +466,8 @@ class SettingsFile {
     std::string name = key;
     std::ranges::replace(name, '.', '_');
     CLI::Option* const option = settings_.find(name);
-    if (option == nullptr) return invalid(subject, "is not a setting" + settings_.meant_by(name));
+    if (option == nullptr)
+      return invalid(subject, "is not a setting" + settings_.suggestion_for(name));
     const auto [first, is_new] = lines_.emplace(name, node.source().begin.line);
     if (!is_new) return invalid(subject, "is already set on line " + std::to_string(first->second));
 

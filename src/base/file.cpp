@@ -164,11 +164,11 @@ Result<> rename_durably(const std::filesystem::path& from, const std::filesystem
 }
 
 Result<std::string> first_line(const std::filesystem::path& path) {
-  constexpr std::size_t kMostBytes = 4096;
+  constexpr std::size_t kMaxLineBytes = 4096;
   const Result<File> file = File::open(path, O_RDONLY);
   if (!file && file.error().code == Code::not_found) return std::string();
   if (!file) return std::unexpected(file.error());
-  auto text = file->read_at(0, kMostBytes);
+  auto text = file->read_at(0, kMaxLineBytes);
   if (text) text->erase(std::min(text->find('\n'), text->size()));
   return text;
 }

@@ -14,7 +14,7 @@ constexpr std::size_t kMaxName = 255;
 
 }  // namespace
 
-std::string_view path_flaw(std::string_view path) {
+std::string_view path_problem(std::string_view path) {
   if (path.empty()) return "is empty";
   if (path.size() > kMaxPath) return "has more than 1024 bytes";
   if (path.front() == '/') return "is absolute: remove the leading slash";

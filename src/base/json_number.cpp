@@ -35,7 +35,7 @@ std::int64_t read_exponent(std::string_view text) {
   return negative ? -value : value;
 }
 
-Decimal take_apart(std::string_view number) {
+Decimal split_decimal(std::string_view number) {
   Decimal decimal;
   decimal.negative = number.starts_with('-');
   if (decimal.negative) number.remove_prefix(1);
@@ -65,7 +65,7 @@ bool is_fraction(const Decimal& decimal) {
 }
 
 [[gnu::noinline]] std::optional<Integer> decimal_to_integer(std::string_view number) {
-  const Decimal decimal = take_apart(number);
+  const Decimal decimal = split_decimal(number);
   Integer integer{.negative = decimal.negative};
   for (std::int64_t i = 0; i < decimal.size(); ++i) {
     const unsigned digit = decimal.digit(i);
@@ -98,7 +98,7 @@ std::optional<double> to_double(std::string_view number) {
   double value = 0;
   const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), value);
   if (error == std::errc::result_out_of_range) {
-    if (!is_fraction(take_apart(number))) return std::nullopt;
+    if (!is_fraction(split_decimal(number))) return std::nullopt;
     return number.starts_with('-') ? -0.0 : 0.0;
   }
   if (!std::isfinite(value)) return std::nullopt;

@@ -17,11 +17,11 @@ namespace {
 constexpr std::uint32_t kSmallObject = 16;
 
 /// The upper limit for `max_depth`, which keeps recursion well within any thread's stack.
-constexpr int kDeepest = 1000;
+constexpr int kDepthCeiling = 1000;
 
 /// Initial capacity: most texts have at most 64 nodes, and at most one node per 8 bytes.
-constexpr std::size_t kUsualNodes = 64;
-constexpr std::size_t kUsualBytesANode = 8;
+constexpr std::size_t kTypicalNodes = 64;
+constexpr std::size_t kTypicalBytesPerNode = 8;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
@@ -261,10 +261,10 @@ Document::Document(Document&&) noexcept = default;
 Document& Document::operator=(Document&&) noexcept = default;
 
 Result<Value> Document::parse(std::string_view text, int max_depth) {
-  VCP_CHECK(max_depth <= kDeepest);
+  VCP_CHECK(max_depth <= kDepthCeiling);
   text_ = text;
   nodes_.clear();
-  nodes_.reserve(std::min(text.size() / kUsualBytesANode, kUsualNodes));
+  nodes_.reserve(std::min(text.size() / kTypicalBytesPerNode, kTypicalNodes));
   resolved_names_.clear();
   if (text.size() > std::numeric_limits<std::uint32_t>::max()) {
     return fail(Code::malformed, "the JSON text is 4 GiB or larger");

@@ -11,7 +11,7 @@ namespace vcp::tar {
 namespace {
 
 constexpr std::string_view kSealName = "backup.sha256";
-constexpr std::string_view kOfStandardInput = "  -\n";
+constexpr std::string_view kStdinSuffix = "  -\n";
 constexpr std::string_view kComment = "# ";
 
 /// The position and length of a header field.
@@ -30,8 +30,8 @@ constexpr Field kType{156, 1};
 constexpr Field kMagic{257, 8};
 
 constexpr std::string_view kUstar("ustar\00000", 8);
-constexpr std::string_view kEnds("\0 ", 2);  // terminators of an octal number
-constexpr std::uint64_t kMostOctal = (std::uint64_t{1} << 33) - 1;  // eleven octal digits
+constexpr std::string_view kEnds("\0 ", 2);                        // terminators of an octal number
+constexpr std::uint64_t kMaxOctal = (std::uint64_t{1} << 33) - 1;  // eleven octal digits
 
 void put(std::string& block, Field field, std::string_view bytes) {
   VCP_CHECK(bytes.size() <= field.length);
@@ -42,7 +42,7 @@ void put(std::string& block, Field field, std::string_view bytes) {
 /// in binary, after a 0x80 byte.
 void put_number(std::string& block, Field field, std::uint64_t number) {
   const std::span out = std::span(block).subspan(field.offset, field.length);
-  if (number > kMostOctal) {
+  if (number > kMaxOctal) {
     for (std::size_t i = out.size(); i-- > 1; number >>= 8) out[i] = static_cast<char>(number);
     out[0] = '\x80';
     return;
@@ -121,7 +121,7 @@ std::optional<Entry> read_header(std::string_view block) {
 
 std::string seal(const Digest& before, std::string_view remark, Time modified) {
   std::string text = before.hex();
-  text += kOfStandardInput;
+  text += kStdinSuffix;
   if (!remark.empty()) text.append(kComment).append(remark).append("\n");
   VCP_CHECK(text.size() <= kBlockBytes);
   std::string end = header(kSealName, text.size(), modified) + text;
@@ -130,7 +130,7 @@ std::string seal(const Digest& before, std::string_view remark, Time modified) {
 }
 
 std::optional<std::string> open_seal(std::string_view end, const Digest& before) {
-  const std::string digest = before.hex() + std::string(kOfStandardInput);
+  const std::string digest = before.hex() + std::string(kStdinSuffix);
   if (end.size() != kSealBytes || !end.starts_with(kSealName)) return std::nullopt;
   std::string_view text = end.substr(kBlockBytes, kBlockBytes);
   if (!text.starts_with(digest)) return std::nullopt;

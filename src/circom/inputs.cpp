@@ -126,7 +126,7 @@ class InputReader {
 }  // namespace
 
 /// Counts separators, because one precedes every name and every value except the root.
-std::uint64_t reading_bytes(std::string_view json) {
+std::uint64_t max_parse_bytes(std::string_view json) {
   const auto begins_value = [](char c) { return c == ',' || c == ':' || c == '[' || c == '{'; };
   const auto values = static_cast<std::uint64_t>(std::ranges::count_if(json, begins_value)) + 1;
   return kCopies * json.size() + kValueBytes * values;

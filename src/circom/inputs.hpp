@@ -24,7 +24,7 @@ struct InputSignal {
 using SignalSink = std::function<Result<>(const InputSignal&)>;
 
 /// Returns an upper bound on the memory that read_inputs uses, without parsing the JSON.
-[[nodiscard]] std::uint64_t reading_bytes(std::string_view json);
+[[nodiscard]] std::uint64_t max_parse_bytes(std::string_view json);
 
 /// Reads a JSON object of signals the way snarkjs and circom's runner do. A value is a decimal or
 /// 0x string, an integer or a boolean; it may be negative and is reduced modulo r. Arrays are

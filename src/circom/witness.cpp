@@ -290,13 +290,13 @@ Result<wasm::ModuleInfo> inspect_calculator(std::string_view binary,
 }
 
 std::optional<std::uint64_t> witness_values(std::string_view calculator) {
-  const auto values = wasm::constant_of(calculator, "getWitnessSize");
+  const auto values = wasm::constant_result(calculator, "getWitnessSize");
   return values && *values >= 0 ? std::optional(static_cast<std::uint64_t>(*values)) : std::nullopt;
 }
 
 Result<Witness> calculate_witness(const wasm::CompiledModule& calculator, std::string_view inputs,
                                   const wasm::CallLimits& limits, const std::stop_token& stop) {
-  const std::uint64_t reading = reading_bytes(inputs);
+  const std::uint64_t reading = max_parse_bytes(inputs);
   if (reading > limits.memory_bytes) {
     return fail(Code::no_space, "reading the inputs may take " + std::to_string(reading) +
                                     " bytes; the limit is " + std::to_string(limits.memory_bytes));

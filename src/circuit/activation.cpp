@@ -14,13 +14,13 @@ namespace vcp::circuit {
 namespace {
 
 /// Copying this many words takes about as long as one instruction.
-constexpr std::size_t kWordsInStep = 4;
+constexpr std::size_t kWordsPerStep = 4;
 
 /// The cost of comparing an unknown number with a constant, in steps.
 constexpr std::uint64_t kStepsToCompare = 8;
 
 /// The number of facts that a path keeps. The oldest are dropped, as recent ones are more useful.
-constexpr std::size_t kMostFacts = 16;
+constexpr std::size_t kMaxFacts = 16;
 
 unsigned width_of(wasm::ValueType type) {
   return type == wasm::ValueType::i32 || type == wasm::ValueType::f32 ? 32 : 64;
@@ -33,23 +33,23 @@ Activation::Activation(Machine& machine, std::uint32_t index, State state)
       path_(machine.path_words_),
       index_(index),
       function_(machine.module_.function(index)),
-      now_(std::move(state)) {
-  now_->locals = std::exchange(now_->stack, {});
-  machine_.network_.count_steps(function_.locals.size() / kWordsInStep);
+      current_(std::move(state)) {
+  current_->locals = std::exchange(current_->stack, {});
+  machine_.network_.count_steps(function_.locals.size() / kWordsPerStep);
   for (const wasm::ValueType type : function_.locals) {
-    now_->locals.push_back(Words::constant(0, width_of(type)));
+    current_->locals.push_back(Words::constant(0, width_of(type)));
   }
   labels_.push_back({.results = static_cast<unsigned>(function_.type->results.size()),
                      .end = function_.code.size() - 1,
-                     .entry = now_->active});
+                     .entry = current_->active});
 }
 
 std::optional<State> Activation::run() {
   try {
     while (!labels_.empty()) {
-      if (!now_) at_ = labels_.back().other ? labels_.back().otherwise : labels_.back().end;
+      if (!current_) pc_ = labels_.back().other ? labels_.back().else_index : labels_.back().end;
       machine_.network_.count_steps(1);
-      step(function_.code[at_++]);
+      step(function_.code[pc_++]);
     }
   } catch (const LocatedRefusal&) {
     throw;
@@ -59,10 +59,10 @@ std::optional<State> Activation::run() {
     std::string& message = located.error.message;
     message.insert(
         std::min(message.find(". "), message.size()),
-        fmt::format(" (in {})", machine_.module_.place(index_, function_.code[at_ - 1].offset)));
+        fmt::format(" (in {})", machine_.module_.location(index_, function_.code[pc_ - 1].offset)));
     throw located;
   }
-  return std::move(now_);
+  return std::move(current_);
 }
 
 void Activation::step(const Instruction& next) {
@@ -85,16 +85,16 @@ bool Activation::control(const Instruction& next) {
       return true;
     case 0x05: {  // else
       Label& label = labels_.back();
-      if (now_) branch(0, std::move(*now_));
-      now_ = std::exchange(label.other, std::nullopt);
+      if (current_) branch(0, std::move(*current_));
+      current_ = std::exchange(label.other, std::nullopt);
       return true;
     }
     case 0x0b:
       close();
       return true;
     case 0x0c:
-      branch(next.immediate, std::move(*now_));
-      now_.reset();
+      branch(next.immediate, std::move(*current_));
+      current_.reset();
       return true;
     case 0x0d:
       if (auto taken = fork(pop(), true)) branch(next.immediate, std::move(*taken));
@@ -115,31 +115,31 @@ bool Activation::control(const Instruction& next) {
     default:
       return false;
   }
-  if (now_ && next.opcode != 0x10 && next.opcode != 0x11) {  // a return or a tail call
-    branch(labels_.size() - 1, std::move(*now_));
-    now_.reset();
+  if (current_ && next.opcode != 0x10 && next.opcode != 0x11) {  // a return or a tail call
+    branch(labels_.size() - 1, std::move(*current_));
+    current_.reset();
   }
   return true;
 }
 
 void Activation::open(const Instruction& next) {
   labels_.push_back({.is_loop = next.opcode == 0x03,
-                     .height = now_->stack.size() - next.params,
+                     .height = current_->stack.size() - next.params,
                      .params = next.params,
                      .results = next.results,
-                     .begin = at_,
+                     .begin = pc_,
                      .end = next.end,
-                     .otherwise = next.otherwise,
-                     .entry = now_->active,
+                     .else_index = next.else_index,
+                     .entry = current_->active,
                      .loop = next.opcode == 0x03 ? labels_.size() : labels_.back().loop,
-                     .first = now_->active});
+                     .first = current_->active});
 }
 
 void Activation::open_if(const Instruction& next) {
   const Word condition = pop();
   open(next);
   Label& label = labels_.back();
-  const bool has_else = next.otherwise != next.end;
+  const bool has_else = next.else_index != next.end;
   std::optional<State> other = fork(condition, false);
   if (!other) return;
   if (!has_else) {
@@ -152,39 +152,39 @@ void Activation::open_if(const Instruction& next) {
 void Activation::close() {
   Label& label = labels_.back();
   if (label.is_loop) return close_loop(label);
-  if (now_) branch(0, std::move(*now_));
-  now_ = std::move(label.waiting);
-  if (now_ && !label.left) now_->active = label.entry;
+  if (current_) branch(0, std::move(*current_));
+  current_ = std::move(label.waiting);
+  if (current_ && !label.left) current_->active = label.entry;
   labels_.pop_back();
 }
 
 void Activation::close_loop(Label& label) {
-  const bool fell_through = now_.has_value();
-  if (now_) {
+  const bool fell_through = current_.has_value();
+  if (current_) {
     if (label.done) {
-      machine_.merge(*label.done, *now_);
+      machine_.merge(*label.done, *current_);
     } else {
-      label.done = std::move(now_);
+      label.done = std::move(current_);
     }
   }
-  now_ = std::exchange(label.waiting, std::nullopt);
-  if (now_) {
+  current_ = std::exchange(label.waiting, std::nullopt);
+  if (current_) {
     const bool some_ended = fell_through || label.left;
-    if (!some_ended) now_->active = label.entry;
+    if (!some_ended) current_->active = label.entry;
     label.ever_left = label.ever_left || label.left;
     label.left = false;
-    label.entry = now_->active;
-    at_ = label.begin;  // set first, so that the trap below is reported at the loop itself
-    if (machine_.loops_.repeat(index_, function_.code[at_ - 1].offset, label.rounds, some_ended,
+    label.entry = current_->active;
+    pc_ = label.begin;  // set first, so that the trap below is reported at the loop itself
+    if (machine_.loops_.repeat(index_, function_.code[pc_ - 1].offset, label.rounds, some_ended,
                                looks_bounded(label)))
       return;
     trap(fmt::format("a loop that goes on after {} rounds, the circuit's --max-rounds,",
-                     machine_.loops_.most_rounds()));
-    at_ = label.end + 1;
+                     machine_.loops_.max_rounds()));
+    pc_ = label.end + 1;
   }
   machine_.loops_.leave(label.rounds);
-  now_ = std::move(label.done);
-  if (now_ && !label.ever_left && !label.left) now_->active = label.first;
+  current_ = std::move(label.done);
+  if (current_ && !label.ever_left && !label.left) current_->active = label.first;
   labels_.pop_back();
 }
 
@@ -193,8 +193,8 @@ void Activation::close_loop(Label& label) {
 bool Activation::looks_bounded(Label& loop) {
   if (!machine_.loops_.is_deciding(loop.rounds)) return false;
   std::vector<Range> ranges;
-  ranges.reserve(now_->locals.size());
-  for (const Word local : now_->locals) ranges.push_back(path_.range(local, now_->known));
+  ranges.reserve(current_->locals.size());
+  for (const Word local : current_->locals) ranges.push_back(path_.range(local, current_->known));
   const bool is_bounded = loop.tests_constant || (loop.tests_small && ranges != loop.ranges);
   loop.ranges = std::move(ranges);
   loop.tests_constant = loop.tests_small = false;
@@ -204,7 +204,7 @@ bool Activation::looks_bounded(Label& loop) {
 void Activation::branch(std::uint64_t depth, State state) {
   if (state.active == Bit(false)) return;
   const std::size_t target = labels_.size() - 1 - depth;
-  machine_.network_.count_steps(depth / kWordsInStep);
+  machine_.network_.count_steps(depth / kWordsPerStep);
   for (std::size_t i = target + 1; i < labels_.size(); ++i) labels_[i].left = true;
   Label& label = labels_[target];
   const auto kept = static_cast<std::ptrdiff_t>(label.is_loop ? label.params : label.results);
@@ -221,17 +221,18 @@ std::optional<State> Activation::fork(Word condition, bool leaves_if) {
   Label& loop = labels_[labels_.back().loop];
   if (loop.is_loop && machine_.loops_.is_deciding(loop.rounds)) {
     loop.tests_constant = loop.tests_constant || condition.known();
-    loop.tests_small = loop.tests_small || path_.tests_small_numbers(condition, now_->known);
+    loop.tests_small = loop.tests_small || path_.tests_small_numbers(condition, current_->known);
   }
   if (condition.known()) {
-    return (condition.value != 0) == leaves_if ? std::exchange(now_, std::nullopt) : std::nullopt;
+    return (condition.value != 0) == leaves_if ? std::exchange(current_, std::nullopt)
+                                               : std::nullopt;
   }
-  PathWords::Fork ways = path_.fork(condition, now_->known);
+  PathWords::Fork ways = path_.fork(condition, current_->known);
   const Bit leaves = leaves_if ? ways.bit : !ways.bit;
   if (leaves == Bit(false)) return std::nullopt;
   State taken = leave(leaves);
   taken.known = std::move(leaves_if ? ways.yes : ways.no);
-  if (now_) now_->known = std::move(leaves_if ? ways.no : ways.yes);
+  if (current_) current_->known = std::move(leaves_if ? ways.no : ways.yes);
   return taken;
 }
 
@@ -240,20 +241,20 @@ void Activation::branch_if(std::uint64_t depth, Bit condition) {
 }
 
 State Activation::leave(Bit condition) {
-  if (condition == Bit(true)) return *std::exchange(now_, std::nullopt);
-  State taken = where(*now_, condition);
-  now_ = where(std::move(*now_), !condition);
-  if (now_->active == Bit(false)) now_.reset();
+  if (condition == Bit(true)) return *std::exchange(current_, std::nullopt);
+  State taken = where(*current_, condition);
+  current_ = where(std::move(*current_), !condition);
+  if (current_->active == Bit(false)) current_.reset();
   return taken;
 }
 
 State Activation::where(State from, Bit condition) {
   machine_.network_.count_steps((from.locals.size() + from.globals.size() + from.stack.size() +
                                  from.memory.size() / Memory::kPageBytes) /
-                                kWordsInStep);
+                                kWordsPerStep);
   from.active = machine_.network_.both(from.active, condition);
   if (const auto fact = machine_.words_.implied(condition)) {
-    if (from.facts.size() >= kMostFacts) from.facts.erase(from.facts.begin());
+    if (from.facts.size() >= kMaxFacts) from.facts.erase(from.facts.begin());
     from.facts.push_back(*fact);
   }
   return from;
@@ -262,8 +263,8 @@ State Activation::where(State from, Bit condition) {
 void Activation::branch_table(const Instruction& next) {
   const Word index = pop_settled();
   const std::uint32_t* labels = &function_.labels[next.immediate];
-  const auto last = static_cast<std::uint64_t>(
-      std::min(machine_.words_.most(index), Integer{next.end}));  // the index of the default label
+  const auto last = static_cast<std::uint64_t>(std::min(
+      machine_.words_.upper_bound(index), Integer{next.end}));  // the index of the default label
   if (!index.known()) {
     machine_.network_.count_steps(kStepsToCompare * last);
     const Linear number = machine_.words_.number(index);
@@ -275,11 +276,11 @@ void Activation::branch_table(const Instruction& next) {
           machine_.network_.either(condition, machine_.network_.is_zero(number - Integer{i}));
     }
     for (const auto& [depth, condition] : targets) {
-      if (now_) branch_if(depth, condition);
+      if (current_) branch_if(depth, condition);
     }
   }
-  if (now_) branch(labels[last], std::move(*now_));
-  now_.reset();
+  if (current_) branch(labels[last], std::move(*current_));
+  current_.reset();
 }
 
 void Activation::call(std::uint32_t function) {
@@ -287,8 +288,8 @@ void Activation::call(std::uint32_t function) {
   if (import == "env.abort") return trap("the program called abort");
   // No run gets past a call followed by `unreachable`, such as a failed assert or a panic, so the
   // callee need not be compiled.
-  if (path_.infers() && function_.code[at_ - 1].opcode == 0x10 &&
-      function_.code[at_].opcode == 0x00) {
+  if (path_.infers() && function_.code[pc_ - 1].opcode == 0x10 &&
+      function_.code[pc_].opcode == 0x00) {
     return trap(
         fmt::format("a call of {}, which does not return,", machine_.module_.name(function)));
   }
@@ -297,102 +298,103 @@ void Activation::call(std::uint32_t function) {
   }
   const auto count =
       static_cast<std::ptrdiff_t>(machine_.module_.function_type(function).params.size());
-  State inner{.active = now_->active,
-              .facts = now_->facts,
-              .known = now_->known,
-              .globals = std::move(now_->globals),
-              .memory = std::move(now_->memory),
-              .stack = {now_->stack.end() - count, now_->stack.end()}};
-  now_->stack.erase(now_->stack.end() - count, now_->stack.end());
+  State inner{.active = current_->active,
+              .facts = current_->facts,
+              .known = current_->known,
+              .globals = std::move(current_->globals),
+              .memory = std::move(current_->memory),
+              .stack = {current_->stack.end() - count, current_->stack.end()}};
+  current_->stack.erase(current_->stack.end() - count, current_->stack.end());
   machine_.calls_.push_back(
-      {.caller = index_, .offset = function_.code[at_ - 1].offset, .callee = function});
+      {.caller = index_, .offset = function_.code[pc_ - 1].offset, .callee = function});
   auto end = machine_.run(function, std::move(inner));
   machine_.calls_.pop_back();
-  if (!end) return now_.reset();
-  now_->active = end->active;
-  now_->known = std::move(end->known);
-  now_->globals = std::move(end->globals);
-  now_->memory = std::move(end->memory);
-  now_->stack.insert(now_->stack.end(), end->stack.begin(), end->stack.end());
+  if (!end) return current_.reset();
+  current_->active = end->active;
+  current_->known = std::move(end->known);
+  current_->globals = std::move(end->globals);
+  current_->memory = std::move(end->memory);
+  current_->stack.insert(current_->stack.end(), end->stack.begin(), end->stack.end());
 }
 
 void Activation::call_indirect(const Instruction& next) {
   const Word index = pop_settled();
   const std::vector<std::uint32_t>& table = machine_.module_.table(next.end);
   const wasm::FunctionType& type = machine_.module_.type(next.immediate);
-  const auto flaw = [&](std::uint32_t function) -> std::string_view {
+  const auto trap_reason = [&](std::uint32_t function) -> std::string_view {
     if (function == Module::kNull) return "indirect call to null";
     return machine_.module_.function_type(function) == type
                ? ""
                : "indirect call of a function of another type";
   };
-  if (!index.known()) return call_one_of(index, table, flaw);
+  if (!index.known()) return call_one_of(index, table, trap_reason);
   if (index.value >= table.size()) return trap("table access out of bounds");
-  const std::string_view wrong = flaw(table[index.value]);
+  const std::string_view wrong = trap_reason(table[index.value]);
   if (!wrong.empty()) return trap(wrong);
   call(table[index.value]);
 }
 
 /// Runs every function that the index can select, each on a copy of the state.
-void Activation::call_one_of(Word index, const std::vector<std::uint32_t>& table,
-                             const std::function<std::string_view(std::uint32_t function)>& flaw) {
+void Activation::call_one_of(
+    Word index, const std::vector<std::uint32_t>& table,
+    const std::function<std::string_view(std::uint32_t function)>& trap_reason) {
   Network& network = machine_.network_;
-  const Linear number = machine_.words_.bounded(index, now_->facts);
+  const Linear number = machine_.words_.bounded(index, current_->facts);
   const Integer places = std::min(number.high() + 1, Integer{table.size()});
   std::map<std::uint32_t, Bit> functions;
-  std::map<std::string_view, Bit> flaws;
+  std::map<std::string_view, Bit> trap_conditions;
   const Bit outside = network.is_negative(Linear(Integer{table.size()} - 1) - number);
-  flaws.emplace("table access out of bounds", outside);
+  trap_conditions.emplace("table access out of bounds", outside);
   for (std::uint32_t i = 0; i < places; ++i) {
     network.count_steps(kStepsToCompare);
     const Bit is_here = network.is_zero(number - Integer{i});
-    const std::string_view wrong = flaw(table[i]);
+    const std::string_view wrong = trap_reason(table[i]);
     Bit& any = wrong.empty() ? functions.emplace(table[i], Bit(false)).first->second
-                             : flaws.emplace(wrong, Bit(false)).first->second;
+                             : trap_conditions.emplace(wrong, Bit(false)).first->second;
     any = network.either(any, is_here);
   }
   std::vector<Trap> traps;
-  for (const auto& [reason, when] : flaws) traps.push_back({when, reason});
+  for (const auto& [reason, when] : trap_conditions) traps.push_back({when, reason});
   check(traps);
-  if (!now_) return;
+  if (!current_) return;
 
-  const State before = std::move(*now_);
+  const State before = std::move(*current_);
   std::optional<State> after;
   for (const auto& [function, condition] : functions) {
-    now_ = where(before, condition);
-    if (now_->active == Bit(false)) continue;
+    current_ = where(before, condition);
+    if (current_->active == Bit(false)) continue;
     call(function);
-    if (!now_) continue;
+    if (!current_) continue;
     if (after) {
-      machine_.merge(*after, *now_);
+      machine_.merge(*after, *current_);
     } else {
-      after = std::move(now_);
+      after = std::move(current_);
     }
   }
-  now_ = std::move(after);
-  if (now_) now_->active = before.active;  // every path that did not return has trapped
+  current_ = std::move(after);
+  if (current_) current_->active = before.active;  // every path that did not return has trapped
 }
 
 void Activation::check(const std::vector<Trap>& traps) {
   for (const auto& [when, reason] : traps) {
-    if (!now_) return;
+    if (!current_) return;
     if (when == Bit(false)) continue;
     machine_.network_.count_steps(kStepsToCompare);
     const std::string words = fmt::format(
-        "{} in {}", reason, machine_.module_.place(index_, function_.code[at_ - 1].offset));
-    if (now_->active == Bit(true) && when == Bit(true)) {
+        "{} in {}", reason, machine_.module_.location(index_, function_.code[pc_ - 1].offset));
+    if (current_->active == Bit(true) && when == Bit(true)) {
       throw LocatedRefusal{
           {Error{.code = Code::invalid,
                  .message = "the program traps whatever its arguments are: " + words}}};
     }
-    machine_.network_.forbid(now_->active, when, words);
-    if (when == Bit(true)) now_.reset();
+    machine_.network_.forbid(current_->active, when, words);
+    if (when == Bit(true)) current_.reset();
   }
 }
 
 Word Activation::pop() {
-  const Word top = now_->stack.back();
-  now_->stack.pop_back();
+  const Word top = current_->stack.back();
+  current_->stack.pop_back();
   return top;
 }
 

@@ -31,7 +31,7 @@ class Activation {
     unsigned results = 0;
     std::size_t begin = 0;
     std::size_t end = 0;
-    std::size_t otherwise = 0;
+    std::size_t else_index = 0;
     Bit entry{true};    ///< whether the run enters the block, or this iteration of a loop
     bool left = false;  ///< whether a path has branched to an outer block since the entry
     std::size_t loop =
@@ -75,7 +75,7 @@ class Activation {
   void call(std::uint32_t function);
   void call_indirect(const Instruction& next);
   void call_one_of(Word index, const std::vector<std::uint32_t>& table,
-                   const std::function<std::string_view(std::uint32_t function)>& flaw);
+                   const std::function<std::string_view(std::uint32_t function)>& trap_reason);
   void initialize(Word to, Word from, Word size, const DataSegment& segment);
   void copy(const Memory& source, const Linear& bytes, Word to, Word from, Word size);
   void write(Word to, Word size, const std::function<Word(std::uint64_t)>& value);
@@ -91,19 +91,19 @@ class Activation {
   /// Pops an address and adds `offset` to it.
   Address pop_address(std::uint64_t offset, std::vector<Trap>& traps);
   /// Returns a word that equals `word` on the current path and has as few bits as possible.
-  Word narrow(Word word) { return path_.narrow(word, path_.range(word, now_->known)); }
+  Word narrow(Word word) { return path_.narrow(word, path_.range(word, current_->known)); }
   /// Pops a word, as a constant if it has only one value on the current path.
-  Word pop_settled() { return path_.settle(pop(), now_->known); }
+  Word pop_settled() { return path_.settle(pop(), current_->known); }
   Word pop();
-  void push(Word word) { now_->stack.push_back(word); }
+  void push(Word word) { current_->stack.push_back(word); }
 
   Machine& machine_;
   PathWords& path_;
   std::uint32_t index_;
   const Function& function_;
   std::vector<Label> labels_;
-  std::size_t at_ = 0;
-  std::optional<State> now_;  ///< the current path; empty in unreachable code
+  std::size_t pc_ = 0;
+  std::optional<State> current_;  ///< the current path; empty in unreachable code
 };
 
 }  // namespace vcp::circuit

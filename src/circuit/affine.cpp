@@ -7,7 +7,7 @@
 namespace vcp::circuit {
 namespace {
 
-constexpr std::size_t kMostAffineParts = 3;
+constexpr std::size_t kMaxAffineParts = 3;
 
 bool is_small_factor(std::int64_t factor) { return factor > INT32_MIN && factor <= INT32_MAX; }
 
@@ -31,7 +31,7 @@ std::optional<Affine> Affine::plus(const Affine& other, std::int64_t factor) con
     if (!is_small_factor(place->factor)) return std::nullopt;
     if (place->factor == 0) sum.parts.erase(place);
   }
-  if (sum.parts.size() > kMostAffineParts) return std::nullopt;
+  if (sum.parts.size() > kMaxAffineParts) return std::nullopt;
   return sum;
 }
 

@@ -13,10 +13,10 @@ namespace vcp::circuit {
 namespace {
 
 /// The number of iterations for which a loop is followed to see whether it ends.
-constexpr std::uint32_t kMostFollowedRounds = 4'096;
+constexpr std::uint32_t kMaxFollowedRounds = 4'096;
 
 /// Once this many loops have been followed without ending, no further loops are followed.
-constexpr std::size_t kMostUnboundedLoops = 4;
+constexpr std::size_t kMaxUnboundedLoops = 4;
 
 bool is_cut(const std::pair<const std::uint32_t, Loops::Record>& loop) {
   return loop.second.is_cut;
@@ -25,41 +25,41 @@ bool is_cut(const std::pair<const std::uint32_t, Loops::Record>& loop) {
 class Builder {
  public:
   Builder(Module& module, const wasm::ModuleInfo& info, const Options& options,
-          std::uint64_t most_steps)
-      : module_(module), info_(info), options_(options), most_steps_(most_steps) {}
+          std::uint64_t max_steps)
+      : module_(module), info_(info), options_(options), max_steps_(max_steps) {}
 
-  Built first_revision() {
-    Loops loops({.most_rounds = options_.max_rounds});
+  BuildResult first_revision() {
+    Loops loops({.max_rounds = options_.max_rounds});
     return attempt(1, loops);
   }
 
   /// Compiles with revision 2. If a followed loop does not end, restarts and cuts that loop.
-  Built second_revision() {
-    Loops::Policy policy{.most_rounds = options_.max_rounds, .counts_every_round = true};
+  BuildResult second_revision() {
+    Loops::Policy policy{.max_rounds = options_.max_rounds, .counts_every_round = true};
     if (options_.finishes_bounded_loops()) {
       const bool takes_bytes = info_.abi == wasm::Abi::reactor && options_.function == "run";
-      policy.most_followed = std::max(kMostFollowedRounds, takes_bytes ? options_.input_bytes : 0);
+      policy.max_followed = std::max(kMaxFollowedRounds, takes_bytes ? options_.input_bytes : 0);
     }
     for (;;) {
       Loops loops(policy);
       std::optional<std::uint32_t> unbounded;
       try {
         return attempt(2, loops);
-      } catch (const Loops::GivenUp& given_up) {
-        unbounded = given_up.loop;
+      } catch (const Loops::LimitExceeded& exceeded) {
+        unbounded = exceeded.loop;
       } catch (const wasm::Refusal& refusal) {
         if (refusal.error.code != Code::too_large || !loops.has_followed()) throw;
         unbounded = loops.followed();
       }
-      if (unbounded && policy.unbounded.size() < kMostUnboundedLoops) {
+      if (unbounded && policy.unbounded.size() < kMaxUnboundedLoops) {
         policy.unbounded.insert(*unbounded);
       } else {
-        policy.most_followed = 0;
+        policy.max_followed = 0;
       }
     }
   }
 
-  Built either_revision() {
+  BuildResult either_revision() {
     // Revision 1 must be stopped only by its own limits: it can spend thousands of iterations on an
     // unreachable path and still produce a circuit.
     auto first = unless_refused([this] { return first_revision(); });
@@ -73,10 +73,10 @@ class Builder {
   }
 
  private:
-  Built attempt(std::uint32_t revision, Loops& loops) {
+  BuildResult attempt(std::uint32_t revision, Loops& loops) {
     Options options = options_;
     options.revision = revision;
-    Lowered lowered = lower(module_, info_, options, loops, most_steps_);
+    Lowered lowered = lower(module_, info_, options, loops, max_steps_);
     Constraints constraints = constrain(lowered.network, lowered.signals, options.max_constraints);
     return {.revision = revision,
             .lowered = std::move(lowered),
@@ -85,7 +85,7 @@ class Builder {
   }
 
   template <class Attempt>
-  static std::optional<Built> unless_refused(const Attempt& attempt) {
+  static std::optional<BuildResult> unless_refused(const Attempt& attempt) {
     try {
       return attempt();
     } catch (const wasm::Refusal&) {
@@ -95,13 +95,13 @@ class Builder {
 
   /// Picks the build to use. Revision 1 also cuts loops that no run can take to the limit; revision
   /// 2 can often show this, and the warning is then dropped.
-  [[nodiscard]] Built choose(Built first, Built second) const {
+  [[nodiscard]] BuildResult choose(BuildResult first, BuildResult second) const {
     // Revision 2's findings hold only for the runs that it does not cut itself.
     const bool covers_all_runs = std::ranges::none_of(second.loops, is_cut);
     for (auto& [loop, record] : first.loops) {
       const Loops::Record& other = second.loops[loop];
       if (!record.is_cut || other.is_cut) continue;
-      if (other.most_repeats <= options_.max_rounds) {
+      if (other.max_repeats <= options_.max_rounds) {
         record.is_cut = !covers_all_runs;
       } else if (options_.finishes_bounded_loops()) {
         second.replaces_revision_1 = true;
@@ -115,28 +115,29 @@ class Builder {
   Module& module_;
   const wasm::ModuleInfo& info_;
   const Options& options_;
-  std::uint64_t most_steps_;
+  std::uint64_t max_steps_;
 };
 
 }  // namespace
 
-Built build(Module& module, const wasm::ModuleInfo& info, const Options& options,
-            std::uint64_t most_steps) {
-  Builder builder(module, info, options, most_steps);
+BuildResult build(Module& module, const wasm::ModuleInfo& info, const Options& options,
+                  std::uint64_t max_steps) {
+  Builder builder(module, info, options, max_steps);
   if (options.revision == 0) return builder.either_revision();
   if (options.revision == 1) return builder.first_revision();
   if (options.revision == 2) return builder.second_revision();
   wasm::refuse(fmt::format("there is no revision {} of the compiler", options.revision));
 }
 
-std::vector<std::string> warnings(const Built& built, Module& module, const Options& options) {
+std::vector<std::string> warnings(const BuildResult& built, Module& module,
+                                  const Options& options) {
   std::vector<std::string> found;
   for (const auto& [loop, record] : built.loops) {
     if (!record.is_cut) continue;
     found.push_back(
         fmt::format("the loop in {} is cut after {} rounds: a call that needs more cannot be "
                     "proved. Set the limit with --max-rounds",
-                    module.place_of_block(record.function, loop), options.max_rounds));
+                    module.block_location(record.function, loop), options.max_rounds));
   }
   if (built.lowered.may_cut_output) {
     found.push_back(

@@ -13,7 +13,7 @@
 namespace vcp::circuit {
 
 /// A function compiled to constraints.
-struct Built {
+struct BuildResult {
   std::uint32_t revision;
   Lowered lowered;
   Constraints constraints;
@@ -24,11 +24,11 @@ struct Built {
 /// Compiles a function with the revision in `options`. The default is revision 1, because existing
 /// keys depend on its circuits, unless it fails or cuts a loop with a known bound. There may be a
 /// few attempts, each of up to `max_steps` steps. Throws wasm::Refusal.
-[[nodiscard]] Built build(Module& module, const wasm::ModuleInfo& info, const Options& options,
-                          std::uint64_t most_steps = kMostSteps);
+[[nodiscard]] BuildResult build(Module& module, const wasm::ModuleInfo& info,
+                                const Options& options, std::uint64_t max_steps = kMaxSteps);
 
 /// Returns a warning for each reason why the circuit may be unable to prove a successful call.
-[[nodiscard]] std::vector<std::string> warnings(const Built& built, Module& module,
+[[nodiscard]] std::vector<std::string> warnings(const BuildResult& built, Module& module,
                                                 const Options& options);
 
 }  // namespace vcp::circuit

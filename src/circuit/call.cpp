@@ -16,9 +16,9 @@ using zk::Fr;
 /// Returns signals for the length, then the bytes, zero-padded to `room` and packed little-endian.
 std::vector<Fr> pack(std::string_view bytes, std::size_t room) {
   std::vector<Fr> signals{Fr(bytes.size())};
-  for (std::size_t begin = 0; begin < room; begin += kBytesInSignal) {
+  for (std::size_t begin = 0; begin < room; begin += kBytesPerSignal) {
     Fr::Limbs limbs{};
-    const std::string_view part = bytes.substr(std::min(begin, bytes.size()), kBytesInSignal);
+    const std::string_view part = bytes.substr(std::min(begin, bytes.size()), kBytesPerSignal);
     for (std::size_t i = 0; i < part.size(); ++i) {
       limbs[i / 8] |= std::uint64_t{static_cast<std::uint8_t>(part[i])} << (8 * (i % 8));
     }

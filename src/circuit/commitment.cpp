@@ -25,9 +25,9 @@ struct HashRows {
 };
 
 /// Builds HashRows by running Poseidon on a state whose elements are linear combinations.
-class Hashing {
+class HashRowsBuilder {
  public:
-  explicit Hashing(const Poseidon& poseidon)
+  explicit HashRowsBuilder(const Poseidon& poseidon)
       : poseidon_(poseidon), next_(static_cast<Wire>(poseidon.width())) {
     for (Wire place = kOne; place < next_; ++place) places_.push_back(place);
     state_.assign(poseidon.width(), Number(places_.size()));
@@ -102,7 +102,7 @@ class Hashing {
 };
 
 /// The numbers that one hash absorbs, in addition to the salt or the previous hash.
-constexpr std::size_t kNumbersInStep = Poseidon::kMostInputs - 1;
+constexpr std::size_t kNumbersPerStep = Poseidon::kMaxInputs - 1;
 
 }  // namespace
 
@@ -141,7 +141,7 @@ Result<Fr> read_salt(std::string_view text) {
 Fr commitment(const Fr& salt, std::span<const Fr> numbers) {
   Fr hash = salt;
   while (!numbers.empty()) {
-    const std::size_t count = std::min(numbers.size(), kNumbersInStep);
+    const std::size_t count = std::min(numbers.size(), kNumbersPerStep);
     std::vector<Fr> inputs{hash};
     inputs.insert(inputs.end(), numbers.begin(),
                   numbers.begin() + static_cast<std::ptrdiff_t>(count));
@@ -157,7 +157,7 @@ std::vector<HashStep> commit(Wire salt, std::span<const Wire> numbers, Wire comm
   std::map<std::size_t, HashRows> by_inputs;
   Wire first = salt;
   while (!numbers.empty()) {
-    const std::size_t count = std::min(numbers.size(), kNumbersInStep);
+    const std::size_t count = std::min(numbers.size(), kNumbersPerStep);
     HashStep& step = steps.emplace_back();
     step.inputs.push_back(first);
     step.inputs.insert(step.inputs.end(), numbers.begin(),
@@ -165,7 +165,7 @@ std::vector<HashStep> commit(Wire salt, std::span<const Wire> numbers, Wire comm
     numbers = numbers.subspan(count);
     const auto [found, fresh] = by_inputs.try_emplace(step.inputs.size());
     const HashRows& hash = found->second;
-    if (fresh) found->second = Hashing(Poseidon(step.inputs.size())).run();
+    if (fresh) found->second = HashRowsBuilder(Poseidon(step.inputs.size())).run();
 
     std::vector<Wire> places{kOne};
     places.insert(places.end(), step.inputs.begin(), step.inputs.end());

@@ -56,7 +56,7 @@ void write_costs(json::Writer& out, const Module& module, const std::vector<std:
 }
 
 std::string describe(std::string_view binary, const Options& options, bool is_reactor,
-                     const Module& module, const Built& built, const Circuit& circuit) {
+                     const Module& module, const BuildResult& built, const Circuit& circuit) {
   const Lowered& lowered = built.lowered;
   std::string text;
   json::Writer out(text);
@@ -90,7 +90,7 @@ std::string describe(std::string_view binary, const Options& options, bool is_re
 Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo& info,
                                 const Options& options, const wasm::Compiler& compiler) {
   Module module(binary);
-  const Built built = build(module, info, options);
+  const BuildResult built = build(module, info, options);
   const Lowered& lowered = built.lowered;
   const Constraints& constraints = built.constraints;
   std::vector<InputSignal> inputs = lowered.inputs;

@@ -33,9 +33,9 @@ std::array<int, 8> polynomial(std::uint8_t table) {
 }
 
 /// The set of wires that the outputs, the checks, and the kept and committed wires depend on.
-class Needs {
+class LiveWires {
  public:
-  Needs(const Network& network, const Signals& signals)
+  LiveWires(const Network& network, const Signals& signals)
       : network_(network), needed_(network.nodes().size(), false) {
     for (const Linear& output : signals.outputs) mark(output.terms());
     for (const Wire wire : network.kept()) needed_[wire] = true;
@@ -54,7 +54,7 @@ class Needs {
       needed_[node.sums] = true;
     } else if (node.kind == Kind::gate) {
       for (const Wire leaf : node.leaves) needed_[leaf] = true;
-    } else if (node.kind != Kind::given) {
+    } else if (node.kind != Kind::input) {
       for (const auto& sum : network_.sums(node)) mark(sum);
     }
   }
@@ -69,42 +69,42 @@ class Needs {
 
 class Layout {
  public:
-  Layout(const Network& network, const Signals& signals, std::size_t most_rows)
+  Layout(const Network& network, const Signals& signals, std::size_t max_rows)
       : network_(network),
         signals_(signals),
-        most_bytes_(most_rows * Rows::kMostBytes),
-        needs_(network, signals),
-        made_(most_rows) {
+        max_bytes_(max_rows * Rows::kMaxAverageBytes),
+        live_(network, signals),
+        result_(max_rows) {
     places_.resize(network.nodes().size(), kOne);
-    made_.wires = static_cast<Wire>(1 + signals.public_outputs());
+    result_.wires = static_cast<Wire>(1 + signals.public_outputs());
     for (const auto* inputs : {&signals.public_inputs, &signals.private_inputs}) {
-      for (const Wire wire : *inputs) places_[wire] = made_.wires++;
+      for (const Wire wire : *inputs) places_[wire] = result_.wires++;
     }
-    made_.first = made_.wires;
+    result_.first = result_.wires;
   }
 
   Constraints run() {
     for (Wire wire = 1; wire < places_.size(); ++wire) {
       const Node& node = network_.nodes()[wire];
-      if (needs_[wire] && node.kind == Kind::gate && node.leaves[2] == kOne) {
+      if (live_[wire] && node.kind == Kind::gate && node.leaves[2] == kOne) {
         pairs_.try_emplace(pair_key(node.leaves[0], node.leaves[1]), Pair{.gate = wire});
       }
     }
     for (Wire wire = 1; wire < places_.size(); ++wire) {
-      if (needs_[wire] && places_[wire] == kOne) place(wire);
+      if (live_[wire] && places_[wire] == kOne) place(wire);
     }
     origin_ = 0;
     for (Wire i = 0; i < signals_.outputs.size(); ++i) {
       const Linear sum = placed(signals_.outputs[i].terms());
       write(Rule::assign);
-      wasm::append_unsigned(made_.rules, i + 1);
+      wasm::append_unsigned(result_.rules, i + 1);
       write_sum(sum);
       row(sum, 1, wire_at(i + 1));
     }
     write(Rule::end);
-    made_.hashing = made_.wires;
+    result_.hashing = result_.wires;
     commit_to_private();
-    return std::move(made_);
+    return std::move(result_);
   }
 
  private:
@@ -134,17 +134,18 @@ class Layout {
     if (signals_.committed.empty()) return;
     std::vector<Wire> numbers;
     for (const Wire wire : signals_.committed) numbers.push_back(places_[wire]);
-    const std::uint32_t before = made_.rows.count();
-    made_.hashes = commit(places_[signals_.salt], numbers,
-                          static_cast<Wire>(signals_.public_outputs()), made_.wires, made_.rows);
-    count_rows(made_.rows.count() - before);
+    const std::uint32_t before = result_.rows.count();
+    result_.hashes =
+        commit(places_[signals_.salt], numbers, static_cast<Wire>(signals_.public_outputs()),
+               result_.wires, result_.rows);
+    count_rows(result_.rows.count() - before);
   }
 
   void place(Wire wire) {
     const Node& node = network_.nodes()[wire];
     origin_ = node.origin;
     switch (node.kind) {
-      case Kind::given:
+      case Kind::input:
       case Kind::part:
         return;  // laid out with the other inputs, or with its split or division
       case Kind::gate:
@@ -160,9 +161,9 @@ class Layout {
     const auto write_rule = [&](Rule rule) {
       write(rule);
       for (const std::uint8_t count : node.bits) {
-        if (count > 0) made_.rules.push_back(static_cast<char>(count));
+        if (count > 0) result_.rules.push_back(static_cast<char>(count));
       }
-      if (rule == Rule::check) wasm::append_unsigned(made_.rules, node.reason);
+      if (rule == Rule::check) wasm::append_unsigned(result_.rules, node.reason);
       for (const Linear& sum : sums) write_sum(sum);
     };
     switch (node.kind) {
@@ -180,14 +181,15 @@ class Layout {
         // Let i be the inverse of the value v, and z = 1 - v·i. Then v·z = 0 forces z = 0 if v ≠ 0.
         write_rule(Rule::zero);
         const Linear zero = new_wire(wire);
-        made_.inverses.push_back(made_.wires);
-        const Linear inverse = wire_at(made_.wires++);
+        result_.inverses.push_back(result_.wires);
+        const Linear inverse = wire_at(result_.wires++);
         row(sums[0], inverse, Linear(1) - zero);
         return row(sums[0], zero, 0);
       }
       case Kind::divide: {
         write(Rule::divide);
-        for (const std::uint8_t count : node.bits) made_.rules.push_back(static_cast<char>(count));
+        for (const std::uint8_t count : node.bits)
+          result_.rules.push_back(static_cast<char>(count));
         for (const Linear& sum : sums) write_sum(sum);
         const Linear quotient = new_bits(wire, node.bits[0]);
         const Linear remainder = new_bits(wire + node.bits[0], node.bits[1]);
@@ -219,13 +221,13 @@ class Layout {
   void place_gate(Wire wire, const Node& node) {
     const std::array<int, 8> terms = polynomial(node.table);
     const auto others = [](unsigned pivot) { return 7U ^ 1U << pivot; };
-    const auto is_told = [&](unsigned pivot) { return pairs_.contains(pair_of(node, pivot)); };
+    const auto has_product = [&](unsigned pivot) { return pairs_.contains(pair_of(node, pivot)); };
     unsigned pivot = 0;
     if (terms[7] == 0 && std::ranges::any_of(std::array{0U, 1U, 2U},
                                              [&](unsigned i) { return terms[others(i)] == 0; })) {
       while (terms[others(pivot)] != 0) ++pivot;
     } else {
-      while (pivot < 3 && !is_told(pivot)) ++pivot;
+      while (pivot < 3 && !has_product(pivot)) ++pivot;
       if (pivot == 3) pivot = 0;  // newer leaves are more likely to be paired again
     }
     const unsigned p = 1U << pivot;
@@ -237,7 +239,8 @@ class Layout {
     Linear rest = first * terms[q] + second * terms[s] + terms[0];
     int factor = 1;
     if (terms[q | s] != 0 || terms[7] != 0) {
-      const Pair& pair = told(pair_of(node, pivot), node.leaves[q >> 1U], node.leaves[s >> 1U]);
+      const Pair& pair =
+          pair_product(pair_of(node, pivot), node.leaves[q >> 1U], node.leaves[s >> 1U]);
       factor = pair.factor;
       multiplied = multiplied * factor + pair.value * terms[7];
       rest = rest * factor + pair.value * terms[q | s];
@@ -252,7 +255,7 @@ class Layout {
     return pair_key(node.leaves[pivot == 0 ? 1 : 0], node.leaves[pivot == 2 ? 1 : 2]);
   }
 
-  const Pair& told(std::uint64_t key, Wire a, Wire b) {
+  const Pair& pair_product(std::uint64_t key, Wire a, Wire b) {
     Pair& pair = pairs_[key];
     if (pair.known) return pair;
     if (pair.gate != kOne) {
@@ -260,7 +263,7 @@ class Layout {
       return pair;
     }
     write_gate({.table = 0x88, .leaves = {a, b, kOne}, .bits = {}});
-    pair = {.known = true, .value = wire_at(made_.wires++)};
+    pair = {.known = true, .value = wire_at(result_.wires++)};
     row(leaf(a), leaf(b), pair.value);
     return pair;
   }
@@ -268,7 +271,7 @@ class Layout {
   Linear leaf(Wire wire) const { return wire_at(places_[wire]); }
 
   Linear new_wire(Wire wire) {
-    places_[wire] = made_.wires++;
+    places_[wire] = result_.wires++;
     return wire_at(places_[wire]);
   }
 
@@ -284,28 +287,28 @@ class Layout {
   }
 
   void row(const Linear& a, const Linear& b, const Linear& c) {
-    if (made_.rules.size() > most_bytes_) {
+    if (result_.rules.size() > max_bytes_) {
       wasm::refuse(Code::too_large,
-                   fmt::format("the witness generator takes more than {} MiB", most_bytes_ >> 20U));
+                   fmt::format("the witness generator takes more than {} MiB", max_bytes_ >> 20U));
     }
-    made_.rows.add(a, b, c);
+    result_.rows.add(a, b, c);
     count_rows(1);
   }
 
   void count_rows(std::uint32_t count) {
-    if (made_.rows_by_origin.size() <= origin_) made_.rows_by_origin.resize(origin_ + 1);
-    made_.rows_by_origin[origin_] += count;
+    if (result_.rows_by_origin.size() <= origin_) result_.rows_by_origin.resize(origin_ + 1);
+    result_.rows_by_origin[origin_] += count;
   }
 
-  void write(Rule rule) { made_.rules.push_back(static_cast<char>(rule)); }
+  void write(Rule rule) { result_.rules.push_back(static_cast<char>(rule)); }
 
   void write_place(Wire place) {
-    wasm::append_unsigned(made_.rules, place == kOne ? 0 : made_.wires - place);
+    wasm::append_unsigned(result_.rules, place == kOne ? 0 : result_.wires - place);
   }
 
   void write_gate(const Node& node) {
     write(Rule::gate);
-    made_.rules.push_back(static_cast<char>(node.table));
+    result_.rules.push_back(static_cast<char>(node.table));
     for (const Wire leaf : node.leaves) write_place(leaf == kOne ? kOne : places_[leaf]);
   }
 
@@ -324,27 +327,27 @@ class Layout {
         summands.push_back({wire, shift | (minus ? 0x80U : 0U)});
       }
     }
-    wasm::append_unsigned(made_.rules, summands.size());
+    wasm::append_unsigned(result_.rules, summands.size());
     for (const auto& [wire, shift] : summands) {
       write_place(wire);
-      made_.rules.push_back(static_cast<char>(shift));
+      result_.rules.push_back(static_cast<char>(shift));
     }
   }
 
   const Network& network_;
   const Signals& signals_;
-  std::size_t most_bytes_;  ///< the size limit for the rules
-  Needs needs_;
+  std::size_t max_bytes_;  ///< the size limit for the rules
+  LiveWires live_;
   std::unordered_map<std::uint64_t, Pair> pairs_;
   std::uint32_t origin_ = 0;
-  Constraints made_;
-  std::vector<Wire>& places_ = made_.places;
+  Constraints result_;
+  std::vector<Wire>& places_ = result_.places;
 };
 
 }  // namespace
 
-Constraints constrain(const Network& network, const Signals& signals, std::size_t most_rows) {
-  return Layout(network, signals, most_rows).run();
+Constraints constrain(const Network& network, const Signals& signals, std::size_t max_rows) {
+  return Layout(network, signals, max_rows).run();
 }
 
 }  // namespace vcp::circuit

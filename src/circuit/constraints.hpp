@@ -31,7 +31,7 @@ struct Signals {
 /// Given the inputs, the rows determine every value uniquely. The only exceptions are the inverses
 /// that prove a number to be non-zero: if the number is zero, its inverse is unconstrained.
 struct Constraints {
-  explicit Constraints(std::size_t most_rows) : rows(most_rows) {}
+  explicit Constraints(std::size_t max_rows) : rows(max_rows) {}
 
   Rows rows;
   Wire wires = 0;  ///< the number of values in a witness
@@ -47,6 +47,6 @@ struct Constraints {
 
 /// Lays out a network. Throws a `too_large` wasm::Refusal if it needs more than `max_rows` rows.
 [[nodiscard]] Constraints constrain(const Network& network, const Signals& signals,
-                                    std::size_t most_rows);
+                                    std::size_t max_rows);
 
 }  // namespace vcp::circuit

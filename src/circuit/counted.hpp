@@ -10,13 +10,14 @@ namespace vcp::circuit {
 
 /// An allocator that counts its live allocations against a network's memory limit.
 template <class T>
-class Counted {
+class CountingAllocator {
  public:
   using value_type = T;
 
-  explicit Counted(Network& network) : network_(&network) {}
+  explicit CountingAllocator(Network& network) : network_(&network) {}
   template <class Other>
-  explicit(false) Counted(const Counted<Other>& other) : network_(&other.network()) {}  // NOLINT
+  explicit(false) CountingAllocator(const CountingAllocator<Other>& other)
+      : network_(&other.network()) {}  // NOLINT
 
   T* allocate(std::size_t count) {
     network_->count_bytes(count * sizeof(T));
@@ -28,7 +29,7 @@ class Counted {
   }
 
   [[nodiscard]] Network& network() const { return *network_; }
-  friend bool operator==(const Counted&, const Counted&) = default;
+  friend bool operator==(const CountingAllocator&, const CountingAllocator&) = default;
 
  private:
   Network* network_;

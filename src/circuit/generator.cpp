@@ -17,7 +17,7 @@ namespace {
 
 using zk::Fr;
 
-constexpr std::uint32_t kNowhere = UINT32_MAX;
+constexpr std::uint32_t kNoWire = UINT32_MAX;
 
 /// The initial contents of the generator's memory, starting at address 0.
 class Image {
@@ -138,9 +138,9 @@ ImageParts lay_out(const Constraints& constraints, const std::vector<InputSignal
     image.u32(static_cast<std::uint32_t>(limb));
     image.u32(static_cast<std::uint32_t>(limb >> 32));
   }
-  image.pad_to(Memory::kOneAsIs);
+  image.pad_to(Memory::kFromMontgomery);
   image.text(Fr(1).to_le());
-  image.pad_to(Memory::kOneTwice);
+  image.pad_to(Memory::kToMontgomery);
   image.montgomery({Fr::reduce(Fr(1).montgomery())});
   image.pad_to(Memory::kData);
   made.signals = image.end();
@@ -179,16 +179,16 @@ std::string with_data(std::string_view binary, std::string_view image) {
 Result<std::string> make_generator(const Constraints& constraints,
                                    const std::vector<InputSignal>& signals,
                                    std::string_view reasons, const wasm::Compiler& compiler) {
-  constexpr std::uint64_t kMostAddresses = std::uint64_t{4} << 30;
+  constexpr std::uint64_t kMaxAddresses = std::uint64_t{4} << 30;
   constexpr std::uint64_t kRest = std::uint64_t{16} << 20;  // for signals and hashes
   if (constraints.rules.size() + reasons.size() + std::uint64_t{32} * constraints.wires + kRest >
-      kMostAddresses) {
+      kMaxAddresses) {
     return fail(Code::too_large, "the witness generator would need more than 4 GiB of memory");
   }
   Places places{.values = 0,
                 .fields = 0,
                 .hashing = constraints.hashing,
-                .salt = constraints.hashes.empty() ? kNowhere : constraints.hashes[0].inputs[0]};
+                .salt = constraints.hashes.empty() ? kNoWire : constraints.hashes[0].inputs[0]};
   // Lay out once to find the image's size, which does not depend on the addresses that follow it.
   places.values = lay_out(constraints, signals, reasons, places).image.end();
   places.fields = places.of(places.hashing);
@@ -204,8 +204,7 @@ Result<std::string> make_generator(const Constraints& constraints,
       fmt::arg("first", places.of(constraints.first)), fmt::arg("values", places.values),
       fmt::arg("fields", places.fields), fmt::arg("hashing", places.hashing),
       fmt::arg("salt", places.salt),
-      fmt::arg("commitment",
-               constraints.hashes.empty() ? kNowhere : constraints.hashes.back().hash),
+      fmt::arg("commitment", constraints.hashes.empty() ? kNoWire : constraints.hashes.back().hash),
       fmt::arg("signals", made.signals), fmt::arg("signals_end", made.signals_end),
       fmt::arg("hashes", made.hashes), fmt::arg("nothing", made.nothing),
       fmt::arg("out_of_range", made.out_of_range), fmt::arg("reasons", made.reasons),

@@ -7,9 +7,10 @@ namespace vcp::circuit {
 
 /// Fixed addresses in the witness generator's memory. The circuit's data starts at kData.
 struct GeneratorMemory {
-  static constexpr std::uint32_t kPrime = 32;       ///< the field order r
-  static constexpr std::uint32_t kOneAsIs = 1600;   ///< 1, the factor to leave Montgomery form
-  static constexpr std::uint32_t kOneTwice = 1632;  ///< 2^512 mod r, the factor to enter it
+  static constexpr std::uint32_t kPrime = 32;  ///< the field order r
+  static constexpr std::uint32_t kFromMontgomery =
+      1600;                                             ///< 1, the factor to leave Montgomery form
+  static constexpr std::uint32_t kToMontgomery = 1632;  ///< 2^512 mod r, the factor to enter it
   static constexpr std::uint32_t kData = 2048;
 };
 

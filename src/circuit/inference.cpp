@@ -11,13 +11,13 @@ namespace {
 using OriginKind = Inference::Origin::Kind;
 
 /// Limits on the words that one query visits, and on how far back a condition is traced.
-constexpr unsigned kMostVisits = 16;
-constexpr unsigned kDeepestTrace = 6;
+constexpr unsigned kMaxVisits = 16;
+constexpr unsigned kMaxTraceDepth = 6;
 
 /// A path keeps its latest bounds, and those on the oldest words, which are mostly arguments.
 constexpr std::ptrdiff_t kLatestBounds = 16;
-constexpr std::size_t kMostBounds = 40;
-constexpr std::size_t kMostRelations = 3;
+constexpr std::size_t kMaxBounds = 40;
+constexpr std::size_t kMaxRelations = 3;
 
 /// Intersects two ranges of the same word. They can be disjoint only on an unreachable path, where
 /// either range will do.
@@ -71,7 +71,7 @@ Range Inference::recorded(Word word) const {
   if (word.known()) return Range::only(word.value, word.width);
   const auto found = definitions_.find(word.unknown);
   if (found != definitions_.end()) return found->second.range;
-  const Range by_size(0, words_.most(word), 1, word.width);
+  const Range by_size(0, words_.upper_bound(word), 1, word.width);
   const Linear* const sum = words_.sum_if_any(word);
   return sum == nullptr ? by_size : tighter(by_size, {sum->low(), sum->high(), 1, word.width});
 }
@@ -84,12 +84,12 @@ bool Inference::spend() {
 }
 
 Range Inference::range(Word word, const Knowledge& known) {
-  fuel_ = kMostVisits;
+  fuel_ = kMaxVisits;
   return look_up(word, known);
 }
 
 Range Inference::range(const Affine& sum, const Knowledge& known) {
-  fuel_ = kMostVisits;
+  fuel_ = kMaxVisits;
   return look_up(sum, known);
 }
 
@@ -151,7 +151,7 @@ bool Inference::confine(const Affine& sum, const Range& allowed, Knowledge& know
   const Range before = range(sum, known);
   const auto left = before.intersect(allowed);
   if (!left) return false;
-  if (*left == before || depth_ == kDeepestTrace) return true;
+  if (*left == before || depth_ == kMaxTraceDepth) return true;
   remember(sum, *left, known);
   ++depth_;
   bool is_possible = true;
@@ -171,7 +171,7 @@ bool Inference::confine(const Affine& sum, const Range& allowed, Knowledge& know
 void Inference::remember(const Affine& sum, const Range& range, Knowledge& known) const {
   known.fresh = words_.count();
   std::erase_if(known.bounds, [&sum](const auto& bound) { return bound.sum == sum.parts; });
-  if (known.bounds.size() >= kMostBounds) {
+  if (known.bounds.size() >= kMaxBounds) {
     const auto youngest_word = [](const Knowledge::Bound& bound) { return bound.sum.back().word; };
     known.bounds.erase(std::ranges::max_element(
         known.bounds.begin(), known.bounds.end() - kLatestBounds, {}, youngest_word));
@@ -233,7 +233,7 @@ bool Inference::confine_comparison(const Origin& comparison, bool holds, Knowled
                                      .is_signed = order.is_signed,
                                      .gap = order.gap};
   if (!a.known() && !b.known()) {
-    if (known.relations.size() >= kMostRelations) known.relations.erase(known.relations.begin());
+    if (known.relations.size() >= kMaxRelations) known.relations.erase(known.relations.begin());
     known.relations.push_back(relation);
   }
   return confine_order(relation, known);
@@ -242,16 +242,16 @@ bool Inference::confine_comparison(const Origin& comparison, bool holds, Knowled
 bool Inference::confine_order(const Knowledge::Relation& relation, Knowledge& known) {
   const auto& [less, more, is_signed, gap] = relation;
   const unsigned width = less.width;
-  const Integer least = range(less, known).ends(is_signed).low;
-  const Integer most = range(more, known).ends(is_signed).high;
-  if (least + gap > most) return false;
-  if (!confine(less, Range(least, most - gap, 1, width), known) ||
-      !confine(more, Range(least + gap, most, 1, width), known)) {
+  const Integer min = range(less, known).ends(is_signed).low;
+  const Integer max = range(more, known).ends(is_signed).high;
+  if (min + gap > max) return false;
+  if (!confine(less, Range(min, max - gap, 1, width), known) ||
+      !confine(more, Range(min + gap, max, 1, width), known)) {
     return false;
   }
   if (less.known() || more.known()) return true;
   const auto difference = combine(more, less, -1);
-  return !difference || confine(*difference, Range(gap, most - least, 1, width), known);
+  return !difference || confine(*difference, Range(gap, max - min, 1, width), known);
 }
 
 Knowledge Inference::join(const Knowledge& a, const Knowledge& b) {

@@ -14,7 +14,7 @@ namespace vcp::circuit {
 namespace {
 
 /// The maximum size of a bulk memory instruction if that size depends on the inputs.
-constexpr std::uint64_t kMostUnknownBytes = 4'096;
+constexpr std::uint64_t kMaxUnknownBytes = 4'096;
 
 constexpr std::string_view kOutOfBounds = "memory access out of bounds";
 
@@ -79,23 +79,23 @@ bool Activation::variable(const Instruction& next) {
       const Word condition = pop();
       const Word no = pop();
       const Word yes = pop();
-      push(path_.select(condition, yes, no, now_->known));
+      push(path_.select(condition, yes, no, current_->known));
       return true;
     }
     case 0x20:
-      push(now_->locals[next.immediate]);
+      push(current_->locals[next.immediate]);
       return true;
     case 0x21:
-      now_->locals[next.immediate] = pop();
+      current_->locals[next.immediate] = pop();
       return true;
     case 0x22:
-      now_->locals[next.immediate] = now_->stack.back();
+      current_->locals[next.immediate] = current_->stack.back();
       return true;
     case 0x23:
-      push(now_->globals[next.immediate]);
+      push(current_->globals[next.immediate]);
       return true;
     case 0x24:
-      now_->globals[next.immediate] = pop();
+      current_->globals[next.immediate] = pop();
       return true;
     case 0x41:
     case 0x43:
@@ -115,15 +115,15 @@ bool Activation::memory(const Instruction& next) {
   if (next.opcode >= 0x28 && next.opcode < 0x28 + kLoads.size()) {
     const auto [bytes, width, is_signed] = kLoads[next.opcode - 0x28U];
     const Address address = pop_address(next.immediate, traps);
-    Word loaded = machine_.access_.load(now_->memory, address, bytes, width, traps);
-    if (is_signed) loaded = path_.extend(loaded, 8U * bytes, true, width, now_->known);
+    Word loaded = machine_.access_.load(current_->memory, address, bytes, width, traps);
+    if (is_signed) loaded = path_.extend(loaded, 8U * bytes, true, width, current_->known);
     push(loaded);
   } else if (next.opcode >= 0x36 && next.opcode < 0x36 + kStores.size()) {
     const Word value = pop();
     const Address address = pop_address(next.immediate, traps);
-    machine_.access_.store(now_->memory, address, kStores[next.opcode - 0x36U], value, traps);
+    machine_.access_.store(current_->memory, address, kStores[next.opcode - 0x36U], value, traps);
   } else if (next.opcode == 0x3f) {
-    push(Words::constant(now_->memory.size() / Memory::kPageBytes, 32));
+    push(Words::constant(current_->memory.size() / Memory::kPageBytes, 32));
   } else if (next.opcode == 0x40) {
     grow();
   } else {
@@ -141,15 +141,15 @@ void Activation::grow() {
                     advice::kAllocation));
   }
   const std::uint64_t more = pages.value;
-  const std::uint64_t before = now_->memory.size() / Memory::kPageBytes;
-  if (before + more > machine_.module_.most_memory_pages()) {
+  const std::uint64_t before = current_->memory.size() / Memory::kPageBytes;
+  if (before + more > machine_.module_.max_memory_pages()) {
     return push(Words::constant(~std::uint64_t{0}, 32));
   }
-  if (before + more > Machine::kMostPages) {
+  if (before + more > Machine::kMaxPages) {
     wasm::refuse(
-        fmt::format("memory.grow to more than {} pages cannot be proved", Machine::kMostPages));
+        fmt::format("memory.grow to more than {} pages cannot be proved", Machine::kMaxPages));
   }
-  now_->memory.grow(more);
+  current_->memory.grow(more);
   push(Words::constant(before, 32));
 }
 
@@ -157,7 +157,7 @@ bool Activation::bulk_memory(const Instruction& next) {
   if (next.opcode < 0xfc08 || next.opcode > 0xfc0b) return false;
   if (next.opcode == 0xfc09) {  // data.drop
     const DataSegment& segment = machine_.module_.data()[next.immediate];
-    if (!segment.is_active()) now_->globals[segment.dropped] = Words::constant(1, 32);
+    if (!segment.is_active()) current_->globals[segment.dropped] = Words::constant(1, 32);
     return true;
   }
   const Word size = pop_settled();
@@ -166,7 +166,7 @@ bool Activation::bulk_memory(const Instruction& next) {
   if (next.opcode == 0xfc08) {
     initialize(to, second, size, machine_.module_.data()[next.immediate]);
   } else if (next.opcode == 0xfc0a) {
-    copy(Memory(now_->memory), Integer{now_->memory.size()}, to, second, size);
+    copy(Memory(current_->memory), Integer{current_->memory.size()}, to, second, size);
   } else {
     fill(to, size, second);
   }
@@ -175,11 +175,12 @@ bool Activation::bulk_memory(const Instruction& next) {
 
 void Activation::initialize(Word to, Word from, Word size, const DataSegment& segment) {
   const Bit is_dropped =
-      segment.is_active() ? Bit(true) : machine_.words_.is_true(now_->globals[segment.dropped]);
+      segment.is_active() ? Bit(true) : machine_.words_.is_true(current_->globals[segment.dropped]);
   const std::string_view bytes = is_dropped == Bit(true) ? "" : segment.bytes;
   const std::uint64_t begin = from.known() ? std::min<std::uint64_t>(from.value, bytes.size()) : 0;
-  const std::string_view used = bytes.substr(
-      begin, from.known() ? static_cast<std::size_t>(machine_.words_.most(size)) : bytes.size());
+  const std::string_view used =
+      bytes.substr(begin, from.known() ? static_cast<std::size_t>(machine_.words_.upper_bound(size))
+                                       : bytes.size());
   machine_.network_.count_steps(used.size());
   Memory source(machine_.network_, bytes.size() / Memory::kPageBytes + 1);
   source.set(begin, used);
@@ -190,12 +191,13 @@ void Activation::initialize(Word to, Word from, Word size, const DataSegment& se
 /// the current memory.
 void Activation::copy(const Memory& source, const Linear& bytes, Word to, Word from, Word size) {
   check({{machine_.access_.is_outside(bytes, from, size), kOutOfBounds}});
-  if (!now_) return;
+  if (!current_) return;
   if (to.known() && from.known() && size.known()) {  // copy the cells, so words stay intact
-    check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
+    check(
+        {{machine_.access_.is_outside(Integer{current_->memory.size()}, to, size), kOutOfBounds}});
     machine_.network_.count_steps(size.value);
-    for (std::uint64_t i = 0; now_ && i < size.value; ++i) {
-      now_->memory.set(to.value + i, source[from.value + i]);
+    for (std::uint64_t i = 0; current_ && i < size.value; ++i) {
+      current_->memory.set(to.value + i, source[from.value + i]);
     }
     return;
   }
@@ -209,13 +211,13 @@ void Activation::copy(const Memory& source, const Linear& bytes, Word to, Word f
 
 /// Fills memory. If `to` is unknown, visiting each candidate byte once is cheaper than write().
 void Activation::fill(Word to, Word size, Word value) {
-  const Integer begin = path_.range(to, now_->known).ends().low;
+  const Integer begin = path_.range(to, current_->known).ends().low;
   const Integer end = end_of(to, size);
-  if (!path_.infers() || to.known() || end - begin > kMostUnknownBytes) {
+  if (!path_.infers() || to.known() || end - begin > kMaxUnknownBytes) {
     return write(to, size, [value](std::uint64_t) { return value; });
   }
-  check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
-  if (!now_) return;
+  check({{machine_.access_.is_outside(Integer{current_->memory.size()}, to, size), kOutOfBounds}});
+  if (!current_) return;
   Network& network = machine_.network_;
   const Linear first = machine_.words_.number(narrow(to));
   const Linear after = first + machine_.words_.number(narrow(size));
@@ -225,52 +227,52 @@ void Activation::fill(Word to, Word size, Word value) {
     const Bit has_begun = !network.is_negative(Linear(place) - first);
     const Bit is_written = network.both(has_begun, network.is_negative(Linear(place) - after));
     const auto address = static_cast<std::uint64_t>(place);
-    const Word before = machine_.access_.load_at(now_->memory, address, 1, 32);
-    MemoryAccess::store_at(now_->memory, address, 1,
+    const Word before = machine_.access_.load_at(current_->memory, address, 1, 32);
+    MemoryAccess::store_at(current_->memory, address, 1,
                            machine_.words_.choose(is_written, byte, before));
   }
 }
 
 Integer Activation::end_of(Word to, Word size) {
   if (!path_.infers()) return power(64);
-  return std::min(path_.range_of_sum(to, size, now_->known).ends().high,
-                  Integer{now_->memory.size()});
+  return std::min(path_.range_of_sum(to, size, current_->known).ends().high,
+                  Integer{current_->memory.size()});
 }
 
 /// Writes `value(i)` to the address `to + i` for each i below `size`.
 void Activation::write(Word to, Word size, const std::function<Word(std::uint64_t)>& value) {
-  check({{machine_.access_.is_outside(Integer{now_->memory.size()}, to, size), kOutOfBounds}});
-  if (!now_) return;
-  const Integer most = path_.range(size, now_->known).ends().high;
-  if (!size.known() && most > kMostUnknownBytes) {
+  check({{machine_.access_.is_outside(Integer{current_->memory.size()}, to, size), kOutOfBounds}});
+  if (!current_) return;
+  const Integer max = path_.range(size, current_->known).ends().high;
+  if (!size.known() && max > kMaxUnknownBytes) {
     wasm::refuse(
         Code::too_large,
         fmt::format("a copy whose length depends on the inputs can be up to {} bytes; at most {} "
                     "are allowed. Compare the length with a constant just before the copy",
-                    static_cast<std::uint64_t>(most), kMostUnknownBytes));
+                    static_cast<std::uint64_t>(max), kMaxUnknownBytes));
   }
-  machine_.network_.count_steps(static_cast<std::uint64_t>(most));
+  machine_.network_.count_steps(static_cast<std::uint64_t>(max));
   const Integer last = end_of(to, size) - 1;
   const bool is_fixed = to.known() && size.known();
   to = narrow(to);
   size = narrow(size);
-  for (std::uint64_t i = 0; i < static_cast<std::uint64_t>(most); ++i) {
+  for (std::uint64_t i = 0; i < static_cast<std::uint64_t>(max); ++i) {
     if (is_fixed) {
-      MemoryAccess::store_at(now_->memory, to.value + i, 1, value(i));
+      MemoryAccess::store_at(current_->memory, to.value + i, 1, value(i));
       continue;
     }
     std::vector<Trap> beyond;
     const Bit is_written =
         machine_.network_.is_negative(Linear(Integer{i}) - machine_.words_.number(size));
-    const Address place{.sum = machine_.words_.number(to) + Integer{i}, .most = last};
-    const Word before = machine_.access_.load(now_->memory, place, 1, 32, beyond);
-    machine_.access_.store(now_->memory, place, 1,
+    const Address place{.sum = machine_.words_.number(to) + Integer{i}, .max = last};
+    const Word before = machine_.access_.load(current_->memory, place, 1, 32, beyond);
+    machine_.access_.store(current_->memory, place, 1,
                            machine_.words_.choose(is_written, value(i), before), beyond);
   }
 }
 
 void Activation::number(const Instruction& next) {
-  const Knowledge& known = now_->known;
+  const Knowledge& known = current_->known;
   const auto apply = [&](unsigned index, unsigned width) {
     const Operation operation{static_cast<std::uint8_t>(index)};
     const bool is_unary = operation == Operation::eqz ||
@@ -305,16 +307,17 @@ void Activation::number(const Instruction& next) {
 Address Activation::pop_address(std::uint64_t offset, std::vector<Trap>& traps) {
   Words& words = machine_.words_;
   const Word word = pop();
-  if (!path_.infers() || word.known()) return {words.bounded(word, now_->facts) + Integer{offset}};
-  const Integer size{now_->memory.size()};
-  Range range = path_.range(word, now_->known);
+  if (!path_.infers() || word.known())
+    return {words.bounded(word, current_->facts) + Integer{offset}};
+  const Integer size{current_->memory.size()};
+  Range range = path_.range(word, current_->known);
   if (range.ends().high > size) {  // The trap enforces the bound that the range assumes.
     traps.push_back(
         {machine_.network_.is_negative(Linear(size) - words.number(word)), kOutOfBounds});
     range = range.intersect(Range(0, size, 1, 32)).value_or(Range::only(size, 32));
   }
   return {.sum = words.number(path_.narrow(word, range)) + Integer{offset},
-          .most = range.ends().high + offset};
+          .max = range.ends().high + offset};
 }
 
 }  // namespace vcp::circuit

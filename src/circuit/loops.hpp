@@ -15,17 +15,17 @@ class Loops {
  public:
   struct Policy {
     /// The number of rounds after which a loop is cut if its exit depends on the inputs.
-    std::uint32_t most_rounds = 0;
+    std::uint32_t max_rounds = 0;
     /// Revision 1 counts only the rounds in which a path leaves the loop. Revision 2 counts every
     /// round from the first of those onwards.
     bool counts_every_round = false;
     /// A loop that looks bounded is followed past `max_rounds`, up to this limit. 0 disables this.
-    std::uint32_t most_followed = 0;
+    std::uint32_t max_followed = 0;
     std::set<std::uint32_t> unbounded = {};  ///< loops that did not end in an earlier attempt
   };
 
   /// Thrown when a loop exceeds `max_followed`.
-  struct GivenUp {
+  struct LimitExceeded {
     std::uint32_t loop;
   };
 
@@ -38,7 +38,7 @@ class Loops {
 
   struct Record {
     std::uint32_t function = 0;
-    std::uint64_t most_repeats = 0;  ///< the most jumps back to the start in any one execution
+    std::uint64_t max_repeats = 0;  ///< the most jumps back to the start in any one execution
     bool is_cut = false;
   };
 
@@ -51,11 +51,11 @@ class Loops {
 
   /// Returns whether the current round is one of the last two before a loop is cut or followed.
   [[nodiscard]] bool is_deciding(const Rounds& rounds) const {
-    return policy_.most_followed > 0 && !rounds.is_followed &&
-           rounds.counted + 1 >= policy_.most_rounds;
+    return policy_.max_followed > 0 && !rounds.is_followed &&
+           rounds.counted + 1 >= policy_.max_rounds;
   }
 
-  [[nodiscard]] std::uint32_t most_rounds() const { return policy_.most_rounds; }
+  [[nodiscard]] std::uint32_t max_rounds() const { return policy_.max_rounds; }
   [[nodiscard]] const std::map<std::uint32_t, Record>& records() const { return records_; }
   [[nodiscard]] bool has_followed() const { return has_followed_; }
   /// Returns the outermost loop that is being followed past `max_rounds`.

@@ -17,10 +17,10 @@ namespace {
 
 using wasm::ValueType;
 
-constexpr std::uint32_t kMostBytes = 65'536;
+constexpr std::uint32_t kMaxIoBytes = 65'536;
 
 /// Returns the compiler's memory limit: 1 GiB for a million constraints, and never more than 4 GiB.
-std::uint64_t most_memory(std::uint32_t constraints) {
+std::uint64_t max_memory(std::uint32_t constraints) {
   constexpr std::uint64_t kGiB = std::uint64_t{1} << 30;
   return std::min(4 * kGiB, kGiB / 2 + std::uint64_t{512} * constraints);
 }
@@ -34,10 +34,10 @@ unsigned integer_width(ValueType type, std::string_view what) {
 }
 
 std::string list_functions(const wasm::ModuleInfo& info) {
-  constexpr std::size_t kMost = 10;
+  constexpr std::size_t kMaxListed = 10;
   std::vector<std::string_view> names;
   for (const wasm::Export& item : info.exports) {
-    if (item.type && names.size() < kMost) names.push_back(item.name);
+    if (item.type && names.size() < kMaxListed) names.push_back(item.name);
   }
   return fmt::format("{}", fmt::join(names, ", "));
 }
@@ -45,14 +45,14 @@ std::string list_functions(const wasm::ModuleInfo& info) {
 class Lowering {
  public:
   Lowering(Module& module, const wasm::ModuleInfo& info, const Options& options, Loops& loops,
-           std::uint64_t most_steps)
+           std::uint64_t max_steps)
       : info_(info),
         options_(options),
-        made_{.network = Network({.wires = std::size_t{4} * options.max_constraints + 100'000,
-                                  .steps = most_steps,
-                                  .bytes = most_memory(options.max_constraints)}),
-              .signals = {}},
-        machine_(module, made_.network, loops, options.revision),
+        result_{.network = Network({.wires = std::size_t{4} * options.max_constraints + 100'000,
+                                    .steps = max_steps,
+                                    .bytes = max_memory(options.max_constraints)}),
+                .signals = {}},
+        machine_(module, result_.network, loops, options.revision),
         module_(module) {}
 
   Lowered run() {
@@ -63,7 +63,7 @@ class Lowering {
     } else {
       run_on_numbers();
     }
-    return std::move(made_);
+    return std::move(result_);
   }
 
  private:
@@ -100,61 +100,62 @@ class Lowering {
     std::vector<std::string> public_arguments;
     for (std::uint32_t i = 0; i < type.params.size(); ++i) {
       const unsigned width = integer_width(type.params[i], fmt::format("argument {}", i));
-      const Wire wire = made_.network.given();
-      arguments.push_back(machine_.words().given(wire, width, width));
+      const Wire wire = result_.network.input();
+      arguments.push_back(machine_.words().input(wire, width, width));
       all.values.push_back({.place = wire, .bits = width});
       if (is_private(i)) {
-        made_.signals.private_inputs.push_back(wire);
-        made_.signals.committed.push_back(wire);
+        result_.signals.private_inputs.push_back(wire);
+        result_.signals.committed.push_back(wire);
       } else {
-        made_.signals.public_inputs.push_back(wire);
+        result_.signals.public_inputs.push_back(wire);
         public_arguments.push_back(
             fmt::format(R"("name":"argument","index":{},"type":"i{}")", i, width));
       }
     }
-    made_.inputs.push_back(std::move(all));
+    result_.inputs.push_back(std::move(all));
     const std::vector<Word> results = machine_.call(*index, std::move(arguments));
     for (std::size_t i = 0; i < results.size(); ++i) {
       const unsigned width = integer_width(type.results[i], fmt::format("result {}", i));
-      made_.signals.outputs.push_back(machine_.words().number(results[i]));
-      made_.meanings.push_back(fmt::format(R"("name":"result","index":{},"type":"i{}")", i, width));
+      result_.signals.outputs.push_back(machine_.words().number(results[i]));
+      result_.meanings.push_back(
+          fmt::format(R"("name":"result","index":{},"type":"i{}")", i, width));
     }
     describe_commitment();
-    std::ranges::move(public_arguments, std::back_inserter(made_.meanings));
+    std::ranges::move(public_arguments, std::back_inserter(result_.meanings));
   }
 
   void run_on_bytes() {
     check_private(1);
-    if (std::max(options_.input_bytes, options_.output_bytes) > kMostBytes) {
-      wasm::refuse(fmt::format("--input-bytes and --output-bytes must be at most {}", kMostBytes));
+    if (std::max(options_.input_bytes, options_.output_bytes) > kMaxIoBytes) {
+      wasm::refuse(fmt::format("--input-bytes and --output-bytes must be at most {}", kMaxIoBytes));
     }
     const bool hidden = is_private(0);
     if (hidden) add_salt();
-    Network& network = made_.network;
+    Network& network = result_.network;
     Words& words = machine_.words();
-    const Wire length_wire = network.given();
-    made_.signals.private_inputs.push_back(length_wire);
+    const Wire length_wire = network.input();
+    result_.signals.private_inputs.push_back(length_wire);
     const unsigned length_bits = std::max(1U, bit_length(options_.input_bytes));
-    const Word length = words.given(length_wire, length_bits, 32);
+    const Word length = words.input(length_wire, length_bits, 32);
     network.forbid(1, network.is_negative(Integer{options_.input_bytes} - words.number(length)),
                    "the input is longer than the circuit has room for");
-    machine_.path_words().declare_most(length, options_.input_bytes);
-    made_.inputs.push_back(
+    machine_.path_words().declare_upper_bound(length, options_.input_bytes);
+    result_.inputs.push_back(
         {.name = "length", .values = {{.place = length_wire, .bits = length_bits}}});
 
     InputSignal all{.name = "input", .values = {}};
     std::vector<Word> bytes;
     Linear is_past;  // 1 if the current byte is past the end of the input
     for (std::uint32_t i = 0; i < options_.input_bytes; ++i) {
-      const Wire wire = network.given();
-      made_.signals.private_inputs.push_back(wire);
+      const Wire wire = network.input();
+      result_.signals.private_inputs.push_back(wire);
       all.values.push_back({.place = wire, .bits = 8});
-      bytes.push_back(words.given(wire, 8, 32));
+      bytes.push_back(words.input(wire, 8, 32));
       is_past = past_end(length, i, is_past);
       network.forbid(words.number(bytes.back()), is_past,
                      "there are bytes other than zero after the end of the input");
     }
-    made_.inputs.push_back(std::move(all));
+    result_.inputs.push_back(std::move(all));
 
     const std::uint64_t input = put_input(length, bytes);
     const Word result = call("run", {Words::constant(input, 32), length}).front();
@@ -162,7 +163,7 @@ class Lowering {
     if (hidden) {
       for (const Linear& part : packed(length, bytes)) {
         const Linear own = network.shortened(part);
-        made_.signals.committed.push_back(own.terms().front().wire);
+        result_.signals.committed.push_back(own.terms().front().wire);
       }
       describe_commitment();
     } else {
@@ -172,11 +173,11 @@ class Lowering {
 
   /// Returns 1 if byte `i` is past the end, and 0 otherwise. `before` is the result for byte i - 1.
   Linear past_end(Word length, std::uint64_t i, const Linear& before) {
-    constexpr std::size_t kMostTerms = 16;
-    Network& network = made_.network;
+    constexpr std::size_t kMaxTerms = 16;
+    Network& network = result_.network;
     const Bit ends_here = network.is_zero(machine_.words().number(length) - Integer{i});
     const Linear sum = (before + Linear(ends_here)).within(0, 1);
-    return sum.unknowns() < kMostTerms ? sum : network.shortened(sum);
+    return sum.unknowns() < kMaxTerms ? sum : network.shortened(sum);
   }
 
   /// Copies the input to a buffer from `alloc`, as the sandbox does, and returns its address.
@@ -195,7 +196,7 @@ class Lowering {
     Words& words = machine_.words();
     for (std::uint64_t i = 0; i < bytes.size(); ++i) {
       const Word before = machine_.access().load_at(memory, room.value + i, 1, 32);
-      const Bit is_there = made_.network.is_negative(Integer{i} - words.number(length));
+      const Bit is_there = result_.network.is_negative(Integer{i} - words.number(length));
       MemoryAccess::store_at(
           memory, room.value + i, 1,
           before == Words::constant(0, 32) ? bytes[i] : words.choose(is_there, bytes[i], before));
@@ -218,22 +219,22 @@ class Lowering {
           "to a static array rather than to memory from malloc or a Vec, and always return that "
           "address");
     }
-    Network& network = made_.network;
+    Network& network = result_.network;
     const Memory& memory = machine_.memory();
     network.forbid(1, machine_.access().is_outside(Integer{memory.size()}, place, length),
                    "run returned bytes that are not in memory");
-    std::uint64_t most = length.value;
+    std::uint64_t max = length.value;
     if (!length.known()) {
-      most = options_.output_bytes;
-      made_.may_cut_output = path.range(length, known).ends().high > most;
-      network.forbid(1, network.is_negative(Integer{most} - words.number(length)),
+      max = options_.output_bytes;
+      result_.may_cut_output = path.range(length, known).ends().high > max;
+      network.forbid(1, network.is_negative(Integer{max} - words.number(length)),
                      "the output is longer than the circuit has room for");
-    } else if (most > kMostBytes) {
-      wasm::refuse(fmt::format("the function returns more than {} bytes of output", kMostBytes));
+    } else if (max > kMaxIoBytes) {
+      wasm::refuse(fmt::format("the function returns more than {} bytes of output", kMaxIoBytes));
     }
     std::vector<Word> bytes;
     Linear is_past;
-    for (std::uint64_t i = 0; i < most; ++i) {
+    for (std::uint64_t i = 0; i < max; ++i) {
       const Word byte = place.value + i < memory.size()
                             ? machine_.access().load_at(memory, place.value + i, 1, 32)
                             : Words::constant(0, 32);
@@ -251,35 +252,36 @@ class Lowering {
   std::vector<Linear> packed(Word length, const std::vector<Word>& bytes) {
     std::vector<Linear> parts{machine_.words().number(length)};
     for (std::size_t i = 0; i < bytes.size(); ++i) {
-      if (i % kBytesInSignal == 0) parts.emplace_back();
+      if (i % kBytesPerSignal == 0) parts.emplace_back();
       parts.back() = parts.back() + machine_.words().number(bytes[i]) *
-                                        power(static_cast<unsigned>(8 * (i % kBytesInSignal)));
+                                        power(static_cast<unsigned>(8 * (i % kBytesPerSignal)));
     }
     return parts;
   }
 
   void publish(std::string_view name, Word length, const std::vector<Word>& bytes) {
-    std::ranges::move(packed(length, bytes), std::back_inserter(made_.signals.outputs));
-    made_.meanings.push_back(fmt::format(R"("name":"{} length")", name));
-    for (std::size_t i = 0; i < bytes.size(); i += kBytesInSignal) {
-      made_.meanings.push_back(fmt::format(R"("name":"{}","first_byte":{},"bytes":{})", name, i,
-                                           std::min(kBytesInSignal, bytes.size() - i)));
+    std::ranges::move(packed(length, bytes), std::back_inserter(result_.signals.outputs));
+    result_.meanings.push_back(fmt::format(R"("name":"{} length")", name));
+    for (std::size_t i = 0; i < bytes.size(); i += kBytesPerSignal) {
+      result_.meanings.push_back(fmt::format(R"("name":"{}","first_byte":{},"bytes":{})", name, i,
+                                             std::min(kBytesPerSignal, bytes.size() - i)));
     }
   }
 
   void add_salt() {
-    made_.signals.salt = made_.network.given();
-    made_.signals.private_inputs.push_back(made_.signals.salt);
-    made_.inputs.push_back({.name = "salt", .values = {{.place = made_.signals.salt, .bits = 0}}});
+    result_.signals.salt = result_.network.input();
+    result_.signals.private_inputs.push_back(result_.signals.salt);
+    result_.inputs.push_back(
+        {.name = "salt", .values = {{.place = result_.signals.salt, .bits = 0}}});
   }
 
   void describe_commitment() {
-    if (!made_.signals.committed.empty()) made_.meanings.emplace_back(R"("name":"commitment")");
+    if (!result_.signals.committed.empty()) result_.meanings.emplace_back(R"("name":"commitment")");
   }
 
   const wasm::ModuleInfo& info_;
   const Options& options_;
-  Lowered made_;
+  Lowered result_;
   Machine machine_;
   Module& module_;
 };
@@ -287,8 +289,8 @@ class Lowering {
 }  // namespace
 
 Lowered lower(Module& module, const wasm::ModuleInfo& info, const Options& options, Loops& loops,
-              std::uint64_t most_steps) {
-  return Lowering(module, info, options, loops, most_steps).run();
+              std::uint64_t max_steps) {
+  return Lowering(module, info, options, loops, max_steps).run();
 }
 
 }  // namespace vcp::circuit

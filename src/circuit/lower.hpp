@@ -27,11 +27,11 @@ struct Lowered {
 };
 
 /// The limit on compilation steps. A step is about one executed instruction, so this takes seconds.
-constexpr std::uint64_t kMostSteps = 20'000'000;
+constexpr std::uint64_t kMaxSteps = 20'000'000;
 
 /// Runs a function on unknown arguments. The module must have passed `inspect` and type checking,
 /// and `options.revision` must not be 0. Throws wasm::Refusal and Loops::LimitExceeded.
 [[nodiscard]] Lowered lower(Module& module, const wasm::ModuleInfo& info, const Options& options,
-                            Loops& loops, std::uint64_t most_steps);
+                            Loops& loops, std::uint64_t max_steps);
 
 }  // namespace vcp::circuit

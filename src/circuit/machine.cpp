@@ -14,7 +14,7 @@
 namespace vcp::circuit {
 namespace {
 
-constexpr std::uint32_t kDeepestCall = 256;
+constexpr std::uint32_t kMaxCallDepth = 256;
 
 }  // namespace
 
@@ -26,9 +26,9 @@ Machine::Machine(Module& module, Network& network, Loops& loops, std::uint32_t r
       path_words_(network, words_, revision >= 2),
       access_(network, words_),
       state_{.globals = {}, .memory = Memory(network, module.memory_pages())} {
-  if (module.memory_pages() > kMostPages) {
+  if (module.memory_pages() > kMaxPages) {
     wasm::refuse(fmt::format("the memory begins with {} pages; at most {} are allowed for a proof",
-                             module.memory_pages(), kMostPages));
+                             module.memory_pages(), kMaxPages));
   }
 }
 
@@ -68,11 +68,11 @@ std::vector<Word> Machine::call(std::uint32_t function, std::vector<Word> argume
 }
 
 std::optional<State> Machine::run(std::uint32_t function, State state) {
-  if (++depth_ > kDeepestCall) {
+  if (++depth_ > kMaxCallDepth) {
     wasm::refuse(
         fmt::format("calls are nested more than {} deep: the recursion depth must be bounded at "
                     "compile time. Write the recursion as a loop",
-                    kDeepestCall));
+                    kMaxCallDepth));
   }
   const std::uint32_t caller = network_.origin();
   network_.set_origin(function + 1);
@@ -111,7 +111,7 @@ void Machine::explain(wasm::Refusal& refusal) const {
       message = fmt::format(
           "allocating memory in a way that depends on the inputs cannot be proved (a call of {} in "
           "{}). {}",
-          name, module_.place(caller, offset), advice::kAllocation);
+          name, module_.location(caller, offset), advice::kAllocation);
       return;
     }
     if (refusal.error.code == Code::too_large &&

@@ -33,7 +33,7 @@ struct State {
 class Machine {
  public:
   /// The maximum size of the linear memory, in pages.
-  static constexpr std::uint64_t kMostPages = 4'096;
+  static constexpr std::uint64_t kMaxPages = 4'096;
 
   Machine(Module& module, Network& network, Loops& loops, std::uint32_t revision);
 

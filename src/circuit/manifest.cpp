@@ -8,11 +8,11 @@ namespace vcp::circuit {
 namespace {
 
 /// The limit on counts in a manifest. No proof of a call has this many signals.
-constexpr std::size_t kMostSignals = 65'536;
+constexpr std::size_t kMaxSignals = 65'536;
 
-std::size_t groups(std::size_t bytes) { return (bytes + kBytesInSignal - 1) / kBytesInSignal; }
+std::size_t groups(std::size_t bytes) { return (bytes + kBytesPerSignal - 1) / kBytesPerSignal; }
 
-std::unexpected<Error> wrong(std::string_view member) {
+std::unexpected<Error> invalid_member(std::string_view member) {
   return fail(Code::invalid, "the manifest has no valid " + std::string(member) +
                                  ": use the .json file written by vcp circuits compile");
 }
@@ -30,8 +30,8 @@ std::optional<Digest> digest_at(const json::Value& object, std::string_view name
 std::optional<std::uint32_t> count_at(const json::Value& object, std::string_view name) {
   const auto member = object.find(name);
   const auto count = member ? member->as_uint64() : std::nullopt;
-  return count && *count <= kMostSignals ? std::optional(static_cast<std::uint32_t>(*count))
-                                         : std::nullopt;
+  return count && *count <= kMaxSignals ? std::optional(static_cast<std::uint32_t>(*count))
+                                        : std::nullopt;
 }
 
 std::optional<std::uint32_t> bits_of(const std::optional<std::string>& type) {
@@ -62,7 +62,7 @@ std::vector<std::string_view> signal_names(const ProvedFunction& function) {
 bool read_signals(const json::Value& signals, ProvedFunction& function) {
   std::vector<std::string> names;
   for (const auto& item : signals) {
-    if (names.size() == kMostSignals) return false;
+    if (names.size() == kMaxSignals) return false;
     names.push_back(text_at(item.value, "name").value_or(""));
     if (names.back() == "result") {
       const auto bits = bits_of(text_at(item.value, "type"));
@@ -70,7 +70,7 @@ bool read_signals(const json::Value& signals, ProvedFunction& function) {
       function.results.push_back(*bits);
     } else if (names.back() == "output") {
       const auto bytes = count_at(item.value, "bytes");
-      if (!bytes || *bytes > kBytesInSignal) return false;
+      if (!bytes || *bytes > kBytesPerSignal) return false;
       function.output_bytes += *bytes;
     }
   }
@@ -81,7 +81,7 @@ bool read_arguments(const json::Value& manifest, ProvedFunction& function) {
   const auto options = manifest.find("options");
   const auto hidden = options ? options->find("private") : std::nullopt;
   const auto types = manifest.find("arguments");
-  if (!hidden || hidden->size() > kMostSignals || (types && types->size() > kMostSignals)) {
+  if (!hidden || hidden->size() > kMaxSignals || (types && types->size() > kMaxSignals)) {
     return false;
   }
   function.takes_bytes = !types;
@@ -124,15 +124,15 @@ Result<ProvedFunction> read_manifest(std::string_view json) {
   const auto name = text_at(*manifest, "function");
   const auto r1cs = digest_at(*manifest, "r1cs");
   const auto generator = digest_at(*manifest, "witness_generator");
-  if (!module) return wrong("module");
-  if (!name || name->empty()) return wrong("function");
-  if (!r1cs) return wrong("r1cs");
-  if (!generator) return wrong("witness_generator");
+  if (!module) return invalid_member("module");
+  if (!name || name->empty()) return invalid_member("function");
+  if (!r1cs) return invalid_member("r1cs");
+  if (!generator) return invalid_member("witness_generator");
   ProvedFunction function{
       .module = *module, .name = *name, .r1cs = *r1cs, .witness_generator = *generator};
-  if (!read_arguments(*manifest, function)) return wrong("arguments");
+  if (!read_arguments(*manifest, function)) return invalid_member("arguments");
   const auto signals = manifest->find("public_signals");
-  if (!signals || !read_signals(*signals, function)) return wrong("public_signals");
+  if (!signals || !read_signals(*signals, function)) return invalid_member("public_signals");
   return function;
 }
 

@@ -13,7 +13,7 @@ namespace vcp::circuit {
 namespace {
 
 /// The maximum number of values that an unknown address may have.
-constexpr std::uint64_t kMostPlaces = 65'536;
+constexpr std::uint64_t kMaxAddressValues = 65'536;
 
 Word word_of(Cell cell) { return {.unknown = cell.unknown, .width = cell.width}; }
 
@@ -137,15 +137,16 @@ MemoryAccess::Places MemoryAccess::locate(const Memory& memory, const Address& a
   }
   const Integer step = power(shift);
   const Integer first = place.low() + ((place.constant() - place.low()) & (step - 1));
-  const Integer most = std::min(last, address.most);
-  if (first > most) return {.count = 0};
-  const Integer count = ((std::min(place.high(), most) - first) >> shift) + 1;
-  if (count > kMostPlaces) {
-    wasm::refuse(Code::too_large,
-                 fmt::format("an address has {} possible values, but at most {} are supported: "
-                             "mask the index, as in table[i & 255], or compare it with constants "
-                             "just before it is used. Is the address in allocated memory? {}",
-                             static_cast<std::uint64_t>(count), kMostPlaces, advice::kAllocation));
+  const Integer max = std::min(last, address.max);
+  if (first > max) return {.count = 0};
+  const Integer count = ((std::min(place.high(), max) - first) >> shift) + 1;
+  if (count > kMaxAddressValues) {
+    wasm::refuse(
+        Code::too_large,
+        fmt::format("an address has {} possible values, but at most {} are supported: "
+                    "mask the index, as in table[i & 255], or compare it with constants "
+                    "just before it is used. Is the address in allocated memory? {}",
+                    static_cast<std::uint64_t>(count), kMaxAddressValues, advice::kAllocation));
   }
   network_.count_steps(4 * static_cast<std::uint64_t>(count));  // a load and a choice for each
   Bits index = network_.bits((place - first).shifted_down(shift));

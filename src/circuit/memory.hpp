@@ -47,7 +47,7 @@ class Memory {
   static constexpr std::uint64_t kBlockBytes = 512;
   using Block = std::array<Cell, kBlockBytes>;
   using Page = std::array<std::shared_ptr<Block>, kPageBytes / kBlockBytes>;
-  using Pages = std::vector<std::shared_ptr<Page>, Counted<std::shared_ptr<Page>>>;
+  using Pages = std::vector<std::shared_ptr<Page>, CountingAllocator<std::shared_ptr<Page>>>;
 
   /// Returns a part that is not shared with another memory, creating or copying it if necessary.
   template <class Part>
@@ -67,7 +67,7 @@ class Memory {
 /// The address of a load or a store.
 struct Address {
   Linear sum;
-  Integer most = power(64);  ///< bounds `sum`, but only in runs that take the path
+  Integer max = power(64);  ///< bounds `sum`, but only in runs that take the path
 };
 
 /// Compiles loads and stores. An access at a known address costs nothing. An access at an unknown

@@ -61,20 +61,20 @@ std::uint64_t read_s64(Reader& in) {
 std::uint64_t read_s32(Reader& in) { return static_cast<std::uint32_t>(in.s32()); }
 
 /// Function names are truncated to this length, as in the sandbox's trap messages.
-constexpr std::size_t kLongestName = 200;
+constexpr std::size_t kMaxNameBytes = 200;
 
 /// The limit on the total number of instructions in all called functions.
-constexpr std::size_t kMostInstructions = 4'000'000;
+constexpr std::size_t kMaxInstructions = 4'000'000;
 
 struct Limits {
-  std::uint64_t least;
-  std::optional<std::uint64_t> most;
+  std::uint64_t min;
+  std::optional<std::uint64_t> max;
 };
 
 Limits read_size_limits(Reader& in) {
-  const bool has_most = in.byte() != 0;
-  Limits limits{.least = in.u32(), .most = {}};
-  if (has_most) limits.most = in.u32();
+  const bool has_max = in.byte() != 0;
+  Limits limits{.min = in.u32(), .max = {}};
+  if (has_max) limits.max = in.u32();
   return limits;
 }
 
@@ -99,7 +99,7 @@ Module::Module(std::string_view binary) : binary_(binary) {
   for (std::uint32_t left = code.u32(); left > 0; --left) bodies_.push_back(code.part(code.u32()));
   read_data(section(Section::data));
   read_names(binary);
-  for (const auto& [name, index] : exports_) names_.emplace(index, name.substr(0, kLongestName));
+  for (const auto& [name, index] : exports_) names_.emplace(index, name.substr(0, kMaxNameBytes));
 }
 
 void Module::read_types(Reader in) {
@@ -124,15 +124,15 @@ void Module::read_imports(Reader in) {
 void Module::read_tables(Reader in) {
   for (std::uint32_t left = in.u32(); left > 0; --left) {
     read_type(in);
-    tables_.emplace_back(read_size_limits(in).least, kNull);
+    tables_.emplace_back(read_size_limits(in).min, kNull);
   }
 }
 
 void Module::read_memories(Reader in) {
   if (in.u32() == 0) return;
   const Limits limits = read_size_limits(in);
-  memory_pages_ = limits.least;
-  most_memory_pages_ = limits.most.value_or(most_memory_pages_);
+  memory_pages_ = limits.min;
+  max_memory_pages_ = limits.max.value_or(max_memory_pages_);
 }
 
 void Module::read_globals(Reader in) {
@@ -210,7 +210,7 @@ void Module::read_names(std::string_view binary) {
         for (std::uint32_t left = part.u32(); left > 0; --left) {
           const std::uint32_t index = part.u32();
           const std::string_view name = part.take(part.u32());
-          if (index < functions_.size()) names_.emplace(index, name.substr(0, kLongestName));
+          if (index < functions_.size()) names_.emplace(index, name.substr(0, kMaxNameBytes));
         }
       }
     }
@@ -293,21 +293,21 @@ std::string Module::describe(std::uint32_t index) const {
                                : fmt::format("function {} ({})", index, found->second);
 }
 
-std::string Module::place(std::uint32_t function, std::uint32_t offset) {
+std::string Module::location(std::uint32_t function, std::uint32_t offset) {
   if (!lines_) lines_.emplace(binary_);
   const std::string line = lines_->at(offset);
   return fmt::format("{} at byte {}{}", describe(function), offset,
                      line.empty() ? "" : " (" + line + ")");
 }
 
-std::string Module::place_of_block(std::uint32_t function, std::uint32_t offset) {
+std::string Module::block_location(std::uint32_t function, std::uint32_t offset) {
   if (!lines_) lines_.emplace(binary_);
   const std::vector<Instruction>& code = this->function(function).code;
   const auto block = std::ranges::lower_bound(code, offset, {}, &Instruction::offset);
   const auto end = code.begin() + block->end;
   const auto found = std::find_if(
       block, end, [this](const Instruction& one) { return !lines_->at(one.offset).empty(); });
-  return place(function, found == end ? offset : found->offset);
+  return location(function, found == end ? offset : found->offset);
 }
 
 std::optional<std::uint32_t> Module::find_export(std::string_view name) const {
@@ -331,10 +331,10 @@ Function Module::read_function(std::uint32_t index) {
   std::vector<std::uint32_t> open;
   while (!in.at_end()) read_instruction(in, function, index, open);
   instructions_ += function.code.size();
-  if (instructions_ > kMostInstructions) {
+  if (instructions_ > kMaxInstructions) {
     wasm::refuse(Code::too_large, fmt::format("the functions that are called have more than {} "
                                               "instructions",
-                                              kMostInstructions));
+                                              kMaxInstructions));
   }
   return function;
 }
@@ -361,7 +361,7 @@ void Module::read_instruction(Reader& in, Function& function, std::uint32_t inde
   const auto refuse = [&](std::string_view what) {
     throw LocatedRefusal{{Error{.code = Code::invalid,
                                 .message = fmt::format("{} cannot be proved; used in {}", what,
-                                                       place(index, next.offset))}}};
+                                                       location(index, next.offset))}}};
   };
   switch (next.opcode) {
     case 0x02:  // block
@@ -371,17 +371,17 @@ void Module::read_instruction(Reader& in, Function& function, std::uint32_t inde
       open.push_back(here);
       break;
     case 0x05: {  // else
-      function.code[open.back()].otherwise = here;
+      function.code[open.back()].else_index = here;
       break;
     }
     case 0x0b: {  // end
       if (open.empty()) break;
       Instruction& block = function.code[open.back()];
       block.end = here;
-      if (block.otherwise == 0) {
-        block.otherwise = here;
+      if (block.else_index == 0) {
+        block.else_index = here;
       } else {
-        function.code[block.otherwise].end = here;
+        function.code[block.else_index].end = here;
       }
       open.pop_back();
       break;

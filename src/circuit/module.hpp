@@ -27,8 +27,8 @@ struct Instruction {
   /// For a block or an else, the index of the matching end. For br_table, the number of labels
   /// before the default. For call_indirect, the table index.
   std::uint32_t end = 0;
-  std::uint32_t otherwise = 0;  ///< for an if, the index of its else, or of its end if it has none
-  std::uint16_t params = 0;     ///< the number of parameters of a block
+  std::uint32_t else_index = 0;  ///< for an if, the index of its else, or of its end if it has none
+  std::uint16_t params = 0;      ///< the number of parameters of a block
   std::uint16_t results = 0;
 };
 
@@ -69,16 +69,16 @@ class Module {
   /// Returns a description such as "function 3 (score)", as in the sandbox's trap messages.
   [[nodiscard]] std::string describe(std::uint32_t index) const;
   /// Returns a location such as "function 3 (score) at byte 123", plus the source line if known.
-  [[nodiscard]] std::string place(std::uint32_t function, std::uint32_t offset);
+  [[nodiscard]] std::string location(std::uint32_t function, std::uint32_t offset);
   /// Returns the location of a block or loop. These often have no source line, so this uses the
   /// first instruction inside that has one.
-  [[nodiscard]] std::string place_of_block(std::uint32_t function, std::uint32_t offset);
+  [[nodiscard]] std::string block_location(std::uint32_t function, std::uint32_t offset);
   /// Returns the function's name, or a fallback such as "function 3".
   [[nodiscard]] std::string name(std::uint32_t index) const;
   [[nodiscard]] std::optional<std::uint32_t> find_export(std::string_view name) const;
 
   [[nodiscard]] std::uint64_t memory_pages() const { return memory_pages_; }
-  [[nodiscard]] std::uint64_t most_memory_pages() const { return most_memory_pages_; }
+  [[nodiscard]] std::uint64_t max_memory_pages() const { return max_memory_pages_; }
   [[nodiscard]] const std::vector<Global>& globals() const { return globals_; }
   [[nodiscard]] const std::vector<DataSegment>& data() const { return data_; }
   /// Returns a table's initial contents: a function index for each slot, or kNull if it is empty.
@@ -113,7 +113,7 @@ class Module {
   std::vector<DataSegment> data_;
   std::vector<std::vector<std::uint32_t>> tables_;
   std::uint64_t memory_pages_ = 0;
-  std::uint64_t most_memory_pages_ = 65'536;
+  std::uint64_t max_memory_pages_ = 65'536;
   std::optional<std::uint32_t> start_;
   std::map<std::string, std::uint32_t, std::less<>> exports_;
   std::map<std::uint32_t, std::string> names_;

@@ -15,7 +15,7 @@ namespace {
 
 /// Most coefficients are powers of two and are stored as an exponent. This code marks any other
 /// coefficient, which follows in 16 bytes.
-constexpr std::uint8_t kWhole = 0x7f;
+constexpr std::uint8_t kFullCoefficient = 0x7f;
 
 unsigned trailing_zeros(Integer value) {
   unsigned count = 0;
@@ -35,7 +35,7 @@ void append_sum(std::string& out, const Linear& sum) {
       out.push_back(static_cast<char>(shift | (coefficient < 0 ? 0x80U : 0U)));
       continue;
     }
-    out.push_back(static_cast<char>(kWhole));
+    out.push_back(static_cast<char>(kFullCoefficient));
     for (unsigned i = 0; i < 128; i += 8) out.push_back(static_cast<char>(coefficient >> i));
   }
 }
@@ -47,7 +47,7 @@ std::vector<Term> read_sum(wasm::Reader& in) {
     wire += in.u32();
     term.wire = wire;
     const std::uint8_t code = in.byte();
-    if (code != kWhole) {
+    if (code != kFullCoefficient) {
       term.coefficient = (code & 0x80U) != 0 ? -power(code & 0x7fU) : power(code);
       continue;
     }
@@ -58,7 +58,7 @@ std::vector<Term> read_sum(wasm::Reader& in) {
 }
 
 /// The initial value of FNV-1a. A fixed hash function keeps deduplication the same on all machines.
-constexpr std::uint64_t kHashOfNothing = 0xcbf29ce484222325;
+constexpr std::uint64_t kFnvOffsetBasis = 0xcbf29ce484222325;
 constexpr std::uint64_t hash(std::uint64_t before, std::uint64_t next) {
   return (before ^ next) * 0x100000001b3;
 }
@@ -113,7 +113,7 @@ std::optional<std::uint8_t> without(std::uint8_t table, unsigned place) {
 }  // namespace
 
 /// Looking up this many bytes takes about as long as one instruction.
-constexpr std::size_t kBytesInStep = 256;
+constexpr std::size_t kBytesPerStep = 256;
 
 void Network::count_steps(std::uint64_t steps) {
   steps_ += steps;
@@ -133,7 +133,7 @@ void Network::count_bytes(std::uint64_t bytes) {
   }
 }
 
-Wire Network::given() { return add(Node{.kind = Kind::given, .bits = {}}); }
+Wire Network::input() { return add(Node{.kind = Kind::input, .bits = {}}); }
 
 Linear Network::product(const Linear& a, const Linear& b, const Linear& c) {
   if (a.known()) return b * a.low() + c;
@@ -217,7 +217,7 @@ Bit Network::add_gate(std::uint8_t table, const std::array<Wire, 3>& leaves) {
   const auto signed_bit = [negated](Bit bit) { return negated ? !bit : bit; };
   if (leaves[0] == kOne) return Bit(negated);
   if (leaves[1] == kOne) return signed_bit(Bit::of(leaves[0]));
-  std::uint64_t key = hash(kHashOfNothing, table);
+  std::uint64_t key = hash(kFnvOffsetBasis, table);
   for (const Wire leaf : leaves) key = hash(key, leaf);
   const auto [found, fresh] = seen_.try_emplace(key, 0);
   if (!fresh) {
@@ -242,7 +242,7 @@ Bits Network::bits(const Linear& value) {
   const Linear multiple = (value - rest).shifted_down(even);
   Bits bits = known_bits(rest);
   bits.resize(even, Bit(false));
-  auto upper = written_bits(multiple);
+  auto upper = existing_bits(multiple);
   if (!upper) {
     const unsigned count = bit_length(multiple.high());
     const Wire first = add(Kind::split, {&multiple}, {static_cast<std::uint8_t>(count)});
@@ -254,7 +254,7 @@ Bits Network::bits(const Linear& value) {
 
 /// Returns the bits of a sum if it is already in binary form: bits with distinct power-of-two
 /// weights, plus a constant that uses only the remaining positions.
-std::optional<Bits> Network::written_bits(const Linear& value) const {
+std::optional<Bits> Network::existing_bits(const Linear& value) const {
   Bits bits(bit_length(value.high()), Bit(false));
   Integer constant = value.constant();
   Integer taken = 0;
@@ -334,7 +334,7 @@ std::vector<std::vector<Term>> Network::sums(const Node& node) const {
 
 bool Network::is_bit(Wire wire) const {
   const Kind kind = nodes_[wire].kind;
-  return kind != Kind::given && kind != Kind::product;
+  return kind != Kind::input && kind != Kind::product;
 }
 
 Bits Network::parts(Wire first, unsigned begin, unsigned count) const {
@@ -347,8 +347,8 @@ Wire Network::add(Kind kind, std::initializer_list<const Linear*> sums,
                   const std::array<std::uint8_t, 3>& bits) {
   std::string text;
   for (const Linear* sum : sums) append_sum(text, *sum);
-  count_steps(text.size() / kBytesInStep);
-  std::uint64_t key = hash(kHashOfNothing, static_cast<std::uint64_t>(kind));
+  count_steps(text.size() / kBytesPerStep);
+  std::uint64_t key = hash(kFnvOffsetBasis, static_cast<std::uint64_t>(kind));
   for (const char c : text) key = hash(key, static_cast<std::uint8_t>(c));
   if (const auto found = seen_.find(key); found != seen_.end()) {
     const Node& there = nodes_[found->second];

@@ -21,7 +21,7 @@ namespace vcp::circuit {
 class Network {
  public:
   enum class Kind : std::uint8_t {
-    given,    ///< an input
+    input,    ///< an input
     gate,     ///< a Boolean function of up to three bits, its leaves
     product,  ///< a·b + c
     split,    ///< the bits of a number; this wire is the first bit
@@ -32,7 +32,7 @@ class Network {
   };
 
   struct Node {
-    Kind kind = Kind::given;
+    Kind kind = Kind::input;
     std::uint8_t table = 0;            ///< a gate's truth table
     std::uint32_t origin = 0;          ///< see set_origin()
     std::array<Wire, 3> leaves = {};   ///< a gate's inputs, in ascending order, padded with kOne
@@ -59,7 +59,7 @@ class Network {
   void set_origin(std::uint32_t origin) { origin_ = origin; }
   [[nodiscard]] std::uint32_t origin() const { return origin_; }
 
-  Wire given();
+  Wire input();
 
   /// Returns a·b + c. The bounds of the result must fit in an Integer.
   Linear product(const Linear& a, const Linear& b, const Linear& c = 0);
@@ -108,7 +108,7 @@ class Network {
   Wire add(const Node& node);
   Bit add_gate(std::uint8_t table, const std::array<Wire, 3>& leaves);
   Bits parts(Wire first, unsigned begin, unsigned count) const;
-  std::optional<Bits> written_bits(const Linear& value) const;
+  std::optional<Bits> existing_bits(const Linear& value) const;
 
   Limits limits_;
   std::uint64_t steps_ = 0;

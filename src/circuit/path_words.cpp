@@ -22,8 +22,8 @@ bool is_division(Operation operation) {
 
 }  // namespace
 
-void PathWords::declare_most(Word input, Integer most) {
-  if (infers_) inference_.define(input, {}, Range(0, most, 1, input.width));
+void PathWords::declare_upper_bound(Word input, Integer max) {
+  if (infers_) inference_.define(input, {}, Range(0, max, 1, input.width));
 }
 
 Word PathWords::define(Word word, std::uint32_t first_new, Origin origin, const Range& range) {
@@ -35,7 +35,7 @@ Word PathWords::define(Word word, std::uint32_t first_new, Origin origin, const 
 
 Range PathWords::range(Word word, const Knowledge& known) {
   if (infers_ || word.known()) return inference_.range(word, known);
-  return {0, words_.most(word), 1, word.width};
+  return {0, words_.upper_bound(word), 1, word.width};
 }
 
 Range PathWords::range_of_sum(Word a, Word b, const Knowledge& known) {
@@ -92,11 +92,11 @@ std::optional<Range> PathWords::range_of_midpoint(Word low, Word step, const Kno
   if (half.kind != Origin::Kind::operation || !(is_shift || is_quotient)) return std::nullopt;
   if (is_quotient && range(half.b, known).ends(true).low < 1) return std::nullopt;
   // If neither operand is negative, the sum cannot wrap around.
-  const Integer least = range(low, known).ends(true).low;
-  if (least < 0 || range(half.a, known).ends(true).low < 0) return std::nullopt;
-  const Integer most = range_of_sum(low, half.a, known).ends().high;
-  if (most < least) return std::nullopt;
-  return Range(least, most, 1, low.width);
+  const Integer min = range(low, known).ends(true).low;
+  if (min < 0 || range(half.a, known).ends(true).low < 0) return std::nullopt;
+  const Integer max = range_of_sum(low, half.a, known).ends().high;
+  if (max < min) return std::nullopt;
+  return Range(min, max, 1, low.width);
 }
 
 /// Bounds `x - x / 10 * 10`, which is how compilers write `x % 10` if they need the quotient too.

@@ -22,7 +22,7 @@ class PathWords {
   [[nodiscard]] bool infers() const { return infers_; }
 
   /// Records an upper bound on an input. The caller must enforce it with a constraint.
-  void declare_most(Word input, Integer most);
+  void declare_upper_bound(Word input, Integer max);
 
   Word apply(Operation operation, Word a, Word b, const Knowledge& known, std::vector<Trap>& traps);
   Word wrap(Word word, const Knowledge& known);

@@ -65,8 +65,8 @@ Range quotient_range(const Range& a, const Range& b, bool is_signed) {
   const Ends x = a.ends(is_signed);
   const Ends y = b.ends(is_signed);
   if (y.low < 0 || y.high == 0) return Range::all(a.width());
-  const Integer least = std::max(y.low, Integer{1});
-  return between(std::min(x.low / least, x.low / y.high), std::max(x.high / least, x.high / y.high),
+  const Integer min = std::max(y.low, Integer{1});
+  return between(std::min(x.low / min, x.low / y.high), std::max(x.high / min, x.high / y.high),
                  a.width());
 }
 
@@ -76,8 +76,8 @@ Range remainder_range(const Range& a, const Range& b, bool is_signed) {
   const Integer divisor = std::max(absolute(y.low), absolute(y.high));
   // Tighten the bound only for a constant divisor. If it shrank by one with each division, Euclid's
   // algorithm on bytes would look like a loop of 255 iterations.
-  const Integer most = b.is_single() && divisor > 0 ? divisor - 1 : divisor;
-  return between(std::clamp(x.low, -most, Integer{0}), std::clamp(x.high, Integer{0}, most),
+  const Integer max = b.is_single() && divisor > 0 ? divisor - 1 : divisor;
+  return between(std::clamp(x.low, -max, Integer{0}), std::clamp(x.high, Integer{0}, max),
                  a.width());
 }
 
@@ -131,11 +131,11 @@ Range::Range(Integer low, Integer high, Integer stride, unsigned width)
 }
 
 Ends Range::ends(bool is_signed) const {
-  const Integer least = is_signed ? -power(width_ - 1) : 0;
-  const Integer end = least + power(width_);
+  const Integer min = is_signed ? -power(width_ - 1) : 0;
+  const Integer end = min + power(width_);
   const Integer low = low_ < end ? low_ : low_ - power(width_);
   if (low + span_ < end) return {low, low + span_};
-  return aligned({least, end - 1}, low_, stride_ & -stride_);
+  return aligned({min, end - 1}, low_, stride_ & -stride_);
 }
 
 std::optional<Range> Range::intersect(const Range& other) const {

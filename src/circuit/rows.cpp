@@ -46,13 +46,13 @@ void Rows::add(const FieldSum& a, const FieldSum& b, const FieldSum& c) {
 }
 
 void Rows::begin() {
-  if (count_ >= most_) {
+  if (count_ >= max_) {
     wasm::refuse(Code::too_large,
-                 fmt::format("the circuit has more than {} constraints. {}", most_, advice::kSize));
+                 fmt::format("the circuit has more than {} constraints. {}", max_, advice::kSize));
   }
-  if (bytes_.size() > kMostBytes * most_) {
-    wasm::refuse(Code::too_large,
-                 fmt::format("the constraints take more than {} MiB", kMostBytes * most_ >> 20U));
+  if (bytes_.size() > kMaxAverageBytes * max_) {
+    wasm::refuse(Code::too_large, fmt::format("the constraints take more than {} MiB",
+                                              kMaxAverageBytes * max_ >> 20U));
   }
   ++count_;
 }

@@ -22,10 +22,10 @@ using FieldSum = std::vector<FieldTerm>;
 class Rows {
  public:
   /// The limit on the average size of a row.
-  static constexpr std::size_t kMostBytes = 512;
+  static constexpr std::size_t kMaxAverageBytes = 512;
 
   /// Creates an empty set of rows. Adding more than `max` throws a `too_large` wasm::Refusal.
-  explicit Rows(std::size_t most) : most_(most) {}
+  explicit Rows(std::size_t max) : max_(max) {}
 
   void add(const Linear& a, const Linear& b, const Linear& c);
   void add(const FieldSum& a, const FieldSum& b, const FieldSum& c);
@@ -36,7 +36,7 @@ class Rows {
  private:
   void begin();
 
-  std::size_t most_;
+  std::size_t max_;
   std::uint32_t count_ = 0;
   std::string bytes_;
 };

@@ -16,8 +16,8 @@ namespace {
 using wasm::Reader;
 
 /// Limits that no provable program reaches. If a module exceeds one, no lines are reported.
-constexpr std::size_t kMostFiles = 100'000;
-constexpr std::size_t kMostRows = 4'000'000;
+constexpr std::size_t kMaxFiles = 100'000;
+constexpr std::size_t kMaxRows = 4'000'000;
 
 std::string_view custom_section(std::string_view binary, std::string_view name) {
   Reader in(binary);
@@ -103,7 +103,7 @@ class SourceLines::Unit {
     const auto header = static_cast<std::size_t>(fixed(in_, 4));
     Reader program = in_;
     program.take(header);
-    least_length_ = in_.byte();
+    min_instruction_length_ = in_.byte();
     if (version_ >= 4) in_.byte();  // maximum_operations_per_instruction
     in_.byte();                     // default_is_stmt
     line_base_ = static_cast<std::int8_t>(in_.byte());
@@ -135,7 +135,7 @@ class SourceLines::Unit {
       form = in_.u64();
     }
     std::vector<std::string_view> names(
-        in_.count("files", kMostFiles - std::min(kMostFiles, lines_.files_.size())));
+        in_.count("files", kMaxFiles - std::min(kMaxFiles, lines_.files_.size())));
     for (std::string_view& name : names) {
       for (const auto& [kind, form] : format) {
         const std::string_view value = read_form(in_, form, strings);
@@ -150,7 +150,7 @@ class SourceLines::Unit {
     }
     lines_.files_.emplace_back();  // files are numbered from 1
     for (std::string_view name = text(in_); !name.empty(); name = text(in_)) {
-      if (lines_.files_.size() >= kMostFiles) in_.malformed("too many files");
+      if (lines_.files_.size() >= kMaxFiles) in_.malformed("too many files");
       lines_.files_.push_back(name);
       for (int i = 0; i < 3; ++i) in_.u64();  // directory, time and size
     }
@@ -160,7 +160,7 @@ class SourceLines::Unit {
     const std::uint8_t opcode = in_.byte();
     if (opcode >= opcode_base_) {
       const unsigned special = opcode - opcode_base_;
-      row_.address += std::uint64_t{special / line_range_} * least_length_;
+      row_.address += std::uint64_t{special / line_range_} * min_instruction_length_;
       row_.line += static_cast<std::uint64_t>(std::int64_t{line_base_} + special % line_range_);
       return add_row();
     }
@@ -170,7 +170,7 @@ class SourceLines::Unit {
       case 1:  // copy
         return add_row();
       case 2:  // advance_pc
-        row_.address += in_.u64() * least_length_;
+        row_.address += in_.u64() * min_instruction_length_;
         return;
       case 3:  // advance_line
         row_.line += static_cast<std::uint64_t>(std::int64_t{in_.s32()});
@@ -179,7 +179,8 @@ class SourceLines::Unit {
         file_ = in_.u64();
         return;
       case 8:  // const_add_pc
-        row_.address += std::uint64_t{(255U - opcode_base_) / line_range_} * least_length_;
+        row_.address +=
+            std::uint64_t{(255U - opcode_base_) / line_range_} * min_instruction_length_;
         return;
       case 9:  // fixed_advance_pc
         row_.address += fixed(in_, 2);
@@ -207,7 +208,7 @@ class SourceLines::Unit {
   }
 
   void add_row() {
-    if (lines_.rows_.size() >= kMostRows) in_.malformed("too many lines");
+    if (lines_.rows_.size() >= kMaxRows) in_.malformed("too many lines");
     const std::uint64_t file = first_file_ + file_;
     row_.file = file < lines_.files_.size() ? static_cast<std::uint32_t>(file) : 0;
     lines_.rows_.push_back(row_);
@@ -217,7 +218,7 @@ class SourceLines::Unit {
   Reader in_;
   SourceLines& lines_;
   unsigned version_;
-  unsigned least_length_;
+  unsigned min_instruction_length_;
   int line_base_;
   unsigned line_range_;
   unsigned opcode_base_;
@@ -228,7 +229,7 @@ class SourceLines::Unit {
 };
 
 SourceLines::SourceLines(std::string_view binary) {
-  constexpr std::uint64_t kLongestUnit = 0xfffffff0;
+  constexpr std::uint64_t kUnitSizeLimit = 0xfffffff0;
   if (const auto code = wasm::find_section(binary, wasm::Section::code)) code_ = code->offset();
   const Strings strings{.line = custom_section(binary, ".debug_line_str"),
                         .all = custom_section(binary, ".debug_str")};
@@ -236,7 +237,7 @@ SourceLines::SourceLines(std::string_view binary) {
     Reader in(custom_section(binary, ".debug_line"));
     while (!in.at_end()) {
       const std::uint64_t size = fixed(in, 4);
-      if (size >= kLongestUnit) break;
+      if (size >= kUnitSizeLimit) break;
       Unit(in.part(size), strings, *this).run();
     }
   } catch (const wasm::Refusal&) {  // source lines are optional, so ignore damaged tables
@@ -250,8 +251,8 @@ std::string SourceLines::at(std::uint64_t offset) const {
   const auto next = std::ranges::upper_bound(rows_, offset - code_, {}, &Row::address);
   if (next == rows_.begin() || std::prev(next)->line == 0) return {};
   const std::string_view path = files_[std::prev(next)->file];
-  constexpr std::size_t kLongestName = 200;
-  return fmt::format("{}:{}", path.substr(path.rfind('/') + 1).substr(0, kLongestName),
+  constexpr std::size_t kMaxNameBytes = 200;
+  return fmt::format("{}:{}", path.substr(path.rfind('/') + 1).substr(0, kMaxNameBytes),
                      std::prev(next)->line);
 }
 

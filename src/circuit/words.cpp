@@ -11,8 +11,8 @@ namespace vcp::circuit {
 namespace {
 
 /// A sum is reduced when it exceeds this many bits or terms.
-constexpr unsigned kMostSumBits = 118;
-constexpr std::size_t kMostSumTerms = 256;
+constexpr unsigned kMaxSumBits = 118;
+constexpr std::size_t kMaxSumTerms = 256;
 
 /// A sum with at most this many terms is kept even when the word's bits are available.
 constexpr std::size_t kShortSumTerms = 4;
@@ -54,8 +54,8 @@ Word Words::constant(std::uint64_t value, unsigned width) {
 
 Word Words::of(const Linear& congruent, unsigned width) {
   if (congruent.known()) return constant(static_cast<std::uint64_t>(congruent.low()), width);
-  if (magnitude_bits(congruent) > kMostSumBits) return of(low_bits(congruent, width), width);
-  if (congruent.terms().size() > kMostSumTerms) {
+  if (magnitude_bits(congruent) > kMaxSumBits) return of(low_bits(congruent, width), width);
+  if (congruent.terms().size() > kMaxSumTerms) {
     return add_form({.sum = network_.shortened(congruent)}, width);
   }
   return add_form({.sum = congruent}, width);
@@ -71,7 +71,7 @@ Word Words::of(Bits bits, unsigned width) {
   return add_form({.bits = std::move(bits)}, width);
 }
 
-Word Words::given(Wire wire, unsigned bits, unsigned width) {
+Word Words::input(Wire wire, unsigned bits, unsigned width) {
   const Linear number(wire, 0, power(bits) - 1);
   Bits split = network_.bits(number);
   network_.keep(split.front().wire());
@@ -164,14 +164,14 @@ Bit Words::is_true(Word word) {
   return !network_.is_zero(is_within(sum, 1 - modulus, modulus) ? sum : number(word));
 }
 
-Integer Words::most(Word word) const {
+Integer Words::upper_bound(Word word) const {
   if (word.known()) return word.value;
   const Form& form = forms_[word.unknown];
-  if (form.choice) return std::max(most(form.choice->yes), most(form.choice->no));
-  Integer most = power(word.width) - 1;
-  if (form.bits) most = power(static_cast<unsigned>(form.bits->size())) - 1;
-  if (form.sum && is_within(*form.sum, 0, most)) most = form.sum->high();
-  return most;
+  if (form.choice) return std::max(upper_bound(form.choice->yes), upper_bound(form.choice->no));
+  Integer max = power(word.width) - 1;
+  if (form.bits) max = power(static_cast<unsigned>(form.bits->size())) - 1;
+  if (form.sum && is_within(*form.sum, 0, max)) max = form.sum->high();
+  return max;
 }
 
 std::optional<Fact> Words::implied(Bit condition) const {
@@ -179,9 +179,9 @@ std::optional<Fact> Words::implied(Bit condition) const {
   if (found == comparisons_.end()) return std::nullopt;
   const auto& [less, more, negated] = found->second;
   const bool holds = condition.negated() == negated;
-  const Fact fact =
-      holds ? Fact{.word = less, .most = most(more) - 1} : Fact{.word = more, .most = most(less)};
-  return fact.most < most(fact.word) ? std::optional(fact) : std::nullopt;
+  const Fact fact = holds ? Fact{.word = less, .max = upper_bound(more) - 1}
+                          : Fact{.word = more, .max = upper_bound(less)};
+  return fact.max < upper_bound(fact.word) ? std::optional(fact) : std::nullopt;
 }
 
 /// Finds multiples of bounded words in the sum, and replaces each such word with only as many of
@@ -207,7 +207,7 @@ Linear Words::bounded(Word word, const Facts& facts) {
 
 /// Programs write max(a, b) and min(a, b) as two selections, each with its own comparison. If a and
 /// b are equal, either may be selected, so a fixed operand order lets both share one comparison.
-Bit Words::as_seen_before(Bit bit, Word yes, Word no) {
+Bit Words::canonical_comparison(Bit bit, Word yes, Word no) {
   const auto found = comparisons_.find(bit.wire());
   if (found == comparisons_.end()) return bit;
   const auto [less, more, negated] = found->second;
@@ -219,8 +219,8 @@ Bit Words::as_seen_before(Bit bit, Word yes, Word no) {
 Word Words::choose(Bit bit, Word yes, Word no) {
   if (bit.known()) return bit.value() ? yes : no;
   if (yes == no) return yes;
-  bit = as_seen_before(bit, yes, no);
-  if (most(yes) <= 1 && most(no) <= 1) {
+  bit = canonical_comparison(bit, yes, no);
+  if (upper_bound(yes) <= 1 && upper_bound(no) <= 1) {
     return of(Bits{network_.choose(bit, is_true(yes), is_true(no))}, yes.width);
   }
   for (const Word side : {yes, no}) {  // resolve nested choices now, to avoid deep recursion later
@@ -398,7 +398,7 @@ Word Words::multiply(Word a, Word b) {
   };
   const Linear x = operand(a);
   const Linear y = operand(b);
-  if (magnitude_bits(x) + magnitude_bits(y) <= kMostSumBits) {
+  if (magnitude_bits(x) + magnitude_bits(y) <= kMaxSumBits) {
     return of(network_.product(x, y), a.width);
   }
   // The product of the upper halves is a multiple of 2^64.
@@ -459,7 +459,7 @@ Word Words::combine(Operation operation, Word a, Word b) {
     const Word ones = constant(~std::uint64_t{0}, a.width);
     if (operation == Operation::bit_and) {
       if (b == zero) return zero;
-      if ((b.value & (b.value + 1)) == 0 && most(a) <= Integer{b.value}) return a;
+      if ((b.value & (b.value + 1)) == 0 && upper_bound(a) <= Integer{b.value}) return a;
     } else {
       if (b == zero) return a;
       if (b == ones && operation == Operation::bit_or) return ones;
@@ -482,7 +482,7 @@ Word Words::shift_known(Operation operation, Word a, unsigned by) {
   const unsigned width = a.width;
   if (operation == Operation::shl) {
     const Linear sum = congruent(a);
-    const bool fits = magnitude_bits(sum) + by <= kMostSumBits;
+    const bool fits = magnitude_bits(sum) + by <= kMaxSumBits;
     if (fits && !has_bits(a)) return of(sum * power(by), width);
     Bits shifted(by, Bit(false));
     const Bits all = bits(a);
@@ -557,13 +557,13 @@ Word Words::wrap(Word word) {
 }
 
 Linear Words::part(Word word, unsigned begin, unsigned count) {
-  if (most(word) < power(begin)) return 0;
-  if (begin == 0 && most(word) < power(count)) return number(word);
+  if (upper_bound(word) < power(begin)) return 0;
+  if (begin == 0 && upper_bound(word) < power(count)) return number(word);
   return Linear(slice(bits(word), begin, begin + count));
 }
 
 Word Words::extend(Word word, unsigned from, bool is_signed, unsigned width) {
-  if (!is_signed && most(word) < power(from)) {
+  if (!is_signed && upper_bound(word) < power(from)) {
     if (word.known()) return constant(word.value, width);
     const Linear all = number(word);
     Form form = forms_[word.unknown];

@@ -67,7 +67,7 @@ struct Trap {
 /// An upper bound on a word, implied by the conditions that lead to a path.
 struct Fact {
   Word word;
-  Integer most;
+  Integer max;
 
   friend bool operator==(const Fact&, const Fact&) = default;
 };
@@ -84,7 +84,7 @@ class Words {
   Word of(Bits bits, unsigned width);  ///< requires at most `width` bits
   Word of(Bit bit) { return of(Bits{bit}, 32); }
   /// Creates a word from an input wire, and constrains the input to fit in `bits` bits.
-  Word given(Wire wire, unsigned bits, unsigned width);
+  Word input(Wire wire, unsigned bits, unsigned width);
 
   /// Returns the unsigned value, from 0 to 2^width - 1.
   Linear number(Word word);
@@ -93,7 +93,7 @@ class Words {
   Bits bits(Word word);
   Bit is_true(Word word);
   /// Returns an upper bound on number(word), without adding wires.
-  [[nodiscard]] Integer most(Word word) const;
+  [[nodiscard]] Integer upper_bound(Word word) const;
   /// Returns the sum that is congruent to an unknown word, or null if there is none yet.
   [[nodiscard]] const Linear* sum_if_any(Word word) const {
     const std::optional<Linear>& sum = forms_[word.unknown].sum;
@@ -141,7 +141,7 @@ class Words {
 
   Word add_form(Form form, unsigned width);
   Bit is_less(Word a, Word b);
-  Bit as_seen_before(Bit bit, Word yes, Word no);
+  Bit canonical_comparison(Bit bit, Word yes, Word no);
   Linear congruent(Word word);
   bool has_bits(Word word) const { return word.known() || forms_[word.unknown].bits.has_value(); }
   Bits low_bits(const Linear& sum, unsigned count);

@@ -82,7 +82,7 @@ bool is_success(const Response& head) {
          std::ranges::find(kMediaTypes, media_type(head.content_type)) != kMediaTypes.end();
 }
 
-std::optional<Error> refusal_of(const Response& response) {
+std::optional<Error> api_error_of(const Response& response) {
   if (media_type(response.content_type) != "application/problem+json") return std::nullopt;
   json::Document document;
   auto problem = document.parse(response.body);
@@ -104,8 +104,8 @@ std::optional<Error> refusal_of(const Response& response) {
 
 bool is_served(const Response& response) {
   if (is_success(response)) return true;
-  const auto refusal = refusal_of(response);
-  return refusal && refusal->code != Code::unavailable;
+  const auto api_error = api_error_of(response);
+  return api_error && api_error->code != Code::unavailable;
 }
 
 bool asks_for_tls(const Response& response) {

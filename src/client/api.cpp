@@ -22,10 +22,10 @@ using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
 constexpr std::string_view kBasePath = "/api/v1";
 
 /// Returns the error for a response that did not come from a coordinator.
-Error foreign_answer(const Url& server, const Response& response) {
+Error foreign_response(const Url& server, const Response& response) {
   std::string message = server.origin() + " answered, but it is not a coordinator: ";
   if (response.status == 407) {
-    return {.code = Code::invalid, .message = message + proxy_refusal(response.proxy, 407)};
+    return {.code = Code::invalid, .message = message + proxy_error_message(response.proxy, 407)};
   }
   message += describe(response);
   if (!response.proxy.empty()) message += " (" + std::string(response.proxy) + " is set)";
@@ -43,14 +43,14 @@ Error as_unreachable(Error error) {
 /// The reason why an attempt failed.
 struct Api::Failure {
   Error error;
-  bool is_refusal = false;  ///< whether the error came from the coordinator itself
+  bool is_api_error = false;  ///< whether the error came from the coordinator itself
   std::optional<std::chrono::seconds> retry_after = {};
 
   static Failure of(const Url& server, Result<Response> response) {
     if (!response) return {.error = std::move(response.error())};
-    const auto refusal = refusal_of(*response);
-    return {.error = refusal ? *refusal : foreign_answer(server, *response),
-            .is_refusal = refusal.has_value(),
+    const auto api_error = api_error_of(*response);
+    return {.error = api_error ? *api_error : foreign_response(server, *response),
+            .is_api_error = api_error.has_value(),
             .retry_after = response->retry_after};
   }
 };
@@ -62,7 +62,7 @@ struct Api::Progress {
   bool unanswered = false;  ///< a server may have executed the request without responding
 };
 
-bool may_pass(Code code) {
+bool is_transient(Code code) {
   return code == Code::io || code == Code::timed_out || code == Code::rate_limited ||
          code == Code::unavailable;
 }
@@ -75,7 +75,7 @@ Api::Api(asio::io_context& io, Http& http, std::string token, Random& random, Re
       retries_(retries) {}
 
 std::chrono::milliseconds Api::asked_pause() const {
-  const auto left = alone_until_ - std::chrono::steady_clock::now();
+  const auto left = retry_after_until_ - std::chrono::steady_clock::now();
   return std::max(std::chrono::ceil<std::chrono::milliseconds>(left),
                   std::chrono::milliseconds::zero());
 }
@@ -103,13 +103,13 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
 
   Backoff backoff(random_, retries_.first_wait, retries_.longest_wait);
   for (int attempt = 1;; ++attempt) {
-    auto response = co_await ask_in_turn(request, used_sink, progress);
+    auto response = co_await try_each_server(request, used_sink, progress);
     if (response) co_return std::move(*response);
     Failure& failure = response.error();
     const auto retry_after = failure.retry_after;
-    if (retry_after) alone_until_ = std::chrono::steady_clock::now() + *retry_after;
+    if (retry_after) retry_after_until_ = std::chrono::steady_clock::now() + *retry_after;
     const bool again =
-        attempt < retries_.attempts && may_pass(failure.error.code) && is_repeatable(request) &&
+        attempt < retries_.attempts && is_transient(failure.error.code) && is_repeatable(request) &&
         !progress.sink_began &&
         retry_after.value_or(std::chrono::seconds(0)) <= retries_.longest_retry_after;
     if (!again) {
@@ -117,7 +117,7 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
       if (request.verb == Verb::del && error.code == Code::not_found && progress.unanswered) {
         error.message += "; an earlier attempt got no response, and may have deleted it";
       }
-      const bool is_final = failure.is_refusal || progress.sink_refused;
+      const bool is_final = failure.is_api_error || progress.sink_refused;
       co_return std::unexpected(is_final ? std::move(error) : as_unreachable(std::move(error)));
     }
     Timer timer(executor_, backoff.next(retry_after));
@@ -127,11 +127,11 @@ Async<Result<Response>> Api::call_with_retries(Request request, const Sink* sink
 
 /// Tries each server in turn. If none of several servers serves the request, the error lists all
 /// their failures and has no Retry-After: one server or its proxy must not delay the others.
-Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& request,
-                                                              const Sink* sink,
-                                                              Progress& progress) {
+Async<std::expected<Response, Api::Failure>> Api::try_each_server(const Request& request,
+                                                                  const Sink* sink,
+                                                                  Progress& progress) {
   const std::uint64_t closed = http_.times_closed();
-  Failure of_all{.error = {.code = Code::invalid, .message = {}}};
+  Failure combined{.error = {.code = Code::invalid, .message = {}}};
   for (std::size_t asked = 1;; ++asked) {
     const Url& server = http_.url();
     auto response = co_await send(request, sink);
@@ -142,13 +142,13 @@ Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& req
         closed != http_.times_closed()) {
       co_return std::unexpected(std::move(failure));
     }
-    progress.unanswered = progress.unanswered || !failure.is_refusal;
-    if (may_pass(failure.error.code)) of_all.error.code = Code::unavailable;
-    if (asked > 1) of_all.error.message += "; ";
-    if (failure.is_refusal) of_all.error.message += server.origin() + ": ";
-    of_all.error.message += failure.error.message;
+    progress.unanswered = progress.unanswered || !failure.is_api_error;
+    if (is_transient(failure.error.code)) combined.error.code = Code::unavailable;
+    if (asked > 1) combined.error.message += "; ";
+    if (failure.is_api_error) combined.error.message += server.origin() + ": ";
+    combined.error.message += failure.error.message;
     if (asked == http_.server_count() || !is_repeatable(request)) {
-      co_return std::unexpected(std::move(of_all));
+      co_return std::unexpected(std::move(combined));
     }
   }
 }
@@ -156,7 +156,7 @@ Async<std::expected<Response, Api::Failure>> Api::ask_in_turn(const Request& req
 /// With several servers, a DELETE must be retried in order to reach the leader. Repeating it is
 /// harmless, although the second attempt may get a 404.
 bool Api::is_repeatable(const Request& request) const {
-  return may_repeat(request) || retries_.all_repeatable ||
+  return is_idempotent(request) || retries_.all_repeatable ||
          (request.verb == Verb::del && http_.server_count() > 1);
 }
 

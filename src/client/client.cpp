@@ -25,9 +25,9 @@ std::string text_of(const json::Value& object, std::string_view name) {
 }
 
 /// Returns the string member `name` of a JSON response body.
-Result<std::string> text_in(std::string_view answer, std::string_view name) {
+Result<std::string> text_in(std::string_view response, std::string_view name) {
   json::Document document;
-  const auto object = document.parse(answer, 2 * json::Document::kMaxDepth);
+  const auto object = document.parse(response, 2 * json::Document::kMaxDepth);
   if (!object) return std::unexpected(object.error());
   std::string text = text_of(*object, name);
   if (text.empty()) {

@@ -14,15 +14,16 @@ namespace {
 constexpr std::chrono::milliseconds kStagger{250};
 
 /// Reorders addresses to alternate between families, starting with that of the first address.
-std::vector<Connecting::Address> by_turns(const std::vector<Connecting::Address>& addresses) {
+std::vector<Connector::Address> interleave_families(
+    const std::vector<Connector::Address>& addresses) {
   const auto is_of_first = [family = addresses.front().protocol().family()](const auto& address) {
     return address.protocol().family() == family;
   };
-  std::vector<Connecting::Address> first;
-  std::vector<Connecting::Address> others;
+  std::vector<Connector::Address> first;
+  std::vector<Connector::Address> others;
   std::ranges::partition_copy(addresses, std::back_inserter(first), std::back_inserter(others),
                               is_of_first);
-  std::vector<Connecting::Address> turns;
+  std::vector<Connector::Address> turns;
   for (std::size_t i = 0; turns.size() < addresses.size(); ++i) {
     if (i < first.size()) turns.push_back(first[i]);
     if (i < others.size()) turns.push_back(others[i]);
@@ -32,7 +33,7 @@ std::vector<Connecting::Address> by_turns(const std::vector<Connecting::Address>
 
 }  // namespace
 
-struct Connecting::State {
+struct Connector::State {
   explicit State(Executor executor) : timer(executor) {}
 
   Timer timer;
@@ -40,18 +41,18 @@ struct Connecting::State {
   std::optional<std::size_t> connected;
   std::size_t refused = 0;
   boost::system::error_code reason;
-  bool broken_off = false;
+  bool cancelled = false;
 };
 
-Connecting::Connecting(Executor executor) : state_(std::make_shared<State>(executor)) {}
+Connector::Connector(Executor executor) : state_(std::make_shared<State>(executor)) {}
 
-Async<Result<int>> Connecting::run(std::vector<Address> addresses, Clock::time_point until) {
+Async<Result<int>> Connector::run(std::vector<Address> addresses, Clock::time_point until) {
   constexpr auto kWoken = asio::as_tuple(use_async);
   const std::shared_ptr<State> state = state_;
   if (addresses.empty()) co_return fail(Code::io, "it has no address");
-  addresses = by_turns(addresses);
+  addresses = interleave_families(addresses);
   state->sockets.reserve(addresses.size());
-  while (!state->connected && !state->broken_off && state->refused < addresses.size()) {
+  while (!state->connected && !state->cancelled && state->refused < addresses.size()) {
     if (Clock::now() >= until) {
       state->sockets.clear();
       co_return fail(Code::timed_out, "timed out");
@@ -66,11 +67,11 @@ Async<Result<int>> Connecting::run(std::vector<Address> addresses, Clock::time_p
   if (state->connected) descriptor = state->sockets[*state->connected].release();
   state->sockets.clear();
   if (descriptor) co_return *descriptor;
-  co_return fail(Code::io, state->broken_off ? "the connection attempt was cancelled"
-                                             : state->reason.message());
+  co_return fail(Code::io, state->cancelled ? "the connection attempt was cancelled"
+                                            : state->reason.message());
 }
 
-void Connecting::start(const std::shared_ptr<State>& state, const Address& address) {
+void Connector::start(const std::shared_ptr<State>& state, const Address& address) {
   const std::size_t index = state->sockets.size();
   state->sockets.emplace_back(state->timer.get_executor());
   state->sockets.back().async_connect(address,
@@ -86,8 +87,8 @@ void Connecting::start(const std::shared_ptr<State>& state, const Address& addre
                                       });
 }
 
-void Connecting::break_off() {
-  state_->broken_off = true;
+void Connector::cancel() {
+  state_->cancelled = true;
   state_->timer.cancel();
 }
 

@@ -46,7 +46,7 @@ struct Servers {
 
   /// Switches from a failed server to its successor if known, and otherwise to the next server.
   /// Does nothing if another request has already switched away from it.
-  void turn_from(std::size_t failed, std::optional<std::size_t> successor) {
+  void fail_over(std::size_t failed, std::optional<std::size_t> successor) {
     if (current != failed) return;
     current = successor.value_or((failed + 1) % urls.size());
     ++failovers;
@@ -55,7 +55,7 @@ struct Servers {
 
 }  // namespace
 
-bool may_repeat(const Request& request) {
+bool is_idempotent(const Request& request) {
   return request.verb == Verb::get || request.verb == Verb::put || !request.idempotency_key.empty();
 }
 
@@ -94,7 +94,7 @@ class Http::Impl {
 
   void close() {
     ++closed_;
-    for (Transfer* transfer : active_) transfer->break_off();
+    for (Transfer* transfer : active_) transfer->cancel();
   }
 
   [[nodiscard]] const Url& url() const { return servers_->urls[servers_->current]; }
@@ -116,22 +116,22 @@ class Http::Impl {
       return client_of(std::make_shared<Servers>(Servers{.urls = {servers_->urls[server]}}),
                        multi_);
     };
-    Lookout lookout(open_probe, servers_->urls.size(), asked);
-    auto response = co_await send_to_one(url(), std::move(request), sink, &lookout);
+    TakeoverProbe probe(open_probe, servers_->urls.size(), asked);
+    auto response = co_await send_to_one(url(), std::move(request), sink, &probe);
     // An oversized response would be the same from every server.
     const bool served = response ? is_served(*response) : response.error().code == Code::too_large;
-    if (!served && closed == closed_) servers_->turn_from(asked, lookout.successor());
+    if (!served && closed == closed_) servers_->fail_over(asked, probe.successor());
     co_return response;
   }
 
   /// Sends to one server, following redirects that stay on that server.
   Async<Result<Response>> send_to_one(const Url& server, Request request, const Sink* sink,
-                                      Lookout* lookout) {
+                                      TakeoverProbe* probe) {
     Url to = server;
     std::string target;
     for (int redirects = 0;; ++redirects) {
       std::string next;
-      auto response = co_await send_to(to, request, sink, lookout, next);
+      auto response = co_await send_to(to, request, sink, probe, next);
       if (!response || next.empty()) co_return response;
       auto followed = follow(server, next, request.verb, response->status);
       if (!followed) co_return std::unexpected(std::move(followed.error()));
@@ -147,11 +147,11 @@ class Http::Impl {
   /// Performs one transfer. Sets `redirect` to the response's redirect URL, or to "" if it has
   /// none.
   Async<Result<Response>> send_to(const Url& to, const Request& request, const Sink* sink,
-                                  Lookout* lookout, std::string& redirect) {
+                                  TakeoverProbe* probe, std::string& redirect) {
     Transfer transfer(multi_, executor_, to, request, sink);
     transfer.use_proxy(find_proxy(to, std::getenv));
     if (to.tls) transfer.trust(authorities_);
-    if (lookout != nullptr) transfer.watch_with(*lookout);
+    if (probe != nullptr) transfer.watch_with(*probe);
     active_.push_back(&transfer);
     auto response = co_await transfer.run();
     std::erase(active_, &transfer);

@@ -13,26 +13,26 @@ constexpr std::uint64_t kMaxProbeBytes = 64 << 10;
 
 }  // namespace
 
-Async<bool> Lookout::look() {
-  broken_off_ = false;
+Async<bool> TakeoverProbe::check() {
+  cancelled_ = false;
   successor_.reset();
-  for (std::size_t step = 1; step < count_ && !broken_off_; ++step) {
+  for (std::size_t step = 1; step < count_ && !cancelled_; ++step) {
     const std::size_t other = (asked_ + step) % count_;
     const bool other_leads = co_await is_ready(other);
-    if (!other_leads || broken_off_) continue;
+    if (!other_leads || cancelled_) continue;
     const bool own_leads = co_await is_ready(asked_);
-    if (!own_leads && !broken_off_) successor_ = other;
+    if (!own_leads && !cancelled_) successor_ = other;
     break;
   }
   co_return successor_.has_value();
 }
 
-void Lookout::break_off() {
-  broken_off_ = true;
+void TakeoverProbe::cancel() {
+  cancelled_ = true;
   if (probe_) probe_->close();
 }
 
-Async<bool> Lookout::is_ready(std::size_t server) {
+Async<bool> TakeoverProbe::is_ready(std::size_t server) {
   const Request request{
       .target = "/readyz", .timeout = kProbeTimeout, .max_body_bytes = kMaxProbeBytes};
   probe_ = open_(server);

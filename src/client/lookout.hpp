@@ -17,20 +17,20 @@ namespace vcp::client {
 /// A stall alone proves nothing: long polls, compilations and backups also send no data for a
 /// while. A request is therefore abandoned only if another coordinator is ready and the original
 /// one is not. Both are probed, because two URLs may lead to the same coordinator.
-class Lookout {
+class TakeoverProbe {
  public:
   /// Opens a client for the server with the given index.
   using Open = std::function<std::unique_ptr<Http>(std::size_t)>;
 
   /// Creates a probe for a request that was sent to server `asked` out of `count`.
-  Lookout(Open open, std::size_t count, std::size_t asked)
+  TakeoverProbe(Open open, std::size_t count, std::size_t asked)
       : open_(std::move(open)), count_(count), asked_(asked) {}
 
   /// Queries /readyz on the servers, and returns whether another server has taken over.
-  [[nodiscard]] Async<bool> look();
+  [[nodiscard]] Async<bool> check();
 
   /// Makes a check() in progress return false.
-  void break_off();
+  void cancel();
 
   /// Returns the server that has taken over, according to the last check().
   [[nodiscard]] std::optional<std::size_t> successor() const { return successor_; }
@@ -42,7 +42,7 @@ class Lookout {
   std::size_t count_;
   std::size_t asked_;
   std::unique_ptr<Http> probe_;
-  bool broken_off_ = false;
+  bool cancelled_ = false;
   std::optional<std::size_t> successor_;
 };
 

@@ -46,11 +46,11 @@ class Multi::Socket : public std::enable_shared_from_this<Socket> {
     descriptor_.async_wait(
         type, [self = shared_from_this(), event, &waiting](const boost::system::error_code& ec) {
           waiting = false;
-          self->happened(ec ? CURL_CSELECT_ERR : event);
+          self->on_event(ec ? CURL_CSELECT_ERR : event);
         });
   }
 
-  void happened(int event) {
+  void on_event(int event) {
     const bool wanted = event == CURL_CSELECT_ERR || (wanted_ & event) != 0;
     if (owner_ != nullptr && wanted) owner_->act(descriptor_.native_handle(), event);
     if (owner_ != nullptr) wait_for(wanted_);

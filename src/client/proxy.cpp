@@ -40,7 +40,7 @@ Proxy find_proxy(const Url& server, const Environment& environment) {
   return {};
 }
 
-std::string proxy_refusal(std::string_view variable, unsigned status) {
+std::string proxy_error_message(std::string_view variable, unsigned status) {
   const std::string proxy = "the proxy set in " + std::string(variable) + " ";
   if (status != 407) return proxy + "responded with " + std::to_string(status);
   return proxy + "requires a user name and password: http://USER:PASSWORD@HOST:PORT";

@@ -21,6 +21,6 @@ struct Proxy {
 [[nodiscard]] Proxy find_proxy(const Url& server, const Environment& environment);
 
 /// Returns the message for an error response from the proxy that is set in `variable`.
-[[nodiscard]] std::string proxy_refusal(std::string_view variable, unsigned status);
+[[nodiscard]] std::string proxy_error_message(std::string_view variable, unsigned status);
 
 }  // namespace vcp::client

@@ -18,12 +18,12 @@ std::unexpected<Error> content_changed() {
 
 Result<> Resumption::take(std::string_view part) {
   while (skipped_ < delivered_.size() && !part.empty()) {
-    const Stretch& known = delivered_[skipped_];
+    const Chunk& known = delivered_[skipped_];
     const std::string_view repeated = part.substr(0, known.size - size_);
     add(repeated);
     part.remove_prefix(repeated.size());
     if (size_ < known.size) break;
-    if (end_stretch().digest != known.digest) return content_changed();
+    if (end_chunk().digest != known.digest) return content_changed();
     ++skipped_;
   }
   if (part.empty()) return {};
@@ -32,7 +32,7 @@ Result<> Resumption::take(std::string_view part) {
 }
 
 void Resumption::restart() {
-  const Stretch last = end_stretch();
+  const Chunk last = end_chunk();
   if (skipped_ == delivered_.size() && last.size > 0) delivered_.push_back(last);
   skipped_ = 0;
 }
@@ -47,7 +47,7 @@ void Resumption::add(std::string_view part) {
   size_ += part.size();
 }
 
-Resumption::Stretch Resumption::end_stretch() {
+Resumption::Chunk Resumption::end_chunk() {
   return {.size = std::exchange(size_, 0), .digest = std::exchange(hash_, Sha256()).finish()};
 }
 

@@ -32,16 +32,16 @@ class Resumption {
 
  private:
   /// The bytes that one attempt delivered to the sink.
-  struct Stretch {
+  struct Chunk {
     std::uint64_t size = 0;
     Digest digest = {};
   };
 
   void add(std::string_view part);
-  Stretch end_stretch();
+  Chunk end_chunk();
 
   const Sink& sink_;
-  std::vector<Stretch> delivered_;
+  std::vector<Chunk> delivered_;
   std::size_t skipped_ = 0;  // number of chunks that the current attempt has repeated
   Sha256 hash_;              // hash of the current chunk
   std::uint64_t size_ = 0;   // size of the current chunk

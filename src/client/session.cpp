@@ -46,23 +46,23 @@ Result<Response> Session::call(const Request& request, const Sink* sink) {
     return (*sink)(part);
   };
   Backoff backoff(random_, std::chrono::seconds(1), std::chrono::seconds(5));
-  for (bool told = false;; told = true) {
-    auto answer = wait_for(io_, sink ? api_->call(request, noting) : api_->call(request));
-    const bool wait = !answer && tell_ && !sink_began && may_pass(answer.error().code);
+  for (bool notified = false;; notified = true) {
+    auto response = wait_for(io_, sink ? api_->call(request, noting) : api_->call(request));
+    const bool wait = !response && on_wait_ && !sink_began && is_transient(response.error().code);
     if (!wait) {
-      if (told) tell_(nullptr);
-      return answer;
+      if (notified) on_wait_(nullptr);
+      return response;
     }
-    if (!told) tell_(&answer.error());
+    if (!notified) on_wait_(&response.error());
     std::this_thread::sleep_for(backoff.next());
   }
 }
 
 Result<std::string> Session::body_of(Request request) {
   request.max_body_bytes = kMaxBodyBytes;
-  auto answer = call(request);
-  if (!answer) return std::unexpected(std::move(answer.error()));
-  return std::move(answer->body);
+  auto response = call(request);
+  if (!response) return std::unexpected(std::move(response.error()));
+  return std::move(response->body);
 }
 
 Result<std::string> Session::get(std::string target, std::chrono::seconds timeout) {
@@ -94,8 +94,8 @@ Result<std::string> Session::put(std::string target, std::string_view body,
 }
 
 Result<> Session::remove(std::string target, std::chrono::seconds timeout) {
-  auto answer = call({.verb = Verb::del, .target = std::move(target), .timeout = timeout});
-  if (!answer) return std::unexpected(std::move(answer.error()));
+  auto response = call({.verb = Verb::del, .target = std::move(target), .timeout = timeout});
+  if (!response) return std::unexpected(std::move(response.error()));
   return {};
 }
 
@@ -104,8 +104,8 @@ Result<> Session::download(std::string target, const Sink& sink, std::chrono::se
   const Request request{
       .target = std::move(target), .timeout = timeout, .max_body_bytes = max_bytes};
   if (http_->server_count() > 1) return download_resuming(request, sink);
-  auto answer = call(request, &sink);
-  if (!answer) return std::unexpected(std::move(answer.error()));
+  auto response = call(request, &sink);
+  if (!response) return std::unexpected(std::move(response.error()));
   return {};
 }
 
@@ -123,10 +123,10 @@ Result<> Session::download_resuming(Request request, const Sink& sink) {
   };
   for (int resumed = 0;; ++resumed) {
     is_resumable = false;
-    auto answer = call(request, &take);
-    if (answer) return resumption.finish();
-    if (!is_resumable || !may_pass(answer.error().code) || resumed == kMaxResumptions) {
-      return std::unexpected(std::move(answer.error()));
+    auto response = call(request, &take);
+    if (response) return resumption.finish();
+    if (!is_resumable || !is_transient(response.error().code) || resumed == kMaxResumptions) {
+      return std::unexpected(std::move(response.error()));
     }
     resumption.restart();
   }

@@ -38,7 +38,7 @@ std::string certificate_problem(const Url& server, long verdict) {
   }
 }
 
-bool is_answer_without_tls(std::string_view message) {
+bool is_non_tls_response(std::string_view message) {
   // The wording depends on the OpenSSL version.
   return message.contains("wrong version number") || message.contains("packet length too long") ||
          message.contains("record layer failure");

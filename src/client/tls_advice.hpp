@@ -13,7 +13,7 @@ namespace vcp::client {
 [[nodiscard]] std::string certificate_problem(const Url& server, long verdict);
 
 /// Returns whether libcurl's handshake error means that the server does not speak TLS.
-[[nodiscard]] bool is_answer_without_tls(std::string_view message);
+[[nodiscard]] bool is_non_tls_response(std::string_view message);
 
 /// Returns a message suffix that suggests the other URL scheme (http or https).
 [[nodiscard]] std::string scheme_advice(const Url& server);

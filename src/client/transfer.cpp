@@ -23,8 +23,8 @@ constexpr std::chrono::milliseconds kConnectTimeout{15'000};
 constexpr std::chrono::milliseconds kFailoverConnectTimeout{4'000};
 
 /// How long a transfer may stall before the other servers are probed, and the probe interval.
-constexpr std::chrono::seconds kFirstLook{2};
-constexpr std::chrono::seconds kLookInterval{3};
+constexpr std::chrono::seconds kFirstProbeDelay{2};
+constexpr std::chrono::seconds kProbeInterval{3};
 
 constexpr auto kToTuple = asio::as_tuple(use_async);
 
@@ -42,7 +42,7 @@ const char* to_string(Verb verb) {
   return "GET";
 }
 
-CURLcode give_authorities(CURL* /*easy*/, void* context, void* store) {
+CURLcode set_cert_store(CURL* /*easy*/, void* context, void* store) {
   SSL_CTX_set1_cert_store(static_cast<SSL_CTX*>(context), static_cast<X509_STORE*>(store));
   return CURLE_OK;
 }
@@ -57,9 +57,9 @@ Transfer::Transfer(std::shared_ptr<Multi> multi, Executor executor, const Url& t
       sink_(sink),
       timer_(executor),
       easy_(curl_easy_init()),
-      words_(CURL_ERROR_SIZE, '\0') {
+      error_buffer_(CURL_ERROR_SIZE, '\0') {
   if (easy_ == nullptr) throw std::bad_alloc();
-  curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, words_.data());
+  curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, error_buffer_.data());
   curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(easy_, CURLOPT_QUICK_EXIT, 1L);  // do not wait for a pending DNS lookup
   curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -111,7 +111,7 @@ void Transfer::set_body(const Request& request) {
     return;
   }
   curl_easy_setopt(easy_, CURLOPT_POST, 1L);
-  curl_easy_setopt(easy_, CURLOPT_READFUNCTION, &Transfer::give_body);
+  curl_easy_setopt(easy_, CURLOPT_READFUNCTION, &Transfer::on_read);
   curl_easy_setopt(easy_, CURLOPT_READDATA, this);
   curl_easy_setopt(easy_, CURLOPT_SEEKFUNCTION, &Transfer::seek_in_body);
   curl_easy_setopt(easy_, CURLOPT_SEEKDATA, this);
@@ -135,7 +135,7 @@ void Transfer::trust(const Authorities& authorities) {
   curl_easy_setopt(easy_, CURLOPT_CAINFO, nullptr);
   curl_easy_setopt(easy_, CURLOPT_CAPATH, nullptr);
   curl_easy_setopt(easy_, CURLOPT_SSLVERSION, CURL_SSLVERSION_TLSv1_2);
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &give_authorities);
+  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &set_cert_store);
   curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, authorities.get());
 }
 
@@ -158,28 +158,28 @@ Async<Result<Response>> Transfer::run() {
 /// Runs the transfer in libcurl until it completes, fails or times out.
 Async<void> Transfer::perform() {
   ended_.reset();
-  words_.front() = '\0';
-  last_moved_ = Clock::now();
+  error_buffer_.front() = '\0';
+  last_activity_ = Clock::now();
   multi_->add(easy_, [this](CURLcode code) { end(code); });
   while (!ended_) {
-    timer_.expires_at(std::min(last_moved_ + request_.timeout, next_look()));
+    timer_.expires_at(std::min(last_activity_ + request_.timeout, next_probe_time()));
     co_await timer_.async_wait(kToTuple);
-    if (!ended_ && Clock::now() >= next_look()) co_await look_out();
-    if (!ended_ && Clock::now() >= last_moved_ + request_.timeout) end(CURLE_OPERATION_TIMEDOUT);
+    if (!ended_ && Clock::now() >= next_probe_time()) co_await check_for_takeover();
+    if (!ended_ && Clock::now() >= last_activity_ + request_.timeout) end(CURLE_OPERATION_TIMEDOUT);
   }
   multi_->remove(easy_);
 }
 
-Transfer::Clock::time_point Transfer::next_look() const {
-  if (lookout_ == nullptr) return Clock::time_point::max();
-  return std::max(last_moved_ + kFirstLook, last_look_ + kLookInterval);
+Transfer::Clock::time_point Transfer::next_probe_time() const {
+  if (probe_ == nullptr) return Clock::time_point::max();
+  return std::max(last_activity_ + kFirstProbeDelay, last_probe_ + kProbeInterval);
 }
 
 /// Probes for a new leader. The transfer continues meanwhile, and cancels the probe if it ends.
-Async<void> Transfer::look_out() {
-  last_look_ = Clock::now();
-  const bool taken_over = co_await lookout_->look();
-  if (!taken_over || ended_ || last_moved_ > last_look_) co_return;
+Async<void> Transfer::check_for_takeover() {
+  last_probe_ = Clock::now();
+  const bool taken_over = co_await probe_->check();
+  if (!taken_over || ended_ || last_activity_ > last_probe_) co_return;
   error_ = Error{
       .code = Code::timed_out,
       .message = to_.origin() + " is not responding, and another coordinator is now the leader"};
@@ -187,11 +187,11 @@ Async<void> Transfer::look_out() {
 }
 
 Async<void> Transfer::connect() {
-  const std::chrono::milliseconds patience =
-      std::min(lookout_ == nullptr ? kConnectTimeout : kFailoverConnectTimeout, request_.timeout);
-  connecting_.emplace(timer_.get_executor());
+  const std::chrono::milliseconds timeout =
+      std::min(probe_ == nullptr ? kConnectTimeout : kFailoverConnectTimeout, request_.timeout);
+  connector_.emplace(timer_.get_executor());
   auto addresses = std::exchange(addresses_, {});
-  auto connected = co_await connecting_->run(std::move(addresses), Clock::now() + patience);
+  auto connected = co_await connector_->run(std::move(addresses), Clock::now() + timeout);
   if (connected) {
     socket_ = *connected;
   } else if (!error_) {
@@ -206,13 +206,13 @@ Async<void> Transfer::connect() {
 void Transfer::end(CURLcode code) {
   ended_ = code;
   timer_.cancel();
-  if (lookout_ != nullptr) lookout_->break_off();
+  if (probe_ != nullptr) probe_->cancel();
 }
 
-void Transfer::break_off() {
+void Transfer::cancel() {
   error_ = Error{.code = Code::io, .message = "the request was cancelled"};
   end(CURLE_ABORTED_BY_CALLBACK);
-  if (connecting_) connecting_->break_off();
+  if (connector_) connector_->cancel();
 }
 
 std::string Transfer::redirect() const {
@@ -250,29 +250,29 @@ int Transfer::skip_connecting(void* /*self*/, curl_socket_t /*socket*/, curlsock
 /// when a reused connection turns out to be closed.
 int Transfer::before_sending(void* self, char* /*to*/, char* /*from*/, int /*port*/, int /*port*/) {
   auto& transfer = *static_cast<Transfer*>(self);
-  transfer.last_moved_ = Clock::now();
-  if (++transfer.times_sent_ == 1 || may_repeat(transfer.request_)) return CURL_PREREQFUNC_OK;
+  transfer.last_activity_ = Clock::now();
+  if (++transfer.times_sent_ == 1 || is_idempotent(transfer.request_)) return CURL_PREREQFUNC_OK;
   transfer.error_ =
       Error{.code = Code::io, .message = transfer.to_.origin() + " closed the connection"};
   return CURL_PREREQFUNC_ABORT;
 }
 
-std::size_t Transfer::give_body(char* out, std::size_t /*one*/, std::size_t size, void* self) {
+std::size_t Transfer::on_read(char* out, std::size_t /*one*/, std::size_t size, void* self) {
   auto& transfer = *static_cast<Transfer*>(self);
-  auto given = transfer.give({out, size});
+  auto given = transfer.read_body({out, size});
   if (!given) {
     transfer.error_ = std::move(given.error());
     return CURL_READFUNC_ABORT;
   }
-  transfer.given_ += *given;
+  transfer.body_offset_ += *given;
   return *given;
 }
 
 /// Copies the next part of the request body into `out`.
-Result<std::size_t> Transfer::give(std::span<char> out) {
+Result<std::size_t> Transfer::read_body(std::span<char> out) {
   const std::string_view body = request_.body;
-  if (given_ < body.size()) return body.copy(out.data(), out.size(), given_);
-  const std::uint64_t offset = given_ - body.size();
+  if (body_offset_ < body.size()) return body.copy(out.data(), out.size(), body_offset_);
+  const std::uint64_t offset = body_offset_ - body.size();
   if (offset == request_.rest->size) return 0;
   auto count = request_.rest->read(offset, out);
   if (count && *count == 0) return fail(Code::io, "the data shrank while it was being sent");
@@ -282,7 +282,7 @@ Result<std::size_t> Transfer::give(std::span<char> out) {
 /// Rewinds the body. libcurl starts over when a reused connection turns out to be closed.
 int Transfer::seek_in_body(void* self, curl_off_t offset, int origin) {
   if (origin != SEEK_SET) return CURL_SEEKFUNC_CANTSEEK;
-  static_cast<Transfer*>(self)->given_ = static_cast<std::uint64_t>(offset);
+  static_cast<Transfer*>(self)->body_offset_ = static_cast<std::uint64_t>(offset);
   return CURL_SEEKFUNC_OK;
 }
 
@@ -316,20 +316,20 @@ int Transfer::on_progress(void* self, curl_off_t /*expected*/, curl_off_t receiv
                           curl_off_t /*to_send*/, curl_off_t sent) {
   auto& transfer = *static_cast<Transfer*>(self);
   if (received + sent != std::exchange(transfer.moved_bytes_, received + sent)) {
-    transfer.last_moved_ = Clock::now();
+    transfer.last_activity_ = Clock::now();
   }
   return 0;
 }
 
 Error Transfer::error_of(CURLcode code) const {
-  const std::string words = words_.substr(0, words_.find('\0'));
+  const std::string words = error_buffer_.substr(0, error_buffer_.find('\0'));
   const std::string why = words.empty() ? curl_easy_strerror(code) : words;
   long connect_status = 0;  // the proxy's response to CONNECT
   curl_easy_getinfo(easy_, CURLINFO_HTTP_CONNECTCODE, &connect_status);
   if (connect_status != 0 && connect_status / 100 != 2) {
     return {.code = connect_status == 407 ? Code::invalid : Code::unavailable,
             .message = "cannot reach " + to_.origin() + ": " +
-                       proxy_refusal(response_.proxy, static_cast<unsigned>(connect_status))};
+                       proxy_error_message(response_.proxy, static_cast<unsigned>(connect_status))};
   }
   switch (code) {
     case CURLE_PEER_FAILED_VERIFICATION: {
@@ -344,7 +344,7 @@ Error Transfer::error_of(CURLcode code) const {
       return {.code = Code::malformed, .message = to_.origin() + " does not speak HTTP: " + why};
     default: {
       // Detect the symptoms of using TLS with a plain HTTP server, or vice versa.
-      const bool takes_other = to_.tls ? is_answer_without_tls(why) : code == CURLE_GOT_NOTHING;
+      const bool takes_other = to_.tls ? is_non_tls_response(why) : code == CURLE_GOT_NOTHING;
       return {.code = Code::io,
               .message = "cannot reach " + to_.origin() + ": " + why +
                          (takes_other ? scheme_advice(to_) : "")};

@@ -37,13 +37,13 @@ class Transfer {
   void trust(const Authorities& authorities);
 
   /// Abandons the request if it stalls and `probe` finds that another server has taken over.
-  void watch_with(Lookout& lookout) { lookout_ = &lookout; }
+  void watch_with(TakeoverProbe& probe) { probe_ = &probe; }
 
   /// Sends the request like Http::send(), but returns a redirect as a response.
   [[nodiscard]] Async<Result<Response>> run();
 
   /// Makes run() return an error.
-  void break_off();
+  void cancel();
 
   /// Returns the absolute URL that the response redirects to, or "" if it is not a redirect.
   [[nodiscard]] std::string redirect() const;
@@ -53,12 +53,12 @@ class Transfer {
   using Timer = asio::basic_waitable_timer<Clock, asio::wait_traits<Clock>, Executor>;
 
   Async<void> perform();
-  Async<void> look_out();
+  Async<void> check_for_takeover();
   Async<void> connect();
-  [[nodiscard]] Clock::time_point next_look() const;
+  [[nodiscard]] Clock::time_point next_probe_time() const;
   void set_request(const Request& request);
   void set_body(const Request& request);
-  Result<std::size_t> give(std::span<char> out);
+  Result<std::size_t> read_body(std::span<char> out);
   void add_header(std::string_view name, std::string_view value);
   void end(CURLcode code);
   void read_head();
@@ -69,7 +69,7 @@ class Transfer {
   static curl_socket_t open_socket(void* self, curlsocktype purpose, curl_sockaddr* address);
   static int skip_connecting(void* self, curl_socket_t socket, curlsocktype purpose);
   static int before_sending(void* self, char*, char*, int, int);
-  static std::size_t give_body(char* out, std::size_t one, std::size_t size, void* self);
+  static std::size_t on_read(char* out, std::size_t one, std::size_t size, void* self);
   static int seek_in_body(void* self, curl_off_t offset, int origin);
   static std::size_t on_body(char* data, std::size_t one, std::size_t size, void* self);
   static int on_progress(void* self, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent);
@@ -81,18 +81,18 @@ class Transfer {
   Timer timer_;
   CURL* easy_;
   curl_slist* headers_ = nullptr;
-  std::string words_;  // libcurl's error buffer
+  std::string error_buffer_;  // libcurl's error buffer
 
   // We open new connections ourselves, because libcurl tries same-family addresses one at a time.
-  std::vector<Connecting::Address> addresses_;  // resolved by libcurl for the server or its proxy
-  std::optional<Connecting> connecting_;
+  std::vector<Connector::Address> addresses_;  // resolved by libcurl for the server or its proxy
+  std::optional<Connector> connector_;
   curl_socket_t socket_ = CURL_SOCKET_BAD;  // connected, and not yet handed to libcurl
 
-  Lookout* lookout_ = nullptr;
-  Clock::time_point last_look_;
-  Clock::time_point last_moved_;
+  TakeoverProbe* probe_ = nullptr;
+  Clock::time_point last_probe_;
+  Clock::time_point last_activity_;
   curl_off_t moved_bytes_ = 0;
-  std::uint64_t given_ = 0;  // read position in a streamed request body
+  std::uint64_t body_offset_ = 0;  // read position in a streamed request body
   int times_sent_ = 0;
   std::uint64_t body_bytes_ = 0;
   std::optional<CURLcode> ended_;

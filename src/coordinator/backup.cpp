@@ -74,7 +74,7 @@ Backup::Entry Backup::entry(std::size_t number) const {
 Result<std::string> Backup::read() {
   std::string part;
   while (part.size() < kPartBytes && !sealed_) {
-    const Result<> added = source_ ? go_on(part) : begin(part);
+    const Result<> added = source_ ? append_data(part) : begin(part);
     if (!added) return std::unexpected(added.error());
   }
   if (!sealed_) hash_.update(part);
@@ -119,7 +119,7 @@ Result<> Backup::begin(std::string& part) {
 }
 
 /// Appends the next piece of the current file, followed by padding if the file ends.
-Result<> Backup::go_on(std::string& part) {
+Result<> Backup::append_data(std::string& part) {
   Source& from = *source_;
   const auto length = static_cast<std::size_t>(
       std::min<std::uint64_t>(from.size - from.offset, kPartBytes - part.size()));

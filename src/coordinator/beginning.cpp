@@ -37,9 +37,9 @@ constexpr std::size_t kMaxSources = kMaxTaskFiles;
 
 /// Collects all input files of a task, and pins new content until it is recorded. Small files share
 /// one payload. Blocks on disk I/O.
-class Borrowing {
+class FileCollector {
  public:
-  Borrowing(const TaskStore& tasks, Contents& contents) : tasks_(tasks), contents_(contents) {}
+  FileCollector(const TaskStore& tasks, Contents& contents) : tasks_(tasks), contents_(contents) {}
 
   /// Adds the task's own files and those it borrows from its predecessors. Fails with `not_found`
   /// if a file is missing, and with `invalid` if there are too many files or a path is invalid.
@@ -154,7 +154,7 @@ class Borrowing {
       return fail(Code::invalid, "it would have more than " + std::to_string(kMaxTaskFiles) +
                                      " files, including those from other tasks");
     }
-    if (const std::string_view flaw = path_flaw(path); !flaw.empty()) {
+    if (const std::string_view flaw = path_problem(path); !flaw.empty()) {
       return fail(Code::invalid, "the path " + json::quote(path) + " " + std::string(flaw));
     }
     const Payload& content = lender.result()->written->files.contents[written.content];
@@ -187,7 +187,7 @@ class Borrowing {
   }
 
   Result<> add_large(const TaskFile& written, const Payload& content, TaskFile& file) {
-    auto pin = cut_out(written, *content.content);
+    auto pin = extract(written, *content.content);
     if (!pin) return std::unexpected(pin.error());
     file.content = static_cast<std::uint32_t>(files_.contents.size());
     files_.contents.push_back({.bytes = {}, .content = pin->digest(), .size = written.size});
@@ -196,7 +196,7 @@ class Borrowing {
   }
 
   /// Extracts `file` from `content` and stores it as separate content.
-  Result<Contents::Pin> cut_out(const TaskFile& file, const Digest& content) {
+  Result<Contents::Pin> extract(const TaskFile& file, const Digest& content) {
     if (auto known = contents_.pin(file.sha256)) return known;  // already stored separately
     auto writer = contents_.create();
     if (!writer) return std::unexpected(writer.error());
@@ -228,36 +228,36 @@ class Borrowing {
 };
 
 /// Returns whether retrying cannot fix the error.
-bool is_hopeless(const Error& error) {
+bool is_permanent(const Error& error) {
   return error.code == Code::not_found || error.code == Code::invalid;
 }
 
 }  // namespace
 
 void Loop::begin(TaskPtr task, unsigned failures) {
-  parts_.pools.quick.post([this, task = std::move(task), failures] {
-    auto all = std::make_unique<Borrowing>(parts_.views.tasks, parts_.contents);
-    const Result<> done = all->add_borrowed(*task->spec, parts_.views.sets);
-    if (!done && !is_hopeless(done.error())) {
+  services_.pools.quick.post([this, task = std::move(task), failures] {
+    auto all = std::make_unique<FileCollector>(services_.views.tasks, services_.contents);
+    const Result<> done = all->add_borrowed(*task->spec, services_.views.sets);
+    if (!done && !is_permanent(done.error())) {
       if (failures == 0) {
         spdlog::warn("cannot prepare the files of task {}; will retry: {}", task->id.to_string(),
                      done.error().message);
       }
-      return again_later(failures + 1, [this, task, failures] { begin(task, failures + 1); });
+      return retry_later(failures + 1, [this, task, failures] { begin(task, failures + 1); });
     }
-    enqueue([this, id = task->id, all = std::move(all), done](Result<Turn*> turn) {
-      if (!turn) return;
-      Writer& writer = (*turn)->writer;
+    enqueue([this, id = task->id, all = std::move(all), done](Result<CommitCycle*> cycle) {
+      if (!cycle) return;
+      Transaction& transaction = (*cycle)->transaction;
       if (!done) {
-        const auto cancelled = core_.cancel(writer.now, id, done.error().message);
+        const auto cancelled = scheduler_.cancel(transaction.now, id, done.error().message);
         return static_cast<void>(cancelled);  // the task may have ended in the meantime
       }
-      const TaskPtr begun = core_.begin(writer.now, id, all->files(), all->lineage());
+      const TaskPtr begun = scheduler_.begin(transaction.now, id, all->files(), all->lineage());
       if (!begun) return;
       for (const Payload& content : all->fresh()) {
-        if (content.content) writer.refer(begun->spec->owner, *content.content, content.size);
+        if (content.content) transaction.refer(begun->spec->owner, *content.content, content.size);
       }
-      if (begun->spec->reuse) writer.answer(*begun);
+      if (begun->spec->reuse) transaction.complete_by_reuse(*begun);
     });
   });
 }

@@ -68,7 +68,7 @@ class Encoder {
     (field(members), ...);
   }
   template <class Member>
-  [[gnu::always_inline]] void operator()(const Member& member, const About& about) {
+  [[gnu::always_inline]] void operator()(const Member& member, const FieldSpec& about) {
     VCP_CHECK(about.since <= kRecordVersion);
     if (about.stored && about.since <= version) field(member);
   }
@@ -112,14 +112,14 @@ class Encoder {
     if (value) field(*value);
   }
   template <class T>
-  void field(const Rare<T>& value) {
+  void field(const BoxedOptional<T>& value) {
     field(value.has_value());
     if (value) field(*value);
   }
   template <class T>
-  void field(const Usual<T>& value) {
-    field(!value.is_usual());
-    if (!value.is_usual()) field(*value);
+  void field(const BoxedDefault<T>& value) {
+    field(!value.is_default());
+    if (!value.is_default()) field(*value);
   }
   template <class T>
   void field(const std::shared_ptr<const T>& value) {
@@ -202,7 +202,7 @@ class Decoder {
     (field(members), ...);
   }
   template <class Member>
-  [[gnu::always_inline]] void operator()(Member& member, const About& about) {
+  [[gnu::always_inline]] void operator()(Member& member, const FieldSpec& about) {
     if (about.stored && version_ >= about.since) field(member);
   }
   template <class Part>
@@ -275,11 +275,11 @@ class Decoder {
     if (present) field(value.emplace());
   }
   template <class T>
-  void field(Rare<T>& value) {
+  void field(BoxedOptional<T>& value) {
     rare(value);
   }
   template <class T>
-  void field(Usual<T>& value) {
+  void field(BoxedDefault<T>& value) {
     rare(value);
   }
   template <class T>

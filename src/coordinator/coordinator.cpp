@@ -12,7 +12,7 @@ using mesh::TaskPtr;
 namespace {
 
 /// The disk counts as full if it has less free space than this in addition to its reserve.
-constexpr std::uint64_t kLeastSpace = 2 << 20;
+constexpr std::uint64_t kMinFreeBytes = 2 << 20;
 
 }  // namespace
 
@@ -22,7 +22,7 @@ Coordinator::Coordinator(asio::io_context& io, store::Backend& backend, store::C
                          const Clock& clock, Random& random, Options options, Observer observer)
     : backend_(backend),
       disk_reserve_bytes_(options.disk_reserve_bytes),
-      parts_{
+      services_{
           .clock = clock,
           .random = random,
           .pools = {.quick = Pool(io, options.stepped ? 0 : options.pool_threads,
@@ -37,30 +37,30 @@ Coordinator::Coordinator(asio::io_context& io, store::Backend& backend, store::C
                     .events = EventLog(options.keep_events),
                     .history = History(clock.now())},
           .contents = Contents(files, backend,
-                               [this](const Digest& digest) { parts_.remove_later(digest); }),
+                               [this](const Digest& digest) { services_.remove_later(digest); }),
           .live_logs = LiveLogs(clock),
           .receipts = ReceiptLog(backend, random, options.receipts),
           .proofs = ProofVerifier(files, std::move(options.receipt_verifiers), random,
                                   std::move(observer.verified_proofs))} {}
 
-Coordinator::~Coordinator() { parts_.pools.stop(); }
+Coordinator::~Coordinator() { services_.pools.stop(); }
 
 Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
                                                        store::Backend& backend,
                                                        store::ContentStore& files,
                                                        const Clock& clock, Random& random,
                                                        Options options, Observer observer) {
-  const Result<> own = go_on_with_copy(backend, clock.now());
+  const Result<> own = adopt_copy(backend, clock.now());
   if (!own) return std::unexpected(own.error());
   const auto last_commit = store::last_commit(backend);
   if (!last_commit) return std::unexpected(last_commit.error());
   std::unique_ptr<Coordinator> coordinator(
       new Coordinator(io, backend, files, clock, random, options, observer));
   coordinator->loop_ =
-      std::make_unique<Loop>(coordinator->parts_, io, backend, options, observer, *last_commit);
+      std::make_unique<Loop>(coordinator->services_, io, backend, options, observer, *last_commit);
   const Result<> loaded = coordinator->loop_->load();
   if (!loaded) return std::unexpected(loaded.error());
-  const Result<> swept = coordinator->parts_.contents.remove_all_unused();
+  const Result<> swept = coordinator->services_.contents.remove_all_unused();
   // If the database cannot list its content now, unused content is removed at the next start.
   if (!swept && swept.error().code != Code::unavailable && swept.error().code != Code::no_space) {
     return std::unexpected(swept.error());
@@ -72,7 +72,7 @@ Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
 void Coordinator::close() {
   backend_.prepare_to_stop();
   loop_->close();
-  parts_.live_logs.close();
+  services_.live_logs.close();
 }
 
 // --- Writing
@@ -90,15 +90,16 @@ Async<T> Coordinator::decided(Asked&& asked) {
   auto job = std::make_unique<Job>(*this, std::forward<Asked>(asked));
   return suspend<T>([job = std::move(job)](auto resume) mutable {
     Coordinator& self = job->coordinator;
-    self.enqueue([job = std::move(job), resume = std::move(resume)](Result<Turn*> turn) mutable {
-      if (!turn) return resume(std::unexpected(turn.error()));
-      job->coordinator.decide(**turn, job->asked, job->outcome);
-      (*turn)->when_durable.emplace_back(
-          [job = std::move(job), resume = std::move(resume)](const Result<>& durable) mutable {
-            if (durable) return resume(std::move(job->outcome));
-            resume(std::unexpected(durable.error()));
-          });
-    });
+    self.enqueue(
+        [job = std::move(job), resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+          if (!cycle) return resume(std::unexpected(cycle.error()));
+          job->coordinator.decide(**cycle, job->asked, job->outcome);
+          (*cycle)->when_durable.emplace_back(
+              [job = std::move(job), resume = std::move(resume)](const Result<>& durable) mutable {
+                if (durable) return resume(std::move(job->outcome));
+                resume(std::unexpected(durable.error()));
+              });
+        });
   });
 }
 
@@ -112,38 +113,40 @@ Async<Result<std::vector<Result<Created>>>> Coordinator::create_all(
   return decided<Result<Outcomes>, Outcomes>(std::move(creations));
 }
 
-void Coordinator::decide(Turn& turn, std::vector<Creation>& creations,
+void Coordinator::decide(CommitCycle& cycle, std::vector<Creation>& creations,
                          std::vector<Result<Created>>& outcomes) {
   outcomes.resize(creations.size());
-  for (std::size_t i = 0; i < creations.size(); ++i) decide(turn, creations[i], outcomes[i]);
+  for (std::size_t i = 0; i < creations.size(); ++i) decide(cycle, creations[i], outcomes[i]);
 }
 
-void Coordinator::decide(Turn& turn, Creation& creation, Result<Created>& outcome) {
+void Coordinator::decide(CommitCycle& cycle, Creation& creation, Result<Created>& outcome) {
   Command<Render> command = std::move(creation.command);  // frees its captures on return
   if (creation.token) {
-    if (const Result<> serves = turn.writer.check_token(*creation.token); !serves) {
-      outcome = std::unexpected(serves.error());
+    if (const Result<> valid = cycle.transaction.check_token(*creation.token); !valid) {
+      outcome = std::unexpected(valid.error());
       return;
     }
   }
-  if (creation.once) {
-    auto known = loop_->answers().find(*creation.once, turn.writer.now);
+  if (creation.idempotency_key) {
+    auto known = loop_->idempotency_store().find(*creation.idempotency_key, cycle.transaction.now);
     if (!known) {
       outcome = std::unexpected(known.error());
       return;
     }
-    if (*known && (!creation.stands || creation.stands(turn.writer, **known))) {
-      outcome = Created{.answer = std::move((*known)->answer), .replayed = true};
+    if (*known && (!creation.still_exists || creation.still_exists(cycle.transaction, **known))) {
+      outcome = Created{.response = std::move((*known)->response), .replayed = true};
       return;
     }
   }
-  auto render = command(turn.writer);
+  auto render = command(cycle.transaction);
   if (!render) {
     outcome = std::unexpected(render.error());
     return;
   }
-  if (creation.once) loop_->answers().claim(*creation.once, turn.writer.commit);
-  turn.after_placement.push_back({std::move(*render), creation.once, outcome->answer});
+  if (creation.idempotency_key)
+    loop_->idempotency_store().claim(*creation.idempotency_key, cycle.transaction.commit);
+  cycle.after_placement.push_back(
+      {std::move(*render), creation.idempotency_key, outcome->response});
 }
 
 // --- Waiting
@@ -153,33 +156,33 @@ Async<Result<std::vector<mesh::Offer>>> Coordinator::lease(NodeId node, std::uin
   using Offers = Result<std::vector<mesh::Offer>>;
   return suspend<Offers>([this, node = std::move(node), max, wait](auto resume) mutable {
     enqueue([this, node = std::move(node), max, wait,
-             resume = std::move(resume)](Result<Turn*> turn) mutable {
-      if (!turn) return resume(std::unexpected(turn.error()));
-      loop_->poll(**turn, node, max, wait, std::move(resume));
+             resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      loop_->poll(**cycle, node, max, wait, std::move(resume));
     });
   });
 }
 
 void Coordinator::end_polls_of(NodeId node) {
-  enqueue([node = std::move(node)](Result<Turn*> turn) {
-    if (turn) (*turn)->writer.core.end_polls(node);
+  enqueue([node = std::move(node)](Result<CommitCycle*> cycle) {
+    if (cycle) (*cycle)->transaction.scheduler.end_polls(node);
   });
 }
 
 Async<Result<TaskPtr>> Coordinator::ended(TaskId id, Duration wait) {
   return suspend<Result<TaskPtr>>([this, id, wait](auto resume) mutable {
-    enqueue([this, id, wait, resume = std::move(resume)](Result<Turn*> turn) mutable {
-      if (!turn) return resume(std::unexpected(turn.error()));
-      loop_->watch(**turn, id, wait, std::move(resume));
+    enqueue([this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      loop_->watch(**cycle, id, wait, std::move(resume));
     });
   });
 }
 
 Async<Result<mesh::SetPtr>> Coordinator::ended(mesh::SetId id, Duration wait) {
   return suspend<Result<mesh::SetPtr>>([this, id, wait](auto resume) mutable {
-    enqueue([this, id, wait, resume = std::move(resume)](Result<Turn*> turn) mutable {
-      if (!turn) return resume(std::unexpected(turn.error()));
-      loop_->watch(**turn, id, wait, std::move(resume));
+    enqueue([this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      loop_->watch(**cycle, id, wait, std::move(resume));
     });
   });
 }
@@ -205,22 +208,22 @@ Async<Result<>> Coordinator::durable_now() {
 // --- Stepping
 
 void Coordinator::Steps::commit() { coordinator_.loop_->step_commits(); }
-bool Coordinator::Steps::work() { return coordinator_.parts_.pools.step(); }
+bool Coordinator::Steps::work() { return coordinator_.services_.pools.step(); }
 std::optional<Time> Coordinator::Steps::wakes_at() const { return coordinator_.loop_->wakes_at(); }
 void Coordinator::Steps::wake() { coordinator_.loop_->wake(); }
 
-void Coordinator::on_clock_set(std::function<void(Writer&, Duration)> follow) {
+void Coordinator::on_clock_set(std::function<void(Transaction&, Duration)> follow) {
   loop_->on_clock_set(std::move(follow));
 }
 
 // --- Reading
 
 Result<> Coordinator::has_room(std::uint64_t bytes) const {
-  const auto disk = parts_.contents.disk();
+  const auto disk = services_.contents.disk();
   if (!disk) return {};
   const std::uint64_t reserve = std::min<std::uint64_t>(disk_reserve_bytes_, disk->capacity / 20);
   const std::uint64_t room = disk->available - std::min<std::uint64_t>(disk->available, reserve);
-  if (room >= kLeastSpace && is_disk_full_ && is_disk_full_.exchange(false)) {
+  if (room >= kMinFreeBytes && is_disk_full_ && is_disk_full_.exchange(false)) {
     spdlog::info("the disk has room again: {} bytes are free", disk->available);
   }
   if (disk->available >= reserve && room >= bytes) return {};
@@ -228,7 +231,7 @@ Result<> Coordinator::has_room(std::uint64_t bytes) const {
                         " bytes are free, and " + std::to_string(reserve) +
                         " are reserved for results and for freeing space";
   // One request that is too large for the disk does not make it full.
-  if (room < kLeastSpace && !is_disk_full_.exchange(true)) {
+  if (room < kMinFreeBytes && !is_disk_full_.exchange(true)) {
     spdlog::warn("{}; submissions and uploads are refused until there is room", message);
   }
   return fail(Code::no_space, std::move(message));
@@ -242,7 +245,7 @@ Result<> Coordinator::can_write() const {
                                   ? "the store cannot be written: the disk is full"
                                   : "the store cannot be written");
   }
-  return has_room(kLeastSpace);
+  return has_room(kMinFreeBytes);
 }
 
 Statistics Coordinator::statistics() const { return loop_->statistics(); }

@@ -52,31 +52,31 @@ bool has_sound_original(const Views& views, const EndedTask& task) {
 }
 
 /// Removes the task from the reuse index. If it reused a result, the original task replaces it.
-void erase_equal(Writer& writer, const EndedTask& task) {
+void erase_equal(Transaction& transaction, const EndedTask& task) {
   for (const std::string& key : task.equality) {
     const auto is_noted = [&] {
-      const auto known = writer.views.store.get(Table::equal, key);
+      const auto known = transaction.views.store.get(Table::equal, key);
       return known && *known && **known == task.id.view();
     };
     if (key.empty() || !is_noted()) continue;
     // An earlier cycle may have deleted both this entry and the task that refutes the original.
     // Both leave the store together when that commit becomes durable, so recheck the entry last.
-    if (has_sound_original(writer.views, task) && is_noted()) {
-      writer.batch.put(Table::equal, key, task.original->view());
+    if (has_sound_original(transaction.views, task) && is_noted()) {
+      transaction.batch.put(Table::equal, key, task.original->view());
     } else {
-      writer.batch.erase(Table::equal, key);
+      transaction.batch.erase(Table::equal, key);
     }
   }
 }
 
 /// Erases the task's entry in its set. If a retry replaced the task, the entry belongs to the
 /// successor, so only the replacement marker is erased.
-void erase_place(Writer& writer, const mesh::SetPlace& place, const TaskId& task) {
+void erase_place(Transaction& transaction, const mesh::SetPosition& place, const TaskId& task) {
   const std::string key = replaced_prefix(place.set).append(task.view());
-  if (writer.views.store.get(Table::meta, key).value_or(std::nullopt)) {
-    writer.batch.erase(Table::meta, key);
+  if (transaction.views.store.get(Table::meta, key).value_or(std::nullopt)) {
+    transaction.batch.erase(Table::meta, key);
   } else {
-    writer.batch.erase(Table::set_tasks, place_key(place));
+    transaction.batch.erase(Table::set_tasks, place_key(place));
   }
 }
 
@@ -92,18 +92,19 @@ std::size_t add_member(const Views& views, const TaskId& id, std::vector<EndedTa
   return 1;
 }
 
-void erase_task(Writer& writer, const EndedTask& task) {
-  store::Batch& batch = writer.batch;
+void erase_task(Transaction& transaction, const EndedTask& task) {
+  store::Batch& batch = transaction.batch;
   const std::string owned = owned_key(task.owner, task.id.view());
   batch.erase(Table::finished, task.id.view());
   batch.erase(Table::by_owner, owned);
   batch.erase(Table::dead, owned);
   for (const std::string& key : task.tags) batch.erase(Table::by_tag, key);
-  if (task.place) erase_place(writer, *task.place, task.id);
-  erase_equal(writer, task);
+  if (task.place) erase_place(transaction, *task.place, task.id);
+  erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));
-  for (const Digest& content : task.contents) writer.release(task.owner, content, task.ended_at);
+  for (const Digest& content : task.contents)
+    transaction.release(task.owner, content, task.ended_at);
 }
 
 }  // namespace
@@ -122,33 +123,35 @@ EndedTask::EndedTask(const mesh::Task& task)
     for (const mesh::Payload* payload : payloads) contents.push_back(*payload->content);
   }
   if (const mesh::Evidence* evidence = task.evidence()) proof = evidence->id;
-  if (task.rechecked || !task.own_runs->empty()) checked = std::make_shared<mesh::Task>(task);
+  if (task.rechecked || !task.coordinator_runs->empty())
+    checked = std::make_shared<mesh::Task>(task);
 }
 
-Result<DeletedTasks> delete_tasks(Writer& writer, std::span<const EndedTask> tasks) {
+Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const EndedTask> tasks) {
   DeletedTasks counts;
   std::vector<const EndedTask*> going;
   std::vector<TaskId> ids;
   std::vector<std::string> refuted;
   for (const EndedTask& task : tasks) {
     // Releasing a task's content twice could remove files that other tasks still use.
-    const Result<bool> kept = writer.views.tasks.is_kept(task.id);
+    const Result<bool> kept = transaction.views.tasks.is_kept(task.id);
     if (!kept) return std::unexpected(kept.error());
     if (!*kept) continue;
-    if (task.place && writer.core.find_set(task.place->set)) {
+    if (task.place && transaction.scheduler.find_set(task.place->set)) {
       ++counts.in_sets;
-    } else if (writer.core.is_awaited({task.id.bytes})) {
+    } else if (transaction.scheduler.is_awaited({task.id.bytes})) {
       ++counts.needed;
     } else {
       going.push_back(&task);
       ids.push_back(task.id);
-      if (task.checked) add_refuted(writer.views.store, writer.views.tasks, *task.checked, refuted);
+      if (task.checked)
+        add_refuted(transaction.views.store, transaction.views.tasks, *task.checked, refuted);
     }
   }
-  writer.forget_tasks(ids);
-  for (const EndedTask* task : going) erase_task(writer, *task);
+  transaction.forget_tasks(ids);
+  for (const EndedTask* task : going) erase_task(transaction, *task);
   // Without the task that refuted them, these results would be reused again.
-  for (const std::string& key : refuted) writer.batch.erase(Table::equal, key);
+  for (const std::string& key : refuted) transaction.batch.erase(Table::equal, key);
   counts.deleted = ids.size();
   return counts;
 }
@@ -175,42 +178,42 @@ Result<std::vector<SetDeletion>> SetDeletion::unfinished(const store::Backend& b
   return all;
 }
 
-Result<> SetDeletion::step(Writer& writer) {
-  return set_ ? remove_set(writer) : delete_members(writer);
+Result<> SetDeletion::step(Transaction& transaction) {
+  return set_ ? remove_set(transaction) : delete_members(transaction);
 }
 
-Result<> SetDeletion::remove_set(Writer& writer) {
-  const mesh::SetPtr set = writer.core.find_set(id_);
+Result<> SetDeletion::remove_set(Transaction& transaction) {
+  const mesh::SetPtr set = transaction.scheduler.find_set(id_);
   if (!set) return fail(Code::not_found, "there is no such set");
   if (!set->has_ended()) {
     return fail(Code::conflict, "the set has not ended; cancel it or wait for it first");
   }
   if (set != set_) return fail(Code::conflict, "the set has just changed; try again");
-  if (writer.core.is_awaited({id_.bytes})) {
+  if (transaction.scheduler.is_awaited({id_.bytes})) {
     return fail(Code::conflict, "unfinished tasks need the files of this set");
   }
-  const Result<bool> all_checked = check_members(writer);
+  const Result<bool> all_checked = check_members(transaction);
   if (!all_checked) return std::unexpected(all_checked.error());
   if (!*all_checked) return {};
-  writer.core.forget_set(id_);
-  writer.batch.put(Table::meta, deleted_set_key(id_), "");
+  transaction.scheduler.forget_set(id_);
+  transaction.batch.put(Table::meta, deleted_set_key(id_), "");
   set_.reset();
   return {};
 }
 
 /// Checks that no task depends on the next batch of the set's tasks. Returns true after the last.
-Result<bool> SetDeletion::check_members(const Writer& writer) {
+Result<bool> SetDeletion::check_members(const Transaction& transaction) {
   const std::uint32_t end = std::min(checked_ + kMaxCheckedMembers, set_->submitted);
   if (checked_ == end) return true;
   std::optional<TaskId> needed;
   const auto visit = [&](std::string_view, std::string_view value) {
     const auto id = id_at_end<TaskId>(value);
-    if (writer.core.is_awaited({id.bytes})) needed = id;
+    if (transaction.scheduler.is_awaited({id.bytes})) needed = id;
     return !needed;
   };
   const Result<> scanned =
-      writer.views.store.scan(Table::set_tasks, place_key({id_, checked_}), place_key({id_, end}),
-                              store::Order::ascending, visit);
+      transaction.views.store.scan(Table::set_tasks, place_key({id_, checked_}),
+                                   place_key({id_, end}), store::Order::ascending, visit);
   if (!scanned) return std::unexpected(scanned.error());
   if (needed) {
     return fail(Code::conflict,
@@ -221,48 +224,49 @@ Result<bool> SetDeletion::check_members(const Writer& writer) {
 }
 
 /// Deletes the next batch of tasks: the set's current members first, then the replaced ones.
-Result<> SetDeletion::delete_members(Writer& writer) {
+Result<> SetDeletion::delete_members(Transaction& transaction) {
   std::vector<EndedTask> members;
   std::size_t weight = 0;
   const auto walk = [&](Table table, const std::string& prefix) {
     const auto visit = [&](std::string_view key, std::string_view value) {
       next_ = std::string(key) + '\0';
-      weight += add_member(writer.views, id_at_end<TaskId>(at_replaced_ ? key : value), members);
-      return weight < kMaxDeletedPerTurn;
+      weight +=
+          add_member(transaction.views, id_at_end<TaskId>(at_replaced_ ? key : value), members);
+      return weight < kMaxDeletedPerCycle;
     };
     const std::string first = next_.empty() ? prefix : next_;
     const std::string last = prefix + std::string(TaskId{}.bytes.size() + 1, '\xff');
-    return writer.views.store.scan(table, first, last, store::Order::ascending, visit);
+    return transaction.views.store.scan(table, first, last, store::Order::ascending, visit);
   };
   if (!at_replaced_) {
     if (const Result<> read = walk(Table::set_tasks, std::string(id_.view())); !read) return read;
-    at_replaced_ = weight < kMaxDeletedPerTurn;
+    at_replaced_ = weight < kMaxDeletedPerCycle;
     if (at_replaced_) next_.clear();
   }
   if (at_replaced_) {
     if (const Result<> read = walk(Table::meta, replaced_prefix(id_)); !read) return read;
   }
-  const Result<DeletedTasks> counts = delete_tasks(writer, members);
+  const Result<DeletedTasks> counts = delete_tasks(transaction, members);
   if (!counts) return std::unexpected(counts.error());
   postponed_ = postponed_ || counts->needed > 0;
-  done_ = weight < kMaxDeletedPerTurn;
-  if (done_ && !postponed_) writer.batch.erase(Table::meta, deleted_set_key(id_));
+  done_ = weight < kMaxDeletedPerCycle;
+  if (done_ && !postponed_) transaction.batch.erase(Table::meta, deleted_set_key(id_));
   return {};
 }
 
 // --- Blobs
 
-Result<> BlobDeletion::step(Writer& writer) {
-  const auto page = writer.views.blobs.list(filter_.owner, reached_, kMaxDeletedPerTurn);
+Result<> BlobDeletion::step(Transaction& transaction) {
+  const auto page = transaction.views.blobs.list(filter_.owner, reached_, kMaxDeletedPerCycle);
   for (const auto& blob : page) {
-    const Holding holding = writer.views.usage.holding(blob->owner, blob->digest);
+    const Holding holding = transaction.views.usage.holding(blob->owner, blob->digest);
     const bool goes = filter_.only_orphaned ? is_orphaned(holding) : !is_in_use(holding);
     if (!goes || holding.used_at >= filter_.used_before) continue;
     ++blobs_;
     bytes_ += blob->size;
-    if (!filter_.dry_run) writer.erase_blob(*blob);
+    if (!filter_.dry_run) transaction.erase_blob(*blob);
   }
-  done_ = page.size() < kMaxDeletedPerTurn;
+  done_ = page.size() < kMaxDeletedPerCycle;
   if (!done_) reached_.emplace(page.back()->owner, page.back()->digest);
   return {};
 }

@@ -43,9 +43,9 @@ EventLog::Page EventLog::read(std::uint64_t after, const EventFilter& filter,
   const std::shared_lock lock(mutex_);
   const std::uint64_t first = std::max(after + 1, first_);
   Page page{.events = {}, .reached = first - 1, .first = first};
-  std::size_t looks = 0;
+  std::size_t examined = 0;
   for (std::uint64_t number = first; number <= shown_; ++number) {
-    if (++looks > kMaxEventsSeen || page.events.size() == max) break;
+    if (++examined > kMaxEventsSeen || page.events.size() == max) break;
     const Event& event = events_[number - first_];
     if (filter.admits(event)) page.events.emplace_back(number, event);
     page.reached = number;

@@ -38,8 +38,9 @@ Result<std::unique_ptr<FlJobs>> FlJobs::open(Coordinator& coordinator,
                                              FlOptions options) {
   std::unique_ptr<FlJobs> jobs(new FlJobs(coordinator, backend, io, options));
   if (const Result<> loaded = jobs->load(); !loaded) return std::unexpected(loaded.error());
-  coordinator.on_clock_set(
-      [jobs = jobs.get()](Writer& writer, Duration by) { jobs->follow_clock(writer, by); });
+  coordinator.on_clock_set([jobs = jobs.get()](Transaction& transaction, Duration by) {
+    jobs->follow_clock(transaction, by);
+  });
   asio::co_spawn(io, jobs->tick(), asio::detached);
   return jobs;
 }
@@ -73,7 +74,7 @@ Result<> FlJobs::restore(FlJob job) {
     entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
   }
   const FlJobId id = job.id;
-  ids_.go_on_after(id);
+  ids_.continue_after(id);
   // The clock may have been fast when the deadline was stored.
   const Duration longest(job.terms.round_timeout_ms);
   job.closes_at = std::min(job.closes_at, coordinator_.clock().now() + longest);
@@ -167,14 +168,14 @@ Result<> FlJobs::check(const Entry& entry, const UpdateKey& key) {
   if (const Result<> begun = check_under_way(job); !begun) return begun;
   if (round > job.round) return fail(Code::conflict, quoted_round(round) + " is not open yet");
   const bool stale = round < job.round;
-  if (stale && !job.terms.takes_stale_updates()) {
+  if (stale && !job.terms.accepts_stale_updates()) {
     return fail(Code::conflict, quoted_round(round) + " is closed");
   }
   if (!job.model(round)) {
     return fail(Code::conflict, "the model of " + quoted_round(round) + " is no longer kept");
   }
   if (job.state == FlState::paused) return fail(Code::conflict, "the job is paused");
-  if (job.terms.takes_stale_updates()) {
+  if (job.terms.accepts_stale_updates()) {
     // Updates that arrive while a buffer is being aggregated go into the next buffer.
     if (entry.accepted < 2 * job.terms.target()) return {};
     return fail(Code::unavailable, "waiting updates are being aggregated; try again soon");
@@ -186,7 +187,7 @@ Result<> FlJobs::check(const Entry& entry, const UpdateKey& key) {
 
 // --- Commands
 
-Result<FlJobView> FlJobs::create(Writer& writer, std::string owner, FlTerms terms,
+Result<FlJobView> FlJobs::create(Transaction& transaction, std::string owner, FlTerms terms,
                                  std::optional<fl::PrivacyPlan> plan) {
   const std::unique_lock lock(mutex_);
   const auto there = static_cast<std::uint64_t>(std::ranges::count_if(
@@ -197,36 +198,37 @@ Result<FlJobView> FlJobs::create(Writer& writer, std::string owner, FlTerms term
                                     " federated learning jobs; the limit is " +
                                     std::to_string(most));
   }
-  FlJob job{.id = ids_.next<FlJobId>(writer.now),
+  FlJob job{.id = ids_.next<FlJobId>(transaction.now),
             .owner = std::move(owner),
             .terms = std::move(terms),
-            .created_at = writer.now,
-            .updated_at = writer.now,
+            .created_at = transaction.now,
+            .updated_at = transaction.now,
             .clip = plan ? plan->first_clip() : 0,
             .models = {}};
   Entry& entry = entries_[job.id];
   if (plan) entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
-  put(writer, entry, std::move(job));
+  put(transaction, entry, std::move(job));
   return view(entry);
 }
 
-Result<FlJobView> FlJobs::set_model(Writer& writer, const FlJobId& id, const StoredFile& model) {
+Result<FlJobView> FlJobs::set_model(Transaction& transaction, const FlJobId& id,
+                                    const StoredFile& model) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> entry = entry_of(id);
   if (!entry) return std::unexpected(entry.error());
   FlJob job = *(*entry)->job;
   if (job.state != FlState::waiting)
     return fail(Code::conflict, "the job already has its first model");
-  writer.refer(job.owner, model.digest, model.size);
+  transaction.refer(job.owner, model.digest, model.size);
   job.models.push_back({.round = 1, .file = model});
   job.state = FlState::running;
-  open_next_round(writer, **entry, job);
-  put(writer, **entry, std::move(job));
-  arm_timer(writer.now);
+  open_next_round(transaction, **entry, job);
+  put(transaction, **entry, std::move(job));
+  arm_timer(transaction.now);
   return view(**entry);
 }
 
-Result<bool> FlJobs::accept(Writer& writer, const FlJobId& id, FlUpdate update) {
+Result<bool> FlJobs::accept(Transaction& transaction, const FlJobId& id, FlUpdate update) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> found = entry_of(id);
   if (!found) return std::unexpected(found.error());
@@ -243,35 +245,35 @@ Result<bool> FlJobs::accept(Writer& writer, const FlJobId& id, FlUpdate update) 
   }
   if (const Result<> checked = check(entry, key); !checked) return std::unexpected(checked.error());
   const auto node = node_of(update.client);
-  if (node && !end_training(writer, *entry.job, *node, update.round)) {
+  if (node && !end_training(transaction, *entry.job, *node, update.round)) {
     return fail(Code::conflict,
                 "this node has no active training lease for " + quoted_round(update.round));
   }
-  writer.refer(entry.job->owner, update.file.digest, update.file.size);
-  put_update(writer, entry, std::move(update));
+  transaction.refer(entry.job->owner, update.file.digest, update.file.size);
+  put_update(transaction, entry, std::move(update));
   ++entry.accepted;
   ++updates_accepted_;
-  advance(writer, entry);
+  advance(transaction, entry);
   return false;
 }
 
-Result<FlJobView> FlJobs::pause(Writer& writer, const FlJobId& id) {
+Result<FlJobView> FlJobs::pause(Transaction& transaction, const FlJobId& id) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> entry = entry_of(id);
   if (!entry) return std::unexpected(entry.error());
   FlJob job = *(*entry)->job;
   if (const Result<> begun = check_under_way(job); !begun) return std::unexpected(begun.error());
   if (job.state == FlState::running) {
-    release_nodes(writer, job);
+    release_nodes(transaction, job);
     job.state = FlState::paused;
     job.reason = "paused on request";
-    announce(writer, job, job.round, "paused");
-    put(writer, **entry, std::move(job));
+    announce(transaction, job, job.round, "paused");
+    put(transaction, **entry, std::move(job));
   }
   return view(**entry);
 }
 
-Result<FlJobView> FlJobs::resume(Writer& writer, const FlJobId& id) {
+Result<FlJobView> FlJobs::resume(Transaction& transaction, const FlJobId& id) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> entry = entry_of(id);
   if (!entry) return std::unexpected(entry.error());
@@ -281,38 +283,38 @@ Result<FlJobView> FlJobs::resume(Writer& writer, const FlJobId& id) {
     job.state = FlState::running;
     job.reason.clear();
     job.extended = false;
-    job.closes_at = writer.now + Duration(job.terms.round_timeout_ms);
+    job.closes_at = transaction.now + Duration(job.terms.round_timeout_ms);
     (*entry)->retry_at.reset();
-    ask_nodes(writer, **entry, job);
-    announce(writer, job, job.round, "resumed");
-    put(writer, **entry, std::move(job));
-    advance(writer, **entry);
-    arm_timer(writer.now);
+    request_training(transaction, **entry, job);
+    announce(transaction, job, job.round, "resumed");
+    put(transaction, **entry, std::move(job));
+    advance(transaction, **entry);
+    arm_timer(transaction.now);
   }
   return view(**entry);
 }
 
-Result<> FlJobs::erase(Writer& writer, const FlJobId& id) {
+Result<> FlJobs::erase(Transaction& transaction, const FlJobId& id) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> found = entry_of(id);
   if (!found) return std::unexpected(found.error());
   const Entry& entry = **found;
   FlJob job = *entry.job;
-  release_nodes(writer, job);
-  for (const FlModel& model : job.models) writer.release(job.owner, model.file.digest);
-  if (job.optimizer) writer.release(job.owner, job.optimizer->digest);
+  release_nodes(transaction, job);
+  for (const FlModel& model : job.models) transaction.release(job.owner, model.file.digest);
+  if (job.optimizer) transaction.release(job.owner, job.optimizer->digest);
   for (const auto& [key, update] : entry.updates) {
-    if (update.counted_in == 0) writer.release(job.owner, update.file.digest);
-    writer.batch.erase(Table::fl_updates, fl_update_key(id, update));
+    if (update.counted_in == 0) transaction.release(job.owner, update.file.digest);
+    transaction.batch.erase(Table::fl_updates, fl_update_key(id, update));
   }
   for (std::uint64_t round = 1; round <= job.rounds_done(); ++round) {
-    writer.batch.erase(Table::fl_rounds, fl_round_key(id, round));
+    transaction.batch.erase(Table::fl_rounds, fl_round_key(id, round));
   }
   for (const auto& token : coordinator_.views().tokens.all()) {
-    if (token->fl && token->fl->job == id) writer.erase_token(token->id);
+    if (token->fl && token->fl->job == id) transaction.erase_token(token->id);
   }
-  writer.batch.erase(Table::fl_jobs, id.view());
-  announce(writer, job, job.round, "deleted");
+  transaction.batch.erase(Table::fl_jobs, id.view());
+  announce(transaction, job, job.round, "deleted");
   entries_.erase(id);
   return {};
 }
@@ -325,27 +327,27 @@ Result<FlJobs::Entry*> FlJobs::entry_of(const FlJobId& id) {
   return &found->second;
 }
 
-void FlJobs::put(Writer& writer, Entry& entry, FlJob job) {
-  job.updated_at = writer.now;
-  writer.batch.put(Table::fl_jobs, job.id.view(), encode(job));
+void FlJobs::put(Transaction& transaction, Entry& entry, FlJob job) {
+  job.updated_at = transaction.now;
+  transaction.batch.put(Table::fl_jobs, job.id.view(), encode(job));
   entry.job = std::make_shared<const FlJob>(std::move(job));
-  entry.commit = writer.commit;
+  entry.commit = transaction.commit;
 }
 
-void FlJobs::put_update(Writer& writer, Entry& entry, FlUpdate update) {
-  writer.batch.put(Table::fl_updates, fl_update_key(entry.job->id, update), encode(update));
+void FlJobs::put_update(Transaction& transaction, Entry& entry, FlUpdate update) {
+  transaction.batch.put(Table::fl_updates, fl_update_key(entry.job->id, update), encode(update));
   UpdateKey key{update.round, update.client};
   entry.updates.insert_or_assign(std::move(key), std::move(update));
-  entry.commit = writer.commit;
+  entry.commit = transaction.commit;
 }
 
-void FlJobs::announce(Writer& writer, const FlJob& job, std::uint64_t round, std::string_view state,
-                      std::string metrics) {
-  writer.announce({.job = job.id.to_string(),
-                   .round = round,
-                   .state = std::string(state),
-                   .owner = job.owner,
-                   .metrics = std::move(metrics)});
+void FlJobs::announce(Transaction& transaction, const FlJob& job, std::uint64_t round,
+                      std::string_view state, std::string metrics) {
+  transaction.announce({.job = job.id.to_string(),
+                        .round = round,
+                        .state = std::string(state),
+                        .owner = job.owner,
+                        .metrics = std::move(metrics)});
 }
 
 }  // namespace vcp::coordinator

@@ -38,17 +38,17 @@ mesh::TaskSpec training_task(const FlJob& job, mesh::Training training) {
 /// Returns the number of results that a training task is still waiting for.
 std::uint64_t outstanding(const mesh::Task& task) {
   const std::uint64_t clients = task.spec->training->clients;
-  return clients - std::min<std::uint64_t>(clients, task.answers.size());
+  return clients - std::min<std::uint64_t>(clients, task.node_results.size());
 }
 
 }  // namespace
 
 /// Submits a training task for the updates that the open round lacks and has not yet requested.
-void FlJobs::ask_nodes(Writer& writer, const Entry& entry, FlJob& job) {
+void FlJobs::request_training(Transaction& transaction, const Entry& entry, FlJob& job) {
   if (!job.terms.trainer) return;
   std::uint64_t expected = entry.accepted;
   std::erase_if(job.trainings, [&](const TaskId& id) {
-    const mesh::TaskPtr task = writer.core.find_task(id);
+    const mesh::TaskPtr task = transaction.scheduler.find_task(id);
     if (!task || is_final(task->status)) return true;
     expected += outstanding(*task);
     return false;
@@ -66,7 +66,8 @@ void FlJobs::ask_nodes(Writer& writer, const Entry& entry, FlJob& job) {
     const auto node = node_of(update.client);
     if (node && key.first == job.round) training.excluded.push_back(*node);
   }
-  const auto task = writer.core.submit(writer.now, training_task(job, std::move(training)));
+  const auto task =
+      transaction.scheduler.submit(transaction.now, training_task(job, std::move(training)));
   if (task) {
     job.trainings.push_back((*task)->id);
   } else {
@@ -77,12 +78,12 @@ void FlJobs::ask_nodes(Writer& writer, const Entry& entry, FlJob& job) {
 }
 
 /// Cancels the training tasks of rounds earlier than `before`.
-void FlJobs::release_nodes(Writer& writer, FlJob& job, std::uint64_t before) {
+void FlJobs::release_nodes(Transaction& transaction, FlJob& job, std::uint64_t before) {
   std::erase_if(job.trainings, [&](const TaskId& id) {
-    const mesh::TaskPtr task = writer.core.find_task(id);
+    const mesh::TaskPtr task = transaction.scheduler.find_task(id);
     if (task && task->spec->training->round >= before) return false;
-    const auto cancelled =
-        writer.core.cancel(writer.now, id, "the job needs no more updates from this task");
+    const auto cancelled = transaction.scheduler.cancel(
+        transaction.now, id, "the job needs no more updates from this task");
     static_cast<void>(cancelled);  // the task may have ended already
     return true;
   });
@@ -90,10 +91,10 @@ void FlJobs::release_nodes(Writer& writer, FlJob& job, std::uint64_t before) {
 
 /// Completes the node's training lease, whose result is the update. Returns false if the node holds
 /// no lease for that round.
-bool FlJobs::end_training(Writer& writer, const FlJob& job, const NodeId& node,
+bool FlJobs::end_training(Transaction& transaction, const FlJob& job, const NodeId& node,
                           std::uint64_t round) {
   for (const TaskId& id : job.trainings) {
-    const mesh::TaskPtr task = writer.core.find_task(id);
+    const mesh::TaskPtr task = transaction.scheduler.find_task(id);
     if (!task || task->spec->training->round != round) continue;
     const auto lease = std::ranges::find(task->leases, node, &mesh::Lease::node);
     if (lease == task->leases.end()) continue;
@@ -102,7 +103,7 @@ bool FlJobs::end_training(Writer& writer, const FlJob& job, const NodeId& node,
     report.node = node;
     report.epoch = lease->epoch;
     report.result.output_sha256 = sha256("");
-    const auto reported = writer.core.report(writer.now, report);
+    const auto reported = transaction.scheduler.report(transaction.now, report);
     return reported.has_value();
   }
   return false;

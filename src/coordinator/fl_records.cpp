@@ -12,7 +12,7 @@ namespace vcp::coordinator {
 namespace {
 
 /// Returns whether the job has the strategy and the model that its rounds require.
-bool is_whole(const FlJob& job) {
+bool is_consistent(const FlJob& job) {
   const bool needs_model = job.state != FlState::waiting;
   const bool has_model = !job.models.empty() && job.models.back().round == job.round;
   return fl::find_strategy(job.terms.strategy.name) && (has_model || !needs_model);
@@ -38,9 +38,9 @@ std::uint64_t FlTerms::target() const {
 
 std::uint64_t FlTerms::least() const { return std::min(min_clients, target()); }
 
-bool FlTerms::takes_stale_updates() const {
+bool FlTerms::accepts_stale_updates() const {
   const auto info = fl::find_strategy(strategy.name);
-  return info && info->takes_stale_updates;
+  return info && info->accepts_stale_updates;
 }
 
 // The names of external clients cannot contain a colon.
@@ -64,7 +64,7 @@ std::string encode(const FlRound& round) { return encode_record(round); }
 
 Result<FlJob> decode_fl_job(std::string_view bytes) {
   Result<FlJob> job = decode_record<FlJob>(bytes, "FL job");
-  if (job && !is_whole(*job)) return fail(Code::corrupt, "a stored FL job is damaged");
+  if (job && !is_consistent(*job)) return fail(Code::corrupt, "a stored FL job is damaged");
   return job;
 }
 Result<FlUpdate> decode_fl_update(std::string_view bytes) {

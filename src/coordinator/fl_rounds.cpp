@@ -63,73 +63,73 @@ FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates) {
 // --- Opening
 
 /// Opens the round that trains from the newest model, or completes the job.
-void FlJobs::open_next_round(Writer& writer, const Entry& entry, FlJob& job) {
+void FlJobs::open_next_round(Transaction& transaction, const Entry& entry, FlJob& job) {
   job.round = job.models.back().round;
-  job.opened_at = writer.now;
-  job.closes_at = writer.now + Duration(job.terms.round_timeout_ms);
+  job.opened_at = transaction.now;
+  job.closes_at = transaction.now + Duration(job.terms.round_timeout_ms);
   job.extended = false;
   const Result<> admitted = entry.plan ? entry.plan->admit(job.rounds_done()) : Result<>();
   // Cancel training tasks whose updates would arrive too late.
-  release_nodes(writer, job,
-                job.terms.takes_stale_updates() ? job.models.front().round : job.round);
+  release_nodes(transaction, job,
+                job.terms.accepts_stale_updates() ? job.models.front().round : job.round);
   if (job.round <= job.terms.rounds && admitted) {
-    if (job.state == FlState::running) ask_nodes(writer, entry, job);
-    return announce(writer, job, job.round, "open");
+    if (job.state == FlState::running) request_training(transaction, entry, job);
+    return announce(transaction, job, job.round, "open");
   }
-  release_nodes(writer, job);
+  release_nodes(transaction, job);
   job.state = FlState::completed;
   job.reason = job.round > job.terms.rounds ? "" : admitted.error().message;
-  announce(writer, job, job.rounds_done(), "completed");
+  announce(transaction, job, job.rounds_done(), "completed");
 }
 
 // --- Deadlines
 
-void FlJobs::advance(Writer& writer) {
+void FlJobs::advance(Transaction& transaction) {
   const std::unique_lock lock(mutex_);
-  for (auto& [id, entry] : entries_) advance(writer, entry);
-  arm_timer(writer.now);
+  for (auto& [id, entry] : entries_) advance(transaction, entry);
+  arm_timer(transaction.now);
 }
 
 /// Shifts deadlines after a clock adjustment, so that rounds keep their duration.
-void FlJobs::follow_clock(Writer& writer, Duration by) {
+void FlJobs::follow_clock(Transaction& transaction, Duration by) {
   const std::unique_lock lock(mutex_);
   for (auto& [id, entry] : entries_) {
     if (entry.retry_at) *entry.retry_at += by;
     if (entry.job->state != FlState::running) continue;
     FlJob job = *entry.job;
     job.closes_at += by;
-    put(writer, entry, std::move(job));
+    put(transaction, entry, std::move(job));
   }
 }
 
 /// Closes the round if it has all its updates, or handles its timeout if that has passed.
-void FlJobs::advance(Writer& writer, Entry& entry) {
+void FlJobs::advance(Transaction& transaction, Entry& entry) {
   if (entry.job->state != FlState::running || entry.closing) return;
-  if (entry.retry_at && *entry.retry_at > writer.now) return;
+  if (entry.retry_at && *entry.retry_at > transaction.now) return;
   if (entry.accepted >= entry.job->terms.target()) {
-    start_closing(writer, entry);
-  } else if (entry.job->closes_at <= writer.now) {
-    time_out(writer, entry);
+    start_closing(transaction, entry);
+  } else if (entry.job->closes_at <= transaction.now) {
+    time_out(transaction, entry);
   }
 }
 
-void FlJobs::time_out(Writer& writer, Entry& entry) {
-  if (entry.accepted >= entry.job->terms.least()) return start_closing(writer, entry);
+void FlJobs::time_out(Transaction& transaction, Entry& entry) {
+  if (entry.accepted >= entry.job->terms.least()) return start_closing(transaction, entry);
   FlJob job = *entry.job;
   if (!job.extended) {
     job.extended = true;
-    job.closes_at = writer.now + Duration(job.terms.round_timeout_ms);
-    announce(writer, job, job.round, "extended");
-    ask_nodes(writer, entry, job);
+    job.closes_at = transaction.now + Duration(job.terms.round_timeout_ms);
+    announce(transaction, job, job.round, "extended");
+    request_training(transaction, entry, job);
   } else {
-    release_nodes(writer, job);
+    release_nodes(transaction, job);
     job.state = FlState::paused;
     job.reason = "round " + std::to_string(job.round) + " had " + std::to_string(entry.accepted) +
                  " of at least " + std::to_string(job.terms.least()) +
                  " updates when it timed out for the second time";
-    announce(writer, job, job.round, "paused");
+    announce(transaction, job, job.round, "paused");
   }
-  put(writer, entry, std::move(job));
+  put(transaction, entry, std::move(job));
 }
 
 /// Sets the timer to wake the writer at the earliest deadline of any round.
@@ -149,8 +149,8 @@ void FlJobs::arm_timer(Time now) {
 }
 
 Async<void> FlJobs::tick() {
-  Coordinator::Command<bool> command = [this](Writer& writer) {
-    advance(writer);
+  Coordinator::Command<bool> command = [this](Transaction& transaction) {
+    advance(transaction);
     return Result<bool>(true);
   };
   const auto advanced = co_await coordinator_.apply(std::move(command));
@@ -159,10 +159,10 @@ Async<void> FlJobs::tick() {
 
 // --- Aggregation
 
-void FlJobs::start_closing(Writer& writer, Entry& entry) {
+void FlJobs::start_closing(Transaction& transaction, Entry& entry) {
   entry.closing = true;
   entry.retry_at.reset();
-  announce(writer, *entry.job, entry.job->round, "aggregating");
+  announce(transaction, *entry.job, entry.job->round, "aggregating");
   asio::co_spawn(io_, close(plan_closing(entry)), asio::detached);
 }
 
@@ -235,15 +235,15 @@ Async<void> FlJobs::close(Closing closing) {
     return aggregate(closing.round, contents, random, threads);
   };
   Result<Aggregated> aggregated = co_await coordinator_.pools().slow.run(std::move(work));
-  Coordinator::Command<bool> finish = [this, &closing, &aggregated](Writer& writer) {
-    finish_closing(writer, closing, aggregated);
+  Coordinator::Command<bool> finish = [this, &closing, &aggregated](Transaction& transaction) {
+    finish_closing(transaction, closing, aggregated);
     return Result<bool>(true);
   };
   const auto finished = co_await coordinator_.apply(std::move(finish));
   if (!finished) spdlog::error("cannot close an FL round: {}", finished.error().message);
 }
 
-void FlJobs::finish_closing(Writer& writer, const Closing& closing,
+void FlJobs::finish_closing(Transaction& transaction, const Closing& closing,
                             const Result<Aggregated>& aggregated) {
   const std::unique_lock lock(mutex_);
   const Result<Entry*> found = entry_of(closing.job);
@@ -251,77 +251,77 @@ void FlJobs::finish_closing(Writer& writer, const Closing& closing,
   Entry& entry = **found;
   entry.closing = false;
   if (aggregated) {
-    publish(writer, entry, closing, *aggregated);
+    publish(transaction, entry, closing, *aggregated);
   } else {
-    fail_closing(writer, entry, aggregated.error());
+    fail_closing(transaction, entry, aggregated.error());
   }
-  advance(writer, entry);
-  arm_timer(writer.now);
+  advance(transaction, entry);
+  arm_timer(transaction.now);
 }
 
-void FlJobs::fail_closing(Writer& writer, Entry& entry, const Error& error) {
+void FlJobs::fail_closing(Transaction& transaction, Entry& entry, const Error& error) {
   if (error.code == Code::unavailable) {
-    entry.retry_at = writer.now + kRetryAfter;
+    entry.retry_at = transaction.now + kRetryAfter;
     return;
   }
   FlJob job = *entry.job;
-  release_nodes(writer, job);
+  release_nodes(transaction, job);
   job.state = FlState::paused;
   job.reason = "round " + std::to_string(job.round) + " could not be closed: " + error.message;
   spdlog::warn("FL job {}: {}", job.id.to_string(), job.reason);
-  announce(writer, job, job.round, "paused");
-  put(writer, entry, std::move(job));
+  announce(transaction, job, job.round, "paused");
+  put(transaction, entry, std::move(job));
 }
 
 /// Closes the round and opens the next one, in a single commit.
-void FlJobs::publish(Writer& writer, Entry& entry, const Closing& closing,
+void FlJobs::publish(Transaction& transaction, Entry& entry, const Closing& closing,
                      const Aggregated& aggregated) {
   FlJob job = *entry.job;
   std::vector<const FlUpdate*> counted;
   for (const UpdateKey& key : closing.updates) counted.push_back(&entry.updates.at(key));
   FlRound round = summarize(job, counted);
-  round.closed_at = writer.now;
-  writer.batch.put(Table::fl_rounds, fl_round_key(job.id, round.round), encode(round));
-  announce(writer, job, round.round, "closed",
+  round.closed_at = transaction.now;
+  transaction.batch.put(Table::fl_rounds, fl_round_key(job.id, round.round), encode(round));
+  announce(transaction, job, round.round, "closed",
            render_metrics(round, view(entry).epsilon_after(round.round)));
-  spend_updates(writer, entry, closing);
+  spend_updates(transaction, entry, closing);
 
   const StoredFile model = aggregated.model.record();
-  writer.refer(job.owner, model.digest, model.size);
+  transaction.refer(job.owner, model.digest, model.size);
   job.models.push_back({.round = job.round + 1, .file = model});
   const std::optional<StoredFile> before = std::exchange(job.optimizer, std::nullopt);
   if (aggregated.optimizer) {
     job.optimizer = aggregated.optimizer->record();
-    writer.refer(job.owner, job.optimizer->digest, job.optimizer->size);
+    transaction.refer(job.owner, job.optimizer->digest, job.optimizer->size);
   }
-  if (before) writer.release(job.owner, before->digest);
+  if (before) transaction.release(job.owner, before->digest);
   job.clip = aggregated.next_clip.value_or(job.clip);
-  drop_old_models(writer, entry, job);
-  open_next_round(writer, entry, job);
-  put(writer, entry, std::move(job));
+  drop_old_models(transaction, entry, job);
+  open_next_round(transaction, entry, job);
+  put(transaction, entry, std::move(job));
   ++rounds_closed_;
 }
 
 /// Releases the updates that were aggregated into the model. If the job accepts stale updates,
 /// their records are kept so that duplicates can be detected.
-void FlJobs::spend_updates(Writer& writer, Entry& entry, const Closing& closing) {
+void FlJobs::spend_updates(Transaction& transaction, Entry& entry, const Closing& closing) {
   const FlJob& job = *entry.job;
   for (const UpdateKey& key : closing.updates) {
     FlUpdate update = entry.updates.at(key);
-    writer.release(job.owner, update.file.digest);
+    transaction.release(job.owner, update.file.digest);
     --entry.accepted;
-    if (job.terms.takes_stale_updates()) {
+    if (job.terms.accepts_stale_updates()) {
       update.counted_in = job.round;
-      put_update(writer, entry, std::move(update));
+      put_update(transaction, entry, std::move(update));
     } else {
-      writer.batch.erase(Table::fl_updates, fl_update_key(job.id, update));
+      transaction.batch.erase(Table::fl_updates, fl_update_key(job.id, update));
       entry.updates.erase(key);
     }
   }
 }
 
 /// Drops models beyond the retention limits, except those that pending updates were trained from.
-void FlJobs::drop_old_models(Writer& writer, Entry& entry, FlJob& job) const {
+void FlJobs::drop_old_models(Transaction& transaction, Entry& entry, FlJob& job) const {
   std::uint64_t needed = job.models.back().round;
   for (const auto& [key, update] : entry.updates) {
     if (update.counted_in == 0) needed = std::min(needed, key.first);
@@ -338,12 +338,13 @@ void FlJobs::drop_old_models(Writer& writer, Entry& entry, FlJob& job) const {
     ++kept;
   }
   for (auto model = job.models.begin(); model != first; ++model) {
-    writer.release(job.owner, model->file.digest);
+    transaction.release(job.owner, model->file.digest);
   }
   job.models.erase(job.models.begin(), first);
   // Updates trained from a dropped model are rejected anyway, so their records are not needed.
   while (!entry.updates.empty() && entry.updates.begin()->first.first < job.models.front().round) {
-    writer.batch.erase(Table::fl_updates, fl_update_key(job.id, entry.updates.begin()->second));
+    transaction.batch.erase(Table::fl_updates,
+                            fl_update_key(job.id, entry.updates.begin()->second));
     entry.updates.erase(entry.updates.begin());
   }
 }

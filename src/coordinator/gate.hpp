@@ -114,9 +114,9 @@ class DurableGate {
   // These delays are counted in passes through the io_context's queue.
   /// Lets an already scheduled cycle run first, so that the disk writes the next commit while the
   /// responses are being sent.
-  static constexpr int kAfterTurn = 2;
+  static constexpr int kAfterCycle = 2;
   /// Also leaves time for the first half's next requests to arrive, be read, and run in a cycle.
-  static constexpr int kAfterNextRequests = kAfterTurn + 4;
+  static constexpr int kAfterNextRequests = kAfterCycle + 4;
 
   /// The smallest number of waiters that is worth splitting across two commits.
   static constexpr std::size_t kConvoy = 16;
@@ -151,7 +151,7 @@ class DurableGate {
     release(std::move(later), {}, kAfterNextRequests);
   }
 
-  void release(std::vector<Resume> resumes, Result<> outcome, int rounds = kAfterTurn) {
+  void release(std::vector<Resume> resumes, Result<> outcome, int rounds = kAfterCycle) {
     boost::asio::post(
         io_, [this, rounds, resumes = std::move(resumes), outcome = std::move(outcome)]() mutable {
           if (rounds > 1) return release(std::move(resumes), std::move(outcome), rounds - 1);

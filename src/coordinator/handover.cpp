@@ -167,14 +167,14 @@ Outcome outcome_of(protocol::Status status) {
   return outcome == Outcome::cancelled ? Outcome::handed_back : outcome;
 }
 
-protocol::Lease to_lease(const mesh::Task& task, const mesh::Lease& given, Duration lasts,
+protocol::Lease to_lease(const mesh::Task& task, const mesh::Lease& given, Duration expires_in,
                          LeasedInput input) {
   const mesh::TaskSpec& spec = *task.spec;
   protocol::Lease lease;
   lease.task_id = task.id.to_string();
   lease.epoch = given.epoch;
   lease.task_type = to_string(spec.type);
-  lease.lasts = std::max(lasts, Duration::zero());
+  lease.expires_in = std::max(expires_in, Duration::zero());
   lease.module_id = spec.module;
   lease.function = spec.function;
   lease.args = spec.args;
@@ -236,7 +236,7 @@ mesh::Registration to_registration(protocol::Registration given, std::string own
   mesh::SafetyPolicy& policy = node.safety_policy;
   const protocol::SafetyPolicy& asked = given.safety_policy;
   policy.max_temperature_c = asked.max_temperature_c.value_or(policy.max_temperature_c);
-  policy.states_latency = asked.max_latency_ms.has_value();
+  policy.has_explicit_latency = asked.max_latency_ms.has_value();
   policy.max_latency_ms = asked.max_latency_ms.value_or(policy.max_latency_ms);
   policy.max_consecutive_errors =
       asked.max_consecutive_errors.value_or(policy.max_consecutive_errors);
@@ -245,16 +245,16 @@ mesh::Registration to_registration(protocol::Registration given, std::string own
   return node;
 }
 
-mesh::Node without_record(mesh::Node node) {
+mesh::Node without_track_record(mesh::Node node) {
   node.completed = node.failed = node.disputed = 0;
   node.valid_in_a_row = 0;
   return node;
 }
 
-Async<Result<protocol::HeartbeatReply>> take_heartbeat(Coordinator& coordinator, NodeId node,
-                                                       const protocol::Heartbeat& beat) {
+Async<Result<protocol::HeartbeatReply>> handle_heartbeat(Coordinator& coordinator, NodeId node,
+                                                         const protocol::Heartbeat& beat) {
   protocol::HeartbeatReply answer;
-  std::vector<mesh::LeaseName> leases;
+  std::vector<mesh::LeaseRef> leases;
   for (const protocol::Renewal& lease : beat.leases) {
     if (const auto task = TaskId::parse(lease.task_id)) {
       leases.push_back({*task, lease.epoch, lease.progress, lease.preparing});
@@ -262,16 +262,16 @@ Async<Result<protocol::HeartbeatReply>> take_heartbeat(Coordinator& coordinator,
       answer.cancelled.push_back({lease.task_id, lease.epoch});
     }
   }
-  Coordinator::Command<mesh::HeartbeatReply> command = [&node, &beat,
-                                                        &leases](Coordinator::Writer& writer) {
-    return writer.core.heartbeat(writer.now, node, beat.telemetry, leases);
-  };
+  Coordinator::Command<mesh::HeartbeatReply> command =
+      [&node, &beat, &leases](Coordinator::Transaction& transaction) {
+        return transaction.scheduler.heartbeat(transaction.now, node, beat.telemetry, leases);
+      };
   const auto reply = co_await coordinator.apply(std::move(command));
   if (!reply) co_return std::unexpected(reply.error());
-  answer.health_score = without_record(*reply->node).health_score();
+  answer.health_score = without_track_record(*reply->node).health_score();
   answer.node_status = to_string(reply->node->status());
   answer.safe_mode = reply->node->safe_mode;
-  for (const mesh::LeaseName& lease : reply->cancelled) {
+  for (const mesh::LeaseRef& lease : reply->cancelled) {
     answer.cancelled.push_back({lease.task.to_string(), lease.epoch});
   }
   co_return answer;

@@ -13,18 +13,19 @@ namespace {
 constexpr std::size_t kSweepBatch = 1'000;
 }  // namespace
 
-std::string Once::name() const { return owned_key(owner, owned_key(scope, key)); }
+std::string IdempotencyKey::name() const { return owned_key(owner, owned_key(scope, key)); }
 
-Result<std::optional<KeptAnswer>> KeptAnswers::find(const Once& once, Time now) const {
-  const std::string key = once.name();
+Result<std::optional<OriginalResponse>> IdempotencyStore::find(
+    const IdempotencyKey& idempotency_key, Time now) const {
+  const std::string key = idempotency_key.name();
   if (const auto fresh = fresh_.find(key); fresh != fresh_.end() && !gate_.passed(fresh->second)) {
     return fail(Code::conflict, "a request with this Idempotency-Key is being answered");
   }
-  const auto read = [&](const std::string& name) -> Result<std::optional<AnswerRecord>> {
+  const auto read = [&](const std::string& name) -> Result<std::optional<IdempotencyRecord>> {
     const auto stored = backend_.get(Table::idempotency, name);
     if (!stored) return std::unexpected(stored.error());
     if (!*stored) return std::nullopt;
-    auto record = decode_answer(**stored);
+    auto record = decode_idempotency_record(**stored);
     if (!record) return std::unexpected(record.error());
     if (record->expires_at <= expire_by(now)) return std::nullopt;
     return std::move(*record);
@@ -33,31 +34,33 @@ Result<std::optional<KeptAnswer>> KeptAnswers::find(const Once& once, Time now) 
   if (record && !*record) {
     // Release 0.1.0 shared keys among all of an owner's tokens, so an entry for a different request
     // may belong to another token.
-    record = read(owned_key(once.owner, once.key));
-    if (record && *record && (*record)->request != once.request) return std::nullopt;
+    record = read(owned_key(idempotency_key.owner, idempotency_key.key));
+    if (record && *record && (*record)->request != idempotency_key.request) return std::nullopt;
   }
   if (!record) return std::unexpected(record.error());
   if (!*record) return std::nullopt;
-  if ((*record)->request != once.request) {
+  if ((*record)->request != idempotency_key.request) {
     return fail(Code::invalid, "this Idempotency-Key was used for another request");
   }
-  return KeptAnswer{.answer = std::move((*record)->answer),
-                    .made_at = (*record)->expires_at - keep_};
+  return OriginalResponse{.response = std::move((*record)->response),
+                          .made_at = (*record)->expires_at - keep_};
 }
 
-void KeptAnswers::claim(const Once& once, std::uint64_t commit) {
-  std::string key = once.name();
+void IdempotencyStore::claim(const IdempotencyKey& idempotency_key, std::uint64_t commit) {
+  std::string key = idempotency_key.name();
   claims_.emplace_back(commit, key);
   fresh_.insert_or_assign(std::move(key), commit);
 }
 
-void KeptAnswers::put(store::Batch& batch, const Once& once, Answer answer, Time now) const {
-  const AnswerRecord record{
-      .request = once.request, .expires_at = now + keep_, .answer = std::move(answer)};
-  batch.put(Table::idempotency, once.name(), encode(record));
+void IdempotencyStore::put(store::Batch& batch, const IdempotencyKey& idempotency_key,
+                           StoredResponse response, Time now) const {
+  const IdempotencyRecord record{.request = idempotency_key.request,
+                                 .expires_at = now + keep_,
+                                 .response = std::move(response)};
+  batch.put(Table::idempotency, idempotency_key.name(), encode(record));
 }
 
-void KeptAnswers::forget_durable() {
+void IdempotencyStore::forget_durable() {
   for (; !claims_.empty() && gate_.passed(claims_.front().first); claims_.pop_front()) {
     const auto fresh = fresh_.find(claims_.front().second);
     const bool latest = fresh != fresh_.end() && fresh->second == claims_.front().first;
@@ -65,21 +68,22 @@ void KeptAnswers::forget_durable() {
   }
 }
 
-void KeptAnswers::follow_clock(Duration by) {
+void IdempotencyStore::follow_clock(Duration by) {
   const Time steady = clock_.steady();
   const Duration before = steady < set_until_ ? set_forward_ : Duration(0);
   set_forward_ = std::max(before + by, Duration(0));
   set_until_ = steady + keep_;
 }
 
-Time KeptAnswers::expire_by(Time now) const {
+Time IdempotencyStore::expire_by(Time now) const {
   return clock_.steady() < set_until_ ? now - set_forward_ : now;
 }
 
-std::vector<std::string> KeptAnswers::find_expired(std::string_view first, Time expired_by) const {
+std::vector<std::string> IdempotencyStore::find_expired(std::string_view first,
+                                                        Time expired_by) const {
   std::vector<std::string> expired;
   const auto visit = [&](std::string_view key, std::string_view bytes) {
-    const auto record = decode_answer(bytes);
+    const auto record = decode_idempotency_record(bytes);
     if (record && record->expires_at <= expired_by) expired.emplace_back(key);
     return expired.size() < kSweepBatch;
   };
@@ -89,14 +93,14 @@ std::vector<std::string> KeptAnswers::find_expired(std::string_view first, Time 
   return expired;
 }
 
-std::optional<std::string> KeptAnswers::erase(store::Batch& batch,
-                                              const std::vector<std::string>& expired,
-                                              Time now) const {
+std::optional<std::string> IdempotencyStore::erase(store::Batch& batch,
+                                                   const std::vector<std::string>& expired,
+                                                   Time now) const {
   for (const std::string& key : expired) {
     // The key may have been reused since the scan.
     const auto stored = backend_.get(Table::idempotency, key);
     if (fresh_.contains(key) || !stored || !*stored) continue;
-    const auto record = decode_answer(**stored);
+    const auto record = decode_idempotency_record(**stored);
     if (record && record->expires_at <= expire_by(now)) batch.erase(Table::idempotency, key);
   }
   if (expired.size() < kSweepBatch) return std::nullopt;

@@ -19,19 +19,21 @@ namespace vcp::coordinator {
 
 /// Stores the responses to requests with an Idempotency-Key, so that a repeated request gets the
 /// original response. Only the writer may use it, except for `find_expired`.
-class KeptAnswers {
+class IdempotencyStore {
  public:
-  KeptAnswers(const store::Backend& backend, const DurableGate& gate, const Clock& clock,
-              Duration keep)
+  IdempotencyStore(const store::Backend& backend, const DurableGate& gate, const Clock& clock,
+                   Duration keep)
       : backend_(backend), gate_(gate), clock_(clock), keep_(keep) {}
 
   /// Returns the response stored for this key, or nothing if the key is new. Fails if the key's
   /// first request is still in progress, or if the key was used for a different request.
-  [[nodiscard]] Result<std::optional<KeptAnswer>> find(const Once& once, Time now) const;
+  [[nodiscard]] Result<std::optional<OriginalResponse>> find(const IdempotencyKey& idempotency_key,
+                                                             Time now) const;
 
   /// Marks the key as in use until `commit`, which stores its response, is durable.
-  void claim(const Once& once, std::uint64_t commit);
-  void put(store::Batch& batch, const Once& once, Answer answer, Time now) const;
+  void claim(const IdempotencyKey& idempotency_key, std::uint64_t commit);
+  void put(store::Batch& batch, const IdempotencyKey& idempotency_key, StoredResponse response,
+           Time now) const;
 
   /// Drops the claims whose responses can now be read from the store.
   void forget_durable();

@@ -79,7 +79,7 @@ Result<std::unique_ptr<LiveLogs::Follower>> LiveLogs::follow(const mesh::Task& t
     all += count;
     if (log.owner == owner) of_owner += count;
   }
-  if (all >= kMaxFollowers || of_owner >= kMaxFollowersOfOwner) {
+  if (all >= kMaxFollowers || of_owner >= kMaxFollowersPerOwner) {
     return fail(Code::rate_limited, "too many logs are being followed");
   }
   Shared::Log& log = logs_->logs[task.id];
@@ -112,7 +112,7 @@ std::string LiveLogs::Follower::read(const mesh::Task& task, std::size_t positio
   return position < log.text.size() ? log.text.substr(position) : std::string();
 }
 
-void LiveLogs::tell(std::span<const mesh::TaskChange> changes) {
+void LiveLogs::notify(std::span<const mesh::TaskChange> changes) {
   const std::scoped_lock lock(logs_->mutex);
   if (logs_->logs.empty()) return;
   for (const mesh::TaskChange& change : changes) {

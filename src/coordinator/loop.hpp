@@ -29,7 +29,7 @@ class Loop {
  public:
   using PollResume = std::move_only_function<void(Result<std::vector<mesh::Offer>>)>;
 
-  Loop(Parts& parts, asio::io_context& io, store::Backend& backend, Options options,
+  Loop(Services& services, asio::io_context& io, store::Backend& backend, Options options,
        const Observer& observer, std::uint64_t last_commit);
 
   [[nodiscard]] Result<> load();
@@ -42,7 +42,7 @@ class Loop {
   [[nodiscard]] Statistics statistics() const;
 
   /// See Coordinator::on_clock_set.
-  void on_clock_set(std::function<void(Writer&, Duration)> follow) {
+  void on_clock_set(std::function<void(Transaction&, Duration)> follow) {
     clock_set_ = std::move(follow);
   }
 
@@ -50,48 +50,51 @@ class Loop {
   void close();
 
   // Call these only from a step.
-  void poll(Turn& turn, const NodeId& node, std::uint32_t max, Duration wait, PollResume resume);
-  void watch(Turn& turn, const TaskId& id, Duration wait, Watches<mesh::Task>::Resume resume);
-  void watch(Turn& turn, const mesh::SetId& id, Duration wait, Watches<mesh::Set>::Resume resume);
+  void poll(CommitCycle& cycle, const NodeId& node, std::uint32_t max, Duration wait,
+            PollResume resume);
+  void watch(CommitCycle& cycle, const TaskId& id, Duration wait,
+             Watches<mesh::Task>::Resume resume);
+  void watch(CommitCycle& cycle, const mesh::SetId& id, Duration wait,
+             Watches<mesh::Set>::Resume resume);
 
   /// Returns the steady clock time at which `wake` is due, unless another cycle runs before then.
   [[nodiscard]] std::optional<Time> wakes_at() const;
   void wake();
   void step_commits() { committer_.step(); }
 
-  [[nodiscard]] KeptAnswers& answers() { return answers_; }
+  [[nodiscard]] IdempotencyStore& idempotency_store() { return idempotency_store_; }
 
  private:
   [[nodiscard]] Result<> restore_failures(const std::vector<std::shared_ptr<mesh::Task>>& active);
   void run();
-  void turn(std::vector<Step> steps);
+  void run_cycle(std::vector<Step> steps);
   [[nodiscard]] Time steady() const;
-  void follow_clock(Turn& turn);
+  void follow_clock(CommitCycle& cycle);
   void refuse(std::vector<Step> steps, const Error& failure);
   void roll_back();
-  void record(Turn& turn, mesh::Changes& changes);
-  void record_ended(Turn& turn, const mesh::Task& task);
-  void record_counts(Turn& turn) const;
-  void sign_log(Turn& turn);
+  void record(CommitCycle& cycle, mesh::Changes& changes);
+  void record_ended(CommitCycle& cycle, const mesh::Task& task);
+  void record_counts(CommitCycle& cycle) const;
+  void sign_log(CommitCycle& cycle);
   void count(Time at, const mesh::Transition::OfTask& change);
-  void remove_unreferenced(Turn& turn);
-  void record_events(Turn& turn, std::vector<mesh::Transition> transitions);
-  void resume_polls(Turn& turn, std::vector<mesh::PollAnswer> answers);
-  void resume_watches(Turn& turn, const mesh::Changes& changes);
-  void end_watches(Turn& turn, Time due);
+  void remove_unreferenced(CommitCycle& cycle);
+  void record_events(CommitCycle& cycle, std::vector<mesh::Transition> transitions);
+  void resume_polls(CommitCycle& cycle, std::vector<mesh::PollResponse> answers);
+  void resume_watches(CommitCycle& cycle, const mesh::Changes& changes);
+  void end_watches(CommitCycle& cycle, Time due);
   template <class Record>
-  static void end_watch(Turn& turn, Watches<Record>::Resume resume,
+  static void end_watch(CommitCycle& cycle, Watches<Record>::Resume resume,
                         std::shared_ptr<const Record> record);
-  void close(Turn& turn);
+  void close(CommitCycle& cycle);
 
   // Verification.
   /// Verifies a task on a pool. `runs` are the reruns that earlier attempts completed.
-  void verify(TaskPtr task, unsigned failures = 0, std::vector<mesh::OwnRun> runs = {});
+  void verify(TaskPtr task, unsigned failures = 0, std::vector<mesh::CoordinatorRun> runs = {});
   [[nodiscard]] std::string engine_of(const NodeId& node) const;
-  void apply_verdict(Turn& turn, const TaskId& task, const mesh::Verdict& verdict);
+  void apply_verdict(CommitCycle& cycle, const TaskId& task, const mesh::Verdict& verdict);
 
   /// Retries `work` after a delay that grows with `failures`, the number of consecutive failures.
-  void again_later(unsigned failures, std::function<void()> work);
+  void retry_later(unsigned failures, std::function<void()> work);
 
   /// Collects the files of a task whose predecessors have ended, and lets it start.
   void begin(TaskPtr task, unsigned failures = 0);
@@ -102,7 +105,7 @@ class Loop {
   void walk(std::unique_ptr<Sweep> sweep);
   [[nodiscard]] std::uint64_t surplus() const;
   void forget_sets(const Sweep& sweep);
-  void forget(Turn& turn, const Sweep& sweep);
+  void forget(CommitCycle& cycle, const Sweep& sweep);
   void finish_set_deletions(std::string_view only = {});
   void sweep_blobs(Time now);
   template <class Deletion>
@@ -111,13 +114,13 @@ class Loop {
   void publish(const Statistics& statistics);
   void arm_timer();
   void forget_nodes();
-  void sweep_answers(std::string first);
+  void sweep_responses(std::string first);
 
-  Parts& parts_;
+  Services& services_;
   asio::io_context& io_;
   store::Backend& backend_;
   const Options options_;
-  std::function<void(Writer&, Duration)> clock_set_;
+  std::function<void(Transaction&, Duration)> clock_set_;
   DurableGate gate_;
 
   mutable std::mutex queue_mutex_;
@@ -131,10 +134,10 @@ class Loop {
   Statistics statistics_;
 
   // --- Only for the writer.
-  mesh::Core core_;
+  mesh::Scheduler scheduler_;
   const Duration first_ahead_;  ///< wall clock minus steady clock, at startup
   Duration ahead_{0};           ///< how much that offset has grown, as of this cycle
-  Duration ahead_told_{0};      ///< the value of `ahead_` at the last adjustment
+  Duration reported_ahead_{0};  ///< the value of `ahead_` at the last adjustment
   UuidSource ids_;
   std::uint64_t last_commit_;
   EndedCounts ended_;
@@ -144,15 +147,15 @@ class Loop {
   std::unordered_map<mesh::PollId, PollResume> polls_;
   Watches<mesh::Task> task_watches_;  ///< deadlines in steady() time
   Watches<mesh::Set> set_watches_;    ///< deadlines in steady() time
-  KeptAnswers answers_;
+  IdempotencyStore idempotency_store_;
   Time next_sweep_;               ///< in steady() time
   std::optional<Time> wakes_at_;  ///< in steady() time
 
   std::atomic<bool> sweeping_ended_ = false;
-  bool sweep_again_ = false;         ///< whether another sweep is needed
-  std::string swept_to_;             ///< the key at which the next sweep begins
-  std::uint64_t swept_in_vain_ = 0;  ///< tasks retained when a sweep last deleted none
-  Time set_gone_;                    ///< the latest end time of any expired set
+  bool sweep_again_ = false;               ///< whether another sweep is needed
+  std::string swept_to_;                   ///< the key at which the next sweep begins
+  std::uint64_t kept_at_empty_sweep_ = 0;  ///< tasks retained when a sweep last deleted none
+  Time set_gone_;                          ///< the latest end time of any expired set
 
   asio::basic_waitable_timer<std::chrono::steady_clock,
                              asio::wait_traits<std::chrono::steady_clock>, Executor>

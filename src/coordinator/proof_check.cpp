@@ -23,7 +23,7 @@ BoundRun run_of(const mesh::Task& task, std::string_view output) {
 
 /// Returns whether a call's results are formatted exactly as the sandbox writes them. A proof
 /// covers only the numbers, but the receipt and the submitter rely on the bytes.
-bool is_spelled_plainly(std::string_view output) {
+bool is_canonical_output(std::string_view output) {
   json::Document document;
   const auto results = document.parse(output);
   if (!results) return false;
@@ -36,9 +36,9 @@ bool is_spelled_plainly(std::string_view output) {
 }
 
 /// Returns why `signals` do not match the task's call and `output`, or nothing if they match.
-Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output,
-                             std::span<const zk::Fr> signals, const ProofCheck& check) {
-  const mesh::ProofDemand& demand = *spec.verification.proof;
+Result<Flaw> find_call_mismatch(const mesh::TaskSpec& spec, std::string_view output,
+                                std::span<const zk::Fr> signals, const ProofCheck& check) {
+  const mesh::ProofRequirement& demand = *spec.verification.proof;
   const auto record = check.circuits.find(spec.owner, demand.circuit);
   if (!record || !record->function) {
     return fail(Code::internal, "the task's circuit does not declare its function");
@@ -53,7 +53,7 @@ Result<Flaw> find_other_call(const mesh::TaskSpec& spec, std::string_view output
   if (!std::ranges::equal(*expected, signals)) {
     return Flaw("the proof is for other arguments or results");
   }
-  if (!record->function->takes_bytes && !is_spelled_plainly(output)) {
+  if (!record->function->takes_bytes && !is_canonical_output(output)) {
     return Flaw("the output is not formatted the way the sandbox writes the proved results");
   }
   return Flaw();
@@ -67,7 +67,7 @@ Result<Flaw> find_flaw(const mesh::Task& task, const mesh::TaskResult& answer,
   if (answer.exit_code != 0) {
     return Flaw("a proved run must exit with 0, not with " + std::to_string(answer.exit_code));
   }
-  const mesh::ProofDemand& demand = *task.spec->verification.proof;
+  const mesh::ProofRequirement& demand = *task.spec->verification.proof;
   const auto circuit = check.proofs.load(demand.circuit);
   if (!circuit) return std::unexpected(circuit.error());
   const auto text = read_payload(answer.proof->document, check.files);
@@ -84,7 +84,7 @@ Result<Flaw> find_flaw(const mesh::Task& task, const mesh::TaskResult& answer,
   if (!presentation) return Flaw(presentation.error().message);
   // Check the signals first, because comparing is cheaper than computing pairings.
   if (presentation->flaw.empty() && demand.call) {
-    auto other = find_other_call(*task.spec, *output, presentation->signals, check);
+    auto other = find_call_mismatch(*task.spec, *output, presentation->signals, check);
     if (!other || *other) return other;
   } else if (presentation->flaw.empty() && !statement) {
     if (auto unbound = find_unbound(demand.bind, presentation->signals, run_of(task, *output))) {

@@ -27,7 +27,7 @@ std::uint64_t version_of(const Task& task) {
   if (spec.is_private()) return 3;
   const auto& proof = spec.verification.proof;
   const bool proved = proof && proof->call;
-  return !spec.lineage.is_usual() || task.reused || spec.files || spec.keeps_files() ||
+  return !spec.lineage.is_default() || task.reused || spec.files || spec.keeps_files() ||
                  spec.randomness() || proved
              ? 2
              : 1;
@@ -42,23 +42,23 @@ Digest digest_of(const mesh::Payload& payload) {
 }
 
 void write_answers(json::Writer& writer, const Task& task) {
-  using mesh::Answer;
+  using mesh::NodeResult;
   writer.begin_array();
   const bool anonymous = task.spec->training && task.spec->training->anonymous;
-  for (const Answer& answer : task.answers) {
+  for (const NodeResult& node_result : task.node_results) {
     if (anonymous) break;
     writer.begin_object()
-        .member("epoch", std::to_underlying(answer.lease.epoch))
-        .member("exit_code", answer.result->exit_code);
-    if (const auto& written = answer.result->written) {
+        .member("epoch", std::to_underlying(node_result.lease.epoch))
+        .member("exit_code", node_result.result->exit_code);
+    if (const auto& written = node_result.result->written) {
       writer.member("files_sha256", written->sha256.text());
     }
-    if (!task.spec->is_private()) writer.member("gas_used", answer.result->gas_used);
-    writer.member("judgement", to_string(answer.judgement))
-        .member("node_id", answer.lease.node.value)
-        .member("output_sha256", answer.result->output_sha256.text())
-        .member("rank", answer.lease.rank)
-        .member("status", to_string(answer.outcome))
+    if (!task.spec->is_private()) writer.member("gas_used", node_result.result->gas_used);
+    writer.member("judgement", to_string(node_result.judgement))
+        .member("node_id", node_result.lease.node.value)
+        .member("output_sha256", node_result.result->output_sha256.text())
+        .member("rank", node_result.lease.rank)
+        .member("status", to_string(node_result.outcome))
         .end_object();
   }
   writer.end_array();
@@ -69,8 +69,8 @@ bool accepted_adaptively(const Task& task) {
   const mesh::Verification& asked = task.verification();
   if (asked.mode != VerificationMode::quorum || asked.referee || task.rechecked) return false;
   std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
-  for (const mesh::Answer& answer : task.answers) {
-    if (answer.judgement == mesh::Judgement::accepted) ++votes[answer.lease.rank];
+  for (const mesh::NodeResult& node_result : task.node_results) {
+    if (node_result.judgement == mesh::Judgement::accepted) ++votes[node_result.lease.rank];
   }
   return std::ranges::any_of(votes, [&](std::uint32_t count) { return count < asked.agree; });
 }
@@ -118,7 +118,7 @@ void write_verification(json::Writer& writer, const Task& task) {
 }
 
 /// Writes the requested verification. For `auto`, adds the chosen plan and its estimated risk.
-void write_asked(json::Writer& writer, const Task& task) {
+void write_requested_verification(json::Writer& writer, const Task& task) {
   if (!task.plan) return write_verification(writer, task);
   writer.begin_object()
       .member("estimated_wrong", to_text(task.plan->wrong))
@@ -230,7 +230,7 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   writer.member("task_id", task.id.text())
       .member("task_type", to_string(spec.type))
       .key("verification");
-  write_asked(writer, task);
+  write_requested_verification(writer, task);
   writer.member("version", version_of(task)).end_object();
   return out;
 }

@@ -13,7 +13,7 @@ namespace vcp::coordinator {
 template <class Visitor>
 void describe(Visitor& visit, Is<mesh::SafetyPolicy> auto& r) {
   visit(r.max_temperature_c, r.max_latency_ms, r.max_consecutive_errors);
-  visit(r.states_latency, {.since = 2});
+  visit(r.has_explicit_latency, {.since = 2});
 }
 
 template <class Visitor>
@@ -58,12 +58,12 @@ void describe(Visitor& visit, Is<mesh::TaskResult> auto& r) {
 }
 
 template <class Visitor>
-void describe(Visitor& visit, Is<mesh::Answer> auto& r) {
+void describe(Visitor& visit, Is<mesh::NodeResult> auto& r) {
   visit(r.lease, r.outcome, r.detail, r.result, r.judgement);
 }
 
 template <class Visitor>
-void describe(Visitor& visit, Is<mesh::OwnRun> auto& r) {
+void describe(Visitor& visit, Is<mesh::CoordinatorRun> auto& r) {
   visit(r.rank, r.outcome, r.result);
 }
 
@@ -76,20 +76,20 @@ void describe(Visitor& visit, Is<mesh::Reused> auto& r) {
 template <class Visitor>
 void describe(Visitor& visit, Is<mesh::Task> auto& r) {
   visit(r.id, r.spec, r.status, r.created_at, r.updated_at, r.not_before, r.started, r.leases,
-        r.answers, r.failures, r.plan, r.recheck, r.rechecked, r.assembled, r.reason, r.detail,
+        r.node_results, r.failures, r.plan, r.recheck, r.rechecked, r.assembled, r.reason, r.detail,
         r.receipt);
   visit(r.refusals, {.since = 2});
-  visit(r.cut_off, {.since = 2});
+  visit(r.aborted_run, {.since = 2});
   visit(r.reused, {.since = 2});
   visit(r.next, {.since = 4});
-  visit(r.own_runs, {.since = 5});
+  visit(r.coordinator_runs, {.since = 5});
   visit(r.recounted, {.since = 5});
 }
 
 template <class Visitor>
 void describe(Visitor& visit, Is<mesh::Set> auto& r) {
   visit(r.id, r.spec, r.created_at, r.updated_at, r.given_up, r.submitted, r.completed, r.failed,
-        r.cancelled, r.busy_since, r.ended_by_then);
+        r.cancelled, r.busy_since, r.ended_before_busy);
 }
 
 template <class Visitor>
@@ -99,13 +99,13 @@ void describe(Visitor& visit, Is<Module> auto& r) {
 }
 
 template <class Visitor>
-void describe(Visitor& visit, Is<Answer> auto& r) {
+void describe(Visitor& visit, Is<StoredResponse> auto& r) {
   visit(r.status, r.body, r.subject);
 }
 
 template <class Visitor>
-void describe(Visitor& visit, Is<AnswerRecord> auto& r) {
-  visit(r.request, r.expires_at, r.answer);
+void describe(Visitor& visit, Is<IdempotencyRecord> auto& r) {
+  visit(r.request, r.expires_at, r.response);
 }
 
 template <class Visitor>

@@ -12,34 +12,34 @@ namespace vcp::coordinator {
 namespace {
 
 /// Returns whether every file refers to a payload that exists.
-bool is_whole(const mesh::TaskFiles& files) {
+bool is_consistent(const mesh::TaskFiles& files) {
   return std::ranges::all_of(
       files.list,
       [most = files.contents.size()](const mesh::TaskFile& file) { return file.content < most; });
 }
 
-bool is_whole(const mesh::TaskResult& result) {
-  return !result.written || is_whole(result.written->files);
+bool is_consistent(const mesh::TaskResult& result) {
+  return !result.written || is_consistent(result.written->files);
 }
 
 /// Returns whether the task satisfies the invariants that other code relies on.
-bool is_whole(const mesh::Task& task) {
+bool is_consistent(const mesh::Task& task) {
   if (!task.spec || (task.spec->training && !task.spec->training->model.content)) return false;
-  if (task.spec->files && !is_whole(*task.spec->files)) return false;
+  if (task.spec->files && !is_consistent(*task.spec->files)) return false;
   const std::uint32_t ranks = task.spec->requirements.min_nodes;
   return ranks >= 1 &&
          std::ranges::all_of(task.leases,
                              [ranks](const mesh::Lease& lease) { return lease.rank < ranks; }) &&
-         std::ranges::all_of(task.answers,
-                             [ranks](const mesh::Answer& answer) {
-                               return answer.result && is_whole(*answer.result) &&
-                                      answer.lease.rank < ranks;
+         std::ranges::all_of(task.node_results,
+                             [ranks](const mesh::NodeResult& node_result) {
+                               return node_result.result && is_consistent(*node_result.result) &&
+                                      node_result.lease.rank < ranks;
                              }) &&
          task.spec->verification.proof.has_value() ==
              (task.spec->verification.mode == mesh::VerificationMode::proof);
 }
 
-bool is_whole(const mesh::Set& set) {
+bool is_consistent(const mesh::Set& set) {
   const std::uint64_t ended = std::uint64_t{set.completed} + set.failed + set.cancelled;
   return ended <= set.submitted && set.submitted <= set.spec.tasks;
 }
@@ -62,7 +62,7 @@ std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }
 std::string encode(const Blob& blob) { return encode_record(blob); }
 std::string encode(const Circuit& circuit) { return encode_record(circuit); }
-std::string encode(const AnswerRecord& record) { return encode_record(record); }
+std::string encode(const IdempotencyRecord& record) { return encode_record(record); }
 std::string encode(const ContentRecord& record) { return encode_record(record); }
 std::string encode(const EndedCounts& counts) { return encode_record(counts); }
 [[gnu::flatten]] std::string encode(const Events& events) { return encode_record(events); }
@@ -72,12 +72,12 @@ Result<mesh::Node> decode_node(std::string_view bytes) {
 }
 Result<mesh::Task> decode_task(std::string_view bytes) {
   Result<mesh::Task> task = decode_record<mesh::Task>(bytes, "task");
-  if (task && !is_whole(*task)) return fail(Code::corrupt, "a stored task is damaged");
+  if (task && !is_consistent(*task)) return fail(Code::corrupt, "a stored task is damaged");
   return task;
 }
 Result<mesh::Set> decode_set(std::string_view bytes) {
   Result<mesh::Set> set = decode_record<mesh::Set>(bytes, "set");
-  if (set && !is_whole(*set)) return fail(Code::corrupt, "a stored set is damaged");
+  if (set && !is_consistent(*set)) return fail(Code::corrupt, "a stored set is damaged");
   return set;
 }
 Result<Token> decode_token(std::string_view bytes) { return decode_record<Token>(bytes, "token"); }
@@ -88,8 +88,8 @@ Result<Blob> decode_blob(std::string_view bytes) { return decode_record<Blob>(by
 Result<Circuit> decode_circuit(std::string_view bytes) {
   return decode_record<Circuit>(bytes, "circuit");
 }
-Result<AnswerRecord> decode_answer(std::string_view bytes) {
-  return decode_record<AnswerRecord>(bytes, "response");
+Result<IdempotencyRecord> decode_idempotency_record(std::string_view bytes) {
+  return decode_record<IdempotencyRecord>(bytes, "response");
 }
 Result<ContentRecord> decode_content(std::string_view bytes) {
   return decode_record<ContentRecord>(bytes, "content record");
@@ -123,12 +123,12 @@ std::vector<std::string> tag_keys(const mesh::Task& task) {
       keys.push_back(tag_prefix(owner, tag).append(task.id.view()));
     }
   };
-  if (!task.spec->name.is_usual()) add({"", *task.spec->name});
+  if (!task.spec->name.is_default()) add({"", *task.spec->name});
   for (const Tag& tag : *task.spec->tags) add(tag);
   return keys;
 }
 
-std::string place_key(const mesh::SetPlace& place) {
+std::string place_key(const mesh::SetPosition& place) {
   std::string key(place.set.view());
   append_u64(key, place.index);
   return key;

@@ -219,7 +219,7 @@ class Recount {
   Time now_;
   std::map<std::string, Counted> counted_;  // by key
   std::map<std::string, std::string, std::less<>> job_owners_;
-  std::vector<std::pair<mesh::SetPlace, TaskId>> places_;
+  std::vector<std::pair<mesh::SetPosition, TaskId>> places_;
   Usage::ByOwner totals_;
 };
 

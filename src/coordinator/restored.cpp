@@ -32,7 +32,7 @@ Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store, Tim
   return EventLog::renumber(store, batch, first);
 }
 
-Result<> go_on_with_copy(store::Backend& store, Time now) {
+Result<> adopt_copy(store::Backend& store, Time now) {
   const auto copied_at = store.get(Table::meta, kCopiedAtKey);
   if (!copied_at) return std::unexpected(copied_at.error());
   if (!*copied_at) return {};

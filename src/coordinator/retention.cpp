@@ -35,12 +35,12 @@ struct Loop::Sweep {
   Time set_gone;      ///< tasks created up to this time may belong to a deleted set
   bool more = false;  ///< whether the scan stopped at a limit
   std::vector<EndedTask> found = {};
-  std::set<mesh::SetId> over = {};  ///< the sets to delete
-  std::uint64_t of_those = 0;       ///< the number of tasks in those sets
+  std::set<mesh::SetId> expired_sets = {};  ///< the sets to delete
+  std::uint64_t expired_set_tasks = 0;      ///< the number of tasks in those sets
 
   /// Examines one task, and returns whether the scan should continue.
   bool visit(std::string_view key, std::string_view bytes) {
-    const bool too_many = found.size() + of_those < surplus;
+    const bool too_many = found.size() + expired_set_tasks < surplus;
     // A task created after the cutoff cannot have ended before it.
     if (!too_many && made_at(key) > std::max(ended_before, set_gone)) return false;
     reached = std::string(key) + '\0';
@@ -49,7 +49,7 @@ struct Loop::Sweep {
       spdlog::warn("keeping an ended task that cannot be read: {}", task.error().message);
     } else if (const mesh::SetPtr set = set_of(*task)) {
       const bool goes = set->has_ended() && (too_many || set->updated_at <= ended_before);
-      if (goes && over.insert(set->id).second) of_those += set->submitted;
+      if (goes && expired_sets.insert(set->id).second) expired_set_tasks += set->submitted;
     } else if (too_many || task->spec->set || task->updated_at <= ended_before) {
       found.emplace_back(*task);
     }
@@ -62,11 +62,11 @@ struct Loop::Sweep {
   }
 
   [[nodiscard]] Result<> walk(const store::Backend& backend) {
-    std::size_t looks = 0;
+    std::size_t examined = 0;
     const std::string first = reached;
     return backend.scan(Table::finished, first, "", store::Order::ascending,
                         [&](std::string_view key, std::string_view bytes) {
-                          more = ++looks > kMaxSwept || found.size() == kMaxForgotten;
+                          more = ++examined > kMaxSwept || found.size() == kMaxForgotten;
                           return !more && visit(key, bytes);
                         });
   }
@@ -85,14 +85,15 @@ void Loop::sweep_ended(Time now) {
   const std::uint64_t slack =
       std::min<std::uint64_t>(options_.keep_ended_tasks.value_or(0) / 10, kMaxForgotten);
   // All tasks of a running set are retained, so avoid rescanning a large one repeatedly.
-  const bool too_many = surplus() > slack && ended_.kept() > swept_in_vain_ + swept_in_vain_ / 10;
+  const bool too_many =
+      surplus() > slack && ended_.kept() > kept_at_empty_sweep_ + kept_at_empty_sweep_ / 10;
   if (!sweep_again_ && !too_many) return;
   sweeping_ended_ = true;
   auto sweep = std::make_unique<Sweep>(
       Sweep{.ended_before = options_.keep_ended_for ? now - *options_.keep_ended_for : Time::min(),
             .surplus = surplus(),
             .reached = swept_to_,
-            .sets = parts_.views.sets,
+            .sets = services_.views.sets,
             .set_gone = set_gone_});
   sweep_again_ = false;
   // Until the last deletions are durable, the walk would find their tasks again.
@@ -102,30 +103,30 @@ void Loop::sweep_ended(Time now) {
 }
 
 void Loop::walk(std::unique_ptr<Sweep> sweep) {
-  parts_.pools.quick.post([this, sweep = std::move(sweep)]() mutable {
+  services_.pools.quick.post([this, sweep = std::move(sweep)]() mutable {
     if (const Result<> walked = sweep->walk(backend_); !walked) {
       spdlog::warn("cannot look for expired tasks: {}", walked.error().message);
     }
-    enqueue([this, sweep = std::move(sweep)](Result<Turn*> turn) {
+    enqueue([this, sweep = std::move(sweep)](Result<CommitCycle*> cycle) {
       sweeping_ended_ = false;
-      if (turn) forget(**turn, *sweep);
+      if (cycle) forget(**cycle, *sweep);
     });
   });
 }
 
 /// Removes the expired sets. Their tasks are deleted afterwards.
 void Loop::forget_sets(const Sweep& sweep) {
-  for (const mesh::SetId& id : sweep.over) {
-    const mesh::SetPtr set = core_.find_set(id);
-    if (!set || !set->has_ended() || core_.is_awaited({id.bytes})) continue;
-    core_.forget_set(id);
+  for (const mesh::SetId& id : sweep.expired_sets) {
+    const mesh::SetPtr set = scheduler_.find_set(id);
+    if (!set || !set->has_ended() || scheduler_.is_awaited({id.bytes})) continue;
+    scheduler_.forget_set(id);
     set_gone_ = std::max(set_gone_, set->updated_at);
     sweep_again_ = true;
     swept_to_.clear();
   }
 }
 
-void Loop::forget(Turn& turn, const Sweep& sweep) {
+void Loop::forget(CommitCycle& cycle, const Sweep& sweep) {
   // If an hourly sweep came due in the meantime, it must start from the first task.
   if (!sweep_again_) swept_to_ = sweep.reached;
   if (sweep.more) {
@@ -135,21 +136,21 @@ void Loop::forget(Turn& turn, const Sweep& sweep) {
   }
   forget_sets(sweep);
   // Tasks that others still need stay until a later sweep.
-  const Result<DeletedTasks> counts = delete_tasks(turn.writer, sweep.found);
+  const Result<DeletedTasks> counts = delete_tasks(cycle.transaction, sweep.found);
   if (!counts) spdlog::warn("cannot delete expired tasks: {}", counts.error().message);
-  swept_in_vain_ = counts && counts->deleted > 0 ? 0 : ended_.kept();
+  kept_at_empty_sweep_ = counts && counts->deleted > 0 ? 0 : ended_.kept();
 }
 
 /// Runs one step of the deletion per cycle. After an error, the next hourly sweep restarts it.
 template <class Deletion>
 void Loop::run_deletion(Deletion deletion) {
-  enqueue([this, deletion = std::move(deletion)](Result<Turn*> turn) mutable {
-    if (!turn) return;
-    if (const Result<> stepped = deletion.step((*turn)->writer); !stepped) {
+  enqueue([this, deletion = std::move(deletion)](Result<CommitCycle*> cycle) mutable {
+    if (!cycle) return;
+    if (const Result<> stepped = deletion.step((*cycle)->transaction); !stepped) {
       spdlog::warn("cannot finish a deletion: {}", stepped.error().message);
     } else if (!deletion.done()) {
       // Waiting for the disk keeps a large deletion from piling up commits.
-      (*turn)->when_durable.emplace_back(
+      (*cycle)->when_durable.emplace_back(
           [this, deletion = std::move(deletion)](const Result<>& durable) mutable {
             if (durable) run_deletion(std::move(deletion));
           });

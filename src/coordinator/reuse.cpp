@@ -21,7 +21,7 @@ bool can_be_shared(const TaskSpec& spec) {
 }
 
 /// Returns whether the verification `had` is at least as strong as `wanted`.
-bool is_as_sure(const mesh::Verification& had, const mesh::Verification& wanted) {
+bool is_as_strong(const mesh::Verification& had, const mesh::Verification& wanted) {
   if (had.mode != wanted.mode || had.distinct_owners < wanted.distinct_owners) return false;
   switch (wanted.mode) {
     case VerificationMode::quorum:
@@ -49,7 +49,7 @@ mesh::Reused to_reused(const mesh::Task& task, std::string_view record) {
 
 /// Encodes the spec in the oldest record version that has all the members it uses. The digest is a
 /// key in the store, so it must not change when later releases add members.
-std::string lasting_record(const TaskSpec& essence) {
+std::string stable_record(const TaskSpec& essence) {
   return essence.keeps_files() || essence.seed ? encode_record<3>(essence)
                                                : encode_record<2>(essence);
 }
@@ -78,7 +78,7 @@ std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
     }
     essence.files = std::move(files);
   }
-  return owned_key(spec.owner, sha256(lasting_record(essence)).view());
+  return owned_key(spec.owner, sha256(stable_record(essence)).view());
 }
 
 /// Returns the task that the reuse index has under `key`, or null.
@@ -93,13 +93,13 @@ Result<mesh::TaskPtr> task_at(const store::Backend& backend, const TaskStore& ta
 }
 
 /// Returns the node that produced a result, or null if it was removed, even if its id was reused.
-mesh::NodePtr author(const mesh::Core& core, const mesh::Answer& answer) {
-  mesh::NodePtr node = core.find_node(answer.lease.node);
-  return node && node->registered_at <= answer.lease.granted_at ? node : nullptr;
+mesh::NodePtr author(const mesh::Scheduler& scheduler, const mesh::NodeResult& node_result) {
+  mesh::NodePtr node = scheduler.find_node(node_result.lease.node);
+  return node && node->registered_at <= node_result.lease.granted_at ? node : nullptr;
 }
 
 /// Returns the constraints that the submitter stated, without those derived from the task.
-Usual<mesh::Constraints> stated_constraints(const TaskSpec& spec) {
+BoxedDefault<mesh::Constraints> stated_constraints(const TaskSpec& spec) {
   mesh::Constraints stated = *spec.requirements.constraints;
   stated.features.clear();
   return stated;
@@ -107,30 +107,32 @@ Usual<mesh::Constraints> stated_constraints(const TaskSpec& spec) {
 
 /// Returns whether the accepted results come from nodes on which `wanted` could have been placed.
 bool ran_where_allowed(const mesh::Task& task, const TaskSpec& wanted, const TaskStore& tasks,
-                       const mesh::Core& core) {
-  const Usual<mesh::Constraints> allowed = stated_constraints(wanted);
-  if (allowed.is_usual()) return true;
+                       const mesh::Scheduler& scheduler) {
+  const BoxedDefault<mesh::Constraints> allowed = stated_constraints(wanted);
+  if (allowed.is_default()) return true;
   // Only the constraints of the task that actually ran count, because release 0.2.0 ignored
   // constraints when reusing results.
   const mesh::TaskPtr original =
       task.reused ? tasks.find(task.reused->task).value_or(nullptr) : nullptr;
   const mesh::Task* const run = task.reused ? original.get() : &task;
   if (run != nullptr && stated_constraints(*run->spec) == allowed) return true;
-  return std::ranges::all_of(task.answers, [&](const mesh::Answer& answer) {
-    if (answer.judgement != mesh::Judgement::accepted) return true;
-    const mesh::NodePtr node = author(core, answer);
-    return node && node->redeclared_at <= answer.lease.granted_at && mesh::meets(*node, allowed);
+  return std::ranges::all_of(task.node_results, [&](const mesh::NodeResult& node_result) {
+    if (node_result.judgement != mesh::Judgement::accepted) return true;
+    const mesh::NodePtr node = author(scheduler, node_result);
+    return node && node->redeclared_at <= node_result.lease.granted_at &&
+           mesh::meets(*node, allowed);
   });
 }
 
 /// Returns whether the result relies on a node that was caught returning a wrong result. A removed
 /// node counts as well, because its track record is lost and dishonest nodes tend to be removed.
-bool rests_on_a_liar(const mesh::Task& task, const mesh::Core& core) {
-  return !task.rechecked && std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
-    if (answer.judgement != mesh::Judgement::accepted) return false;
-    const mesh::NodePtr node = author(core, answer);
-    return !node || node->disputed > 0;
-  });
+bool relies_on_suspect_node(const mesh::Task& task, const mesh::Scheduler& scheduler) {
+  return !task.rechecked &&
+         std::ranges::any_of(task.node_results, [&](const mesh::NodeResult& node_result) {
+           if (node_result.judgement != mesh::Judgement::accepted) return false;
+           const mesh::NodePtr node = author(scheduler, node_result);
+           return !node || node->disputed > 0;
+         });
 }
 
 std::optional<std::uint64_t> seed_of(const mesh::Task& task) {
@@ -138,23 +140,27 @@ std::optional<std::uint64_t> seed_of(const mesh::Task& task) {
 }
 
 /// Returns whether the coordinator's run of `checked` contradicts one result of `task`.
-bool refutes(const mesh::Task& checked, const mesh::Task& task, const mesh::Answer& answer) {
+bool refutes(const mesh::Task& checked, const mesh::Task& task,
+             const mesh::NodeResult& node_result) {
   // With different seeds, both results may be correct. In that case only an earlier result is
   // refuted, so that the task is not rerun forever.
   const bool same_seed = seed_of(task) && seed_of(task) == seed_of(checked);
-  if (!same_seed && checked.updated_at < answer.lease.granted_at) return false;
-  if (const mesh::OwnRun* own = checked.own_run(answer.lease.rank)) {
+  if (!same_seed && checked.updated_at < node_result.lease.granted_at) return false;
+  if (const mesh::CoordinatorRun* own = checked.coordinator_run(node_result.lease.rank)) {
     return !mesh::depends_on_engine(own->outcome) &&
-           (own->outcome != answer.outcome || !own->result->gave_same(*answer.result));
+           (own->outcome != node_result.outcome || !own->result->matches(*node_result.result));
   }
-  const mesh::Answer* right = checked.rechecked ? checked.accepted(answer.lease.rank) : nullptr;
-  return right != nullptr && !right->result->gave_same(*answer.result);
+  const mesh::NodeResult* right =
+      checked.rechecked ? checked.accepted(node_result.lease.rank) : nullptr;
+  return right != nullptr && !right->result->matches(*node_result.result);
 }
 
 bool refutes(const mesh::Task& checked, const mesh::Task& task) {
-  return !task.rechecked && std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
-    return answer.judgement == mesh::Judgement::accepted && refutes(checked, task, answer);
-  });
+  return !task.rechecked &&
+         std::ranges::any_of(task.node_results, [&](const mesh::NodeResult& node_result) {
+           return node_result.judgement == mesh::Judgement::accepted &&
+                  refutes(checked, task, node_result);
+         });
 }
 
 }  // namespace
@@ -174,14 +180,14 @@ Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
 std::string equality_key(const TaskSpec& spec) { return key_in_mode(spec, spec.verification.mode); }
 
 std::string own_run_key(const mesh::Task& task) {
-  const bool ran = !task.reused && (task.rechecked || !task.own_runs->empty());
+  const bool ran = !task.reused && (task.rechecked || !task.coordinator_runs->empty());
   return ran ? key_in_mode(*task.spec, kOwnRuns) : std::string();
 }
 
 std::vector<const mesh::Payload*> payloads_of(const mesh::Task& task) {
   std::vector<const mesh::Payload*> all;
-  for (const mesh::Answer& answer : task.answers) {
-    for (const mesh::Payload* payload : answer.result->payloads()) all.push_back(payload);
+  for (const mesh::NodeResult& node_result : task.node_results) {
+    for (const mesh::Payload* payload : node_result.result->payloads()) all.push_back(payload);
   }
   if (task.assembled && task.assembled->output.content) all.push_back(&task.assembled->output);
   return all;
@@ -199,24 +205,27 @@ void add_refuted(const store::Backend& backend, const TaskStore& tasks, const me
   }
 }
 
-Result<std::optional<Equal>> find_equal(const store::Backend& backend, const TaskStore& tasks,
-                                        const mesh::Core& core, const TaskSpec& spec) {
+Result<std::optional<EqualTask>> find_equal(const store::Backend& backend, const TaskStore& tasks,
+                                            const mesh::Scheduler& scheduler,
+                                            const TaskSpec& spec) {
   const std::string key = equality_key(spec);
   if (key.empty()) return std::nullopt;
   const auto task = task_at(backend, tasks, key);
   if (!task) return std::unexpected(task.error());
-  if (!*task || !(*task)->receipt || !is_as_sure((*task)->spec->verification, spec.verification) ||
-      !ran_where_allowed(**task, spec, tasks, core) || rests_on_a_liar(**task, core)) {
+  if (!*task || !(*task)->receipt ||
+      !is_as_strong((*task)->spec->verification, spec.verification) ||
+      !ran_where_allowed(**task, spec, tasks, scheduler) ||
+      relies_on_suspect_node(**task, scheduler)) {
     return std::nullopt;
   }
   const auto refuted = is_refuted(backend, tasks, **task);
   if (!refuted) return std::unexpected(refuted.error());
   if (*refuted) return std::nullopt;
-  if ((*task)->reused) return Equal{.task = *task, .reused = *(*task)->reused};
+  if ((*task)->reused) return EqualTask{.task = *task, .reused = *(*task)->reused};
   const auto receipt = backend.get(Table::receipts, (*task)->id.view());
   if (!receipt) return std::unexpected(receipt.error());
   if (!*receipt || (*receipt)->size() < sizeof(std::uint64_t)) return std::nullopt;
-  return Equal{.task = *task, .reused = to_reused(**task, **receipt)};
+  return EqualTask{.task = *task, .reused = to_reused(**task, **receipt)};
 }
 
 }  // namespace vcp::coordinator

@@ -33,7 +33,7 @@ void add_refuted(const store::Backend& backend, const TaskStore& tasks, const me
                  std::vector<std::string>& keys);
 
 /// A completed task whose result an equal task can reuse.
-struct Equal {
+struct EqualTask {
   mesh::TaskPtr task;
   mesh::Reused reused;
 };
@@ -41,9 +41,9 @@ struct Equal {
 /// Finds an equal task that completed for the same owner, was verified at least as strongly as
 /// `spec` requires, ran on nodes that `spec` allows, and has not been called into doubt since. The
 /// last three conditions are not part of the key, so the keys of earlier releases stay valid.
-[[nodiscard]] Result<std::optional<Equal>> find_equal(const store::Backend& backend,
-                                                      const TaskStore& tasks,
-                                                      const mesh::Core& core,
-                                                      const mesh::TaskSpec& spec);
+[[nodiscard]] Result<std::optional<EqualTask>> find_equal(const store::Backend& backend,
+                                                          const TaskStore& tasks,
+                                                          const mesh::Scheduler& scheduler,
+                                                          const mesh::TaskSpec& spec);
 
 }  // namespace vcp::coordinator

@@ -46,7 +46,7 @@ Result<> read_table(const store::Backend& backend, Table table,
   return scanned ? damage : scanned;
 }
 
-Result<> read_counters(const store::Backend& backend, Stored& stored) {
+Result<> read_counters(const store::Backend& backend, RecoveredState& stored) {
   const auto epoch = stored_epoch(backend);
   if (!epoch) return std::unexpected(epoch.error());
   stored.last_epoch = *epoch;
@@ -60,7 +60,7 @@ Result<> read_counters(const store::Backend& backend, Stored& stored) {
   return {};
 }
 
-Result<> read_last_ended(const store::Backend& backend, Stored& stored) {
+Result<> read_last_ended(const store::Backend& backend, RecoveredState& stored) {
   return backend.scan(Table::finished, "", "", store::Order::descending,
                       [&stored](std::string_view key, std::string_view) {
                         TaskId id;
@@ -74,8 +74,8 @@ Result<> read_last_ended(const store::Backend& backend, Stored& stored) {
 
 }  // namespace
 
-Result<Stored> read_stored(const store::Backend& backend) {
-  Stored stored;
+Result<RecoveredState> recover_state(const store::Backend& backend) {
+  RecoveredState stored;
   Result<> read = read_table<mesh::Node>(backend, Table::nodes, decode_node, stored.nodes);
   if (read) read = read_table<mesh::Set>(backend, Table::sets, decode_set, stored.sets);
   if (read) read = read_table<mesh::Task>(backend, Table::active, decode_task, stored.active);

@@ -11,7 +11,7 @@
 namespace vcp::coordinator {
 
 /// The stored records from which the in-memory state is rebuilt.
-struct Stored {
+struct RecoveredState {
   std::vector<std::shared_ptr<mesh::Node>> nodes;
   std::vector<std::shared_ptr<mesh::Set>> sets;
   std::vector<std::shared_ptr<mesh::Task>> active;
@@ -25,7 +25,7 @@ struct Stored {
 };
 
 /// Reads the state from the store. Fails with `corrupt` if a record is damaged.
-[[nodiscard]] Result<Stored> read_stored(const store::Backend& backend);
+[[nodiscard]] Result<RecoveredState> recover_state(const store::Backend& backend);
 
 /// Returns the module as the catalog holds it. A long description, which export names can cause, is
 /// dropped and remains only in the store.

@@ -41,11 +41,12 @@ struct Reruns {
   std::vector<Epoch> same_engine;  ///< see Verdict
 };
 
-Result<> run_again(const Task& task, const Reruns& reruns, Verdict& verdict) {
+Result<> rerun_ranks(const Task& task, const Reruns& reruns, Verdict& verdict) {
   // In the mode `proof`, an inconclusive result without a rerun means that rerunning has failed.
-  if (task.spec->verification.mode == mesh::VerificationMode::proof && task.own_runs->empty() &&
-      std::ranges::find(task.answers, mesh::Judgement::inconclusive, &mesh::Answer::judgement) !=
-          task.answers.end()) {
+  if (task.spec->verification.mode == mesh::VerificationMode::proof &&
+      task.coordinator_runs->empty() &&
+      std::ranges::find(task.node_results, mesh::Judgement::inconclusive,
+                        &mesh::NodeResult::judgement) != task.node_results.end()) {
     return fail(Code::too_large, "the rerun for an earlier result already failed");
   }
   const std::vector<std::uint32_t> ranks = mesh::ranks_to_run(task);
@@ -62,12 +63,13 @@ Result<> run_again(const Task& task, const Reruns& reruns, Verdict& verdict) {
 }
 
 Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdict) {
-  const mesh::Answer* answer = task.believed(0);
-  if (!answer) return fail(Code::internal, "the task has no result whose proof could be verified");
-  auto flaw = find_flaw(task, *answer->result, proofs);
+  const mesh::NodeResult* node_result = task.accepted_or_open(0);
+  if (!node_result)
+    return fail(Code::internal, "the task has no result whose proof could be verified");
+  auto flaw = find_flaw(task, *node_result->result, proofs);
   if (!flaw) return std::unexpected(flaw.error());
   if (*flaw) {
-    verdict.refused.push_back({.epoch = answer->lease.epoch,
+    verdict.refused.push_back({.epoch = node_result->lease.epoch,
                                .reason = mesh::Outcome::proof_invalid,
                                .detail = std::move(**flaw)});
   }
@@ -76,7 +78,7 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
 
 /// Returns whether to stop trying to rerun the task. Other kinds of verification fail only because
 /// of disk problems, which an operator can fix, so they are retried indefinitely.
-bool gives_up(const Task& task, const Error& failure, unsigned failures) {
+bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
   const unsigned most = failure.code == Code::timed_out ? kMaxTimedOutReruns : kMaxFailedReruns;
   return task.recheck && (failure.code == Code::too_large || failures >= most);
 }
@@ -89,9 +91,9 @@ Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
   auto whole = std::make_shared<TaskResult>();
   Sha256 hash;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
-    const mesh::Answer* answer = task.believed(rank);
-    if (!answer) return fail(Code::internal, "a rank has no result");
-    const TaskResult& part = *answer->result;
+    const mesh::NodeResult* node_result = task.accepted_or_open(rank);
+    if (!node_result) return fail(Code::internal, "a rank has no result");
+    const TaskResult& part = *node_result->result;
     Result<std::string> bytes = part.output.content ? contents.files().read(*part.output.content)
                                                     : Result<std::string>(part.output.bytes);
     if (!bytes) return std::unexpected(bytes.error());
@@ -118,7 +120,7 @@ Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
 
 Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const ProofCheck& proofs,
                Verified& verified) {
-  if (task.recheck) return run_again(task, reruns, verified.verdict);
+  if (task.recheck) return rerun_ranks(task, reruns, verified.verdict);
   if (task.spec->verification.mode == mesh::VerificationMode::proof) {
     return verify_proof(task, proofs, verified.verdict);
   }
@@ -127,41 +129,41 @@ Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const
 
 }  // namespace
 
-void Loop::verify(TaskPtr task, unsigned failures, std::vector<mesh::OwnRun> runs) {
+void Loop::verify(TaskPtr task, unsigned failures, std::vector<mesh::CoordinatorRun> runs) {
   Reruns reruns{
-      .run = options_.rerun, .stop = parts_.pools.stopping.get_token(), .same_engine = {}};
-  for (const mesh::Answer& answer : task->answers) {
-    if (engine_of(answer.lease.node) == parts_.receipts.engine()) {
-      reruns.same_engine.push_back(answer.lease.epoch);
+      .run = options_.rerun, .stop = services_.pools.stopping.get_token(), .same_engine = {}};
+  for (const mesh::NodeResult& node_result : task->node_results) {
+    if (engine_of(node_result.lease.node) == services_.receipts.engine()) {
+      reruns.same_engine.push_back(node_result.lease.epoch);
     }
   }
-  Pool& pool = mesh::ranks_to_run(*task).empty() ? parts_.pools.quick : parts_.pools.reruns;
+  Pool& pool = mesh::ranks_to_run(*task).empty() ? services_.pools.quick : services_.pools.reruns;
   pool.post(
       [this, reruns = std::move(reruns), task = std::move(task), failures, runs = std::move(runs)] {
         auto verified = std::make_unique<Verified>();
         verified->verdict.runs = runs;
-        const ProofCheck proofs{.files = parts_.contents.files(),
-                                .circuits = parts_.views.circuits,
-                                .proofs = parts_.proofs};
-        const Result<> done = check(*task, reruns, parts_.contents, proofs, *verified);
+        const ProofCheck proofs{.files = services_.contents.files(),
+                                .circuits = services_.views.circuits,
+                                .proofs = services_.proofs};
+        const Result<> done = check(*task, reruns, services_.contents, proofs, *verified);
         if (reruns.stop.stop_requested()) return;
         if (!done) {
           const std::string& why = done.error().message;
           // An outage of the database says nothing about the task, so it uses up no attempts.
           const bool is_outage = done.error().code == Code::unavailable && backend_.outage();
           const unsigned counted = is_outage ? std::max(failures, 1U) : failures + 1;
-          if (is_outage || !gives_up(*task, done.error(), counted)) {
+          if (is_outage || !should_give_up(*task, done.error(), counted)) {
             if (failures == 0) {
               spdlog::warn("cannot verify task {}; will retry: {}", task->id.to_string(), why);
             }
-            return again_later(counted, [this, task, counted, finished = verified->verdict.runs] {
+            return retry_later(counted, [this, task, counted, finished = verified->verdict.runs] {
               verify(task, counted, finished);
             });
           }
           spdlog::warn("cannot rerun task {}; giving up: {}", task->id.to_string(), why);
           verified->verdict = {};
           if (done.error().code == Code::timed_out) {
-            verified->verdict.spent_in_vain =
+            verified->verdict.wasted_time =
                 std::chrono::seconds(task->spec->requirements.max_execution_time_sec) *
                 kMaxTimedOutReruns;
           }
@@ -171,22 +173,22 @@ void Loop::verify(TaskPtr task, unsigned failures, std::vector<mesh::OwnRun> run
             verified->verdict.undecided += "; a quorum without a referee does not need this rerun";
           }
         }
-        enqueue([this, id = task->id, verified = std::move(verified)](Result<Turn*> turn) {
-          if (turn) apply_verdict(**turn, id, verified->verdict);
+        enqueue([this, id = task->id, verified = std::move(verified)](Result<CommitCycle*> cycle) {
+          if (cycle) apply_verdict(**cycle, id, verified->verdict);
         });
       });
 }
 
-void Loop::apply_verdict(Turn& turn, const TaskId& task, const Verdict& verdict) {
-  core_.verified(turn.writer.now, task, verdict);
-  const TaskPtr ended = core_.find_task(task);
+void Loop::apply_verdict(CommitCycle& cycle, const TaskId& task, const Verdict& verdict) {
+  scheduler_.verified(cycle.transaction.now, task, verdict);
+  const TaskPtr ended = scheduler_.find_task(task);
   if (!ended || ended->assembled != verdict.assembled || !ended->assembled) return;
   const mesh::Payload& output = ended->assembled->output;
-  if (output.content) turn.writer.refer(ended->spec->owner, *output.content, output.size);
+  if (output.content) cycle.transaction.refer(ended->spec->owner, *output.content, output.size);
 }
 
-void Loop::again_later(unsigned failures, std::function<void()> work) {
-  const auto wait = options_.verify_again * (1U << std::min(failures - 1, kMaxDoublings));
+void Loop::retry_later(unsigned failures, std::function<void()> work) {
+  const auto wait = options_.retry_delay * (1U << std::min(failures - 1, kMaxDoublings));
   auto timer = std::make_shared<asio::steady_timer>(io_, wait);
   timer->async_wait([this, timer, work = std::move(work)](const boost::system::error_code& gone) {
     if (!gone && !gate_.failure()) work();

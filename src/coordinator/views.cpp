@@ -16,7 +16,7 @@ using mesh::Task;
 using mesh::TaskPtr;
 
 /// The maximum number of records that one call scans for matches.
-constexpr std::size_t kMaxLooks = 10'000;
+constexpr std::size_t kMaxScanned = 10'000;
 
 /// The maximum number of record bytes that one call reads from the store.
 constexpr std::size_t kMaxRead = 16 << 20;
@@ -29,9 +29,9 @@ std::size_t record_bytes(const Task& task) {
   };
   if (task.spec->files) add(task.spec->files->list);
   if (task.spec->borrowed) add(*task.spec->borrowed);
-  for (const mesh::Answer& answer : task.answers) {
-    bytes += answer.result->log.size();
-    if (answer.result->written) add(answer.result->written->files.list);
+  for (const mesh::NodeResult& node_result : task.node_results) {
+    bytes += node_result.result->log.size();
+    if (node_result.result->written) add(node_result.result->written->files.list);
   }
   return bytes;
 }
@@ -208,11 +208,11 @@ Result<SetPage> TaskStore::list_set(const mesh::SetId& set, std::uint32_t first,
   std::vector<TaskId> ids;
   const auto take = [&ids](std::string_view, std::string_view id) {
     std::ranges::copy(id, ids.emplace_back().bytes.begin());
-    return ids.size() < kMaxLooks;
+    return ids.size() < kMaxScanned;
   };
   const Result<> scanned =
       backend_.scan(store::Table::set_tasks, place_key({set, first}),
-                    place_key({set, mesh::SetPlace::kNext}), store::Order::ascending, take);
+                    place_key({set, mesh::SetPosition::kNext}), store::Order::ascending, take);
   if (!scanned) return std::unexpected(scanned.error());
   SetPage page;
   std::uint32_t index = first;
@@ -225,7 +225,7 @@ Result<SetPage> TaskStore::list_set(const mesh::SetId& set, std::uint32_t first,
     if (*task && (!status || (*task)->status == *status)) page.tasks.push_back(*task);
     ++index;
   }
-  if (index < first + ids.size() || ids.size() == kMaxLooks) page.next = index;
+  if (index < first + ids.size() || ids.size() == kMaxScanned) page.next = index;
   return page;
 }
 
@@ -255,9 +255,9 @@ TaskStore::Walk TaskStore::walk_owner(const Ids& tasks, const TaskFilter& filter
                                       const std::optional<TaskId>& before,
                                       std::size_t limit) const {
   Walk walk;
-  std::size_t looks = 0;
+  std::size_t examined = 0;
   tasks.descend(before ? &*before : nullptr, [&](const TaskId& id) {
-    if (++looks > kMaxLooks || walk.tasks.size() > limit) {
+    if (++examined > kMaxScanned || walk.tasks.size() > limit) {
       walk.exhausted = false;
       return false;
     }
@@ -273,11 +273,11 @@ Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter,
                                               const std::optional<TaskId>& before,
                                               std::size_t limit) const {
   Walk walk;
-  std::size_t looks = 0;
+  std::size_t examined = 0;
   std::size_t read = 0;
   Result<> damage;
   const auto consider = [&](std::string_view id, std::string_view record) {
-    if (++looks > kMaxLooks || read > kMaxRead || walk.tasks.size() > limit) {
+    if (++examined > kMaxScanned || read > kMaxRead || walk.tasks.size() > limit) {
       walk.exhausted = false;
       return false;
     }

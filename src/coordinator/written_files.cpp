@@ -20,7 +20,7 @@ Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFi
   std::uint64_t left = most;
   for (const auto& [path, size] : written) {
     const std::string pointer = json::pointer("/files", files.size()) + "/path";
-    if (const std::string_view flaw = path_flaw(path); !flaw.empty()) {
+    if (const std::string_view flaw = path_problem(path); !flaw.empty()) {
       return fail_field(pointer, std::string(flaw));
     }
     if (!files.empty() && files.back().path >= path) {
@@ -37,10 +37,10 @@ Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFi
 }
 
 /// Stores the received bytes: in memory if they fit in the task's record, and on disk otherwise.
-class Kept {
+class PayloadSink {
  public:
-  [[nodiscard]] static Result<Kept> begin(Contents& contents, std::uint64_t size) {
-    Kept kept(contents);
+  [[nodiscard]] static Result<PayloadSink> begin(Contents& contents, std::uint64_t size) {
+    PayloadSink kept(contents);
     kept.payload_.size = size;
     if (size <= kMaxRecordBytes) return kept;
     auto writer = contents.create();
@@ -67,7 +67,7 @@ class Kept {
   }
 
  private:
-  explicit Kept(Contents& contents) : contents_(&contents) {}
+  explicit PayloadSink(Contents& contents) : contents_(&contents) {}
 
   Contents* contents_;
   mesh::Payload payload_;
@@ -91,13 +91,13 @@ mesh::WrittenFiles to_written(const std::vector<ListedFile>& files, mesh::Payloa
 
 /// Returns whether the node already has a result for this lease. A node that missed the response
 /// sends its result again.
-bool has_answered(const mesh::Task& task, const NodeId& node, Epoch epoch) {
-  return std::ranges::any_of(task.answers, [&](const mesh::Answer& answer) {
-    return answer.lease.epoch == epoch && answer.lease.node == node;
+bool has_reported(const mesh::Task& task, const NodeId& node, Epoch epoch) {
+  return std::ranges::any_of(task.node_results, [&](const mesh::NodeResult& node_result) {
+    return node_result.lease.epoch == epoch && node_result.lease.node == node;
   });
 }
 
-Async<Result<>> skip(Incoming& bytes) {
+Async<Result<>> skip(IncomingBytes& bytes) {
   while (true) {
     const auto part = co_await bytes.next();
     if (!part) co_return std::unexpected(part.error());
@@ -108,12 +108,12 @@ Async<Result<>> skip(Incoming& bytes) {
 }  // namespace
 
 Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeId& node,
-                                           const protocol::Report& report, Incoming& bytes) {
+                                           const protocol::Report& report, IncomingBytes& bytes) {
   const auto id = TaskId::parse(report.task_id);
   const auto task = id ? coordinator.views().tasks.find(*id) : Result<mesh::TaskPtr>();
   if (!task) co_return std::unexpected(task.error());
   if (!*task) co_return fail(Code::not_found, "no such task");
-  if (!holds(**task, node, report.epoch) && !has_answered(**task, node, report.epoch)) {
+  if (!holds(**task, node, report.epoch) && !has_reported(**task, node, report.epoch)) {
     co_return fail(Code::conflict, "the node does not hold this lease");
   }
   const mesh::TaskSpec& spec = *(*task)->spec;
@@ -135,8 +135,8 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   if (const Result<> room = coordinator.has_room(size); !room) {
     co_return std::unexpected(room.error());
   }
-  std::move_only_function<Result<Kept>()> begin = [&coordinator, size] {
-    return Kept::begin(coordinator.contents(), size);
+  std::move_only_function<Result<PayloadSink>()> begin = [&coordinator, size] {
+    return PayloadSink::begin(coordinator.contents(), size);
   };
   auto kept = co_await coordinator.pools().quick.run(std::move(begin));
   if (!kept) co_return std::unexpected(kept.error());

@@ -25,7 +25,7 @@ class WeightedMean final : public Center {
     }
     terms_.push_back({&files.model(), of_model});
     std::erase_if(terms_, [](const Term& term) { return term.coefficient == 0; });
-    bring_into_range();
+    rescale();
   }
 
   Result<> compute(const Tile& tile, std::span<const double>, std::span<double> center,
@@ -51,7 +51,7 @@ class WeightedMean final : public Center {
 
   /// Scales the coefficients so that their magnitudes sum to less than ½, which keeps partial sums
   /// from overflowing. The factor is a power of two, so the scaling is exact.
-  void bring_into_range() {
+  void rescale() {
     double total = 0;
     for (const Term& term : terms_) total += std::fabs(term.coefficient);
     const int exponent = std::ilogb(total) + 2;

@@ -133,8 +133,8 @@ Result<Rows> CohortFiles::read_rows(const Tile& tile, std::span<const double> w,
 
 std::size_t row_tile_elements(std::size_t clients) {
   constexpr std::size_t kTargetBytes = 1 << 20;
-  constexpr std::size_t kLeast = 1'024;  // smaller tiles would make reads inefficient
-  return std::clamp(kTargetBytes / (clients * sizeof(double)), kLeast, kTileElements);
+  constexpr std::size_t kMinElements = 1'024;  // smaller tiles would make reads inefficient
+  return std::clamp(kTargetBytes / (clients * sizeof(double)), kMinElements, kTileElements);
 }
 
 Result<std::vector<Norms>> measure_norms(const CohortFiles& files, const ParallelFor& parallel) {

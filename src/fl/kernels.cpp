@@ -276,11 +276,11 @@ VCP_FL_CLONES void divide(Dtype dtype, Sums sums, double divisor) {
   double* const __restrict sum = sums.sum.data();
   const double* const __restrict error = sums.error.data();
   const bool twofold = dtype == Dtype::f64;
-  constexpr double kMost = std::numeric_limits<double>::max();
+  constexpr double kMaxDouble = std::numeric_limits<double>::max();
   for (std::size_t i = 0; i < sums.sum.size(); ++i) {
     const double quotient = (twofold ? sum[i] + error[i] : sum[i]) / divisor;
     // The mean of finite numbers is finite, but rounding may make it overflow.
-    sum[i] = quotient > kMost ? kMost : quotient < -kMost ? -kMost : quotient;
+    sum[i] = quotient > kMaxDouble ? kMaxDouble : quotient < -kMaxDouble ? -kMaxDouble : quotient;
   }
 }
 

@@ -25,7 +25,7 @@ struct Tile {
 };
 
 /// Selects either the tensors that are averaged or those that are copied unchanged.
-enum class Part : std::uint8_t { averaged, carried_along };
+enum class Part : std::uint8_t { averaged, copied };
 
 /// Splits the tensors selected by `part` into tiles of at most `max_count` elements.
 [[nodiscard]] std::vector<Tile> cut_into_tiles(const Layout& layout, std::size_t max_count,

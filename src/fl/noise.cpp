@@ -49,12 +49,12 @@ class LazyUniform {
 /// Returns true if the longest descending run x > u₁ > u₂ > … has an even number of uᵢ. The run
 /// also ends when `may_continue` returns false.
 template <class Condition>
-bool even_run(LazyUniform& x, KeyStream& stream, Condition goes_on) {
+bool even_run(LazyUniform& x, KeyStream& stream, Condition may_continue) {
   LazyUniform last;
   LazyUniform* bound = &x;
   for (bool even = true;; even = !even) {
     LazyUniform u;
-    if (!u.less(*bound, stream) || !goes_on()) return even;
+    if (!u.less(*bound, stream) || !may_continue()) return even;
     last = u;
     bound = &last;
   }

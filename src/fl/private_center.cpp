@@ -28,7 +28,7 @@ class Grid {
   }
 
   /// Returns false if the grid is so coarse that rounding to it would distort the noise.
-  [[nodiscard]] bool is_fine() const { return bits_ >= 10 && is_scale(step_); }
+  [[nodiscard]] bool is_fine_enough() const { return bits_ >= 10 && is_scale(step_); }
   [[nodiscard]] double step() const { return step_; }
 
   [[nodiscard]] std::int64_t sample(Mechanism mechanism, KeyStream& stream) const {
@@ -97,7 +97,7 @@ Result<double> adapt_clip(const PrivateRound& round, std::span<const double> nor
                            ? adaptive.count_stddev
                            : adaptive.count_stddev / std::numbers::sqrt2;
   const Grid grid(0.5, scale, max_terms);
-  if (!is_scale(scale) || !grid.is_fine()) {
+  if (!is_scale(scale) || !grid.is_fine_enough()) {
     return fail(Code::invalid, "the noise of the count is too small to be safe");
   }
   double sum = 0;
@@ -128,7 +128,7 @@ Result<PrivateCenter> make_private_center(const CohortFiles& files, const Privat
   if (auto checked = check(round); !checked) return std::unexpected(checked.error());
   const auto max_terms = static_cast<double>(std::max(round.cohort, files.clients().size()));
   const Grid grid(round.clip, round.clip * round.sum_multiplier, max_terms);
-  if (!grid.is_fine()) return fail(Code::invalid, "the noise is too small to be safe");
+  if (!grid.is_fine_enough()) return fail(Code::invalid, "the noise is too small to be safe");
   const Result<std::vector<Norms>> norms = measure_norms(files, parallel);
   if (!norms) return std::unexpected(norms.error());
 

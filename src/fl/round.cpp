@@ -157,10 +157,10 @@ class Stepper {
 
 /// Copies the tensors that are not averaged from the current model. The clients' values for them
 /// are ignored under every rule, so they cost no privacy budget.
-Result<> carry_along(const CohortFiles& files, NewModelFile& next) {
+Result<> copy_unaveraged(const CohortFiles& files, NewModelFile& next) {
   constexpr std::size_t kPartBytes = std::size_t{1} << 20;
   std::string bytes;
-  for (const Tile& tile : cut_into_tiles(files.layout(), kPartBytes, Part::carried_along)) {
+  for (const Tile& tile : cut_into_tiles(files.layout(), kPartBytes, Part::copied)) {
     bytes.resize(tile.count);
     if (auto read = files.model().read(tile, bytes); !read) return read;
     if (auto written = next.write(tile, bytes); !written) return written;
@@ -182,7 +182,7 @@ Result<> check_strategy(const Round& round) {
   if (!info) return fail(Code::invalid, "there is no such strategy");
   const bool stale =
       std::ranges::any_of(round.updates, [](const Update& update) { return update.staleness > 0; });
-  if (stale && !info->takes_stale_updates) {
+  if (stale && !info->accepts_stale_updates) {
     return fail(Code::invalid,
                 round.strategy.name + " does not accept updates based on earlier model versions");
   }
@@ -214,7 +214,8 @@ Result<RoundOutcome> close_round(const Round& round, Random& random, const Paral
 
   const Stepper stepper(*files, *rule, *center->center, *state, *next);
   if (auto stepped = stepper.run(parallel); !stepped) return std::unexpected(stepped.error());
-  if (auto carried = carry_along(*files, *next); !carried) return std::unexpected(carried.error());
+  if (auto carried = copy_unaveraged(*files, *next); !carried)
+    return std::unexpected(carried.error());
   if (auto committed = state->commit(); !committed) return std::unexpected(committed.error());
   if (auto committed = next->commit(); !committed) return std::unexpected(committed.error());
   return RoundOutcome{.has_state = !state->empty(),

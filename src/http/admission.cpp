@@ -47,7 +47,7 @@ bool take(std::optional<Limiter>& limiter, std::string_view name, std::uint64_t 
   if (!limiter) return true;
   const Limiter::Verdict verdict = limiter->take(key, steady_ms());
   append_rate_fields(rate_fields, name, limiter->rate(), verdict);
-  wait_ms = std::max(wait_ms, verdict.milliseconds_to);
+  wait_ms = std::max(wait_ms, verdict.retry_after_ms);
   return verdict.allowed;
 }
 
@@ -92,7 +92,7 @@ Refusal check_body(const Route& route, const Head& head, std::uint64_t content_l
   return {};
 }
 
-Response allow_answer(const Endpoint& endpoint, bool asked) {
+Response allow_response(const Endpoint& endpoint, bool asked) {
   Response response =
       asked ? Response{.status = 204} : refusal(405, "this path does not support the method");
   return with_header(std::move(response), "Allow", endpoint.allow);
@@ -135,11 +135,11 @@ Admission admit(Context& context, Peer& peer, const Head& head, std::uint64_t co
   if ((*endpoint)->for_browsers) common_fields += "Vary: Accept\r\n";
   if ((*endpoint)->for_browsers && !accepts_html(request.header("Accept"))) {
     return {.refusal =
-                problem(Error{.code = Code::not_found, .message = std::string(kNothingHere)})};
+                problem(Error{.code = Code::not_found, .message = std::string(kNoSuchPath)})};
   }
   const Route* route = (*endpoint)->route(request.method);
   if (route == nullptr) {
-    return {.refusal = allow_answer(**endpoint, request.method == Method::options)};
+    return {.refusal = allow_response(**endpoint, request.method == Method::options)};
   }
   Admission admission{.route = route};
   std::optional<Response> unknown = check_principal(context, peer, *route, request);

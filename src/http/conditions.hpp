@@ -18,7 +18,7 @@ void apply_conditions(const Request& request, bool with_etag, Response& response
 
 /// Evaluates the preconditions of a modifying request against what a GET by the same caller would
 /// return now. An action such as /tasks/{id}/cancel is evaluated against the task.
-[[nodiscard]] Async<bool> may_change(const Context& context, const Request& request);
+[[nodiscard]] Async<bool> preconditions_hold(const Context& context, const Request& request);
 
 /// Creates the 412 response.
 [[nodiscard]] Response precondition_failed();

@@ -28,18 +28,18 @@ constexpr std::string_view kUseHttps =
 }  // namespace
 
 Connection::Connection(std::shared_ptr<Context> context, std::unique_ptr<Transport> transport,
-                       int descriptor, Peer peer, bool surplus)
+                       int descriptor, Peer peer, bool over_limit)
     : context_(std::move(context)),
       peer_(std::move(peer)),
-      surplus_(surplus),
+      over_limit_(over_limit),
       transport_(std::move(transport)),
       watch_(descriptor),
       input_(*transport_, watch_, context_->options),
       output_(*transport_, watch_, context_->options),
       connection_id_(context_->request_ids.next_connection()),
-      head_by_ms_(steady_ms() + context_->options.header_timeout.count()) {
+      head_deadline_ms_(steady_ms() + context_->options.header_timeout.count()) {
   request_.peer = peer_.text;
-  watch_.read_by = head_by_ms_;
+  watch_.read_deadline = head_deadline_ms_;
   context_->sweeper->join(watch_);
 }
 
@@ -47,17 +47,17 @@ Connection::~Connection() { context_->sweeper->leave(watch_); }
 
 Async<void> Connection::run() {
   watch_.idle = true;  // no request has arrived yet, so draining may close the connection
-  const IoResult shaken = co_await transport_->handshake();
+  const IoResult handshake_result = co_await transport_->handshake();
   watch_.idle = false;
-  if (std::get<0>(shaken) == kPlainHttp) {
+  if (std::get<0>(handshake_result) == kPlainHttp) {
     refuse_head(400, kUseHttps);
     co_await close();
   }
-  if (std::get<0>(shaken)) co_return;
+  if (std::get<0>(handshake_result)) co_return;
   const Executor executor = co_await asio::this_coro::executor;
   bool open = true;
   while (open) {
-    switch (answer_buffered()) {
+    switch (handle_buffered()) {
       case Next::read:
         open = output_.try_flush();
         if (!open) open = co_await output_.flush();
@@ -73,8 +73,8 @@ Async<void> Connection::run() {
       case Next::flush:
         open = co_await output_.flush();
         break;
-      case Next::answer:
-        co_await answer();
+      case Next::handle_slow:
+        co_await handle_slow();
         break;
       case Next::close:
         open = false;
@@ -85,7 +85,7 @@ Async<void> Connection::run() {
 }
 
 /// Handles as many buffered requests as possible without waiting.
-Connection::Next Connection::answer_buffered() {
+Connection::Next Connection::handle_buffered() {
   while (keep_alive_) {
     if (output_.size() >= Output::kFlushBytes) return Next::flush;
     switch (input_.parser.parse_head(input_.buffer.view())) {
@@ -98,7 +98,7 @@ Connection::Next Connection::answer_buffered() {
         break;
     }
     begin_request();
-    if (!answer_now()) return Next::answer;
+    if (!try_handle_now()) return Next::handle_slow;
   }
   return Next::close;
 }
@@ -108,11 +108,11 @@ bool Connection::begin_read() {
   const bool between = input_.buffer.view().empty();
   const ServerOptions& options = context_->options;
   if (between && requests_ > 0) {
-    head_by_ms_ = 0;
-    watch_.read_by = steady_ms() + options.idle_timeout.count();
+    head_deadline_ms_ = 0;
+    watch_.read_deadline = steady_ms() + options.idle_timeout.count();
   } else {
-    if (head_by_ms_ == 0) head_by_ms_ = steady_ms() + options.header_timeout.count();
-    watch_.read_by = head_by_ms_;
+    if (head_deadline_ms_ == 0) head_deadline_ms_ = steady_ms() + options.header_timeout.count();
+    watch_.read_deadline = head_deadline_ms_;
   }
   watch_.idle = between;
   if (between && context_->draining) return false;
@@ -123,7 +123,7 @@ bool Connection::begin_read() {
 /// Handles the result of reading part of a head. Returns false if the connection must close.
 bool Connection::end_read(const IoResult& got) {
   const bool between = watch_.idle.exchange(false);
-  watch_.read_by = Watch::kNever;
+  watch_.read_deadline = Watch::kNever;
   const auto& [error, bytes] = got;
   if (watch_.expired && !between)
     refuse_head(408, "timed out while waiting for the request header");
@@ -133,15 +133,15 @@ bool Connection::end_read(const IoResult& got) {
 }
 
 void Connection::begin_request() {
-  head_by_ms_ = 0;
+  head_deadline_ms_ = 0;
   started_ = std::chrono::steady_clock::now();
   ++requests_;
-  answered_ = false;
+  responded_ = false;
   input_.begin_body();
   output_.begin_request();
   describe_request();
   keep_alive_ = input_.parser.keep_alive();
-  if (const char* const why = why_closed()) {
+  if (const char* const why = refusal_reason()) {
     admission_ = {.refusal = problem(Error{.code = Code::unavailable, .message = why})};
     keep_alive_ = false;
     return;
@@ -162,9 +162,9 @@ void Connection::begin_request() {
 }
 
 /// Returns the reason why requests are being refused, or null if they are accepted.
-const char* Connection::why_closed() const {
+const char* Connection::refusal_reason() const {
   if (context_->draining) return "the server is shutting down";
-  return surplus_ ? "too many connections" : nullptr;
+  return over_limit_ ? "too many connections" : nullptr;
 }
 
 void Connection::describe_request() {
@@ -183,11 +183,11 @@ void Connection::describe_request() {
 }
 
 /// Tries to finish the request without waiting. Returns true on success.
-bool Connection::answer_now() {
+bool Connection::try_handle_now() {
   if (admission_.refusal) return refuse_now();
   const auto* reply = std::get_if<Reply>(&admission_.route->handler);
   const std::optional<std::string_view> body = input_.whole_body();
-  if (reply == nullptr || !body || changes_on_condition()) return false;
+  if (reply == nullptr || !body || is_conditional_write()) return false;
   if (admission_.route->body_limit > 0) request_.body = *body;
   respond(call_reply(*reply));
   end_request();
@@ -195,13 +195,13 @@ bool Connection::answer_now() {
 }
 
 /// Returns true for a modifying request that has preconditions.
-bool Connection::changes_on_condition() const {
+bool Connection::is_conditional_write() const {
   return request_.method != Method::get && request_.method != Method::head &&
          is_conditional(request_);
 }
 
 /// Returns true for streams and for long polls, which request their wait time in the query.
-bool Connection::may_last() const {
+bool Connection::is_long_running() const {
   const Route& route = *admission_.route;
   return std::holds_alternative<Stream>(route.handler) ||
          (route.long_poll && !request_.query.empty());
@@ -213,7 +213,7 @@ bool Connection::refuse_now() {
     lingers_ = true;
   }
   respond(std::move(*admission_.refusal));
-  answered_ = true;
+  responded_ = true;
   if (keep_alive_ && !input_.whole_body()) return false;
   if (keep_alive_) end_request();
   return true;
@@ -253,7 +253,7 @@ HeadContext Connection::head_context() {
           .request_id = request_id_,
           .extra = common_fields_,
           .keep_alive = keep_alive_,
-          .says_keep_alive = keep_alive_ && !input_.parser.head().http11};
+          .announce_keep_alive = keep_alive_ && !input_.parser.head().http11};
 }
 
 void Connection::observe(unsigned status) {
@@ -272,7 +272,7 @@ void Connection::end_request() {
 
 Response Connection::call_reply(const Reply& reply) {
   try {
-    return answer_for(reply(request_));
+    return to_response(reply(request_));
   } catch (const std::exception& error) {
     return handler_threw(error.what());
   }
@@ -288,9 +288,9 @@ Response Connection::handler_threw(std::string_view what) {
 Async<void> Connection::close() {
   const bool sent = co_await output_.flush();
   if (!sent) co_return;
-  const std::int64_t patience =
+  const std::int64_t linger_ms =
       std::min<std::int64_t>(kLingerMs, context_->options.idle_timeout.count());
-  watch_.write_by = steady_ms() + patience;
+  watch_.write_deadline = steady_ms() + linger_ms;
   co_await transport_->end_sending();
   std::array<char, 4096> scrap;
   while (lingers_) {

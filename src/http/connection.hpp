@@ -24,7 +24,7 @@ class Connection {
  public:
   /// A connection with `over_limit` set exceeds the connection limit. It gets a 503 and is closed.
   Connection(std::shared_ptr<Context> context, std::unique_ptr<Transport> transport, int descriptor,
-             Peer peer, bool surplus);
+             Peer peer, bool over_limit);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -32,18 +32,18 @@ class Connection {
   [[nodiscard]] Async<void> run();
 
  private:
-  enum class Next : std::uint8_t { read, flush, answer, close };
+  enum class Next : std::uint8_t { read, flush, handle_slow, close };
 
   // Steps that never wait.
   [[nodiscard]] bool begin_read();
   [[nodiscard]] bool end_read(const IoResult& got);
-  [[nodiscard]] Next answer_buffered();
+  [[nodiscard]] Next handle_buffered();
   void begin_request();
   void describe_request();
-  [[nodiscard]] const char* why_closed() const;
-  [[nodiscard]] bool answer_now();
-  [[nodiscard]] bool changes_on_condition() const;
-  [[nodiscard]] bool may_last() const;
+  [[nodiscard]] const char* refusal_reason() const;
+  [[nodiscard]] bool try_handle_now();
+  [[nodiscard]] bool is_conditional_write() const;
+  [[nodiscard]] bool is_long_running() const;
   [[nodiscard]] bool refuse_now();
   void refuse_head(unsigned status, std::string_view detail);
   void respond(Response response);
@@ -54,8 +54,8 @@ class Connection {
   [[nodiscard]] Response handler_threw(std::string_view what);
 
   // Steps that may wait.
-  [[nodiscard]] Async<void> answer();
-  [[nodiscard]] Async<std::optional<Response>> look_at_conditions();
+  [[nodiscard]] Async<void> handle_slow();
+  [[nodiscard]] Async<std::optional<Response>> check_write_conditions();
   [[nodiscard]] Async<Result<>> collect_body();
   [[nodiscard]] Async<void> stream(const Stream& stream);
   [[nodiscard]] Async<void> close();
@@ -64,7 +64,7 @@ class Connection {
 
   const std::shared_ptr<Context> context_;
   Peer peer_;
-  const bool surplus_;
+  const bool over_limit_;
   const std::unique_ptr<Transport> transport_;
   Watch watch_;
   Input input_;
@@ -78,12 +78,12 @@ class Connection {
   std::string body_;
   std::chrono::steady_clock::time_point started_;
   bool keep_alive_ = true;  ///< keep the connection open after this response
-  bool answered_ = false;   ///< a response was sent; the request body may still be unread
+  bool responded_ = false;  ///< a response was sent; the request body may still be unread
 
   const std::string connection_id_;  ///< the prefix of generated request ids
   std::uint64_t requests_ = 0;
-  std::int64_t head_by_ms_;  ///< the deadline for completing the current head
-  bool lingers_ = false;     ///< the client may still be sending
+  std::int64_t head_deadline_ms_;  ///< the deadline for completing the current head
+  bool lingers_ = false;           ///< the client may still be sending
 };
 
 }  // namespace vcp::http

@@ -8,20 +8,20 @@
 namespace vcp::http {
 
 /// Finishes a request that could not be handled without waiting.
-Async<void> Connection::answer() {
-  if (!answered_ && changes_on_condition()) {
-    admission_.refusal = co_await look_at_conditions();
+Async<void> Connection::handle_slow() {
+  if (!responded_ && is_conditional_write()) {
+    admission_.refusal = co_await check_write_conditions();
     if (admission_.refusal && refuse_now()) co_return;
   }
-  std::optional<Result<OpenRequests::Place>> place;
-  if (!answered_ && may_last()) {
-    place.emplace(context_->open_requests.enter(request_.principal));
-    if (!*place) {
-      admission_.refusal = problem(place->error());
+  std::optional<Result<OpenRequests::Slot>> slot;
+  if (!responded_ && is_long_running()) {
+    slot.emplace(context_->open_requests.enter(request_.principal));
+    if (!*slot) {
+      admission_.refusal = problem(slot->error());
       if (refuse_now()) co_return;
     }
   }
-  if (!answered_) {
+  if (!responded_) {
     if (const auto* handler = std::get_if<Stream>(&admission_.route->handler)) {
       co_await stream(*handler);
       co_return;
@@ -36,11 +36,11 @@ Async<void> Connection::answer() {
     if (!collected) {
       keep_alive_ = false;
       lingers_ = true;
-      if (!answered_ && collected.error().code != Code::io) respond(problem(collected.error()));
+      if (!responded_ && collected.error().code != Code::io) respond(problem(collected.error()));
       co_return;
     }
   }
-  if (!answered_) {
+  if (!responded_) {
     const Route& route = *admission_.route;
     if (route.body_limit == 0) request_.body = {};
     auto refusal = whole ? std::nullopt : check_principal(*context_, peer_, route, request_);
@@ -59,18 +59,18 @@ Async<void> Connection::answer() {
         handled = handler_threw(error.what());
       }
       // The token may have expired or been revoked during a long poll.
-      if (may_last()) refusal = check_principal(*context_, peer_, route, request_);
-      respond(refusal ? std::move(*refusal) : answer_for(std::move(handled)));
+      if (is_long_running()) refusal = check_principal(*context_, peer_, route, request_);
+      respond(refusal ? std::move(*refusal) : to_response(std::move(handled)));
     }
   }
   end_request();
 }
 
 /// Returns the refusal for a modifying request whose preconditions fail, or nullopt if they hold.
-Async<std::optional<Response>> Connection::look_at_conditions() {
+Async<std::optional<Response>> Connection::check_write_conditions() {
   std::string what;
   try {
-    const bool may = co_await may_change(*context_, request_);
+    const bool may = co_await preconditions_hold(*context_, request_);
     if (may) co_return std::nullopt;
     co_return precondition_failed();
   } catch (const std::exception& error) {
@@ -95,7 +95,7 @@ Async<Result<>> Connection::collect_body() {
     Result<std::string_view> piece = co_await input_.next_piece();
     if (!piece) co_return std::unexpected(std::move(piece.error()));
     if (piece->empty()) break;
-    if (!answered_) body_ += *piece;
+    if (!responded_) body_ += *piece;
   }
   request_.body = body_;
   co_return Result<>{};
@@ -121,7 +121,7 @@ Async<void> Connection::stream(const Stream& handler) {
   }
   keep_alive_ = co_await exchange.finish(threw);
   observe(exchange.status());
-  answered_ = true;
+  responded_ = true;
   if (keep_alive_ && !input_.whole_body()) {
     Result<> rest = co_await collect_body();
     keep_alive_ = rest.has_value();

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t kChunkBytes = 64 * 1024;
 
-Result<> sent(bool well) {
-  if (!well) return fail(Code::io, "the client has disconnected or stopped reading");
+Result<> sent(bool ok) {
+  if (!ok) return fail(Code::io, "the client has disconnected or stopped reading");
   return {};
 }
 
@@ -59,7 +59,7 @@ Async<Result<>> StreamExchange::start(Response response, std::optional<std::uint
   bodiless_ = request_.method == Method::head || !has_body(response.status);
   if (length) {
     framing_ = {.kind = Framing::Kind::length, .length = *length};
-    owed_ = *length;
+    remaining_ = *length;
   } else if (http11_) {
     framing_ = {.kind = Framing::Kind::chunked};
   } else {
@@ -68,32 +68,32 @@ Async<Result<>> StreamExchange::start(Response response, std::optional<std::uint
   }
   append_head(output_.buffer(), response, framing_, context_);
   if (bodiless_) watch_.closing.set();
-  const bool well = co_await output_.flush();
-  co_return sent(well);
+  const bool ok = co_await output_.flush();
+  co_return sent(ok);
 }
 
 Async<Result<>> StreamExchange::write(std::string_view bytes) {
   BOOST_ASSERT(status_ != 0);
   if (bodiless_) co_return fail(Code::io, "this response has no body");
-  bool well = true;
+  bool ok = true;
   switch (framing_.kind) {
     case Framing::Kind::length:
-      BOOST_ASSERT(bytes.size() <= owed_);
-      owed_ -= bytes.size();
-      well = co_await output_.send(bytes);
+      BOOST_ASSERT(bytes.size() <= remaining_);
+      remaining_ -= bytes.size();
+      ok = co_await output_.send(bytes);
       break;
     case Framing::Kind::until_close:
-      well = co_await output_.send(bytes);
+      ok = co_await output_.send(bytes);
       break;
     case Framing::Kind::chunked:
-      while (well && !bytes.empty()) {
+      while (ok && !bytes.empty()) {
         append_chunk(bytes.substr(0, kChunkBytes));
         bytes.remove_prefix(std::min(kChunkBytes, bytes.size()));
-        well = co_await output_.flush();
+        ok = co_await output_.flush();
       }
       break;
   }
-  co_return sent(well);
+  co_return sent(ok);
 }
 
 Async<void> StreamExchange::closing() {
@@ -110,10 +110,10 @@ Async<bool> StreamExchange::finish(bool threw) {
     threw = threw || !answered;
   } else if (!threw && !bodiless_ && framing_.kind == Framing::Kind::chunked) {
     output_.buffer() += "0\r\n\r\n";
-    const bool well = co_await output_.flush();
-    threw = !well;
+    const bool ok = co_await output_.flush();
+    threw = !ok;
   }
-  const bool whole = bodiless_ || owed_ == 0;
+  const bool whole = bodiless_ || remaining_ == 0;
   co_return context_.keep_alive&& whole && !threw && !read_failed_ && !output_.failed();
 }
 

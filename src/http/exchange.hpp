@@ -43,8 +43,8 @@ class StreamExchange final : public Exchange {
 
   unsigned status_ = 0;
   Framing framing_;
-  bool bodiless_ = false;   ///< HEAD, or a status without a body
-  std::uint64_t owed_ = 0;  ///< bytes of the declared length that remain to be sent
+  bool bodiless_ = false;        ///< HEAD, or a status without a body
+  std::uint64_t remaining_ = 0;  ///< bytes of the declared length that remain to be sent
   bool read_failed_ = false;
 };
 

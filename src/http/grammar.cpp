@@ -19,16 +19,16 @@ bool is_control(char c) { return (c >= '\0' && c < ' ' && c != '\t') || c == '\x
 
 }  // namespace
 
-Grammar::Grammar(Head& head, std::size_t max_header_bytes, std::size_t max_target_bytes)
+BeastParser::BeastParser(Head& head, std::size_t max_header_bytes, std::size_t max_target_bytes)
     : head_(head), max_target_bytes_(max_target_bytes) {
   header_limit(static_cast<std::uint32_t>(max_header_bytes + 1));
   body_limit(boost::none);
 }
 
-void Grammar::on_request_impl(Verb /*verb*/, View method, View raw_target, int version,
-                              ErrorCode& error) {
+void BeastParser::on_request_impl(Verb /*verb*/, View method, View raw_target, int version,
+                                  ErrorCode& error) {
   head_.method = method_named(std_view(method));
-  head_.method_text = place(std_view(method));
+  head_.method_text = slice(std_view(method));
   head_.http11 = version == 11;
   if (raw_target.size() > max_target_bytes_) {
     return refuse({414, "the request target is too long"}, error);
@@ -37,11 +37,11 @@ void Grammar::on_request_impl(Verb /*verb*/, View method, View raw_target, int v
   if (!target || (target->path == "*" && head_.method != Method::options)) {
     return refuse({400, "the request target is malformed"}, error);
   }
-  head_.path = place(target->path);
-  head_.query = place(target->query);
+  head_.path = slice(target->path);
+  head_.query = slice(target->query);
 }
 
-void Grammar::on_field_impl(FieldName name, View text, View value, ErrorCode& error) {
+void BeastParser::on_field_impl(FieldName name, View text, View value, ErrorCode& error) {
   if (head_.complete) return;  // a trailer: Beast has validated it, and it is not used
   const std::string_view field_value = std_view(value);
   if (text.empty()) return refuse({400, "a header field has no name"}, error);
@@ -49,25 +49,26 @@ void Grammar::on_field_impl(FieldName name, View text, View value, ErrorCode& er
     return refuse({400, "header fields folded over several lines are not supported"}, error);
   }
   if (const std::optional<Refusal> wrong = check(name, field_value)) return refuse(*wrong, error);
-  head_.fields.push_back({.name = place(std_view(text)), .value = place(field_value)});
+  head_.fields.push_back({.name = slice(std_view(text)), .value = slice(field_value)});
 }
 
-void Grammar::on_header_impl(ErrorCode& error) {
+void BeastParser::on_header_impl(ErrorCode& error) {
   head_.complete = true;
   if (head_.hosts == 0 && head_.http11) return refuse({400, "the Host header is missing"}, error);
 }
 
-std::size_t Grammar::on_body_impl(View bytes, ErrorCode& /*error*/) {
+std::size_t BeastParser::on_body_impl(View bytes, ErrorCode& /*error*/) {
   piece_ = std_view(bytes);
   return bytes.size();
 }
 
-std::size_t Grammar::on_chunk_body_impl(std::uint64_t /*left*/, View bytes, ErrorCode& /*error*/) {
+std::size_t BeastParser::on_chunk_body_impl(std::uint64_t /*left*/, View bytes,
+                                            ErrorCode& /*error*/) {
   piece_ = std_view(bytes);
   return bytes.size();
 }
 
-void Grammar::on_chunk_header_impl(std::uint64_t /*size*/, View extensions, ErrorCode& error) {
+void BeastParser::on_chunk_header_impl(std::uint64_t /*size*/, View extensions, ErrorCode& error) {
   extension_bytes_ += extensions.size();
   if (extension_bytes_ > RequestParser::kMaxExtensionBytes) {
     return refuse({400, "the chunk extensions are too long"}, error);
@@ -78,14 +79,14 @@ void Grammar::on_chunk_header_impl(std::uint64_t /*size*/, View extensions, Erro
 }
 
 /// Detects a folded value: Beast unfolds it into a separate buffer or skips its empty first line.
-bool Grammar::is_folded(std::string_view name, std::string_view value) const {
+bool BeastParser::is_folded(std::string_view name, std::string_view value) const {
   const char* after_name = name.data() + name.size();
   const char* end = bytes_.data() + bytes_.size();
   if (std::less<>{}(value.data(), after_name) || std::less<>{}(end, value.data())) return true;
   return std::find(after_name, value.data(), '\r') != value.data();
 }
 
-std::optional<Grammar::Refusal> Grammar::check(FieldName name, std::string_view value) {
+std::optional<BeastParser::Refusal> BeastParser::check(FieldName name, std::string_view value) {
   switch (name) {
     case FieldName::host:
       if (++head_.hosts > 1) return Refusal{400, "the Host header is given more than once"};
@@ -107,7 +108,7 @@ std::optional<Grammar::Refusal> Grammar::check(FieldName name, std::string_view 
   }
 }
 
-std::optional<Grammar::Refusal> Grammar::check_coding(std::string_view value) {
+std::optional<BeastParser::Refusal> BeastParser::check_coding(std::string_view value) {
   if (!head_.http11) return Refusal{400, "Transfer-Encoding requires HTTP/1.1"};
   if (++head_.codings > 1) return Refusal{400, "Transfer-Encoding is given more than once"};
   if (names_unknown_coding(value))
@@ -117,7 +118,7 @@ std::optional<Grammar::Refusal> Grammar::check_coding(std::string_view value) {
   return std::nullopt;
 }
 
-void Grammar::refuse(const Refusal& why, ErrorCode& error) {
+void BeastParser::refuse(const Refusal& why, ErrorCode& error) {
   refusal_ = why;
   error = beast_http::error::bad_value;
 }

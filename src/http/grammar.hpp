@@ -13,14 +13,14 @@ namespace vcp::http {
 
 /// Boost.Beast's parser for a single request. Fills in a Head, and enforces the rules of RFC 9112
 /// that Beast leaves to its caller.
-class Grammar final : public boost::beast::http::basic_parser<true> {
+class BeastParser final : public boost::beast::http::basic_parser<true> {
  public:
   using ErrorCode = boost::beast::error_code;
 
-  Grammar(Head& head, std::size_t max_header_bytes, std::size_t max_target_bytes);
+  BeastParser(Head& head, std::size_t max_header_bytes, std::size_t max_target_bytes);
 
   /// Sets the head bytes received so far. Beast's views point into them during the next put().
-  void look_at(std::string_view head) { bytes_ = head; }
+  void set_head_bytes(std::string_view head) { bytes_ = head; }
 
   /// Returns the reason why put() failed, if one of this class's checks caused the failure.
   [[nodiscard]] const std::optional<RequestParser::Refusal>& refusal() const { return refusal_; }
@@ -48,7 +48,7 @@ class Grammar final : public boost::beast::http::basic_parser<true> {
   void on_trailer_field_impl(FieldName, View, View, ErrorCode&) override {}
 #endif
 
-  [[nodiscard]] Place place(std::string_view part) const { return Place::of(part, bytes_); }
+  [[nodiscard]] Slice slice(std::string_view part) const { return Slice::of(part, bytes_); }
   [[nodiscard]] bool is_folded(std::string_view name, std::string_view value) const;
   std::optional<Refusal> check(FieldName name, std::string_view value);
   std::optional<Refusal> check_coding(std::string_view value);

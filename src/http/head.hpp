@@ -22,11 +22,11 @@ static_assert(static_cast<Method>(kMethodNames.size()) == Method::other);
 }
 
 /// A byte range within a head. Uses an offset because the buffer may move during parsing.
-struct Place {
+struct Slice {
   std::uint32_t offset = 0;
   std::uint32_t size = 0;
 
-  [[nodiscard]] static Place of(std::string_view part, std::string_view head) {
+  [[nodiscard]] static Slice of(std::string_view part, std::string_view head) {
     if (part.empty()) return {};
     VCP_CHECK(part.data() >= head.data() && part.data() + part.size() <= head.data() + head.size());
     return {.offset = static_cast<std::uint32_t>(part.data() - head.data()),
@@ -41,15 +41,15 @@ struct Place {
 /// A parsed request head. Strings are stored as slices of the raw bytes.
 struct Head {
   struct Field {
-    Place name;
-    Place value;
+    Slice name;
+    Slice value;
   };
 
   Method method = Method::other;
   bool http11 = true;
-  Place method_text;
-  Place path;
-  Place query;
+  Slice method_text;
+  Slice path;
+  Slice query;
   std::vector<Field> fields;
   unsigned hosts = 0;    ///< number of Host fields
   unsigned lengths = 0;  ///< number of Content-Length fields

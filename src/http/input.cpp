@@ -53,7 +53,7 @@ Input::Input(Transport& transport, Watch& watch, const ServerOptions& options)
     : parser(options.max_header_bytes, options.max_target_bytes),
       transport_(transport),
       watch_(watch),
-      patience_(options.idle_timeout.count()) {}
+      timeout_(options.idle_timeout.count()) {}
 
 void Input::begin_body() {
   const std::size_t head = parser.head_size();
@@ -62,7 +62,7 @@ void Input::begin_body() {
   body_done_ = !chunked && length == 0;
   body_seen_ = 0;
   last_step_ = 0;
-  patience_.renew();
+  timeout_.renew();
   if (body_done_ || whole_body()) return;
   buffer.reserve(head + (chunked ? kPieceBytes : std::min<std::uint64_t>(length, kPieceBytes)));
 }
@@ -99,11 +99,11 @@ Async<Result<std::string_view>> Input::next_piece() {
 
 Async<Result<>> Input::read_more() {
   const std::int64_t before = steady_ms();
-  watch_.read_by = before + patience_.left_ms();
+  watch_.read_deadline = before + timeout_.left_ms();
   const IoResult got = co_await transport_.read_some(buffer.space());
-  watch_.read_by = Watch::kNever;
+  watch_.read_deadline = Watch::kNever;
   const auto& [error, bytes] = got;
-  patience_.waited(steady_ms() - before, bytes);
+  timeout_.waited(steady_ms() - before, bytes);
   if (watch_.expired)
     co_return fail(Code::timed_out, "timed out while waiting for the request body");
   if (error) co_return fail(Code::malformed, "the request body ended early: " + error.message());

@@ -84,7 +84,7 @@ class Input {
 
   Transport& transport_;
   Watch& watch_;
-  Patience patience_;
+  TransferTimeout timeout_;
   std::size_t last_step_ = 0;  ///< body bytes that the last returned view may still refer to
   std::uint64_t body_seen_ = 0;
   std::atomic<bool> body_done_ = true;  ///< also read by the writing side of a stream

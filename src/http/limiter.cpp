@@ -14,7 +14,7 @@ constexpr std::uint64_t kOverflowKey = 0;
 
 Limiter::Verdict Limiter::take(std::uint64_t key, std::int64_t now_ms) {
   const std::scoped_lock lock(mutex_);
-  turn_generation(now_ms);
+  rotate_generations(now_ms);
   Bucket& mine = bucket(key, now_ms);
   const double refill = static_cast<double>(now_ms - mine.at_ms) * rate_ / 1000.0;
   mine.level = std::min<double>(rate_, mine.level + refill);
@@ -25,18 +25,18 @@ Limiter::Verdict Limiter::take(std::uint64_t key, std::int64_t now_ms) {
   if (verdict.allowed) mine.level -= 1.0;
   verdict.remaining = static_cast<std::uint32_t>(mine.level);
   if (mine.level < 1.0) {
-    verdict.milliseconds_to =
+    verdict.retry_after_ms =
         static_cast<std::uint32_t>(std::ceil((1.0 - mine.level) * 1000.0 / rate_));
   }
   return verdict;
 }
 
-void Limiter::turn_generation(std::int64_t now_ms) {
-  if (now_ms - turned_ms_ < kGenerationMs) return;
+void Limiter::rotate_generations(std::int64_t now_ms) {
+  if (now_ms - rotated_ms_ < kGenerationMs) return;
   old_.clear();
-  if (now_ms - turned_ms_ < 2 * kGenerationMs) old_.swap(young_);
+  if (now_ms - rotated_ms_ < 2 * kGenerationMs) old_.swap(young_);
   young_.clear();
-  turned_ms_ = now_ms;
+  rotated_ms_ = now_ms;
 }
 
 Limiter::Bucket& Limiter::bucket(std::uint64_t key, std::int64_t now_ms) {

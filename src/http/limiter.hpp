@@ -17,8 +17,8 @@ class Limiter {
 
   struct Verdict {
     bool allowed = true;
-    std::uint32_t remaining = 0;        ///< requests still allowed right now
-    std::uint32_t milliseconds_to = 0;  ///< time until the next request is allowed; 0 if it is now
+    std::uint32_t remaining = 0;       ///< requests still allowed right now
+    std::uint32_t retry_after_ms = 0;  ///< time until the next request is allowed; 0 if it is now
   };
 
   /// `rate` must be at least 1.
@@ -36,14 +36,14 @@ class Limiter {
   };
   using Generation = std::unordered_map<std::uint64_t, Bucket>;
 
-  void turn_generation(std::int64_t now_ms);
+  void rotate_generations(std::int64_t now_ms);
   Bucket& bucket(std::uint64_t key, std::int64_t now_ms);
 
   const std::uint32_t rate_;
   std::mutex mutex_;
   Generation young_;
   Generation old_;
-  std::int64_t turned_ms_ = 0;
+  std::int64_t rotated_ms_ = 0;
 };
 
 }  // namespace vcp::http

@@ -22,7 +22,7 @@ using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                          asio::wait_traits<std::chrono::steady_clock>, Executor>;
 
 /// Delay before accepting again after the system has run out of descriptors or memory.
-constexpr std::chrono::milliseconds kRest{100};
+constexpr std::chrono::milliseconds kAcceptRetryDelay{100};
 
 Peer describe_peer(const asio::ip::tcp::endpoint& endpoint) {
   asio::ip::address address = endpoint.address();
@@ -44,7 +44,7 @@ Peer describe_peer(const asio::ip::tcp::endpoint& endpoint) {
 constexpr std::size_t kRefusedOverTls = 64;
 
 /// Sends as much of a 503 response as possible without blocking, then closes the socket.
-void turn_away(Socket socket) {
+void reject(Socket socket) {
   Response response = problem(Error{.code = Code::unavailable, .message = "too many connections"});
   std::string out;
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -102,7 +102,7 @@ void Listener::stop() {
 }
 
 Async<void> Listener::accept(std::shared_ptr<Listener> self) {
-  Timer rest(self->acceptor_.get_executor());
+  Timer retry_timer(self->acceptor_.get_executor());
   for (;;) {
     auto accepted = co_await self->acceptor_.async_accept(asio::as_tuple(use_async));
     auto& [error, socket] = accepted;
@@ -114,8 +114,8 @@ Async<void> Listener::accept(std::shared_ptr<Listener> self) {
       self->serve(std::move(socket));
     } else if (error != asio::error::connection_aborted) {
       spdlog::warn("cannot accept a connection: {}", error.message());
-      rest.expires_after(kRest);
-      co_await rest.async_wait(use_async);
+      retry_timer.expires_after(kAcceptRetryDelay);
+      co_await retry_timer.async_wait(use_async);
     }
   }
   const std::scoped_lock lock(self->mutex_);
@@ -129,9 +129,9 @@ void Listener::serve(Socket socket) {
   if (error) return;  // the client has already disconnected
   const std::shared_ptr<Certificate>& certificate = context_->options.certificate;
   const std::size_t open = context_->sweeper->size();
-  const std::size_t most = context_->options.max_connections;
-  if (open >= most && !certificate) return turn_away(std::move(socket));
-  if (open >= most + kRefusedOverTls) return;
+  const std::size_t limit = context_->options.max_connections;
+  if (open >= limit && !certificate) return reject(std::move(socket));
+  if (open >= limit + kRefusedOverTls) return;
   socket.set_option(asio::ip::tcp::no_delay(true), error);
   const Executor executor = acceptor_.get_executor();
   const int descriptor = socket.native_handle();
@@ -139,7 +139,7 @@ void Listener::serve(Socket socket) {
       certificate ? make_tls_transport(std::move(socket), certificate->context())
                   : make_plain_transport(std::move(socket));
   auto connection = std::make_unique<Connection>(context_, std::move(transport), descriptor,
-                                                 describe_peer(remote), open >= most);
+                                                 describe_peer(remote), open >= limit);
   asio::co_spawn(executor, run_connection(std::move(connection)), asio::detached);
 }
 

@@ -6,22 +6,22 @@
 namespace vcp::http {
 
 OpenRequests::OpenRequests(std::size_t max_connections)
-    : most_of_owner_(std::max<std::size_t>(max_connections / 2, 1)) {}
+    : max_per_owner_(std::max<std::size_t>(max_connections / 2, 1)) {}
 
-Result<OpenRequests::Place> OpenRequests::enter(const Principal& principal) {
-  if (principal.role == Role::none || principal.role == Role::admin) return Place(nullptr, {});
+Result<OpenRequests::Slot> OpenRequests::enter(const Principal& principal) {
+  if (principal.role == Role::none || principal.role == Role::admin) return Slot(nullptr, {});
   const bool node = principal.role == Role::node;
-  const std::size_t most = node ? std::min(kMostOfNode, most_of_owner_) : most_of_owner_;
+  const std::size_t limit = node ? std::min(kMaxPerNode, max_per_owner_) : max_per_owner_;
   std::string who = (node ? "node " + principal.subject : "owner " + principal.owner);
   const std::scoped_lock lock(mutex_);
   std::size_t& open = open_[who];
-  if (open >= most) {
+  if (open >= limit) {
     return fail(Code::rate_limited, who + " has " + std::to_string(open) +
                                         " waits, streams and transfers open; the limit is " +
-                                        std::to_string(most));
+                                        std::to_string(limit));
   }
   ++open;
-  return Place(this, std::move(who));
+  return Slot(this, std::move(who));
 }
 
 void OpenRequests::leave(const std::string& who) {

@@ -16,16 +16,16 @@ namespace vcp::http {
 /// of the connections, and a node kMaxPerNode. Administrators are exempt. Thread-safe.
 class OpenRequests {
  public:
-  static constexpr std::size_t kMostOfNode = 64;
+  static constexpr std::size_t kMaxPerNode = 64;
 
   /// Counts as one open request until it is destroyed.
-  class Place {
+  class Slot {
    public:
-    Place(OpenRequests* of, std::string who) : of_(of), who_(std::move(who)) {}
-    Place(Place&& other) noexcept
+    Slot(OpenRequests* of, std::string who) : of_(of), who_(std::move(who)) {}
+    Slot(Slot&& other) noexcept
         : of_(std::exchange(other.of_, nullptr)), who_(std::move(other.who_)) {}
-    Place& operator=(Place&&) = delete;
-    ~Place() {
+    Slot& operator=(Slot&&) = delete;
+    ~Slot() {
       if (of_ != nullptr) of_->leave(who_);
     }
 
@@ -37,12 +37,12 @@ class OpenRequests {
   explicit OpenRequests(std::size_t max_connections);
 
   /// Acquires a slot for `principal`. Fails with `rate_limited` if its limit has been reached.
-  [[nodiscard]] Result<Place> enter(const Principal& principal);
+  [[nodiscard]] Result<Slot> enter(const Principal& principal);
 
  private:
   void leave(const std::string& who);
 
-  const std::size_t most_of_owner_;
+  const std::size_t max_per_owner_;
   std::mutex mutex_;
   std::unordered_map<std::string, std::size_t> open_;
 };

@@ -7,7 +7,7 @@
 namespace vcp::http {
 
 Output::Output(Transport& transport, Watch& watch, const ServerOptions& options)
-    : transport_(transport), watch_(watch), patience_(options.idle_timeout.count()) {}
+    : transport_(transport), watch_(watch), timeout_(options.idle_timeout.count()) {}
 
 void Output::append_body(std::string&& body) {
   if (body.size() < kFlushBytes) {
@@ -55,11 +55,11 @@ Async<bool> Output::write_all(std::string_view bytes) {
     if (bytes.empty() || failed_) break;
     const asio::const_buffer buffer(bytes.data(), bytes.size());
     const std::int64_t before = steady_ms();
-    watch_.write_by = before + patience_.left_ms();
+    watch_.write_deadline = before + timeout_.left_ms();
     const IoResult put = co_await transport_.write_some(buffer);
-    watch_.write_by = Watch::kNever;
+    watch_.write_deadline = Watch::kNever;
     const auto& [error, count] = put;
-    patience_.waited(steady_ms() - before, count);
+    timeout_.waited(steady_ms() - before, count);
     if (error) failed_ = true;
     bytes.remove_prefix(count);
   }

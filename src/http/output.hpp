@@ -37,7 +37,7 @@ class Output {
   [[nodiscard]] Async<bool> send(std::string_view bytes);
 
   /// Restarts the transfer timeout for a new request.
-  void begin_request() { patience_.renew(); }
+  void begin_request() { timeout_.renew(); }
 
   [[nodiscard]] bool failed() const { return failed_; }
 
@@ -48,7 +48,7 @@ class Output {
 
   Transport& transport_;
   Watch& watch_;
-  Patience patience_;
+  TransferTimeout timeout_;
   std::string buffer_;
   std::string large_;
   std::size_t sent_ = 0;  ///< bytes of `buffer_` already sent

@@ -9,11 +9,11 @@ namespace vcp::http {
 
 /// Limits the time spent waiting for the peer during a request to `limit_ms` for every
 /// kProgressBytes transferred. Neither a silent nor a very slow client can hold a connection open.
-class Patience {
+class TransferTimeout {
  public:
   static constexpr std::size_t kProgressBytes = 1024;
 
-  explicit Patience(std::int64_t limit_ms) : limit_ms_(limit_ms), left_ms_(limit_ms) {}
+  explicit TransferTimeout(std::int64_t limit_ms) : limit_ms_(limit_ms), left_ms_(limit_ms) {}
 
   [[nodiscard]] std::int64_t left_ms() const { return left_ms_; }
 

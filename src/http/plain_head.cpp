@@ -35,9 +35,9 @@ bool read_request_line(std::string_view line, std::size_t max_target_bytes, Head
   const std::optional<Target> target = parse_target(text);
   if (!target) return false;
   head.method = method_named(method);
-  head.method_text = Place::of(method, line);
-  head.path = Place::of(target->path, line);
-  head.query = Place::of(target->query, line);
+  head.method_text = Slice::of(method, line);
+  head.path = Slice::of(target->path, line);
+  head.query = Slice::of(target->query, line);
   return head.method != Method::other;
 }
 
@@ -69,7 +69,7 @@ bool note_field(std::string_view name, std::string_view value, Head& head, Plain
     if (name.empty() || !line->substr(name.size()).starts_with(": ")) return std::nullopt;
     const std::string_view value = line->substr(name.size() + 2);
     if (!note_field(name, value, head, plain)) return std::nullopt;
-    head.fields.push_back({.name = Place::of(name, bytes), .value = Place::of(value, bytes)});
+    head.fields.push_back({.name = Slice::of(name, bytes), .value = Slice::of(value, bytes)});
   }
   if (!line || head.hosts == 0) return std::nullopt;
   head.complete = true;

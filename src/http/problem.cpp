@@ -105,7 +105,7 @@ std::string render(unsigned status, std::string_view error, const Error& what,
 }
 
 /// Returns true if `text` contains an absolute file path.
-bool names_file(std::string_view text) {
+bool contains_file_path(std::string_view text) {
   constexpr std::string_view kBefore = " \"'(";
   for (std::size_t at = text.find('/'); at != std::string_view::npos; at = text.find('/', at + 1)) {
     if (at == 0 || kBefore.contains(text[at - 1])) return true;
@@ -116,25 +116,25 @@ bool names_file(std::string_view text) {
 /// Returns the error to show to clients. The message of a server-side failure may come from the
 /// operating system and contain file paths. Such a message is logged and replaced by a generic one.
 Error without_files(const Error& error) {
-  std::string_view told;
+  std::string_view message;
   switch (error.code) {
     case Code::no_space:
-      told = "the server's disk is full";
+      message = "the server's disk is full";
       break;
     case Code::io:
     case Code::internal:
     case Code::unavailable:
-      told = "the server cannot access its storage";
+      message = "the server cannot access its storage";
       break;
     case Code::corrupt:
-      told = "the stored data is damaged";
+      message = "the stored data is damaged";
       break;
     default:
       return error;
   }
-  if (!names_file(error.message)) return error;
+  if (!contains_file_path(error.message)) return error;
   spdlog::error("{}", error.message);
-  return {.code = error.code, .message = std::string(told)};
+  return {.code = error.code, .message = std::string(message)};
 }
 
 bool wants_retry_after(Code code) {
@@ -203,7 +203,7 @@ Response refusal(unsigned status, std::string_view detail) {
                   .body = render(status, known != nullptr ? known->error : "malformed", what, {})};
 }
 
-Response answer_for(Result<Response> handled) {
+Response to_response(Result<Response> handled) {
   return handled ? std::move(*handled) : problem(handled.error());
 }
 

@@ -16,7 +16,7 @@ inline constexpr std::string_view kProblemType = "application/problem+json";
 [[nodiscard]] Response refusal(unsigned status, std::string_view detail);
 
 /// Converts a handler's result to a response. An error becomes a problem response.
-[[nodiscard]] Response answer_for(Result<Response> handled);
+[[nodiscard]] Response to_response(Result<Response> handled);
 
 /// Adds `instance` to the body of a problem response. Leaves other responses unchanged.
 void add_instance(Response& response, std::string_view instance);

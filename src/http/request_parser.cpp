@@ -55,11 +55,11 @@ RequestParser::Refusal refusal_for(const boost::beast::error_code& error, std::s
 
 }  // namespace
 
-struct RequestParser::Parts {
+struct RequestParser::Impl {
   std::size_t max_header_bytes;
   std::size_t max_target_bytes;
   Head head;
-  std::optional<Grammar> grammar;  ///< empty if the head is plain or has not started
+  std::optional<BeastParser> beast_parser;  ///< empty if the head is plain or has not started
   std::uint64_t content_length = 0;
   std::uint64_t body_left = 0;  ///< used only after a plain head
   std::size_t head_size = 0;    ///< bytes of the head parsed so far
@@ -72,9 +72,9 @@ struct RequestParser::Parts {
 };
 
 RequestParser::RequestParser(std::size_t max_header_bytes, std::size_t max_target_bytes)
-    : parts_(std::make_unique<Parts>()) {
-  parts_->max_header_bytes = max_header_bytes;
-  parts_->max_target_bytes = max_target_bytes;
+    : impl_(std::make_unique<Impl>()) {
+  impl_->max_header_bytes = max_header_bytes;
+  impl_->max_target_bytes = max_target_bytes;
   reset();
 }
 
@@ -82,57 +82,59 @@ RequestParser::~RequestParser() = default;
 RequestParser::RequestParser(RequestParser&&) noexcept = default;
 
 void RequestParser::reset() {
-  parts_->head.clear();
-  parts_->grammar.reset();
-  parts_->head_size = 0;
+  impl_->head.clear();
+  impl_->beast_parser.reset();
+  impl_->head_size = 0;
 }
 
 RequestParser::State RequestParser::parse_head(std::string_view bytes) {
   if (bytes.empty()) return State::more;
-  Parts& parts = *parts_;
-  if (!parts.grammar) {
-    const std::string_view allowed = bytes.substr(0, parts.max_header_bytes);
-    if (const auto plain = read_plain_head(allowed, parts.max_target_bytes, parts.head)) {
-      parts.head_size = plain->size;
-      parts.content_length = parts.body_left = plain->content_length;
+  Impl& impl = *impl_;
+  if (!impl.beast_parser) {
+    const std::string_view allowed = bytes.substr(0, impl.max_header_bytes);
+    if (const auto plain = read_plain_head(allowed, impl.max_target_bytes, impl.head)) {
+      impl.head_size = plain->size;
+      impl.content_length = impl.body_left = plain->content_length;
       return State::done;
     }
-    parts.head.clear();
-    parts.grammar.emplace(parts.head, parts.max_header_bytes, parts.max_target_bytes);
+    impl.head.clear();
+    impl.beast_parser.emplace(impl.head, impl.max_header_bytes, impl.max_target_bytes);
   }
   // One empty line before a request is tolerated (RFC 9112, section 2.2).
   if (bytes == "\r") return State::more;
-  if (parts.head_size == 0 && bytes.starts_with("\r\n")) parts.head_size = 2;
-  Grammar& grammar = *parts.grammar;
-  grammar.look_at(bytes);
-  const std::string_view fresh = bytes.substr(parts.head_size);
+  if (impl.head_size == 0 && bytes.starts_with("\r\n")) impl.head_size = 2;
+  BeastParser& beast_parser = *impl.beast_parser;
+  beast_parser.set_head_bytes(bytes);
+  const std::string_view fresh = bytes.substr(impl.head_size);
   boost::beast::error_code error;
-  parts.head_size += grammar.put({fresh.data(), fresh.size()}, error);
+  impl.head_size += beast_parser.put({fresh.data(), fresh.size()}, error);
   if (error == BeastError::need_more) {
-    if (bytes.size() < parts.max_header_bytes) return State::more;
-    return parts.refuse(too_long(bytes, parts.max_target_bytes));
+    if (bytes.size() < impl.max_header_bytes) return State::more;
+    return impl.refuse(too_long(bytes, impl.max_target_bytes));
   }
-  if (grammar.refusal()) return parts.refuse(*grammar.refusal());
-  if (error == BeastError::header_limit || (!error && parts.head_size > parts.max_header_bytes)) {
-    return parts.refuse(too_long(bytes, parts.max_target_bytes));
+  if (beast_parser.refusal()) return impl.refuse(*beast_parser.refusal());
+  if (error == BeastError::header_limit || (!error && impl.head_size > impl.max_header_bytes)) {
+    return impl.refuse(too_long(bytes, impl.max_target_bytes));
   }
-  if (error) return parts.refuse(refusal_for(error, bytes));
-  parts.content_length = grammar.content_length().value_or(0);
+  if (error) return impl.refuse(refusal_for(error, bytes));
+  impl.content_length = beast_parser.content_length().value_or(0);
   return State::done;
 }
 
-const RequestParser::Refusal& RequestParser::refusal() const { return parts_->refusal; }
+const RequestParser::Refusal& RequestParser::refusal() const { return impl_->refusal; }
 
-const Head& RequestParser::head() const { return parts_->head; }
+const Head& RequestParser::head() const { return impl_->head; }
 
-std::size_t RequestParser::head_size() const { return parts_->head_size; }
+std::size_t RequestParser::head_size() const { return impl_->head_size; }
 
-bool RequestParser::keep_alive() const { return !parts_->grammar || parts_->grammar->keep_alive(); }
+bool RequestParser::keep_alive() const {
+  return !impl_->beast_parser || impl_->beast_parser->keep_alive();
+}
 
-std::uint64_t RequestParser::content_length() const { return parts_->content_length; }
+std::uint64_t RequestParser::content_length() const { return impl_->content_length; }
 
 [[gnu::flatten]] void RequestParser::describe(std::string_view bytes, Request& request) const {
-  const Head& head = parts_->head;
+  const Head& head = impl_->head;
   request.method = head.method;
   request.path = head.path.in(bytes);
   request.query = head.query.in(bytes);
@@ -143,35 +145,35 @@ std::uint64_t RequestParser::content_length() const { return parts_->content_len
 }
 
 void RequestParser::limit_body(std::uint64_t bytes) {
-  if (parts_->grammar) parts_->grammar->body_limit(bytes);
+  if (impl_->beast_parser) impl_->beast_parser->body_limit(bytes);
 }
 
 RequestParser::Step RequestParser::parse_body(std::string_view bytes) {
-  if (!parts_->grammar) {
-    const std::string_view piece = bytes.substr(0, parts_->body_left);
-    parts_->body_left -= piece.size();
-    return {.state = parts_->body_left == 0 ? State::done : State::more,
+  if (!impl_->beast_parser) {
+    const std::string_view piece = bytes.substr(0, impl_->body_left);
+    impl_->body_left -= piece.size();
+    return {.state = impl_->body_left == 0 ? State::done : State::more,
             .consumed = piece.size(),
             .piece = piece};
   }
-  Grammar& grammar = *parts_->grammar;
+  BeastParser& beast_parser = *impl_->beast_parser;
   Step step;
-  while (!grammar.is_done()) {
+  while (!beast_parser.is_done()) {
     const std::string_view rest = bytes.substr(step.consumed);
     if (rest.empty()) return step;
     boost::beast::error_code error;
-    step.consumed += grammar.put({rest.data(), rest.size()}, error);
-    step.piece = grammar.take_piece();
+    step.consumed += beast_parser.put({rest.data(), rest.size()}, error);
+    step.piece = beast_parser.take_piece();
     if (error == BeastError::need_more && rest.size() < kMaxTrailerBytes) return step;
     if (error) {
       if (error == BeastError::need_more) error = BeastError::bad_chunk;
-      parts_->refusal = grammar.refusal().value_or(refusal_for(error, {}));
+      impl_->refusal = beast_parser.refusal().value_or(refusal_for(error, {}));
       step.state = State::refused;
       return step;
     }
     if (!step.piece.empty()) break;
   }
-  step.state = grammar.is_done() ? State::done : State::more;
+  step.state = beast_parser.is_done() ? State::done : State::more;
   return step;
 }
 

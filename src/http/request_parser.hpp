@@ -63,8 +63,8 @@ class RequestParser {
   [[nodiscard]] Step parse_body(std::string_view bytes);
 
  private:
-  struct Parts;
-  std::unique_ptr<Parts> parts_;
+  struct Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace vcp::http

@@ -69,7 +69,7 @@ void append_head(std::string& out, const Response& response, const Framing& fram
   out += context.extra;
   if (!context.keep_alive) {
     out += "Connection: close\r\n";
-  } else if (context.says_keep_alive) {
+  } else if (context.announce_keep_alive) {
     out += "Connection: keep-alive\r\n";
   }
   out += "\r\n";

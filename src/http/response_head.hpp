@@ -24,7 +24,7 @@ struct HeadContext {
   std::string_view request_id = {};  ///< empty if the request's head could not be parsed
   std::string_view extra = {};       ///< complete header lines
   bool keep_alive = true;            ///< whether the connection stays open
-  bool says_keep_alive = false;      ///< send "Connection: keep-alive", for HTTP/1.0
+  bool announce_keep_alive = false;  ///< send "Connection: keep-alive", for HTTP/1.0
 };
 
 /// Returns true if a response with this status can have a body.

@@ -109,7 +109,7 @@ Result<const Endpoint*> Router::find(std::string_view path, Params& params) cons
   }
   Values values;
   const Endpoint* endpoint = walk(*root_, path, values);
-  if (endpoint == nullptr) return fail(Code::not_found, std::string(kNothingHere));
+  if (endpoint == nullptr) return fail(Code::not_found, std::string(kNoSuchPath));
   params.resize(values.count);
   for (std::size_t i = 0; i < values.count; ++i) {
     params[i].first = endpoint->param_names[i];

@@ -14,7 +14,7 @@
 
 namespace vcp::http {
 
-inline constexpr std::string_view kNothingHere = "there is no such path";
+inline constexpr std::string_view kNoSuchPath = "there is no such path";
 
 /// The routes that share a pattern.
 struct Endpoint {

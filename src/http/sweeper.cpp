@@ -15,14 +15,14 @@ std::int64_t wall_seconds_now() {
 }
 
 /// Returns true if the client has closed its side or the connection is broken.
-bool is_gone(int descriptor) {
+bool is_disconnected(int descriptor) {
   pollfd poll_one{.fd = descriptor, .events = POLLRDHUP, .revents = 0};
   return ::poll(&poll_one, 1, 0) > 0;
 }
 
 /// Shuts down only the read side, so that the connection can still send a timeout response.
 void expire(Watch& watch, int descriptor) {
-  watch.read_by = Watch::kNever;
+  watch.read_deadline = Watch::kNever;
   watch.expired = true;
   ::shutdown(descriptor, SHUT_RD);
 }
@@ -75,13 +75,13 @@ void Sweeper::sweep() {
   const std::int64_t now = steady_ms();
   const std::scoped_lock lock(mutex_);
   for (Watch* watch : watches_) {
-    if (watch->write_by <= now) {
-      watch->write_by = Watch::kNever;
+    if (watch->write_deadline <= now) {
+      watch->write_deadline = Watch::kNever;
       ::shutdown(watch->descriptor_, SHUT_RDWR);
-    } else if (watch->read_by <= now) {
+    } else if (watch->read_deadline <= now) {
       expire(*watch, watch->descriptor_);
     }
-    if (watch->endless && is_gone(watch->descriptor_)) watch->closing.set();
+    if (watch->endless && is_disconnected(watch->descriptor_)) watch->closing.set();
   }
 }
 

@@ -29,12 +29,12 @@ class Watch {
 
   explicit Watch(int descriptor) : descriptor_(descriptor) {}
 
-  std::atomic<std::int64_t> read_by = kNever;   ///< in steady_ms() time
-  std::atomic<std::int64_t> write_by = kNever;  ///< in steady_ms() time
-  std::atomic<bool> idle = false;               ///< between requests, so draining may close it
-  std::atomic<bool> endless = false;            ///< a stream is waiting for a disconnect
-  std::atomic<bool> expired = false;            ///< the read deadline passed; reads now end
-  Signal closing;                               ///< set on drain or when the client disconnects
+  std::atomic<std::int64_t> read_deadline = kNever;   ///< in steady_ms() time
+  std::atomic<std::int64_t> write_deadline = kNever;  ///< in steady_ms() time
+  std::atomic<bool> idle = false;     ///< between requests, so draining may close it
+  std::atomic<bool> endless = false;  ///< a stream is waiting for a disconnect
+  std::atomic<bool> expired = false;  ///< the read deadline passed; reads now end
+  Signal closing;                     ///< set on drain or when the client disconnects
 
  private:
   friend class Sweeper;

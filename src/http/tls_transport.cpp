@@ -119,11 +119,11 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
   // Without this callback, OpenSSL would prompt for a passphrase, and hang if there is no terminal.
   tls.set_password_callback([](std::size_t, context::password_purpose) { return std::string(); },
                             error);
-  const auto use_chain = [&tls](asio::const_buffer pem, auto& wrong) {
-    tls.use_certificate_chain(pem, wrong);
+  const auto use_chain = [&tls](asio::const_buffer pem, auto& result) {
+    tls.use_certificate_chain(pem, result);
   };
-  const auto use_key = [&tls](asio::const_buffer pem, auto& wrong) {
-    tls.use_private_key(pem, context::pem, wrong);
+  const auto use_key = [&tls](asio::const_buffer pem, auto& result) {
+    tls.use_private_key(pem, context::pem, result);
   };
   Result<> used = use_file("certificate", files.certificate, use_chain);
   if (used) used = use_file("key", files.key, use_key);

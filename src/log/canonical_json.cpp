@@ -25,23 +25,23 @@ bool before(const json::Item& a, const json::Item& b) {
 }
 
 /// The JSON pointer to a number that cannot be written, or nullopt on success.
-using Obstacle = std::optional<std::string>;
+using ErrorPointer = std::optional<std::string>;
 
-Obstacle write(json::Writer& writer, json::Value value);
+ErrorPointer write(json::Writer& writer, json::Value value);
 
-Obstacle write_number(json::Writer& writer, json::Value value) {
+ErrorPointer write_number(json::Writer& writer, json::Value value) {
   const auto integer = value.as_int64();
   if (!integer || *integer > kMaxInteger || *integer < -kMaxInteger) return std::string();
   writer.number(*integer);
   return std::nullopt;
 }
 
-Obstacle write_array(json::Writer& writer, json::Value array) {
+ErrorPointer write_array(json::Writer& writer, json::Value array) {
   writer.begin_array();
   std::size_t index = 0;
   for (const json::Item element : array) {
-    if (const Obstacle obstacle = write(writer, element.value)) {
-      return json::pointer("", index) + *obstacle;
+    if (const ErrorPointer error_pointer = write(writer, element.value)) {
+      return json::pointer("", index) + *error_pointer;
     }
     ++index;
   }
@@ -49,7 +49,7 @@ Obstacle write_array(json::Writer& writer, json::Value array) {
   return std::nullopt;
 }
 
-Obstacle write_object(json::Writer& writer, json::Value object) {
+ErrorPointer write_object(json::Writer& writer, json::Value object) {
   std::vector<json::Item> members;
   members.reserve(object.size());
   for (const json::Item member : object) members.push_back(member);
@@ -58,15 +58,15 @@ Obstacle write_object(json::Writer& writer, json::Value object) {
   writer.begin_object();
   for (const json::Item& member : members) {
     writer.key(member.name);
-    if (const Obstacle obstacle = write(writer, member.value)) {
-      return json::pointer("", member.name) + *obstacle;
+    if (const ErrorPointer error_pointer = write(writer, member.value)) {
+      return json::pointer("", member.name) + *error_pointer;
     }
   }
   writer.end_object();
   return std::nullopt;
 }
 
-Obstacle write(json::Writer& writer, json::Value value) {
+ErrorPointer write(json::Writer& writer, json::Value value) {
   switch (value.kind()) {
     case json::Kind::object:
       return write_object(writer, value);
@@ -91,8 +91,8 @@ Result<std::string> canonical_json(json::Value value) {
   std::string out;
   out.reserve(value.source().size());
   json::Writer writer(out);
-  if (Obstacle obstacle = write(writer, value)) {
-    return fail_field(std::move(*obstacle), "not an integer below 2^53");
+  if (ErrorPointer error_pointer = write(writer, value)) {
+    return fail_field(std::move(*error_pointer), "not an integer below 2^53");
   }
   return out;
 }

@@ -55,9 +55,9 @@ Result<Proof> roots_upwards(std::span<const Range> downwards, const ReadNode& re
 
 /// Walks from a leaf, or from an old tree's last node, up to the root. `node` is the index at the
 /// current height, and `last` is the last index at that height. RFC 9162 calls them fn and sn.
-class Climb {
+class PathWalker {
  public:
-  Climb(std::uint64_t node, std::uint64_t last) : node_(node), last_(last) {}
+  PathWalker(std::uint64_t node, std::uint64_t last) : node_(node), last_(last) {}
 
   [[nodiscard]] bool at_root() const { return last_ == 0; }
 
@@ -93,7 +93,7 @@ std::unexpected<Error> wrong_length(std::size_t hashes, std::string_view compare
                                  std::string(compared) + " than expected");
 }
 
-std::unexpected<Error> other_root(std::string_view what, std::uint64_t size) {
+std::unexpected<Error> root_mismatch(std::string_view what, std::uint64_t size) {
   return fail(Code::invalid, "the proof does not lead to the root of the " + std::string(what) +
                                  " tree of " + std::to_string(size) + " leaves");
 }
@@ -170,13 +170,13 @@ Result<Digest> root_from_inclusion(std::uint64_t index, std::uint64_t size, cons
     return fail(Code::invalid, "there is no leaf " + std::to_string(index) + " in a tree of " +
                                    std::to_string(size) + " leaves");
   }
-  Climb climb(index, size - 1);
+  PathWalker walker(index, size - 1);
   Digest root = leaf;
   for (const Digest& sibling : proof) {
-    if (climb.at_root()) return wrong_length(proof.size(), "more");
-    root = climb.step() ? node_hash(sibling, root) : node_hash(root, sibling);
+    if (walker.at_root()) return wrong_length(proof.size(), "more");
+    root = walker.step() ? node_hash(sibling, root) : node_hash(root, sibling);
   }
-  if (!climb.at_root()) return wrong_length(proof.size(), "fewer");
+  if (!walker.at_root()) return wrong_length(proof.size(), "fewer");
   return root;
 }
 
@@ -197,19 +197,19 @@ Result<> verify_consistency(const TreeHead& old, const TreeHead& next,
 
   const Proof path = complete_consistency_proof(old, proof);
   if (path.empty()) return wrong_length(0, "fewer");
-  Climb climb(old.size - 1, next.size - 1);
-  climb.skip_right_children();
+  PathWalker walker(old.size - 1, next.size - 1);
+  walker.skip_right_children();
   Digest old_root = path.front();
   Digest next_root = path.front();
   for (const Digest& hash : std::span(path).subspan(1)) {
-    if (climb.at_root()) return wrong_length(proof.size(), "more");
-    const bool left = climb.step();
+    if (walker.at_root()) return wrong_length(proof.size(), "more");
+    const bool left = walker.step();
     if (left) old_root = node_hash(hash, old_root);
     next_root = left ? node_hash(hash, next_root) : node_hash(next_root, hash);
   }
-  if (!climb.at_root()) return wrong_length(proof.size(), "fewer");
-  if (next_root != next.root) return other_root("new", next.size);
-  if (old_root != old.root) return other_root("old", old.size);
+  if (!walker.at_root()) return wrong_length(proof.size(), "fewer");
+  if (next_root != next.root) return root_mismatch("new", next.size);
+  if (old_root != old.root) return root_mismatch("old", old.size);
   return {};
 }
 

@@ -39,7 +39,8 @@ std::optional<Note::Signature> parse_signature(std::string_view line) {
 }
 
 /// Returns whether `signature` is a valid signature of `text` by `key`.
-bool holds(const Note::Signature& signature, const VerifierKey& key, std::string_view text) {
+bool is_valid_signature(const Note::Signature& signature, const VerifierKey& key,
+                        std::string_view text) {
   ed25519::Signature bytes;
   if (signature.bytes.size() != bytes.size()) return false;
   std::memcpy(bytes.data(), signature.bytes.data(), bytes.size());
@@ -95,7 +96,7 @@ Result<std::vector<VerifierKey>> verify_note(const Note& note, std::span<const V
       return candidate.name == signature.name && candidate.id() == signature.key_id;
     });
     if (key == keys.end()) continue;
-    if (!holds(signature, *key, note.text)) {
+    if (!is_valid_signature(signature, *key, note.text)) {
       return fail(Code::invalid, "the signature by " + key->to_string() + " is invalid");
     }
     if (std::ranges::find(signers, *key) == signers.end()) signers.push_back(*key);

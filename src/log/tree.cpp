@@ -14,7 +14,7 @@ TileId edge_id(std::size_t level, std::uint64_t size) {
   return {static_cast<std::uint8_t>(level), (size >> (kTileHeight * level)) / kTileWidth};
 }
 
-std::unexpected<Error> at_odds(std::string_view what, std::uint64_t size) {
+std::unexpected<Error> inconsistent_log(std::string_view what, std::uint64_t size) {
   return fail(Code::corrupt, "the log of " + std::to_string(size) +
                                  " leaves is inconsistent with its " + std::string(what));
 }
@@ -23,7 +23,7 @@ std::unexpected<Error> at_odds(std::string_view what, std::uint64_t size) {
 
 Result<Tree> Tree::restore(std::uint64_t size, std::span<const Digest> last_leaves,
                            const ReadTile& read) {
-  if (last_leaves.size() != size % kTileWidth) return at_odds("last leaves", size);
+  if (last_leaves.size() != size % kTileWidth) return inconsistent_log("last leaves", size);
   Tree tree;
   tree.size_ = size;
   for (const Digest& leaf : last_leaves) tree.edge_[0].push(leaf);
@@ -33,7 +33,7 @@ Result<Tree> Tree::restore(std::uint64_t size, std::span<const Digest> last_leav
     if (width == 0) continue;
     Result<Tile> tile = read({.level = id.level, .index = id.index, .width = width});
     if (!tile) return std::unexpected(std::move(tile.error()));
-    if (tile->width() != width) return at_odds("tiles", size);
+    if (tile->width() != width) return inconsistent_log("tiles", size);
     tree.edge_[level] = std::move(*tile);
   }
   return tree;

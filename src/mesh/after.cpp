@@ -28,26 +28,26 @@ bool was_stopped_by_predecessor(const Task& task) {
 }
 
 /// Returns whether the task or set has not ended yet. Unknown ids are treated as ended.
-bool Core::State::is_open(const WorkId& id) {
-  const HeldSet* set = find(SetId{id.bytes});
+bool Scheduler::State::is_open(const WorkId& id) {
+  const SetEntry* set = find(SetId{id.bytes});
   return set ? !set->record->has_ended() : find(TaskId{id.bytes}) != nullptr;
 }
 
 /// Returns whether the task or set is known to have ended without completing.
-bool Core::State::has_failed(const WorkId& id) {
-  const HeldSet* set = find(SetId{id.bytes});
+bool Scheduler::State::has_failed(const WorkId& id) {
+  const SetEntry* set = find(SetId{id.bytes});
   if (!set) return restored_failures.contains(TaskId{id.bytes});
   return set->record->has_ended() && set->record->status() != SetStatus::completed;
 }
 
-Result<> Core::State::check_order(const TaskSpec& spec) {
+Result<> Scheduler::State::check_order(const TaskSpec& spec) {
   const After& after = *spec.after;
   const WorkId own_set{spec.set ? spec.set->set.bytes : WorkId{}.bytes};
   for (std::size_t i = 0; i < after.work.size(); ++i) {
     const WorkId& before = after.work[i];
     const std::string pointer = "/after/" + std::to_string(i);
-    const HeldSet* set = find(SetId{before.bytes});
-    const HeldTask* task = find(TaskId{before.bytes});
+    const SetEntry* set = find(SetId{before.bytes});
+    const TaskEntry* task = find(TaskId{before.bytes});
     if ((set && set->record->spec.owner != spec.owner) ||
         (task && task->record->spec->owner != spec.owner)) {
       return fail_field(pointer, "there is no such task or set");
@@ -69,41 +69,43 @@ Result<> Core::State::check_order(const TaskSpec& spec) {
 }
 
 /// Makes a task that has never run wait for its predecessors, or begins it if all have ended.
-void Core::State::wait_for_predecessors(HeldTask& held) {
-  const After& after = *held.record->spec->after;
+void Scheduler::State::wait_for_predecessors(TaskEntry& entry) {
+  const After& after = *entry.record->spec->after;
   bool waits = false;
   for (const WorkId& before : after.work) {
     const bool decides = after.on_failure == AfterFailure::cancel && has_failed(before);
     if (!decides && !is_open(before)) continue;
-    successors[before].insert(held.record->id);
+    successors[before].insert(entry.record->id);
     waits = true;
   }
-  if (!waits) begin(held);
+  if (!waits) begin(entry);
 }
 
 /// Queues a task whose predecessors have all ended. If it borrows files or may reuse a result, the
 /// coordinator must look those up first.
-void Core::State::begin(HeldTask& held) {
-  const TaskSpec& spec = *held.record->spec;
+void Scheduler::State::begin(TaskEntry& entry) {
+  const TaskSpec& spec = *entry.record->spec;
   if (spec.borrowed) {
-    const LineKind line{
-        .owner = held.owner, .of = held.of, .below_top = below_top(spec), .width = width(spec)};
-    borrowers.add(held.record->id, line);
+    const QueueKey queue{.owner = entry.owner,
+                         .task_class = entry.task_class,
+                         .inverse_priority = inverse_priority(spec),
+                         .width = width(spec)};
+    borrowers.add(entry.record->id, queue);
   } else if (spec.reuse) {
-    to_begin.push_back(held.record->id);
+    to_begin.push_back(entry.record->id);
   } else {
-    wait_in_line(held);
+    enqueue(entry);
   }
 }
 
 /// Asks the coordinator to resolve the borrowed files of the tasks that will be placed soon.
-void Core::State::admit_borrowers() {
+void Scheduler::State::admit_borrowers() {
   for (auto admitted = borrowers.admit(); !admitted.empty(); admitted = borrowers.admit()) {
     for (const TaskId& id : admitted) {
-      HeldTask& held = tasks.at(id);
-      if (still_waits(held)) {  // A set has been reopened, so its files are incomplete.
+      TaskEntry& entry = tasks.at(id);
+      if (still_waits(entry)) {  // A set has been reopened, so its files are incomplete.
         borrowers.remove(id);
-        wait_for_predecessors(held);
+        wait_for_predecessors(entry);
       } else {
         to_begin.push_back(id);
       }
@@ -111,28 +113,28 @@ void Core::State::admit_borrowers() {
   }
 }
 
-TaskPtr Core::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage) {
+TaskPtr Scheduler::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage) {
   State& state = *state_;
-  state.go_to(now);
-  HeldTask* const held = state.find(id);
-  if (held == nullptr) return nullptr;
-  if (held->record->spec->borrowed) {
-    auto spec = std::make_shared<TaskSpec>(*held->record->spec);
+  state.set_time(now);
+  TaskEntry* const entry = state.find(id);
+  if (entry == nullptr) return nullptr;
+  if (entry->record->spec->borrowed) {
+    auto spec = std::make_shared<TaskSpec>(*entry->record->spec);
     spec->files = std::move(files);
     spec->borrowed.reset();
     spec->lineage = std::move(lineage);
     state.borrowers.set_bytes(
         id, file_list_bytes(*spec) + spec->lineage->sources.size() * sizeof(Link));
-    state.use_content(*held->owner, *spec);
-    state.unuse_content(*held->owner, *held->record->spec);
-    state.edit(*held).spec = std::move(spec);
+    state.use_content(*entry->owner, *spec);
+    state.unuse_content(*entry->owner, *entry->record->spec);
+    state.edit(*entry).spec = std::move(spec);
   }
-  state.wait_in_line(*held);
-  return held->record;
+  state.enqueue(*entry);
+  return entry->record;
 }
 
 /// Schedules the successors of an ended task or set for `process_released`.
-void Core::State::release_successors(const WorkId& id, std::string failure) {
+void Scheduler::State::release_successors(const WorkId& id, std::string failure) {
   auto waiting = successors.extract(id);
   if (waiting.empty()) return;
   if (!failure.empty()) released_failures.insert(id);
@@ -143,16 +145,16 @@ void Core::State::release_successors(const WorkId& id, std::string failure) {
 /// Returns whether any predecessor of the task has not ended. The search resumes where the last one
 /// stopped, so that thousands of predecessors that end one by one take linear time. It wraps around
 /// because a set that has ended can be reopened.
-bool Core::State::still_waits(HeldTask& held) {
-  const std::vector<WorkId>& work = held.record->spec->after->work;
+bool Scheduler::State::still_waits(TaskEntry& entry) {
+  const std::vector<WorkId>& work = entry.record->spec->after->work;
   for (std::size_t left = work.size(); left > 0; --left) {
-    if (is_open(work[held.awaited])) return true;
-    held.awaited = static_cast<std::uint32_t>((held.awaited + 1) % work.size());
+    if (is_open(work[entry.awaited])) return true;
+    entry.awaited = static_cast<std::uint32_t>((entry.awaited + 1) % work.size());
   }
   return false;
 }
 
-void Core::State::go_on_with_released() {
+void Scheduler::State::process_released() {
   for (std::size_t left = kMaxReleased; left > 0 && !released.empty(); --left) {
     Released& first = released.front();
     const std::string failure = first.failure;
@@ -162,20 +164,20 @@ void Core::State::go_on_with_released() {
       if (!failure.empty()) released_failures.erase(released_failures.find(first.predecessor));
       released.pop_front();
     }
-    HeldTask* const held = find(id);
-    if (!held) continue;  // The task was cancelled.
-    const After& after = *held->record->spec->after;
+    TaskEntry* const entry = find(id);
+    if (!entry) continue;  // The task was cancelled.
+    const After& after = *entry->record->spec->after;
     if (!failure.empty() && after.on_failure == AfterFailure::cancel) {
-      cancel(*held, failure + std::string(kStoppedByPredecessor));
-    } else if (!still_waits(*held)) {
-      begin(*held);
+      cancel(*entry, failure + std::string(kStoppedByPredecessor));
+    } else if (!still_waits(*entry)) {
+      begin(*entry);
     }
   }
 }
 
-void Core::restore_failure(const TaskId& id) { state_->restored_failures.insert(id); }
+void Scheduler::restore_failure(const TaskId& id) { state_->restored_failures.insert(id); }
 
-bool Core::is_awaited(const WorkId& id) const {
+bool Scheduler::is_awaited(const WorkId& id) const {
   // After a crash, only the record of a failure keeps its remaining successors from running.
   return state_->successors.contains(id) || state_->lenders.contains(id) ||
          state_->released_failures.contains(id);

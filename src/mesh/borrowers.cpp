@@ -5,9 +5,9 @@
 
 namespace vcp::mesh {
 
-void Borrowers::add(const TaskId& task, const LineKind& line) {
+void Borrowers::add(const TaskId& task, const QueueKey& queue) {
   if (borrowers_.contains(task)) return;
-  const auto window = windows_.try_emplace(line).first;
+  const auto window = windows_.try_emplace(queue).first;
   window->second.waiting.insert(task);
   ++window->second.tasks;
   borrowers_.emplace(task, Borrower{.window = window});
@@ -15,8 +15,8 @@ void Borrowers::add(const TaskId& task, const LineKind& line) {
 
 std::vector<TaskId> Borrowers::admit() {
   std::vector<TaskId> admitted;
-  for (auto& [line, window] : windows_) {
-    while (!window.waiting.empty() && window.bytes < kMaxBytesPerLine) {
+  for (auto& [queue, window] : windows_) {
+    while (!window.waiting.empty() && window.bytes < kMaxBytesPerQueue) {
       const TaskId task = window.waiting.front();
       window.waiting.erase(task);
       window.bytes += window.estimate_bytes;

@@ -20,7 +20,7 @@ namespace vcp::mesh {
 class Borrowers {
  public:
   /// Adds a task that is ready for its list. Does nothing if the task was already added.
-  void add(const TaskId& task, const LineKind& line);
+  void add(const TaskId& task, const QueueKey& queue);
 
   /// Returns the tasks whose lists should be built now, in submission order.
   [[nodiscard]] std::vector<TaskId> admit();
@@ -32,7 +32,7 @@ class Borrowers {
   void remove(const TaskId& task);
 
  private:
-  static constexpr std::uint64_t kMaxBytesPerLine = 64 << 20;
+  static constexpr std::uint64_t kMaxBytesPerQueue = 64 << 20;
   /// Assumes the longest paths, and applies until the first list of a queue has been built.
   static constexpr std::uint64_t kFirstEstimateBytes = 12 << 20;
   /// Limits how many lists are built at a time when large lists follow small ones.
@@ -44,7 +44,7 @@ class Borrowers {
     std::uint64_t bytes = 0;  // The total size of the admitted tasks' lists.
     std::uint64_t estimate_bytes = kFirstEstimateBytes;
   };
-  using Windows = std::map<LineKind, Window>;
+  using Windows = std::map<QueueKey, Window>;
 
   struct Borrower {
     Windows::iterator window;

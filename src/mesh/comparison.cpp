@@ -8,7 +8,7 @@ namespace {
 
 /// Returns whether `stopped` hit a limit that `other` may have stayed within. Stack depth is not
 /// reported, but gas is, and the gas counts of two engines never differ by a factor of two.
-bool met_own_limit(Ending stopped, Ending other, std::uint64_t gas_limit) {
+bool met_own_limit(RunView stopped, RunView other, std::uint64_t gas_limit) {
   return stopped.outcome == Outcome::stack_overflow ||
          (stopped.outcome == Outcome::out_of_gas && other.result.gas_used > gas_limit / 2);
 }
@@ -29,14 +29,14 @@ std::string first_difference(const TaskFiles& found, const TaskFiles& claimed) {
 
 }  // namespace
 
-bool same(Ending a, Ending b) { return a.outcome == b.outcome && a.result.gave_same(b.result); }
+bool same(RunView a, RunView b) { return a.outcome == b.outcome && a.result.matches(b.result); }
 
-bool engines_may_differ(Ending a, Ending b, std::uint64_t gas_limit) {
+bool engines_may_differ(RunView a, RunView b, std::uint64_t gas_limit) {
   return a.outcome != b.outcome &&
          (met_own_limit(a, b, gas_limit) || met_own_limit(b, a, gas_limit));
 }
 
-std::optional<std::string> difference(Ending claimed, Ending found) {
+std::optional<std::string> difference(RunView claimed, RunView found) {
   if (same(claimed, found)) return std::nullopt;
   const TaskResult& there = claimed.result;
   const TaskResult& here = found.result;

@@ -70,8 +70,8 @@ constexpr std::array<ConstraintCheck, 9> kConstraints{{{"regions", region},
 
 std::span<const ConstraintCheck> constraints() { return kConstraints; }
 
-bool meets(const Node& node, const Usual<Constraints>& wanted) {
-  return wanted.is_usual() ||
+bool meets(const Node& node, const BoxedDefault<Constraints>& wanted) {
+  return wanted.is_default() ||
          std::ranges::all_of(kConstraints, [&](const ConstraintCheck& constraint) {
            return constraint.passes(node, *wanted);
          });

@@ -14,13 +14,13 @@ namespace {
 constexpr std::size_t kMaxReservations = 16;
 
 /// The number of review periods that a complete reservation waits for a node to poll.
-constexpr int kPollPatience = 5;
+constexpr int kPollWaitPeriods = 5;
 
 }  // namespace
 
-std::uint64_t Core::State::eligible_nodes(const TaskClass& task_class) const {
-  return static_cast<std::uint64_t>(std::ranges::count_if(by_handle, [&](const HeldNode* node) {
-    return node && takes_work(*node->record) &&
+std::uint64_t Scheduler::State::eligible_nodes(const TaskClass& task_class) const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(by_handle, [&](const NodeEntry* node) {
+    return node && accepts_work(*node->record) &&
            node->record->registration.capabilities.memory_gb * 1024 >=
                static_cast<double>(task_class.memory_mb) &&
            meets(*node->record, task_class.ready.constraints());
@@ -29,32 +29,32 @@ std::uint64_t Core::State::eligible_nodes(const TaskClass& task_class) const {
 
 /// Returns whether a reservation could succeed: the gang's owner may run another task, and there
 /// are enough eligible nodes.
-bool Core::State::may_reserve(const HeldTask& gang) const {
-  return gang.line->listed && eligible_nodes(*gang.of) >= gang.line->width;
+bool Scheduler::State::may_reserve(const TaskEntry& gang) const {
+  return gang.queue->listed && eligible_nodes(*gang.task_class) >= gang.queue->width;
 }
 
-void Core::State::reserve_for_aged() {
+void Scheduler::State::reserve_for_aged() {
   while (const auto id = gang_ages.take_due(now)) {
-    HeldTask& held = *find(*id);
-    if (!held.line) continue;
-    if (reservations.size() == kMaxReservations || !may_reserve(held)) {
+    TaskEntry& entry = *find(*id);
+    if (!entry.queue) continue;
+    if (reservations.size() == kMaxReservations || !may_reserve(entry)) {
       gang_ages.set(now + settings.gang_patience, *id);
       continue;
     }
-    const auto standing = [this](const Reservation& each) {
-      return std::pair(below_top(*tasks.at(each.task).record->spec), each.task);
+    const auto sort_key = [this](const Reservation& each) {
+      return std::pair(inverse_priority(*tasks.at(each.task).record->spec), each.task);
     };
     Reservation fresh{.task = *id,
-                      .width = held.line->width,
+                      .width = entry.queue->width,
                       .nodes = {},
                       .review_at = now + settings.gang_patience,
                       .complete_since = {}};
-    reservations.insert(std::ranges::upper_bound(reservations, standing(fresh), {}, standing),
+    reservations.insert(std::ranges::upper_bound(reservations, sort_key(fresh), {}, sort_key),
                         std::move(fresh));
   }
 }
 
-void Core::State::serve_reservations() {
+void Scheduler::State::serve_reservations() {
   for (std::size_t i = 0; i < reservations.size();) {
     const TaskId id = reservations[i].task;
     if (reservations[i].review_at <= now) review(reservations[i]);
@@ -62,10 +62,10 @@ void Core::State::serve_reservations() {
     fill(reservations[i]);
     refresh_stale();
     const bool complete = reservations[i].complete_since.has_value();
-    if (complete && tasks.at(id).line->listed &&
+    if (complete && tasks.at(id).queue->listed &&
         std::ranges::all_of(reservations[i].nodes,
-                            [this](const HeldNode* node) { return can_be_granted(*node); })) {
-      const std::vector<HeldNode*> chosen = reservations[i].nodes;
+                            [this](const NodeEntry* node) { return can_be_granted(*node); })) {
+      const std::vector<NodeEntry*> chosen = reservations[i].nodes;
       start(tasks.at(id), chosen);  // This ends the reservation.
       refresh_stale();
       continue;
@@ -74,91 +74,93 @@ void Core::State::serve_reservations() {
   }
 }
 
-bool Core::State::can_be_granted(const HeldNode& node) const {
-  return asks(node) && takes_work(*node.record) && node.record->slots_free() > 0;
+bool Scheduler::State::can_be_granted(const NodeEntry& node) const {
+  return is_polling(node) && accepts_work(*node.record) && node.record->slots_free() > 0;
 }
 
 /// Adds ready nodes to the reservation, up to the number that it still needs.
-void Core::State::fill(Reservation& reservation) {
-  HeldTask& held = tasks.at(reservation.task);
-  ReadyNodes& ready = held.of->ready;
-  if (reservation.nodes.size() == reservation.width || ready.size() + askers.size() == 0) return;
-  for (HeldNode* node : reservation.nodes) {
+void Scheduler::State::fill(Reservation& reservation) {
+  TaskEntry& entry = tasks.at(reservation.task);
+  ReadyNodes& ready = entry.task_class->ready;
+  if (reservation.nodes.size() == reservation.width || ready.size() + recent_pollers.size() == 0)
+    return;
+  for (NodeEntry* node : reservation.nodes) {
     if (!ready.contains(node->handle)) continue;
     ready.erase(node->handle);
     mark_stale(*node);
   }
-  set_aside(*held.line);
-  const auto keep = [&](HeldNode& node) {
-    ++node.held_slots;
-    node.held_mb += held.of->memory_mb;
+  set_aside(*entry.queue);
+  const auto keep = [&](NodeEntry& node) {
+    ++node.gang_slots;
+    node.gang_mb += entry.task_class->memory_mb;
     mark_stale(node);
     reservation.nodes.push_back(&node);
   };
   while (reservation.nodes.size() < reservation.width && ready.size() > 0) {
-    HeldNode& node = choose(*held.record, *held.of);
+    NodeEntry& node = choose(*entry.record, *entry.task_class);
     ready.erase(node.handle);
     keep(node);
   }
   if (reservation.nodes.size() < reservation.width) {
-    for (HeldNode* node : lately_asking(*held.line)) {
+    for (NodeEntry* node : recent_pollers_for(*entry.queue)) {
       const bool known = std::ranges::find(reservation.nodes, node) != reservation.nodes.end();
       if (!known && reservation.nodes.size() < reservation.width) keep(*node);
     }
   }
   if (reservation.nodes.size() < reservation.width) return;
   reservation.complete_since = now;
-  for (HeldNode* node : reservation.nodes) {
+  for (NodeEntry* node : reservation.nodes) {
     ++node->awaited_by;
     mark_stale(*node);
   }
 }
 
 /// Releases the nodes that have become unusable, or drops the reservation if it cannot succeed.
-void Core::State::review(Reservation& reservation) {
-  HeldTask& held = tasks.at(reservation.task);
+void Scheduler::State::review(Reservation& reservation) {
+  TaskEntry& entry = tasks.at(reservation.task);
   reservation.review_at = now + settings.gang_patience;
-  if (!may_reserve(held)) {
+  if (!may_reserve(entry)) {
     gang_ages.set(now + settings.gang_patience, reservation.task);
     return drop_reservation(reservation.task);
   }
-  const bool impatient = reservation.complete_since && now - *reservation.complete_since >=
-                                                           settings.gang_patience * kPollPatience;
-  const std::vector<HeldNode*> kept = reservation.nodes;
-  for (HeldNode* node : kept) {
-    const bool useless =
-        !takes_work(*node->record) || !meets(*node->record, held.of->ready.constraints());
-    if (useless || (impatient && !asks(*node))) release(reservation, *node);
+  const bool timed_out =
+      reservation.complete_since &&
+      now - *reservation.complete_since >= settings.gang_patience * kPollWaitPeriods;
+  const std::vector<NodeEntry*> kept = reservation.nodes;
+  for (NodeEntry* node : kept) {
+    const bool unusable = !accepts_work(*node->record) ||
+                          !meets(*node->record, entry.task_class->ready.constraints());
+    if (unusable || (timed_out && !is_polling(*node))) release(reservation, *node);
   }
 }
 
-void Core::State::release(Reservation& reservation, HeldNode& node) {
+void Scheduler::State::release(Reservation& reservation, NodeEntry& node) {
   if (reservation.complete_since) {
-    for (HeldNode* each : reservation.nodes) {
+    for (NodeEntry* each : reservation.nodes) {
       --each->awaited_by;
       mark_stale(*each);
     }
     reservation.complete_since.reset();
   }
   std::erase(reservation.nodes, &node);
-  --node.held_slots;
-  node.held_mb -= tasks.at(reservation.task).record->spec->memory_mb();
+  --node.gang_slots;
+  node.gang_mb -= tasks.at(reservation.task).record->spec->memory_mb();
   mark_stale(node);
 }
 
-void Core::State::release_all(Reservation& reservation) {
+void Scheduler::State::release_all(Reservation& reservation) {
   while (!reservation.nodes.empty()) release(reservation, *reservation.nodes.back());
 }
 
 /// Releases all reservations of a node that is being removed or is registering again.
-void Core::State::release_holds_on(HeldNode& node) {
+void Scheduler::State::release_holds_on(NodeEntry& node) {
   for (Reservation& reservation : reservations) {
-    const bool held = std::ranges::find(reservation.nodes, &node) != reservation.nodes.end();
-    if (held) release(reservation, node);
+    const bool is_reserved = std::ranges::find(reservation.nodes, &node) != reservation.nodes.end();
+    if (is_reserved) release(reservation, node);
   }
 }
 
-void Core::State::drop_reservation(const TaskId& task) {
+void Scheduler::State::drop_reservation(const TaskId& task) {
   const auto reservation = std::ranges::find(reservations, task, &Reservation::task);
   if (reservation == reservations.end()) return;
   release_all(*reservation);

@@ -16,15 +16,16 @@ constexpr std::size_t kMaxLateRuns = 100'000;
 }  // namespace
 
 /// Remembers the agreed result, so that late results from lost leases can be compared with it.
-void Core::State::expect_late(const Task& task, const Answer& winner) {
+void Scheduler::State::expect_late(const Task& task, const NodeResult& winner) {
   if (task.spec->requirements.min_nodes > 1) return;  // Attempts do not record their rank.
-  const auto model = std::make_shared<const Answer>(winner);
+  const auto model = std::make_shared<const NodeResult>(winner);
   const Duration time_limit = std::chrono::seconds(task.spec->requirements.max_execution_time_sec);
   const Time until = now + time_limit + settings.lease_ttl;
   for (const Attempt& lost : task.failures) {
-    const bool answered = std::ranges::any_of(
-        task.answers, [&](const Answer& answer) { return answer.lease.node == lost.node; });
-    if (lost.outcome != Outcome::node_lost || answered) continue;
+    const bool has_result = std::ranges::any_of(
+        task.node_results,
+        [&](const NodeResult& node_result) { return node_result.lease.node == lost.node; });
+    if (lost.outcome != Outcome::node_lost || has_result) continue;
     if (late_runs.size() >= kMaxLateRuns) return;
     LateRunKey key{task.id, lost.node};
     late_runs.insert_or_assign(key, LateRun{.epoch = lost.epoch,
@@ -35,19 +36,19 @@ void Core::State::expect_late(const Task& task, const Answer& winner) {
   }
 }
 
-void Core::note_late(Time now, const Report& report) {
+void Scheduler::note_late(Time now, const Report& report) {
   State& state = *state_;
-  state.go_to(now);
+  state.set_time(now);
   const auto run = state.late_runs.find({report.task, report.node});
   if (run == state.late_runs.end() || run->second.epoch != report.epoch ||
       !is_deterministic(report.outcome)) {
     return;
   }
-  Answer late{.lease = {.node = report.node, .epoch = report.epoch, .granted_at = {}},
-              .outcome = report.outcome,
-              .detail = {},
-              .result = std::make_shared<const TaskResult>(report.result)};
-  const Answer& winner = *run->second.winner;
+  NodeResult late{.lease = {.node = report.node, .epoch = report.epoch, .granted_at = {}},
+                  .outcome = report.outcome,
+                  .detail = {},
+                  .result = std::make_shared<const TaskResult>(report.result)};
+  const NodeResult& winner = *run->second.winner;
   if (same(late, winner)) {
     state.accept(late, true);
   } else {

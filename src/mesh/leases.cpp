@@ -6,7 +6,7 @@
 namespace vcp::mesh {
 
 /// Starts tracking a lease from the task's record as live.
-void Core::State::hold(const Task& task, const Lease& lease) {
+void Scheduler::State::hold(const Task& task, const Lease& lease) {
   const Duration time_limit = std::chrono::seconds(task.spec->requirements.max_execution_time_sec);
   const Time granted_at = std::min(lease.granted_at - ahead, now);  // The clock may have been fast.
   LiveLease live{.task = task.id,
@@ -16,7 +16,7 @@ void Core::State::hold(const Task& task, const Lease& lease) {
                  .limit = std::max(granted_at + time_limit, now) + settings.lease_ttl,
                  .prepared_until = now + settings.max_preparation,
                  .memory_mb = task.spec->memory_mb()};
-  HeldNode& node = nodes.at(lease.node);
+  NodeEntry& node = nodes.at(lease.node);
   Node& record = edit_leases(node);
   ++record.leases;
   record.reserved_mb += live.memory_mb;
@@ -28,9 +28,9 @@ void Core::State::hold(const Task& task, const Lease& lease) {
 }
 
 /// Removes the lease from its node and its task. The caller decides what happens to the task.
-void Core::State::end_lease(Epoch epoch, Task& task) {
+void Scheduler::State::end_lease(Epoch epoch, Task& task) {
   const auto lease = leases.find(epoch);
-  if (HeldNode* node = find(lease->second.node)) {
+  if (NodeEntry* node = find(lease->second.node)) {
     Node& record = edit_leases(*node);
     --record.leases;
     record.reserved_mb -= lease->second.memory_mb;
@@ -47,8 +47,8 @@ void Core::State::end_lease(Epoch epoch, Task& task) {
 }
 
 /// Ends all leases of the task, or only those of `rank`, without penalizing their nodes.
-void Core::State::end_leases(HeldTask& held, std::optional<std::uint32_t> rank) {
-  Task& task = edit(held);
+void Scheduler::State::end_leases(TaskEntry& entry, std::optional<std::uint32_t> rank) {
+  Task& task = edit(entry);
   const std::vector<Lease> live = task.leases;
   for (const Lease& lease : live) {
     if (!rank || lease.rank == *rank) end_lease(lease.epoch, task);
@@ -56,29 +56,29 @@ void Core::State::end_leases(HeldTask& held, std::optional<std::uint32_t> rank) 
 }
 
 /// Ends a lease as a failed attempt, which counts against its node.
-void Core::State::lose_lease(Epoch epoch, Outcome outcome, std::string_view detail) {
+void Scheduler::State::lose_lease(Epoch epoch, Outcome outcome, std::string_view detail) {
   const LiveLease live = leases.at(epoch);
-  HeldTask& held = tasks.at(live.task);
-  const Lease lease = *std::ranges::find(held.record->leases, epoch, &Lease::epoch);
-  end_lease(epoch, edit(held));
-  fail_attempt(held, lease, outcome, std::string(detail));
+  TaskEntry& entry = tasks.at(live.task);
+  const Lease lease = *std::ranges::find(entry.record->leases, epoch, &Lease::epoch);
+  end_lease(epoch, edit(entry));
+  fail_attempt(entry, lease, outcome, std::string(detail));
 }
 
 /// Ends a lease and requeues its task, without penalizing the node or using up a retry.
-void Core::State::place_again(Epoch epoch) {
+void Scheduler::State::requeue(Epoch epoch) {
   const auto lease = leases.find(epoch);
   if (lease == leases.end()) return;  // Its gang has already been requeued.
-  HeldTask& held = tasks.at(lease->second.task);
-  end_lease(epoch, edit(held));
-  place_again(held, now);
+  TaskEntry& entry = tasks.at(lease->second.task);
+  end_lease(epoch, edit(entry));
+  requeue(entry, now);
 }
 
-void Core::take_back(Time now, const Lease& lease) {
-  state_->go_to(now);
-  state_->place_again(lease.epoch);
+void Scheduler::take_back(Time now, const Lease& lease) {
+  state_->set_time(now);
+  state_->requeue(lease.epoch);
 }
 
-void Core::State::renew(Epoch epoch, LiveLease& lease, bool preparing) {
+void Scheduler::State::renew(Epoch epoch, LiveLease& lease, bool preparing) {
   lease.preparing = preparing;
   if (preparing) {  // The time limit has not started yet.
     const TaskSpec& spec = *tasks.at(lease.task).record->spec;

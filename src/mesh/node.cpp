@@ -7,7 +7,7 @@ namespace vcp::mesh {
 
 double SafetyPolicy::latency_bound_ms() const {
   constexpr double kDefaultOfOldRecords = 100;
-  const bool old = !states_latency && max_latency_ms == kDefaultOfOldRecords;
+  const bool old = !has_explicit_latency && max_latency_ms == kDefaultOfOldRecords;
   return old ? SafetyPolicy().max_latency_ms : max_latency_ms;
 }
 

@@ -25,7 +25,7 @@ void add_bound(std::string& key, const std::optional<double>& bound) {
 std::string class_key(const TaskSpec& spec, Strategy strategy) {
   std::string key;
   append(key, object_bytes(spec.memory_mb()), object_bytes(strategy));
-  if (spec.requirements.constraints.is_usual()) return key;
+  if (spec.requirements.constraints.is_default()) return key;
   const Constraints& wanted = *spec.requirements.constraints;
   key.push_back(wanted.require_gpu ? 1 : 0);
   key.push_back(wanted.node_type ? static_cast<char>(*wanted.node_type) : '\xff');
@@ -112,14 +112,14 @@ Owner& Pending::owner(const std::string& name) {
   return last_owner_->second;
 }
 
-void Pending::charge(Owner& owner, std::uint8_t below_top, std::uint32_t tasks) {
-  double& share = owner.share[below_top];
-  level_[below_top] = std::max(level_[below_top], share);
+void Pending::charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks) {
+  double& share = owner.share[inverse_priority];
+  level_[inverse_priority] = std::max(level_[inverse_priority], share);
   share += tasks / owner.policy.weight;
-  for (Line* line : owner.lines) {
-    if (line->below_top != below_top || !line->listed) continue;
-    unlist(*line);
-    list(*line);
+  for (Queue* queue : owner.queues) {
+    if (queue->inverse_priority != inverse_priority || !queue->listed) continue;
+    unlist(*queue);
+    list(*queue);
   }
 }
 
@@ -127,74 +127,77 @@ void Pending::count_running(Owner& owner, bool more) {
   const bool was_full = owner.running >= owner.policy.max_running;
   owner.running = more ? owner.running + 1 : owner.running - 1;
   if (was_full == (owner.running >= owner.policy.max_running)) return;
-  for (Line* line : owner.lines) {
-    if (line->listed) unlist(*line);
-    if (may_list(*line)) list(*line);
+  for (Queue* queue : owner.queues) {
+    if (queue->listed) unlist(*queue);
+    if (may_list(*queue)) list(*queue);
   }
 }
 
 // --- Queues
 
-Line& Pending::line_for(const LineKind& kind) {
-  const auto [entry, fresh] = lines_.try_emplace(kind, kind);
+Queue& Pending::queue_for(const QueueKey& key) {
+  const auto [entry, fresh] = queues_.try_emplace(key, key);
   if (fresh) {
     // An owner that was idle starts level with the others; unused share does not accumulate.
-    const bool idle = std::ranges::none_of(
-        kind.owner->lines, [&](const Line* other) { return other->below_top == kind.below_top; });
-    double& share = kind.owner->share[kind.below_top];
-    if (idle) share = std::max(share, level_[kind.below_top]);
-    kind.owner->lines.insert(&entry->second);
+    const bool idle = std::ranges::none_of(key.owner->queues, [&](const Queue* other) {
+      return other->inverse_priority == key.inverse_priority;
+    });
+    double& share = key.owner->share[key.inverse_priority];
+    if (idle) share = std::max(share, level_[key.inverse_priority]);
+    key.owner->queues.insert(&entry->second);
   }
   return entry->second;
 }
 
-Line* Pending::add(const TaskId& task, const LineKind& kind) {
-  Line* const line = &line_for(kind);
-  line->tasks.insert(task);
-  ++kind.of->pending;
-  if (!kind.of->indexed) {
-    kind.of->indexed = true;
-    unindexed_.push_back(kind.of);
+Queue* Pending::add(const TaskId& task, const QueueKey& key) {
+  Queue* const queue = &queue_for(key);
+  queue->tasks.insert(task);
+  ++key.task_class->pending;
+  if (!key.task_class->indexed) {
+    key.task_class->indexed = true;
+    unindexed_.push_back(key.task_class);
   }
-  if (line->listed && line->standpoint.first < task) return line;
-  if (line->listed) unlist(*line);
-  if (may_list(*line)) list(*line);
-  return line;
+  if (queue->listed && queue->order.first < task) return queue;
+  if (queue->listed) unlist(*queue);
+  if (may_list(*queue)) list(*queue);
+  return queue;
 }
 
-void Pending::remove(const TaskId& task, Line* line) {
-  const bool was_first = line->listed && line->standpoint.first == task;
-  if (was_first) unlist(*line);
-  line->tasks.erase(task);
-  --line->of->pending;
-  if (line->tasks.empty()) {
-    line->owner->lines.erase(line);
-    lines_.erase(lines_.find(*line));
-  } else if (was_first && may_list(*line)) {
-    list(*line);
+void Pending::remove(const TaskId& task, Queue* queue) {
+  const bool was_first = queue->listed && queue->order.first == task;
+  if (was_first) unlist(*queue);
+  queue->tasks.erase(task);
+  --queue->task_class->pending;
+  if (queue->tasks.empty()) {
+    queue->owner->queues.erase(queue);
+    queues_.erase(queues_.find(*queue));
+  } else if (was_first && may_list(*queue)) {
+    list(*queue);
   }
 }
 
-bool Pending::may_list(const Line& line) const {
-  return line.continuing || line.owner->running < line.owner->policy.max_running;
+bool Pending::may_list(const Queue& queue) const {
+  return queue.continuing || queue.owner->running < queue.owner->policy.max_running;
 }
 
-void Pending::list(Line& line) {
-  line.standpoint = {line.below_top, line.owner->share[line.below_top], line.tasks.front(), &line};
-  line.of->heads.insert(line.standpoint);
-  line.listed = true;
+void Pending::list(Queue& queue) {
+  queue.order = {queue.inverse_priority, queue.owner->share[queue.inverse_priority],
+                 queue.tasks.front(), &queue};
+  queue.task_class->heads.insert(queue.order);
+  queue.listed = true;
 }
 
-void Pending::unlist(Line& line) {
-  line.of->heads.erase(line.standpoint);
-  line.listed = false;
+void Pending::unlist(Queue& queue) {
+  queue.task_class->heads.erase(queue.order);
+  queue.listed = false;
 }
 
 std::uint64_t Pending::position(const Task& task) const {
   std::uint64_t before = 0;
-  for (const auto& [kind, line] : lines_) {
-    if (kind.below_top < below_top(*task.spec)) before += line.tasks.size();
-    if (kind.below_top == below_top(*task.spec)) before += line.tasks.count_before(task.id);
+  for (const auto& [key, queue] : queues_) {
+    if (key.inverse_priority < inverse_priority(*task.spec)) before += queue.tasks.size();
+    if (key.inverse_priority == inverse_priority(*task.spec))
+      before += queue.tasks.count_before(task.id);
   }
   return before;
 }

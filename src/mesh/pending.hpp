@@ -18,21 +18,21 @@
 namespace vcp::mesh {
 
 /// Returns 9 minus the priority, so that higher priorities sort first.
-[[nodiscard]] constexpr std::uint8_t below_top(const TaskSpec& spec) {
+[[nodiscard]] constexpr std::uint8_t inverse_priority(const TaskSpec& spec) {
   return static_cast<std::uint8_t>(9 - spec.priority);
 }
 
-struct Line;
+struct Queue;
 
 /// The sort key of a queue. Queues are ordered by priority, then by their owner's usage at that
 /// priority, then by the id of their first task, which reflects submission order.
-struct Standpoint {
-  std::uint8_t below_top = 0;
+struct QueueOrder {
+  std::uint8_t inverse_priority = 0;
   double share = 0;
   TaskId first;
-  Line* line = nullptr;
+  Queue* queue = nullptr;
 
-  friend auto operator<=>(const Standpoint&, const Standpoint&) = default;
+  friend auto operator<=>(const QueueOrder&, const QueueOrder&) = default;
 };
 
 /// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.
@@ -48,7 +48,7 @@ struct TaskClass {
   bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
   std::uint64_t tasks = 0;     ///< The number of active tasks.
   std::uint64_t pending = 0;   ///< The number of queued tasks.
-  std::set<Standpoint> heads;  ///< The queues that are eligible for placement.
+  std::set<QueueOrder> heads;  ///< The queues that are eligible for placement.
 };
 
 /// An owner's current use of the mesh.
@@ -57,37 +57,37 @@ struct Owner {
   std::uint64_t pending = 0;
   std::uint64_t running = 0;
   std::array<double, 10> share{};  ///< Tasks placed divided by weight, by `inverse_priority`.
-  std::set<Line*> lines;
+  std::set<Queue*> queues;
   std::map<Digest, std::uint64_t> content_uses;  ///< Reference counts from its active tasks.
 };
 
 /// The properties that all tasks in a queue share.
-struct LineKind {
+struct QueueKey {
   Owner* owner = nullptr;
-  TaskClass* of = nullptr;
-  std::uint8_t below_top = 0;
+  TaskClass* task_class = nullptr;
+  std::uint8_t inverse_priority = 0;
   std::uint32_t width = 1;                        ///< Nodes that each task needs at the same time.
   bool continuing = false;                        ///< The tasks are running and need one more node.
   std::vector<NodeId> excluded = {};              ///< Nodes that must not get the tasks. Sorted.
   std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
 
-  friend auto operator<=>(const LineKind&, const LineKind&) = default;
+  friend auto operator<=>(const QueueKey&, const QueueKey&) = default;
 };
 
 /// Pending tasks with the same key, in submission order. A node that cannot run the first task
 /// cannot run any of them.
-struct Line : LineKind {
-  explicit Line(const LineKind& kind) : LineKind(kind) {}
+struct Queue : QueueKey {
+  explicit Queue(const QueueKey& key) : QueueKey(key) {}
 
   IdSequence<TaskId> tasks;
-  bool listed = false;    ///< Whether the queue is in its class's `heads`.
-  Standpoint standpoint;  ///< Its entry in `heads`, if listed.
+  bool listed = false;  ///< Whether the queue is in its class's `heads`.
+  QueueOrder order;     ///< Its entry in `heads`, if listed.
 };
 
 /// The class and queue of a task.
 struct Place {
-  TaskClass* of = nullptr;
-  Line* line = nullptr;  ///< Null if the task is not queued.
+  TaskClass* task_class = nullptr;
+  Queue* queue = nullptr;  ///< Null if the task is not queued.
 };
 
 /// Holds the queues of tasks that are ready for placement, their classes, and each owner's usage.
@@ -101,11 +101,11 @@ class Pending {
 
   [[nodiscard]] Owner& owner(const std::string& name);
 
-  [[nodiscard]] Line* add(const TaskId& task, const LineKind& kind);
-  void remove(const TaskId& task, Line* line);
+  [[nodiscard]] Queue* add(const TaskId& task, const QueueKey& key);
+  void remove(const TaskId& task, Queue* queue);
 
   /// Adds `tasks` placements to the owner's usage at the given priority.
-  void charge(Owner& owner, std::uint8_t below_top, std::uint32_t tasks);
+  void charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks);
 
   /// Increments the owner's count of running tasks if `more` is true, and decrements it otherwise.
   void count_running(Owner& owner, bool more);
@@ -120,15 +120,15 @@ class Pending {
   [[nodiscard]] std::uint64_t position(const Task& task) const;
 
  private:
-  void list(Line& line);
-  void unlist(Line& line);
-  [[nodiscard]] Line& line_for(const LineKind& kind);
-  [[nodiscard]] bool may_list(const Line& line) const;
+  void list(Queue& queue);
+  void unlist(Queue& queue);
+  [[nodiscard]] Queue& queue_for(const QueueKey& key);
+  [[nodiscard]] bool may_list(const Queue& queue) const;
   void drop_idle_classes();
 
   const Settings& settings_;
   std::unordered_map<std::string, std::unique_ptr<TaskClass>> classes_;
-  std::map<LineKind, Line> lines_;
+  std::map<QueueKey, Queue> queues_;
   std::unordered_map<std::string, Owner> owners_;
   std::array<double, 10> level_{};  ///< For each priority, the highest share that was served.
   std::vector<TaskClass*> indexed_;

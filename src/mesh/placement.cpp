@@ -12,26 +12,26 @@ namespace vcp::mesh {
 namespace {
 
 /// How many nodes are sampled in the search for one that is unrelated to a task's other nodes.
-constexpr std::size_t kLooks = 32;
+constexpr std::size_t kMaxSamples = 32;
 
 /// Flags for what a candidate has in common with the nodes already involved in a task.
 constexpr int kSameRegion = 1;
 constexpr int kSameOwner = 2;
 
 /// A task class and the first of its queues that is eligible for placement.
-struct Turn {
-  Standpoint at;
-  TaskClass* of = nullptr;
+struct ClassHead {
+  QueueOrder at;
+  TaskClass* task_class = nullptr;
 
-  friend bool operator>(const Turn& a, const Turn& b) { return a.at > b.at; }
+  friend bool operator>(const ClassHead& a, const ClassHead& b) { return a.at > b.at; }
 };
 
 double memory_mb(const Node& node) { return node.registration.capabilities.memory_gb * 1024; }
 
 }  // namespace
 
-bool takes_work(const Node& node) {
-  return !node.offline && !node.draining && !node.resting && (!node.safe_mode || node.trial);
+bool accepts_work(const Node& node) {
+  return !node.offline && !node.draining && !node.in_cooldown && (!node.safe_mode || node.trial);
 }
 
 bool has_memory(const Node& node, const TaskSpec& spec) {
@@ -45,21 +45,21 @@ bool has_room(const Node& node, const TaskSpec& spec) {
 
 // --- Indexes
 
-void Core::State::mark_stale(HeldNode& node) {
+void Scheduler::State::mark_stale(NodeEntry& node) {
   if (std::exchange(node.stale, true)) return;
   stale_nodes.push_back(&node);
 }
 
-bool Core::State::has_memory_for(const HeldNode& node, const TaskClass& task_class) {
-  const std::uint64_t needed = node.record->memory_with(task_class.memory_mb) + node.held_mb;
+bool Scheduler::State::has_memory_for(const NodeEntry& node, const TaskClass& task_class) {
+  const std::uint64_t needed = node.record->memory_with(task_class.memory_mb) + node.gang_mb;
   return static_cast<double>(needed) <= memory_mb(*node.record);
 }
 
 /// Updates the node's entries in the indexes of all task classes.
-void Core::State::refresh(HeldNode& node) {
+void Scheduler::State::refresh(NodeEntry& node) {
   node.stale = false;
-  const bool ready = node.wanted > 0 && node.awaited_by == 0 && takes_work(*node.record) &&
-                     node.record->slots_free() > node.held_slots;
+  const bool ready = node.wanted > 0 && node.awaited_by == 0 && accepts_work(*node.record) &&
+                     node.record->slots_free() > node.gang_slots;
   if (!ready && !node.ready) return;
   for (TaskClass* each : pending.indexed()) {
     if (ready && has_memory_for(node, *each)) {
@@ -71,17 +71,17 @@ void Core::State::refresh(HeldNode& node) {
   node.ready = ready;
 }
 
-void Core::State::refresh_stale() {
+void Scheduler::State::refresh_stale() {
   while (!stale_nodes.empty()) {
-    HeldNode& node = *stale_nodes.back();
+    NodeEntry& node = *stale_nodes.back();
     stale_nodes.pop_back();
     refresh(node);
   }
 }
 
-void Core::State::index_new_classes() {
+void Scheduler::State::index_new_classes() {
   while (TaskClass* fresh = pending.take_unindexed()) {
-    for (HeldNode* node : by_handle) {
+    for (NodeEntry* node : by_handle) {
       if (node && node->ready && has_memory_for(*node, *fresh)) {
         fresh->ready.put(node->handle, *node->record, node->region, node->version);
       }
@@ -91,7 +91,7 @@ void Core::State::index_new_classes() {
 
 // --- Node selection
 
-HeldNode& Core::State::choose(const Task& task, TaskClass& task_class) {
+NodeEntry& Scheduler::State::choose(const Task& task, TaskClass& task_class) {
   if (task.verification().mode == VerificationMode::quorum) {
     return choose_unrelated(task, task_class);
   }
@@ -99,38 +99,38 @@ HeldNode& Core::State::choose(const Task& task, TaskClass& task_class) {
 }
 
 /// Picks a random node, preferring first an owner and then a region not yet involved in the task.
-HeldNode& Core::State::choose_unrelated(const Task& task, TaskClass& task_class) {
+NodeEntry& Scheduler::State::choose_unrelated(const Task& task, TaskClass& task_class) {
   std::vector<const Registration*> involved;
   const auto involve = [&](const NodeId& id) {
-    if (const HeldNode* node = find(id)) involved.push_back(&node->record->registration);
+    if (const NodeEntry* node = find(id)) involved.push_back(&node->record->registration);
   };
   for (const Lease& lease : task.leases) involve(lease.node);
-  for (const Answer& answer : task.answers) involve(answer.lease.node);
-  const auto kinship = [&](const HeldNode& node) {
+  for (const NodeResult& node_result : task.node_results) involve(node_result.lease.node);
+  const auto overlap = [&](const NodeEntry& node) {
     const Registration& candidate = node.record->registration;
-    int kin = 0;
+    int shared = 0;
     for (const Registration* other : involved) {
-      if (other->owner == candidate.owner) kin |= kSameOwner;
-      if (other->region == candidate.region) kin |= kSameRegion;
+      if (other->owner == candidate.owner) shared |= kSameOwner;
+      if (other->region == candidate.region) shared |= kSameRegion;
     }
-    return kin;
+    return shared;
   };
   const std::vector<Handle>& all = task_class.ready.all();
   const std::size_t start = random.below(all.size());
-  HeldNode* best = by_handle[all[start]];
-  int least = kinship(*best);
+  NodeEntry* best = by_handle[all[start]];
+  int least = overlap(*best);
   const auto consider = [&](std::size_t at) {
-    HeldNode* candidate = by_handle[all[at]];
-    const int kin = kinship(*candidate);
-    if (kin >= least) return;
+    NodeEntry* candidate = by_handle[all[at]];
+    const int shared = overlap(*candidate);
+    if (shared >= least) return;
     best = candidate;
-    least = kin;
+    least = shared;
   };
   // Sample a few nodes. Scan all if there are only a few, or if no sample had an uninvolved owner.
-  for (std::size_t i = 0; least > 0 && i < kLooks && all.size() > kLooks; ++i) {
+  for (std::size_t i = 0; least > 0 && i < kMaxSamples && all.size() > kMaxSamples; ++i) {
     consider(random.below(all.size()));
   }
-  const bool look_at_all = all.size() <= kLooks || least >= kSameOwner;
+  const bool look_at_all = all.size() <= kMaxSamples || least >= kSameOwner;
   for (std::size_t i = 1; look_at_all && least > 0 && i < all.size(); ++i) {
     consider((start + i) % all.size());
   }
@@ -140,10 +140,10 @@ HeldNode& Core::State::choose_unrelated(const Task& task, TaskClass& task_class)
 // --- Placement
 
 /// Decides whether this node's result may be accepted without confirmation from other nodes.
-bool Core::State::trusts(const Task& task, const Node& node) {
+bool Scheduler::State::trusts(const Task& task, const Node& node) {
   const Verification& asked = task.verification();
   if (asked.mode != VerificationMode::quorum || !asked.adaptive || !task.leases.empty() ||
-      !task.answers.empty() || task.spec->requirements.min_nodes > 1 || task.spec->segments) {
+      !task.node_results.empty() || task.spec->requirements.min_nodes > 1 || task.spec->segments) {
     return false;
   }
   const double checked = spot_check_probability(node.valid_in_a_row, settings.trusted_after);
@@ -155,14 +155,15 @@ bool Core::State::trusts(const Task& task, const Node& node) {
 /// Chooses how to verify this node's result in `automatic` mode. The ranks of a gang run at the
 /// same time, so a gang is always planned as a recheck, at the rate that its least trusted node
 /// requires.
-void Core::State::plan(Task& task, const Node& node) {
+void Scheduler::State::plan(Task& task, const Node& node) {
   if (task.spec->verification.mode != VerificationMode::automatic) return;
-  if (!task.own_runs->empty()) return;  // All further results are compared with those runs.
-  if (task.leases.empty() && std::ranges::none_of(task.answers, &Answer::stands)) task.plan.reset();
+  if (!task.coordinator_runs->empty()) return;  // All further results are compared with those runs.
+  if (task.leases.empty() && std::ranges::none_of(task.node_results, &NodeResult::is_viable))
+    task.plan.reset();
   const bool gang = task.spec->requirements.min_nodes > 1;
   if (task.plan && !gang) return;
   const auto all = static_cast<double>(counts.all_nodes());
-  Crowd others;
+  NodePool others;
   if (!gang && all > 1) {
     others.nodes = counts.all_nodes() - 1;
     others.error_rate = static_cast<double>(counts.error_nanos) * 1e-9 / all;
@@ -181,11 +182,11 @@ void Core::State::plan(Task& task, const Node& node) {
 }
 
 /// Leases a rank of the task to the node, with the next epoch.
-void Core::State::grant(HeldTask& held, HeldNode& node, std::uint32_t rank) {
-  Task& task = edit(held);
+void Scheduler::State::grant(TaskEntry& entry, NodeEntry& node, std::uint32_t rank) {
+  Task& task = edit(entry);
   plan(task, *node.record);
   last_epoch = Epoch{std::to_underlying(last_epoch) + 1};
-  gave_epoch = true;
+  issued_epoch = true;
   const Lease lease{.node = node.record->id(),
                     .epoch = last_epoch,
                     .rank = rank,
@@ -199,12 +200,12 @@ void Core::State::grant(HeldTask& held, HeldNode& node, std::uint32_t rank) {
     edit(node, false).trial = false;
     node.trial = lease.epoch;
   }
-  Offer offer{held.record, lease, leases.at(lease.epoch).deadline + ahead};
+  Offer offer{entry.record, lease, leases.at(lease.epoch).deadline + ahead};
   const auto open =
       std::ranges::find_if(node.polls, [this](PollId each) { return polls.at(each).wanted > 0; });
   if (open == node.polls.end()) {
     node.undelivered.push_back(std::move(offer));
-    return stop_asking(node);
+    return forget_poller(node);
   }
   OpenPoll& poll = polls.at(*open);
   if (poll.offers.empty()) served_polls.push_back(*open);
@@ -212,56 +213,57 @@ void Core::State::grant(HeldTask& held, HeldNode& node, std::uint32_t rank) {
 }
 
 /// Leases the task to the chosen nodes: either all of its initial nodes, or one additional node.
-void Core::State::start(HeldTask& held, const std::vector<HeldNode*>& chosen) {
-  const bool continuing = held.line->continuing;
-  const std::uint32_t ranks = held.record->spec->requirements.min_nodes;
-  const std::uint32_t first = chosen.size() == 1 ? *wanting_rank(*held.record) : 0;
-  leave_line(held);
-  borrowers.remove(held.record->id);
-  for (std::uint32_t i = 0; i < chosen.size(); ++i) grant(held, *chosen[i], (first + i) % ranks);
-  set_status(held, TaskStatus::running);
+void Scheduler::State::start(TaskEntry& entry, const std::vector<NodeEntry*>& chosen) {
+  const bool continuing = entry.queue->continuing;
+  const std::uint32_t ranks = entry.record->spec->requirements.min_nodes;
+  const std::uint32_t first = chosen.size() == 1 ? *next_rank_to_run(*entry.record) : 0;
+  dequeue(entry);
+  borrowers.remove(entry.record->id);
+  for (std::uint32_t i = 0; i < chosen.size(); ++i) grant(entry, *chosen[i], (first + i) % ranks);
+  set_status(entry, TaskStatus::running);
   if (!continuing) {
-    pending.charge(*held.owner, below_top(*held.record->spec),
+    pending.charge(*entry.owner, inverse_priority(*entry.record->spec),
                    static_cast<std::uint32_t>(chosen.size()));
   }
-  wait_in_line(held);  // The task may need another replica.
+  enqueue(entry);  // The task may need another replica.
 }
 
-bool Core::State::asks(const HeldNode& node) const {
-  return node.wanted > 0 || (node.asks_until && *node.asks_until >= now);
+bool Scheduler::State::is_polling(const NodeEntry& node) const {
+  return node.wanted > 0 || (node.polling_until && *node.polling_until >= now);
 }
 
 /// Removes a queue's excluded nodes from its class's index until they are next refreshed.
-void Core::State::set_aside(const Line& line) {
-  for (const NodeId& id : line.excluded) {
-    HeldNode* node = find(id);
-    if (!node || !line.of->ready.contains(node->handle)) continue;
-    line.of->ready.erase(node->handle);
+void Scheduler::State::set_aside(const Queue& queue) {
+  for (const NodeId& id : queue.excluded) {
+    NodeEntry* node = find(id);
+    if (!node || !queue.task_class->ready.contains(node->handle)) continue;
+    queue.task_class->ready.erase(node->handle);
     mark_stale(*node);
   }
-  if (line.excluded_owners.empty()) return;
-  const std::vector<Handle> ready = line.of->ready.all();
+  if (queue.excluded_owners.empty()) return;
+  const std::vector<Handle> ready = queue.task_class->ready.all();
   for (const Handle handle : ready) {
-    HeldNode& node = *by_handle[handle];
+    NodeEntry& node = *by_handle[handle];
     const std::string& owner = node.record->registration.owner;
-    if (!std::ranges::binary_search(line.excluded_owners, owner)) continue;
-    line.of->ready.erase(handle);
+    if (!std::ranges::binary_search(queue.excluded_owners, owner)) continue;
+    queue.task_class->ready.erase(handle);
     mark_stale(node);
   }
 }
 
 /// Returns the nodes that could run a queue's tasks and are between two polls. Using them means
 /// that a gang does not have to wait until all its nodes poll at the same time.
-std::vector<HeldNode*> Core::State::lately_asking(const Line& line) {
-  std::vector<HeldNode*> suitable;
-  for (auto at = askers.begin(); at != askers.end();) {
-    HeldNode& node = *by_handle[*at++];
-    if (node.wanted > 0 || !asks(node)) {
-      stop_asking(node);
-    } else if (node.awaited_by == 0 && takes_work(*node.record) && has_memory_for(node, *line.of) &&
-               meets(*node.record, line.of->ready.constraints()) &&
-               node.record->slots_free() > node.held_slots &&
-               !std::ranges::binary_search(line.excluded, node.record->id())) {
+std::vector<NodeEntry*> Scheduler::State::recent_pollers_for(const Queue& queue) {
+  std::vector<NodeEntry*> suitable;
+  for (auto at = recent_pollers.begin(); at != recent_pollers.end();) {
+    NodeEntry& node = *by_handle[*at++];
+    if (node.wanted > 0 || !is_polling(node)) {
+      forget_poller(node);
+    } else if (node.awaited_by == 0 && accepts_work(*node.record) &&
+               has_memory_for(node, *queue.task_class) &&
+               meets(*node.record, queue.task_class->ready.constraints()) &&
+               node.record->slots_free() > node.gang_slots &&
+               !std::ranges::binary_search(queue.excluded, node.record->id())) {
       suitable.push_back(&node);
     }
   }
@@ -269,120 +271,123 @@ std::vector<HeldNode*> Core::State::lately_asking(const Line& line) {
 }
 
 /// Places the first task of a queue. Returns false if too few ready nodes can run it.
-bool Core::State::place_first(Line& line) {
-  HeldTask& held = tasks.at(line.tasks.front());
-  ReadyNodes& ready = line.of->ready;
+bool Scheduler::State::place_first(Queue& queue) {
+  TaskEntry& entry = tasks.at(queue.tasks.front());
+  ReadyNodes& ready = queue.task_class->ready;
   const bool reserving =
-      std::ranges::find(reservations, held.record->id, &Reservation::task) != reservations.end();
-  if (reserving || ready.size() + (line.width > 1 ? askers.size() : 0) < line.width) return false;
-  set_aside(line);
-  std::vector<HeldNode*> more;
-  if (line.width > 1 && ready.size() < line.width) more = lately_asking(line);
-  std::vector<HeldNode*> chosen;
-  if (ready.size() + more.size() >= line.width) {
-    while (chosen.size() < line.width && ready.size() > 0) {
-      chosen.push_back(&choose(*held.record, *line.of));
-      if (chosen.size() < line.width) ready.erase(chosen.back()->handle);
+      std::ranges::find(reservations, entry.record->id, &Reservation::task) != reservations.end();
+  if (reserving || ready.size() + (queue.width > 1 ? recent_pollers.size() : 0) < queue.width)
+    return false;
+  set_aside(queue);
+  std::vector<NodeEntry*> more;
+  if (queue.width > 1 && ready.size() < queue.width) more = recent_pollers_for(queue);
+  std::vector<NodeEntry*> chosen;
+  if (ready.size() + more.size() >= queue.width) {
+    while (chosen.size() < queue.width && ready.size() > 0) {
+      chosen.push_back(&choose(*entry.record, *queue.task_class));
+      if (chosen.size() < queue.width) ready.erase(chosen.back()->handle);
     }
-    const std::size_t missing = line.width - chosen.size();
+    const std::size_t missing = queue.width - chosen.size();
     chosen.insert(chosen.end(), more.begin(), more.begin() + static_cast<std::ptrdiff_t>(missing));
   }
-  for (HeldNode* node : chosen) mark_stale(*node);
-  if (!chosen.empty()) start(held, chosen);
+  for (NodeEntry* node : chosen) mark_stale(*node);
+  if (!chosen.empty()) start(entry, chosen);
   refresh_stale();
   return !chosen.empty();
 }
 
-void Core::State::place() {
+void Scheduler::State::place() {
   refresh_stale();
   index_new_classes();
   serve_reservations();
   refresh_stale();
 
-  std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns;
-  std::unordered_set<const Line*> passed_over;  // Queues whose first task could not be placed.
-  const auto take_turn = [&](TaskClass& of) {
-    if (of.ready.size() == 0) return;
-    const auto next = std::ranges::find_if(
-        of.heads, [&](const Standpoint& head) { return !passed_over.contains(head.line); });
-    if (next != of.heads.end()) turns.push({*next, &of});
+  std::priority_queue<ClassHead, std::vector<ClassHead>, std::greater<>> turns;
+  std::unordered_set<const Queue*> passed_over;  // Queues whose first task could not be placed.
+  const auto take_turn = [&](TaskClass& task_class) {
+    if (task_class.ready.size() == 0) return;
+    const auto next = std::ranges::find_if(task_class.heads, [&](const QueueOrder& head) {
+      return !passed_over.contains(head.queue);
+    });
+    if (next != task_class.heads.end()) turns.push({*next, &task_class});
   };
   for (TaskClass* each : pending.indexed()) take_turn(*each);
   while (!turns.empty()) {
-    const Turn turn = turns.top();
+    const ClassHead turn = turns.top();
     turns.pop();
-    TaskClass& of = *turn.of;
+    TaskClass& task_class = *turn.task_class;
     // Earlier placements may have reordered the queue or used up the nodes.
-    if (of.ready.size() > 0 && of.heads.contains(turn.at) && !place_first(*turn.at.line)) {
-      passed_over.insert(turn.at.line);
+    if (task_class.ready.size() > 0 && task_class.heads.contains(turn.at) &&
+        !place_first(*turn.at.queue)) {
+      passed_over.insert(turn.at.queue);
     }
     index_new_classes();
-    take_turn(of);
+    take_turn(task_class);
   }
   for (const PollId poll : std::exchange(served_polls, {})) {
     const auto open = polls.find(poll);
-    if (open != polls.end()) answer(open);
+    if (open != polls.end()) respond(open);
   }
 }
 
-void Core::place(Time now) {
+void Scheduler::place(Time now) {
   State& state = *state_;
-  state.go_to(now);
+  state.set_time(now);
   state.cancel_given_up();
-  state.go_on_with_released();
+  state.process_released();
   state.place();
   state.admit_borrowers();
   while (const auto poll = state.poll_ends.take_due(state.now)) {
-    state.answer(state.polls.find(*poll));
+    state.respond(state.polls.find(*poll));
   }
 }
 
-Standing Core::standing(Time now, const TaskId& id, std::uint64_t eligible,
-                        std::uint64_t with_room) const {
-  Standing standing;
+WaitStatus Scheduler::wait_status(Time now, const TaskId& id, std::uint64_t eligible,
+                                  std::uint64_t with_room) const {
+  WaitStatus wait_status;
   const auto found = state_->tasks.find(id);
-  if (found == state_->tasks.end() || is_final(found->second.record->status)) return standing;
-  const HeldTask& held = found->second;
-  const Task& task = *held.record;
+  if (found == state_->tasks.end() || is_final(found->second.record->status)) return wait_status;
+  const TaskEntry& entry = found->second;
+  const Task& task = *entry.record;
   if (task.status != TaskStatus::pending) {
-    standing.waiting_for =
+    wait_status.waiting_for =
         task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
     for (const Lease& lease : task.leases) {
-      if (state_->leases.at(lease.epoch).preparing) standing.preparing.push_back(lease.epoch);
+      if (state_->leases.at(lease.epoch).preparing) wait_status.preparing.push_back(lease.epoch);
     }
-    return standing;
+    return wait_status;
   }
   for (const WorkId& before : task.spec->after->work) {
     if (!state_->is_open(before)) continue;
-    standing.waiting_for = WaitReason::other_tasks;
+    wait_status.waiting_for = WaitReason::other_tasks;
     if (state_->find(SetId{before.bytes})) {
-      standing.sets_before.push_back({before.bytes});
+      wait_status.sets_before.push_back({before.bytes});
     } else {
-      standing.tasks_before.push_back({before.bytes});
+      wait_status.tasks_before.push_back({before.bytes});
     }
   }
-  if (standing.waiting_for == WaitReason::other_tasks) return standing;
-  standing.position = state_->pending.position(task);
+  if (wait_status.waiting_for == WaitReason::other_tasks) return wait_status;
+  wait_status.position = state_->pending.position(task);
   const auto reservation = std::ranges::find(state_->reservations, id, &Reservation::task);
   std::optional<Time> backs_off_until = state_->backing_off.of(id);
   if (backs_off_until) *backs_off_until += state_->ahead;
   if (backs_off_until > now) {
-    standing.waiting_for = WaitReason::back_off;
-    standing.until = backs_off_until;
-  } else if (eligible < (held.line ? held.line->width : 1)) {
-    standing.waiting_for = WaitReason::eligible_nodes;
-  } else if (held.line && !held.line->listed) {
-    standing.waiting_for = WaitReason::quota;
+    wait_status.waiting_for = WaitReason::back_off;
+    wait_status.until = backs_off_until;
+  } else if (eligible < (entry.queue ? entry.queue->width : 1)) {
+    wait_status.waiting_for = WaitReason::eligible_nodes;
+  } else if (entry.queue && !entry.queue->listed) {
+    wait_status.waiting_for = WaitReason::quota;
   } else if (reservation != state_->reservations.end()) {
-    standing.waiting_for = WaitReason::reservation;
-    standing.nodes_reserved = reservation->nodes.size();
+    wait_status.waiting_for = WaitReason::reservation;
+    wait_status.nodes_reserved = reservation->nodes.size();
   } else if (with_room == 0) {
-    standing.waiting_for = WaitReason::free_slots;
+    wait_status.waiting_for = WaitReason::free_slots;
   } else {
-    standing.waiting_for =
+    wait_status.waiting_for =
         state_->reservations.empty() ? WaitReason::turn : WaitReason::reservation;
   }
-  return standing;
+  return wait_status;
 }
 
 }  // namespace vcp::mesh

@@ -11,18 +11,18 @@ namespace vcp::mesh {
 
 /// The state of one rank of a task, based on its results and live leases.
 struct Tally {
-  const Answer* winner = nullptr;  ///< The winning result, which may still need verification.
-  std::uint32_t wanted = 0;        ///< The number of additional runs to start.
-  bool hopeless = false;           ///< The remaining replicas cannot produce a quorum.
+  const NodeResult* winner = nullptr;  ///< The winning result, which may still need verification.
+  std::uint32_t wanted = 0;            ///< The number of additional runs to start.
+  bool cannot_agree = false;           ///< The remaining replicas cannot produce a quorum.
   bool contested = false;  ///< The results differ and the referee decides; `winner` is arbitrary.
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
 
 /// Returns the first rank that needs another run.
-[[nodiscard]] std::optional<std::uint32_t> wanting_rank(const Task& task);
+[[nodiscard]] std::optional<std::uint32_t> next_rank_to_run(const Task& task);
 
 /// Returns whether every rank has enough results to proceed to verification or completion.
-[[nodiscard]] bool all_ranks_answered(const Task& task);
+[[nodiscard]] bool all_ranks_have_results(const Task& task);
 
 /// Returns how many nodes the task needs at the same time to start; a gang gets all or none. The
 /// spec is enough to determine this, because `automatic` never chooses a quorum for a gang.

@@ -22,10 +22,10 @@ constexpr std::uint64_t weight_limit(std::size_t bucket) { return std::uint64_t{
 /// Returns the node's latency bucket. With 64 buckets per octave, latencies in one bucket differ by
 /// less than 1.6% or less than 1/64 ms. Nodes without a measurement come last.
 std::uint32_t latency_bucket(const Node& node) {
-  constexpr double kMost = 65'536;
+  constexpr double kMaxLatencyMs = 65'536;
   constexpr std::uint32_t kUnmeasured = 64 * 18;
   if (!node.telemetry || !node.telemetry->avg_latency_ms) return kUnmeasured;
-  const double ms = std::clamp(*node.telemetry->avg_latency_ms, 0.0, kMost);
+  const double ms = std::clamp(*node.telemetry->avg_latency_ms, 0.0, kMaxLatencyMs);
   if (ms < 1) return static_cast<std::uint32_t>(ms * 64);
   const int octave = std::ilogb(ms);
   const double within = std::ldexp(ms, -octave) - 1;
@@ -36,19 +36,19 @@ std::uint32_t latency_bucket(const Node& node) {
 
 ReadyNodes::Place ReadyNodes::judge(const Node& node, RegionId region) const {
   Place place;
-  place.suits = meets(node, constraints_);
+  place.eligible = meets(node, constraints_);
   if (strategy_ == Strategy::spread) place.group = region;
-  if (strategy_ == Strategy::weighted) place.merit = weight(node);
-  if (strategy_ == Strategy::latency_aware) place.merit = latency_bucket(node);
+  if (strategy_ == Strategy::weighted) place.score = weight(node);
+  if (strategy_ == Strategy::latency_aware) place.score = latency_bucket(node);
   return place;
 }
 
 std::uint32_t ReadyNodes::bucket_of(const Place& place, const Node& node) const {
   switch (strategy_) {
     case Strategy::weighted:
-      return static_cast<std::uint32_t>(std::bit_width(place.merit));
+      return static_cast<std::uint32_t>(std::bit_width(place.score));
     case Strategy::latency_aware:
-      return place.merit;
+      return place.score;
     case Strategy::least_loaded:
     case Strategy::spread:
       return node.leases;
@@ -63,18 +63,18 @@ void ReadyNodes::put(Handle handle, const Node& node, RegionId region, std::uint
   Place& current = places_[handle];
   if (current.version != version) {
     const Place judged = judge(node, region);
-    if (current.bucket != kNowhere && (!judged.suits || judged.group != current.group)) {
+    if (current.bucket != kNoBucket && (!judged.eligible || judged.group != current.group)) {
       leave(handle);
     }
     current.version = version;
-    current.suits = judged.suits;
-    current.merit = judged.merit;
+    current.eligible = judged.eligible;
+    current.score = judged.score;
     current.group = judged.group;
   }
-  if (!current.suits) return;
+  if (!current.eligible) return;
   const std::uint32_t bucket = bucket_of(current, node);
   if (current.bucket == bucket) return;
-  if (current.bucket != kNowhere) leave(handle);
+  if (current.bucket != kNoBucket) leave(handle);
   enter(handle, bucket);
 }
 
@@ -91,7 +91,7 @@ void ReadyNodes::enter(Handle handle, std::uint32_t into) {
   bucket.push_back(handle);
   all_.push_back(handle);
   if (strategy_ == Strategy::round_robin) ring_.set(handle);
-  if (strategy_ == Strategy::weighted) most_weight_ += weight_limit(place.bucket);
+  if (strategy_ == Strategy::weighted) weight_bound_ += weight_limit(place.bucket);
   ++group.size;
   ++size_;
 }
@@ -109,8 +109,8 @@ void ReadyNodes::leave(Handle handle) {
   all_[place.in_all] = all_.back();
   all_.pop_back();
   if (strategy_ == Strategy::round_robin) ring_.reset(handle);
-  if (strategy_ == Strategy::weighted) most_weight_ -= weight_limit(place.bucket);
-  places_[handle].bucket = kNowhere;
+  if (strategy_ == Strategy::weighted) weight_bound_ -= weight_limit(place.bucket);
+  places_[handle].bucket = kNoBucket;
   --group.size;
   --size_;
 }
@@ -154,13 +154,13 @@ Handle ReadyNodes::least(const Group& group, Random& random) const {
 Handle ReadyNodes::by_weight(Random& random) const {
   const std::vector<std::vector<Handle>>& buckets = groups_[0].buckets;
   while (true) {
-    std::uint64_t point = random.below(most_weight_);
+    std::uint64_t point = random.below(weight_bound_);
     std::size_t k = buckets.size() - 1;  // Start at the top, because most nodes are healthy.
     for (; point >= buckets[k].size() * weight_limit(k); --k) {
       point -= buckets[k].size() * weight_limit(k);
     }
     const Handle handle = buckets[k][point / weight_limit(k)];
-    if (point % weight_limit(k) < places_[handle].merit) return handle;
+    if (point % weight_limit(k) < places_[handle].score) return handle;
   }
 }
 

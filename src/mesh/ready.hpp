@@ -46,10 +46,10 @@ class Regions {
 /// does not depend on the number of nodes.
 class ReadyNodes {
  public:
-  explicit ReadyNodes(Strategy strategy, Usual<Constraints> constraints = {})
+  explicit ReadyNodes(Strategy strategy, BoxedDefault<Constraints> constraints = {})
       : strategy_(strategy), constraints_(std::move(constraints)) {}
 
-  [[nodiscard]] const Usual<Constraints>& constraints() const { return constraints_; }
+  [[nodiscard]] const BoxedDefault<Constraints>& constraints() const { return constraints_; }
 
   /// Adds the node or moves it to the right bucket, provided that it meets the constraints.
   /// `version` must be nonzero, and must change whenever anything except the node's leases changes.
@@ -59,7 +59,7 @@ class ReadyNodes {
   void clear();
 
   [[nodiscard]] bool contains(Handle handle) const {
-    return handle < places_.size() && places_[handle].bucket != kNowhere;
+    return handle < places_.size() && places_[handle].bucket != kNoBucket;
   }
   [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -70,16 +70,16 @@ class ReadyNodes {
   [[nodiscard]] const std::vector<Handle>& all() const { return all_; }
 
  private:
-  static constexpr std::uint32_t kNowhere = UINT32_MAX;
+  static constexpr std::uint32_t kNoBucket = UINT32_MAX;
 
   struct Place {
     std::uint64_t version = 0;  ///< The node's version when it was last evaluated.
-    std::uint32_t merit = 0;    ///< The weight or the latency bucket, depending on the strategy.
+    std::uint32_t score = 0;    ///< The weight or the latency bucket, depending on the strategy.
     std::uint32_t group = 0;
-    std::uint32_t bucket = kNowhere;
+    std::uint32_t bucket = kNoBucket;
     std::uint32_t in_bucket = 0;
     std::uint32_t in_all = 0;
-    bool suits = false;  ///< Whether the node meets the constraints.
+    bool eligible = false;  ///< Whether the node meets the constraints.
   };
 
   /// A list of buckets. `spread` has one group per region; other strategies have a single group.
@@ -100,14 +100,14 @@ class ReadyNodes {
   [[nodiscard]] const Group& idlest_region(const Regions& regions) const;
 
   Strategy strategy_;
-  Usual<Constraints> constraints_;
+  BoxedDefault<Constraints> constraints_;
   std::vector<Group> groups_;
   std::vector<Place> places_;  // Indexed by handle.
   std::vector<Handle> all_;
   Bitmap ring_;  // For round_robin: the set of ready handles.
   std::size_t cursor_ = 0;
   std::size_t size_ = 0;
-  std::uint64_t most_weight_ = 0;  // For weighted: the sum of the nodes' bucket limits.
+  std::uint64_t weight_bound_ = 0;  // For weighted: the sum of the nodes' bucket limits.
 };
 
 }  // namespace vcp::mesh

@@ -11,7 +11,7 @@ namespace vcp::mesh {
 namespace {
 
 /// How long a task that no current node can run waits for a suitable node to appear.
-constexpr Duration kHopelessPatience{60'000};
+constexpr Duration kUnschedulableTimeout{60'000};
 
 bool refuses(const Task& task, const NodeId& node) {
   return task.refusals &&
@@ -22,10 +22,10 @@ bool refuses(const Task& task, const NodeId& node) {
 
 /// Requeues a task that was handed back, without using up a retry. The delay doubles each time,
 /// because the cause may persist.
-void Core::State::take_back(HeldTask& held, const Report& report) {
-  Task& task = edit(held);
+void Scheduler::State::take_back(TaskEntry& entry, const Report& report) {
+  Task& task = edit(entry);
   task.handed_back_by = report.node;
-  const auto doublings = std::min(held.handed_back++, 20U);
+  const auto doublings = std::min(entry.handed_back++, 20U);
   const auto wait = std::min<Duration>(settings.retry_backoff * (std::int64_t{1} << doublings),
                                        settings.max_retry_backoff);
   if (report.unfit && !refuses(task, report.node)) {
@@ -33,70 +33,70 @@ void Core::State::take_back(HeldTask& held, const Report& report) {
     refusals.push_back({report.node, report.epoch, report.outcome, report.detail});
     task.refusals = std::move(refusals);
   }
-  place_again(held, now + wait);
+  requeue(entry, now + wait);
   if (task.refusals && !is_final(task.status)) wait_for_others(task.id);
 }
 
-void Core::State::wait_for_others(const TaskId& refused_task) {
+void Scheduler::State::wait_for_others(const TaskId& refused_task) {
   refused.insert(refused_task);
-  hopeless.set(now + kHopelessPatience, refused_task);
+  unschedulable.set(now + kUnschedulableTimeout, refused_task);
 }
 
 /// Fails the tasks that have timed out waiting for a node that can run them.
-void Core::State::end_hopeless() {
-  while (const auto id = hopeless.take_due(now)) {
-    HeldTask& held = *find(*id);
-    const Task& task = *held.record;
-    const auto could_run = [&](const HeldNode* node) {
+void Scheduler::State::fail_unschedulable() {
+  while (const auto id = unschedulable.take_due(now)) {
+    TaskEntry& entry = *find(*id);
+    const Task& task = *entry.record;
+    const auto could_run = [&](const NodeEntry* node) {
       return node && has_memory(*node->record, *task.spec) && !refuses(task, node->record->id()) &&
              meets(*node->record, task.spec->requirements.constraints);
     };
     const bool stalled = is_stalled(task);
     if (!stalled && !task.refusals) continue;  // Later results resolved the disagreement.
-    const bool has_hope =
+    const bool has_candidates =
         stalled ? has_other_nodes(task)
                 : std::ranges::count_if(by_handle, could_run) >= task.spec->requirements.min_nodes;
-    if (task.status != TaskStatus::pending || has_hope) {
-      hopeless.set(now + kHopelessPatience, *id);
+    if (task.status != TaskStatus::pending || has_candidates) {
+      unschedulable.set(now + kUnschedulableTimeout, *id);
       continue;
     }
     if (is_inconclusive(task)) {
-      fail_task(held, Outcome::no_agreement,
+      fail_task(entry, Outcome::no_agreement,
                 "no result could be confirmed, and no other node can run it" +
                     (task.failures.empty() ? "" : ": " + task.failures.back().detail));
       continue;
     }
     if (stalled) {
-      fail_task(held, task.failures.back().outcome, task.failures.back().detail);
+      fail_task(entry, task.failures.back().outcome, task.failures.back().detail);
       continue;
     }
     const Attempt last = task.refusals->back();
-    fail_task(held, last.outcome,
+    fail_task(entry, last.outcome,
               "no node can run it; " + last.node.value + " said: " + last.detail);
   }
 }
 
 /// Clears the refusals of a node that is being removed or is registering again, because it may be
 /// able to run those tasks now.
-void Core::State::forget_refusals(const NodeId& node) {
+void Scheduler::State::forget_refusals(const NodeId& node) {
   const std::set<TaskId> tasks_refused = refused;
   for (const TaskId& id : tasks_refused) {
-    HeldTask& held = *find(id);
-    if (!refuses(*held.record, node)) continue;
-    std::vector<Attempt> refusals = *held.record->refusals;
+    TaskEntry& entry = *find(id);
+    if (!refuses(*entry.record, node)) continue;
+    std::vector<Attempt> refusals = *entry.record->refusals;
     std::erase_if(refusals, [&node](const Attempt& each) { return each.node == node; });
     if (refusals.empty()) {
-      edit(held).refusals.reset();
-      if (!is_stalled(*held.record)) {
-        hopeless.drop(id);
+      edit(entry).refusals.reset();
+      if (!is_stalled(*entry.record)) {
+        unschedulable.drop(id);
         refused.erase(id);
       }
     } else {
-      edit(held).refusals = std::move(refusals);
+      edit(entry).refusals = std::move(refusals);
     }
-    if (!held.line) continue;
-    leave_line(held);
-    wait_in_line(held);
+    if (!entry.queue) continue;
+    dequeue(entry);
+    enqueue(entry);
   }
 }
 

@@ -20,7 +20,7 @@ std::uint64_t seed_from(const std::string& text) {
 }
 
 /// Returns the `given` files with their previous state replaced by `state`.
-TaskFiles with_state(const Rare<TaskFiles>& given, const TaskFiles& state) {
+TaskFiles with_state(const BoxedOptional<TaskFiles>& given, const TaskFiles& state) {
   constexpr std::uint32_t kNone = UINT32_MAX;
   TaskFiles all;
   if (given) {
@@ -53,8 +53,8 @@ TaskSpec next_segment(const Task& ended) {
   next.seed = seed_from(std::to_string(*next.seed));
   next.segment = *result.segment;
   next.files = with_state(next.files, result.written->files);
-  next.set = SetPlace{.set = next.set->set};
-  next.after = Usual<After>();
+  next.set = SetPosition{.set = next.set->set};
+  next.after = BoxedDefault<After>();
   next.lineage = Lineage{.previous = Link{.task = ended.id}};  // Its receipt is not issued yet.
   return next;
 }
@@ -62,31 +62,31 @@ TaskSpec next_segment(const Task& ended) {
 }  // namespace
 
 /// Creates the set for a run, and makes `spec` its first segment.
-void Core::State::begin_run(TaskSpec& spec) {
+void Scheduler::State::begin_run(TaskSpec& spec) {
   const SetPtr run = make_set({.owner = spec.owner,
                                .name = *spec.name,
                                .tasks = *spec.segments,
                                .on_failure = OnFailure::cancel});
-  spec.set = SetPlace{.set = run->id};
+  spec.set = SetPosition{.set = run->id};
   if (spec.segment) return;  // The task replays a later segment.
   if (!spec.seed) spec.seed = seed_from(run->id.to_string());
   spec.segment = Segment();
 }
 
 /// Releases the state files of an ended segment, now that the next segment has the current state.
-void Core::State::drop_state(Task& ended) {
+void Scheduler::State::drop_state(Task& ended) {
   const std::string& owner = ended.spec->owner;
   const auto drop = [&](Payload& payload) {
     if (payload.content) dropped_contents.emplace_back(owner, *payload.content);
     payload = {.bytes = {}, .content = {}, .size = payload.size};
   };
-  for (Answer& answer : ended.answers) {
-    if (!answer.result->written) continue;
-    auto result = std::make_shared<TaskResult>(*answer.result);
+  for (NodeResult& node_result : ended.node_results) {
+    if (!node_result.result->written) continue;
+    auto result = std::make_shared<TaskResult>(*node_result.result);
     WrittenFiles written = *result->written;
     std::ranges::for_each(written.files.contents, drop);
     result->written = std::move(written);
-    answer.result = std::move(result);
+    node_result.result = std::move(result);
   }
   if (ended.spec->set->index == 0) return;  // The first segment has only the submitted files.
   auto spec = std::make_shared<TaskSpec>(*ended.spec);
@@ -102,16 +102,16 @@ void Core::State::drop_state(Task& ended) {
   ended.spec = std::move(spec);
 }
 
-std::vector<TaskPtr> Core::continue_runs(Time now) {
+std::vector<TaskPtr> Scheduler::continue_runs(Time now) {
   State& state = *state_;
-  state.go_to(now);
+  state.set_time(now);
   std::vector<TaskPtr> segments;
   for (const TaskId& id : std::exchange(state.unfinished, {})) {
-    HeldTask& ended = state.tasks.at(id);  // Ended tasks remain until `take_changes`.
+    TaskEntry& ended = state.tasks.at(id);  // Ended tasks remain until `take_changes`.
     TaskSpec next = next_segment(*ended.record);
-    if (!state.take_place(next, std::nullopt)) continue;  // The run has been cancelled.
-    HeldTask& begun = state.make_task(std::move(next));
-    state.wait_in_line(begun);
+    if (!state.claim_set_position(next, std::nullopt)) continue;  // The run has been cancelled.
+    TaskEntry& begun = state.make_task(std::move(next));
+    state.enqueue(begun);
     Task& task = state.edit(ended);
     task.next = begun.record->id;
     if (!task.spec->keep_state) state.drop_state(task);

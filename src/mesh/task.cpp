@@ -50,27 +50,27 @@ std::vector<const Payload*> TaskSpec::payloads() const {
   return all;
 }
 
-const Answer* Task::accepted(std::uint32_t rank) const {
-  const auto found = std::ranges::find_if(answers, [rank](const Answer& answer) {
-    return answer.lease.rank == rank && answer.judgement == Judgement::accepted;
+const NodeResult* Task::accepted(std::uint32_t rank) const {
+  const auto found = std::ranges::find_if(node_results, [rank](const NodeResult& node_result) {
+    return node_result.lease.rank == rank && node_result.judgement == Judgement::accepted;
   });
-  return found == answers.end() ? nullptr : &*found;
+  return found == node_results.end() ? nullptr : &*found;
 }
 
-const Answer* Task::believed(std::uint32_t rank) const {
-  if (const Answer* decided = accepted(rank)) return decided;
-  const auto found = std::ranges::find_if(answers, [rank](const Answer& answer) {
-    return answer.lease.rank == rank && answer.judgement == Judgement::open;
+const NodeResult* Task::accepted_or_open(std::uint32_t rank) const {
+  if (const NodeResult* decided = accepted(rank)) return decided;
+  const auto found = std::ranges::find_if(node_results, [rank](const NodeResult& node_result) {
+    return node_result.lease.rank == rank && node_result.judgement == Judgement::open;
   });
-  return found == answers.end() ? nullptr : &*found;
+  return found == node_results.end() ? nullptr : &*found;
 }
 
-const OwnRun* Task::own_run(std::uint32_t rank) const {
-  const auto found = std::ranges::find(*own_runs, rank, &OwnRun::rank);
-  return found == own_runs->end() ? nullptr : &*found;
+const CoordinatorRun* Task::coordinator_run(std::uint32_t rank) const {
+  const auto found = std::ranges::find(*coordinator_runs, rank, &CoordinatorRun::rank);
+  return found == coordinator_runs->end() ? nullptr : &*found;
 }
 
-bool TaskResult::gave_same(const TaskResult& other) const {
+bool TaskResult::matches(const TaskResult& other) const {
   const bool same_files = written && other.written ? written->sha256 == other.written->sha256
                                                    : !written && !other.written;
   const auto clock = [](const TaskResult& run) { return run.segment ? run.segment->clock_ns : 0; };
@@ -96,8 +96,8 @@ const Evidence* Task::evidence() const {
 const TaskResult* Task::result() const {
   if (assembled) return assembled.get();
   if (spec->requirements.min_nodes > 1) return nullptr;
-  const Answer* answer = accepted(0);
-  return answer ? answer->result.get() : nullptr;
+  const NodeResult* node_result = accepted(0);
+  return node_result ? node_result->result.get() : nullptr;
 }
 
 bool Task::wants_next() const {
@@ -112,7 +112,7 @@ const TaskFile* Task::written_file(std::string_view path) const {
 
 const TaskResult* Task::last_run() const {
   const TaskResult* given = result();
-  return given || status != TaskStatus::failed ? given : cut_off.get();
+  return given || status != TaskStatus::failed ? given : aborted_run.get();
 }
 
 }  // namespace vcp::mesh

@@ -13,7 +13,7 @@ namespace vcp::mesh {
 namespace {
 
 constexpr std::uint32_t kMaxAgree = 5;
-constexpr double kLeastRecheck = 0.05;
+constexpr double kMinRecheck = 0.05;
 
 /// Returns how many replicas a planned quorum may use before it gives up on reaching agreement.
 std::uint32_t replicas(std::uint32_t agree) { return 2 * agree + 1; }
@@ -42,7 +42,7 @@ QuorumOdds odds_with_coalition(const Verification& quorum, double first, double 
   return odds;
 }
 
-Plan quorum_plan(std::uint32_t agree, double first, const Crowd& others, double coalition) {
+Plan quorum_plan(std::uint32_t agree, double first, const NodePool& others, double coalition) {
   const auto nodes = static_cast<std::uint32_t>(std::min<std::size_t>(others.nodes + 1, 1000));
   const Verification quorum{.mode = VerificationMode::quorum,
                             .agree = agree,
@@ -79,7 +79,7 @@ Plan refereed_plan(const Plan& voting, double first, double other, const PlanTer
 /// accepted results that are wrong is therefore (1 - c) e / (1 - c e).
 Plan recheck_plan(double error, double recheck_cost, double max_wrong) {
   const double needed = (error - max_wrong) / (error * (1 - max_wrong));
-  const double checked = std::clamp(needed, kLeastRecheck, 1.0);
+  const double checked = std::clamp(needed, kMinRecheck, 1.0);
   const double answered = 1 - checked * error;
   return {
       .verification = {.mode = VerificationMode::recheck, .probability = checked},
@@ -99,7 +99,7 @@ double error_rate(const TrackRecord& record) {
   return alpha / (alpha + beta);
 }
 
-Crowd Crowd::of(std::span<const TrackRecord> records) {
+NodePool NodePool::of(std::span<const TrackRecord> records) {
   const double sum =
       std::transform_reduce(records.begin(), records.end(), 0.0, std::plus<>(),
                             [](const TrackRecord& r) { return mesh::error_rate(r); });
@@ -117,7 +117,7 @@ QuorumOdds quorum_odds(std::uint32_t agree, std::uint32_t max_replicas, double f
           .runs = 1 + first * if_wrong.runs + (1 - first) * if_right.runs};
 }
 
-std::optional<Plan> choose_plan(const TrackRecord& first, const Crowd& others,
+std::optional<Plan> choose_plan(const TrackRecord& first, const NodePool& others,
                                 const PlanTerms& terms, double max_wrong) {
   const double error = error_rate(first);
   std::optional<Plan> best;

@@ -44,11 +44,11 @@ struct QuorumOdds {
                                      double other);
 
 /// A summary of the nodes that a task could be placed on.
-struct Crowd {
+struct NodePool {
   std::size_t nodes = 0;
   double error_rate = 0;  ///< The mean error rate of the nodes.
 
-  [[nodiscard]] static Crowd of(std::span<const TrackRecord> records);
+  [[nodiscard]] static NodePool of(std::span<const TrackRecord> records);
 };
 
 /// The assumptions under which a plan is chosen.
@@ -62,7 +62,7 @@ struct PlanTerms {
 /// nullopt if there is none. The task runs first on the node with track record `first`, and then,
 /// if necessary, on random nodes from `others`. Every plan includes at least occasional checks,
 /// because track records depend on them.
-[[nodiscard]] std::optional<Plan> choose_plan(const TrackRecord& first, const Crowd& others,
+[[nodiscard]] std::optional<Plan> choose_plan(const TrackRecord& first, const NodePool& others,
                                               const PlanTerms& terms, double max_wrong);
 
 }  // namespace vcp::mesh

@@ -27,14 +27,18 @@ Result<> FieldErrors::result() const {
       Error{.code = Code::invalid, .message = std::move(message), .fields = errors_});
 }
 
-Fields::Fields(Value value, FieldErrors& errors, Reading reading)
-    : errors_(errors), reading_(reading) {
+Fields::Fields(Value value, FieldErrors& errors, Strictness strictness)
+    : errors_(errors), strictness_(strictness) {
   list_members(value);
 }
 
 Fields::Fields(Value value, const Fields& outer, std::string_view name,
                std::optional<std::size_t> index)
-    : outer_(&outer), name_(name), index_(index), errors_(outer.errors_), reading_(outer.reading_) {
+    : outer_(&outer),
+      name_(name),
+      index_(index),
+      errors_(outer.errors_),
+      strictness_(outer.strictness_) {
   list_members(value);
 }
 
@@ -42,7 +46,7 @@ Fields::Fields(Value value, const Fields& outer, std::string_view name,
   if (!value.is(Kind::object)) return errors_.add(own_pointer(), "must be an object");
   members_.reserve(value.size());
   for (const json::Item& item : value) {
-    if (reading_ != Reading::strict && item.value.is(Kind::null)) continue;
+    if (strictness_ != Strictness::strict && item.value.is(Kind::null)) continue;
     if (members_.size() == members_.capacity()) std::unreachable();
     members_.emplace_back(item.name, item.value, false);
     names_ |= json::name_bit(item.name);
@@ -113,11 +117,11 @@ std::optional<double> Fields::number(std::string_view name, Range<double> range)
   if (!member) return std::nullopt;
   const auto value = member->value.as_double();
   if (!value || *value < range.least || *value > range.greatest) {
-    constexpr double kMost = std::numeric_limits<double>::max();
+    constexpr double kMax = std::numeric_limits<double>::max();
     std::string range_text;
-    if (range.greatest != kMost) {
+    if (range.greatest != kMax) {
       range_text = fmt::format(" from {} to {}", range.least, range.greatest);
-    } else if (range.least != -kMost) {
+    } else if (range.least != -kMax) {
       range_text = fmt::format(" of at least {}", range.least);
     }
     const bool is_text = member->value.is(Kind::string);
@@ -207,7 +211,7 @@ std::string Fields::pointer(std::string_view name) const {
 }
 
 void Fields::finish() {
-  if (reading_ == Reading::lenient) return;
+  if (strictness_ == Strictness::lenient) return;
   for (const Member& member : members_) {
     if (!member.read) fail(member.name, "unknown member");
   }

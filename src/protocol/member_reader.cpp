@@ -15,76 +15,76 @@ using json::Kind;
 
 namespace {
 
-bool keeps_to(Text rule, std::string_view text) {
+bool conforms_to(Text rule, std::string_view text) {
   if (rule == Text::no_nul) return !text.contains('\0');
   return rule != Text::one_line || plain_text(text) == text;
 }
 
-std::string_view in_words(Text rule) {
+std::string_view rule_text(Text rule) {
   if (rule == Text::no_nul) return " without NUL";
   return rule == Text::one_line ? " without control characters" : "";
 }
 
-Range<std::size_t> length_of(const About& about) {
-  const bool is_bounded = about.greatest != About::kAny;
+Range<std::size_t> length_of(const FieldSpec& about) {
+  const bool is_bounded = about.greatest != FieldSpec::kAny;
   return {static_cast<std::size_t>(about.least), is_bounded
                                                      ? static_cast<std::size_t>(about.greatest)
                                                      : std::numeric_limits<std::size_t>::max()};
 }
 
 /// Returns the error message for an invalid string in a list.
-std::string element_in_words(const About& about) {
+std::string element_error(const FieldSpec& about) {
   std::string words = "must be a string";
-  if (about.greatest == About::kAny) {
+  if (about.greatest == FieldSpec::kAny) {
     if (about.least > 0) words += " that is not empty";
   } else {
     words += about.least == 0 ? fmt::format(" of at most {} bytes", about.greatest)
                               : fmt::format(" of {} to {} bytes", about.least, about.greatest);
   }
-  return words.append(in_words(about.text));
+  return words.append(rule_text(about.text));
 }
 
-std::string key_in_words(const About& about) {
-  std::string words = about.key == About::kAnyCount
+std::string key_error(const FieldSpec& about) {
+  std::string words = about.key == FieldSpec::kAnyCount
                           ? "the name must not be empty"
                           : fmt::format("the name must be 1 to {} bytes long", about.key);
   if (about.text != Text::any)
-    words += fmt::format(", and must be a string{} or '='", in_words(about.text));
+    words += fmt::format(", and must be a string{} or '='", rule_text(about.text));
   return words;
 }
 
-bool is_good_key(std::string_view key, const About& about) {
-  if (about.text == Text::any && about.key == About::kAnyCount) return true;
-  return !key.empty() && key.size() <= about.key && keeps_to(about.text, key) &&
+bool is_good_key(std::string_view key, const FieldSpec& about) {
+  if (about.text == Text::any && about.key == FieldSpec::kAnyCount) return true;
+  return !key.empty() && key.size() <= about.key && conforms_to(about.text, key) &&
          (about.text == Text::any || !key.contains('='));
 }
 
 /// Returns a string element of a list, or nullopt if it is invalid.
-std::optional<std::string> element(const json::Value& value, const About& about) {
+std::optional<std::string> element(const json::Value& value, const FieldSpec& about) {
   const Range<std::size_t> length = length_of(about);
   auto text = value.as_string();
   if (text && (text->size() < length.least || text->size() > length.greatest ||
-               !keeps_to(about.text, *text))) {
+               !conforms_to(about.text, *text))) {
     text.reset();
   }
   return text;
 }
 
 /// Returns an array or object member. Records an error if it has the wrong kind or is too long.
-std::optional<json::Value> list(Fields& fields, const About& about, Kind kind) {
+std::optional<json::Value> list(Fields& fields, const FieldSpec& about, Kind kind) {
   const std::string_view name = about.name.text();
   auto value = fields.value(name);
   if (!value || (value->is(kind) && value->size() <= about.count)) return value;
   std::string wanted = kind == Kind::array ? "must be an array" : "must be an object";
-  if (about.count != About::kAnyCount) wanted += fmt::format(" of at most {}", about.count);
+  if (about.count != FieldSpec::kAnyCount) wanted += fmt::format(" of at most {}", about.count);
   fields.fail(name, wanted + (about.text == Text::json_array ? " values" : " strings"));
   return std::nullopt;
 }
 
 /// Reads an object with arbitrary keys. `read` returns the parsed value, or nullopt if invalid.
 template <class T, class Read>
-bool read_pairs(Fields& fields, const About& about, std::vector<std::pair<std::string, T>>& pairs,
-                std::string_view wanted, Read read) {
+bool read_pairs(Fields& fields, const FieldSpec& about,
+                std::vector<std::pair<std::string, T>>& pairs, std::string_view wanted, Read read) {
   const auto object = list(fields, about, Kind::object);
   if (!object) return false;
   for (const json::Item& item : *object) {
@@ -94,7 +94,7 @@ bool read_pairs(Fields& fields, const About& about, std::vector<std::pair<std::s
       pairs.emplace_back(item.name, std::move(*value));
     } else {
       fields.errors().add(json::pointer(fields.pointer(about.name.text()), item.name),
-                          good_key ? element_in_words(about).append(wanted) : key_in_words(about));
+                          good_key ? element_error(about).append(wanted) : key_error(about));
     }
   }
   return true;
@@ -102,13 +102,13 @@ bool read_pairs(Fields& fields, const About& about, std::vector<std::pair<std::s
 
 }  // namespace
 
-bool MemberReader::read(bool& value, const About& about) {
+bool MemberReader::read(bool& value, const FieldSpec& about) {
   const auto given = fields_.boolean(about.name.text());
   if (given) value = *given;
   return given.has_value();
 }
 
-bool MemberReader::read(std::int32_t& value, const About& about) {
+bool MemberReader::read(std::int32_t& value, const FieldSpec& about) {
   const auto given = fields_.value(about.name.text());
   const auto number = given ? given->as_int64() : std::nullopt;
   if (number && std::in_range<std::int32_t>(*number)) {
@@ -119,7 +119,7 @@ bool MemberReader::read(std::int32_t& value, const About& about) {
   return false;
 }
 
-bool MemberReader::read(double& value, const About& about) {
+bool MemberReader::read(double& value, const FieldSpec& about) {
   const std::string_view name = about.name.text();
   const auto given = fields_.number(name, {about.least, about.greatest});
   if (!given) return false;
@@ -133,19 +133,19 @@ bool MemberReader::read(double& value, const About& about) {
   return true;
 }
 
-bool MemberReader::read(Digest& value, const About& about) {
+bool MemberReader::read(Digest& value, const FieldSpec& about) {
   const auto given = fields_.digest(about.name.text());
   if (given) value = *given;
   return given.has_value();
 }
 
-bool MemberReader::read(Time& value, const About& about) {
+bool MemberReader::read(Time& value, const FieldSpec& about) {
   const auto given = fields_.time(about.name.text());
   if (given) value = *given;
   return given.has_value();
 }
 
-bool MemberReader::read(std::string& value, const About& about) {
+bool MemberReader::read(std::string& value, const FieldSpec& about) {
   const std::string_view name = about.name.text();
   if (about.text == Text::json || about.text == Text::json_array) {
     const auto given =
@@ -166,29 +166,29 @@ bool MemberReader::read(std::string& value, const About& about) {
   auto given =
       about.text == Text::base64 ? fields_.base64(name) : fields_.text(name, length_of(about));
   if (!given) return false;
-  if (!keeps_to(about.text, *given)) {
-    fields_.fail(name, fmt::format("must be a string{}", in_words(about.text)));
+  if (!conforms_to(about.text, *given)) {
+    fields_.fail(name, fmt::format("must be a string{}", rule_text(about.text)));
     return false;
   }
   value = std::move(*given);
   return true;
 }
 
-bool MemberReader::read(std::vector<std::string>& values, const About& about) {
+bool MemberReader::read(std::vector<std::string>& values, const FieldSpec& about) {
   const auto array = list(fields_, about, Kind::array);
   if (!array) return false;
   for (const json::Item& item : *array) {
     auto text = element(item.value, about);
     if (!text) {
       fields_.errors().add(json::pointer(fields_.pointer(about.name.text()), values.size()),
-                           element_in_words(about));
+                           element_error(about));
     }
     values.push_back(std::move(text).value_or(""));  // Keeps later indexes correct.
   }
   return true;
 }
 
-bool MemberReader::read(std::map<std::string, std::string>& values, const About& about) {
+bool MemberReader::read(std::map<std::string, std::string>& values, const FieldSpec& about) {
   std::vector<std::pair<std::string, std::string>> pairs;
   const bool good = read(pairs, about);
   values.insert(std::move_iterator(pairs.begin()), std::move_iterator(pairs.end()));
@@ -196,7 +196,7 @@ bool MemberReader::read(std::map<std::string, std::string>& values, const About&
 }
 
 bool MemberReader::read(std::vector<std::pair<std::string, std::string>>& values,
-                        const About& about) {
+                        const FieldSpec& about) {
   const auto text = [&about](const json::Value& value) { return element(value, about); };
   const bool good = read_pairs(fields_, about, values, "", text);
   // Receipts list names in sorted order, and a task must be reproducible from its receipt alone.
@@ -205,7 +205,7 @@ bool MemberReader::read(std::vector<std::pair<std::string, std::string>>& values
 }
 
 bool MemberReader::read(std::vector<std::pair<std::string, std::optional<std::string>>>& values,
-                        const About& about) {
+                        const FieldSpec& about) {
   const auto text_or_true = [&about](const json::Value& value) {
     std::optional<std::optional<std::string>> given;
     if (auto text = element(value, about)) given = std::move(text);
@@ -215,7 +215,7 @@ bool MemberReader::read(std::vector<std::pair<std::string, std::optional<std::st
   return read_pairs(fields_, about, values, ", or true for any value", text_or_true);
 }
 
-std::optional<json::Value> MemberReader::elements(const About& about) {
+std::optional<json::Value> MemberReader::elements(const FieldSpec& about) {
   const auto array = fields_.value(about.name.text());
   if (array && array->is(Kind::array) && array->size() <= about.count) return array;
   if (array)
@@ -223,14 +223,14 @@ std::optional<json::Value> MemberReader::elements(const About& about) {
   return std::nullopt;
 }
 
-std::optional<std::uint64_t> MemberReader::integer(std::uint64_t greatest, const About& about) {
-  if (about.greatest != About::kAny) greatest = static_cast<std::uint64_t>(about.greatest);
+std::optional<std::uint64_t> MemberReader::integer(std::uint64_t greatest, const FieldSpec& about) {
+  if (about.greatest != FieldSpec::kAny) greatest = static_cast<std::uint64_t>(about.greatest);
   return fields_.integer(about.name.text(), {static_cast<std::uint64_t>(about.least), greatest});
 }
 
 std::optional<std::size_t> MemberReader::choice(std::span<const std::string_view> names,
-                                                const About& about) {
-  if (about.greatest != About::kAny) {
+                                                const FieldSpec& about) {
+  if (about.greatest != FieldSpec::kAny) {
     names = names.first(static_cast<std::size_t>(about.greatest) + 1);
   }
   return fields_.choice(about.name.text(), names);

@@ -153,7 +153,7 @@ class BufferedDatabase::Scan {
   }
 
   /// Moves past the key that `peek` returned.
-  void pass(std::string_view key) {
+  void advance(std::string_view key) {
     for (Buffer& buffer : buffers_) {
       if (!buffer.head || buffer.head->key != key) continue;
       const std::lock_guard lock(mutex_);
@@ -188,7 +188,7 @@ Result<> BufferedDatabase::scan(
   Scan records(*this, table, first, last, order);
   while (const auto entry = records.peek()) {
     if (entry->value && !visit(entry->key, *entry->value)) break;
-    records.pass(entry->key);
+    records.advance(entry->key);
   }
   if (!records.status().ok()) return std::unexpected(cannot_read(records.status()));
   return {};

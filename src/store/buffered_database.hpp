@@ -27,10 +27,10 @@ class BufferedDatabase {
   /// A callback run on the background thread once the table files cover the log up to `record`.
   using Flushed = std::function<void(const rocksdb::DB&, std::uint64_t record)>;
 
-  static constexpr std::size_t kUsualBufferBytes = 32 << 20;
+  static constexpr std::size_t kDefaultBufferBytes = 32 << 20;
 
   BufferedDatabase(Database database, Flushed flushed,
-                   std::size_t buffer_bytes = kUsualBufferBytes);
+                   std::size_t buffer_bytes = kDefaultBufferBytes);
 
   /// Flushes the buffer, unless an earlier flush has failed.
   ~BufferedDatabase();

@@ -112,7 +112,7 @@ Result<> ingest(const Database& database, const WriteBuffer& buffer) {
   return removed;
 }
 
-std::unique_ptr<rocksdb::Env> keeping_ingested_files(
+std::unique_ptr<rocksdb::Env> make_ingestion_env(
     const std::shared_ptr<rocksdb::FileSystem>& files) {
   return rocksdb::NewCompositeEnv(std::make_shared<KeepingIngestedFiles>(files));
 }

@@ -18,7 +18,7 @@ namespace vcp::store {
 /// to sync its manifest, it deletes the new files, even though the manifest may refer to them after
 /// a restart. This environment keeps them. If they turn out to be unused, the next open deletes
 /// them.
-[[nodiscard]] std::unique_ptr<rocksdb::Env> keeping_ingested_files(
+[[nodiscard]] std::unique_ptr<rocksdb::Env> make_ingestion_env(
     const std::shared_ptr<rocksdb::FileSystem>& files);
 
 }  // namespace vcp::store

@@ -105,7 +105,7 @@ Result<> write_format(const Database& database, const LogSecret& secret) {
   return written ? flush(database) : written;
 }
 
-Result<bool> ends_unfinished(const std::filesystem::path& store, std::uint64_t log) {
+Result<bool> ends_with_torn_record(const std::filesystem::path& store, std::uint64_t log) {
   std::map<std::uint64_t, std::filesystem::path> logs;
   std::error_code error;
   for (std::filesystem::directory_iterator at(store, error), end; !error && at != end;
@@ -119,7 +119,7 @@ Result<bool> ends_unfinished(const std::filesystem::path& store, std::uint64_t l
   for (const auto& [number, path] : logs) {
     const Result<LogTail> tail = read_log_tail(path);
     if (!tail) return std::unexpected(tail.error());
-    if (tail->goes_on || (damaged && tail->end > 0)) return false;
+    if (tail->has_later_record || (damaged && tail->end > 0)) return false;
     damaged = damaged || tail->damaged;
   }
   return damaged;

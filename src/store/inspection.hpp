@@ -24,7 +24,7 @@ inline constexpr std::uint8_t kFormat = 10;
 inline constexpr std::uint8_t kOldestFormat = 6;  ///< release 0.1.0
 
 /// Returns true if this key of Table::meta belongs to the store itself rather than to the mesh.
-[[nodiscard]] inline bool is_of_store(std::string_view key) {
+[[nodiscard]] inline bool is_store_metadata(std::string_view key) {
   return key == kFormatKey || key == kSecretKey || key == kAppliedKey;
 }
 
@@ -50,7 +50,8 @@ struct Inspection {
 
 /// Returns true if the only damage in RocksDB's logs, from number `log` on, is in the very last
 /// record. Older logs are ignored, because deleted ones can reappear after a power failure.
-[[nodiscard]] Result<bool> ends_unfinished(const std::filesystem::path& store, std::uint64_t log);
+[[nodiscard]] Result<bool> ends_with_torn_record(const std::filesystem::path& store,
+                                                 std::uint64_t log);
 
 /// Returns the last commit in an open database, or 0 if there is none.
 [[nodiscard]] Result<std::uint64_t> stored_commit(rocksdb::DB& db);

@@ -92,11 +92,12 @@ class Reader {
 
   /// Searches `block` for the start of a record at or after offset `at`.
   void search(std::string_view block, std::size_t at) {
-    for (; !tail_.goes_on && at + kHeaderBytes <= block.size(); ++at) {
+    for (; !tail_.has_later_record && at + kHeaderBytes <= block.size(); ++at) {
       const auto size = fragment_size(block.substr(at));
       if (!size || !begins_record(static_cast<Type>(block[at + 6]))) continue;
       checked_ += *size;
-      tail_.goes_on = checked_ > kMaxCheckedBytes || read_fragment(block.substr(at)).has_value();
+      tail_.has_later_record =
+          checked_ > kMaxCheckedBytes || read_fragment(block.substr(at)).has_value();
     }
   }
 

@@ -11,9 +11,9 @@ namespace vcp::store {
 /// Describes how much of a file in RocksDB's log format is readable. RocksDB uses this format for
 /// both its write-ahead logs and its manifests.
 struct LogTail {
-  std::uint64_t end = 0;  ///< the end offset of the last record before any damage
-  bool damaged = false;   ///< an invalid or incomplete record follows
-  bool goes_on = false;   ///< another record starts somewhere after the damage
+  std::uint64_t end = 0;          ///< the end offset of the last record before any damage
+  bool damaged = false;           ///< an invalid or incomplete record follows
+  bool has_later_record = false;  ///< another record starts somewhere after the damage
 };
 
 /// Scans the whole file. A write interrupted by a power failure leaves damage with no record

@@ -136,7 +136,8 @@ Result<std::optional<InvalidTail>> find_invalid_tail(const std::filesystem::path
   return InvalidTail{.file = store / *name, .begin = tail->end};
 }
 
-std::unique_ptr<rocksdb::Env> hiding(const InvalidTail& tail, const rocksdb::Env& base) {
+std::unique_ptr<rocksdb::Env> make_tail_hiding_env(const InvalidTail& tail,
+                                                   const rocksdb::Env& base) {
   return rocksdb::NewCompositeEnv(std::make_shared<HidingTail>(base.GetFileSystem(), tail));
 }
 

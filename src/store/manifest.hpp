@@ -44,7 +44,7 @@ struct InvalidTail {
 /// Returns a wrapper around `base` in which the manifest appears to end before `tail`. The file is
 /// not modified, so the store remains unchanged if it is then rejected. RocksDB starts a new
 /// manifest when it opens a database for writing.
-[[nodiscard]] std::unique_ptr<rocksdb::Env> hiding(const InvalidTail& tail,
-                                                   const rocksdb::Env& base);
+[[nodiscard]] std::unique_ptr<rocksdb::Env> make_tail_hiding_env(const InvalidTail& tail,
+                                                                 const rocksdb::Env& base);
 
 }  // namespace vcp::store

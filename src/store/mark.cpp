@@ -67,7 +67,7 @@ bool is_unfinished_first(std::string_view file) {
 
 }  // namespace
 
-Result<Mark> Mark::open(const std::filesystem::path& path) {
+Result<CommitMarker> CommitMarker::open(const std::filesystem::path& path) {
   Result<File> file = File::open(path, O_RDWR | O_CREAT);
   if (!file) return std::unexpected(file.error());
   const Result<bool> locked = file->lock();
@@ -76,13 +76,13 @@ Result<Mark> Mark::open(const std::filesystem::path& path) {
     return fail(Code::conflict,
                 "another process has the store in " + path.parent_path().string() + " open");
   }
-  return Mark(path, std::move(*file));
+  return CommitMarker(path, std::move(*file));
 }
 
-Mark::Mark(std::filesystem::path path, File file)
+CommitMarker::CommitMarker(std::filesystem::path path, File file)
     : path_(std::move(path)), file_(std::move(file)) {}
 
-Result<std::optional<Mark::Contents>> Mark::read() const {
+Result<std::optional<CommitMarker::Contents>> CommitMarker::read() const {
   const Result<std::string> bytes = file_.read_at(0, kFileBytes);
   if (!bytes) return std::unexpected(bytes.error());
   if (bytes->size() == kFileBytes) {
@@ -96,17 +96,17 @@ Result<std::optional<Mark::Contents>> Mark::read() const {
   return fail(Code::corrupt, path_.string() + " is damaged");
 }
 
-Result<> Mark::write_commit(std::uint64_t number) {
+Result<> CommitMarker::write_commit(std::uint64_t number) {
   std::string bytes;
   append_u64(bytes, number);
   return file_.write_at(kCommitOffset, seal(kCommitMagic, bytes));
 }
 
-Result<> Mark::write_manifest(const Manifest& manifest) {
+Result<> CommitMarker::write_manifest(const Manifest& manifest) {
   return file_.write_at(kManifestOffset, seal(kManifestMagic, encode(manifest)));
 }
 
-Result<> Mark::set(const Contents& contents) {
+Result<> CommitMarker::set(const Contents& contents) {
   if (const Result<> set = write_commit(contents.commit); !set) return set;
   if (const Result<> set = write_manifest(contents.manifest); !set) return set;
   if (const Result<> synced = file_.sync(); !synced) return synced;

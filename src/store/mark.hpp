@@ -20,11 +20,11 @@ namespace vcp::store {
 /// describes the format.
 ///
 /// One thread may call `write_commit` while another calls `write_manifest`.
-class Mark {
+class CommitMarker {
  public:
   /// Opens and locks the file, creating an empty one if necessary. Fails with `conflict` if another
   /// process holds the lock.
-  [[nodiscard]] static Result<Mark> open(const std::filesystem::path& path);
+  [[nodiscard]] static Result<CommitMarker> open(const std::filesystem::path& path);
 
   struct Contents {
     std::uint64_t commit = 0;
@@ -42,7 +42,7 @@ class Mark {
   [[nodiscard]] Result<> set(const Contents& contents);
 
  private:
-  Mark(std::filesystem::path path, File file);
+  CommitMarker(std::filesystem::path path, File file);
 
   std::filesystem::path path_;
   File file_;

@@ -14,9 +14,10 @@
 
 namespace vcp::store {
 
-RocksBackend::RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<TableWatch> watch,
-                           std::shared_ptr<CommitLog> log, Database database, std::uint64_t applied)
-    : mark_(std::move(mark)),
+RocksBackend::RocksBackend(std::shared_ptr<CommitMarker> marker,
+                           std::shared_ptr<ManifestListener> watch, std::shared_ptr<CommitLog> log,
+                           Database database, std::uint64_t applied)
+    : marker_(std::move(marker)),
       watch_(std::move(watch)),
       log_(std::move(log)),
       database_(std::move(database), std::bind_front(&RocksBackend::flushed, this)),
@@ -34,7 +35,7 @@ Result<> RocksBackend::write(const Batch& batch) {
   if (Result<> logged = log_->append(batch.encoded()); !logged) return logged;
   if (Result<> added = database_.add(batch, ++applied_); !added) return added;
   const std::optional<CommitRecord> record = find_commit_record(batch);
-  return record ? mark_->write_commit(record->number) : Result<>();
+  return record ? marker_->write_commit(record->number) : Result<>();
 }
 
 void RocksBackend::flushed(const rocksdb::DB& db, std::uint64_t record) {
@@ -73,9 +74,9 @@ Result<> RocksBackend::copy_to(const std::filesystem::path& directory,
   if (!status.ok()) return std::unexpected(to_error(status, "the store cannot be copied"));
   const Result<Manifest> manifest = read_manifest(directory / "rocksdb");
   if (!manifest) return std::unexpected(manifest.error());
-  Result<Mark> mark = Mark::open(directory / "acknowledged");
-  if (!mark) return std::unexpected(mark.error());
-  return mark->set({.commit = *last, .manifest = *manifest});
+  Result<CommitMarker> marker = CommitMarker::open(directory / "acknowledged");
+  if (!marker) return std::unexpected(marker.error());
+  return marker->set({.commit = *last, .manifest = *manifest});
 }
 
 }  // namespace vcp::store

@@ -19,7 +19,7 @@ namespace vcp::store {
 class RocksBackend final : public Backend {
  public:
   /// `log` must continue after record number `applied`, or be null for a replica.
-  RocksBackend(std::shared_ptr<Mark> mark, std::shared_ptr<TableWatch> watch,
+  RocksBackend(std::shared_ptr<CommitMarker> marker, std::shared_ptr<ManifestListener> watch,
                std::shared_ptr<CommitLog> log, Database database, std::uint64_t applied);
 
   [[nodiscard]] Result<> commit(const Batch& batch) override;
@@ -36,8 +36,8 @@ class RocksBackend final : public Backend {
   [[nodiscard]] Result<> write(const Batch& batch);
   void flushed(const rocksdb::DB& db, std::uint64_t record);
 
-  std::shared_ptr<Mark> mark_;  // holds the directory lock, so it is destroyed last
-  std::shared_ptr<TableWatch> watch_;
+  std::shared_ptr<CommitMarker> marker_;  // holds the directory lock, so it is destroyed last
+  std::shared_ptr<ManifestListener> watch_;
   std::shared_ptr<CommitLog> log_;
   mutable BufferedDatabase database_;  // mutable because readers cannot observe a flush
   std::uint64_t applied_;

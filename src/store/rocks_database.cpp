@@ -116,7 +116,7 @@ rocksdb::ColumnFamilyHandle* Database::operator[](Table table) const {
 
 rocksdb::DBOptions database_options() {
   // Never destroyed: a database may outlive every static object.
-  static rocksdb::Env* const env = keeping_ingested_files(rocksdb::FileSystem::Default()).release();
+  static rocksdb::Env* const env = make_ingestion_env(rocksdb::FileSystem::Default()).release();
   rocksdb::DBOptions options;
   options.env = env;
   // Adds tables introduced by later versions. Lost tables are detected before this point.
@@ -128,7 +128,7 @@ rocksdb::DBOptions database_options() {
   options.atomic_flush = true;
   options.paranoid_checks = true;
   options.max_bgerror_resume_count = 0;
-  options.listeners.push_back(std::make_shared<StayFailed>());
+  options.listeners.push_back(std::make_shared<DisableAutoRecovery>());
   options.info_log = std::make_shared<InfoLog>();
 
   options.allow_fallocate = false;  // preallocation would hide that the disk is full

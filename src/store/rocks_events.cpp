@@ -19,21 +19,21 @@ void InfoLog::Logv(rocksdb::InfoLogLevel level, const char* format, va_list argu
               "RocksDB: {}", text);
 }
 
-void StayFailed::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason /*reason*/,
-                                      rocksdb::Status /*error*/, bool* recover) {
+void DisableAutoRecovery::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason /*reason*/,
+                                               rocksdb::Status /*error*/, bool* recover) {
   *recover = false;
 }
 
-void TableWatch::OnCompactionCompleted(rocksdb::DB* db,
-                                       const rocksdb::CompactionJobInfo& /*info*/) {
+void ManifestListener::OnCompactionCompleted(rocksdb::DB* db,
+                                             const rocksdb::CompactionJobInfo& /*info*/) {
   update(*db);
 }
 
-void TableWatch::update(const rocksdb::DB& db) {
+void ManifestListener::update(const rocksdb::DB& db) {
   const std::lock_guard lock(mutex_);
   const Result<Manifest> manifest = read_manifest(db.GetName());
   const Result<> written =
-      manifest ? mark_->write_manifest(*manifest) : std::unexpected(manifest.error());
+      manifest ? marker_->write_manifest(*manifest) : std::unexpected(manifest.error());
   if (!written)
     spdlog::error("cannot update the store's commit marker: {}", written.error().message);
 }

@@ -27,7 +27,7 @@ class InfoLog final : public rocksdb::Logger {
 
 /// Stops RocksDB from resuming writes automatically after an error, for example when disk space
 /// becomes available. The state on disk is unknown until the next restart.
-class StayFailed final : public rocksdb::EventListener {
+class DisableAutoRecovery final : public rocksdb::EventListener {
  public:
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason, rocksdb::Status error,
                             bool* recover) override;
@@ -35,9 +35,9 @@ class StayFailed final : public rocksdb::EventListener {
 
 /// Records each manifest change in the commit marker. RocksDB calls this listener before it deletes
 /// the table files that the change makes obsolete.
-class TableWatch final : public rocksdb::EventListener {
+class ManifestListener final : public rocksdb::EventListener {
  public:
-  explicit TableWatch(std::shared_ptr<Mark> mark) : mark_(std::move(mark)) {}
+  explicit ManifestListener(std::shared_ptr<CommitMarker> marker) : marker_(std::move(marker)) {}
 
   /// Records the current manifest. Must be called after each ingestion.
   void update(const rocksdb::DB& db);
@@ -46,7 +46,7 @@ class TableWatch final : public rocksdb::EventListener {
 
  private:
   std::mutex mutex_;
-  std::shared_ptr<Mark> mark_;
+  std::shared_ptr<CommitMarker> marker_;
 };
 
 }  // namespace vcp::store

@@ -28,7 +28,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// The contents of the commit marker: nullopt if the file is new, or an error if it is damaged.
-using Marked = Result<std::optional<Mark::Contents>>;
+using MarkerState = Result<std::optional<CommitMarker::Contents>>;
 
 LogSecret new_secret() {
   LogSecret secret;
@@ -55,23 +55,24 @@ Result<> create(const fs::path& store) {
 }
 
 /// Fails if a store used to exist here, so that a lost store is never replaced by an empty one.
-Result<> may_create(const fs::path& store, const fs::path& log, const Marked& marked) {
+Result<> may_create(const fs::path& store, const fs::path& log, const MarkerState& marker_state) {
   const Result<File> old_log = File::open(log, O_PATH);
   if (!old_log && old_log.error().code != Code::not_found) return std::unexpected(old_log.error());
-  const bool is_new = !old_log && marked && (!*marked || (*marked)->manifest.number == 0);
+  const bool is_new =
+      !old_log && marker_state && (!*marker_state || (*marker_state)->manifest.number == 0);
   if (is_new) return {};
   return fail(Code::corrupt, store.string() + " is missing, although a store used to exist there");
 }
 
 /// Checks that the commit marker is readable and that the manifest matches it.
-Result<> check_files(const fs::path& store, const Marked& marked) {
-  if (!marked) return std::unexpected(marked.error());
-  if (!*marked) {
+Result<> check_files(const fs::path& store, const MarkerState& marker_state) {
+  if (!marker_state) return std::unexpected(marker_state.error());
+  if (!*marker_state) {
     return fail(Code::corrupt,
                 "the file \"acknowledged\" beside the store is missing or empty, so there is no "
                 "way to tell whether acknowledged commits are missing");
   }
-  return check_manifest(store, (*marked)->manifest);
+  return check_manifest(store, (*marker_state)->manifest);
 }
 
 /// Checks that every acknowledged commit is present.
@@ -90,24 +91,25 @@ Result<> check_commits(const Inspection& found, std::uint64_t acknowledged) {
 }
 
 /// Describes the known data loss for a store that was opened and ends with commit `last`.
-std::string loss(const Result<>& files, const Marked& marked, std::uint64_t last) {
+std::string loss(const Result<>& files, const MarkerState& marker_state, std::uint64_t last) {
   if (!files)
     return "there is no way to tell how many acknowledged commits are lost: " +
            files.error().message;
-  const std::uint64_t acknowledged = (*marked)->commit;
+  const std::uint64_t acknowledged = (*marker_state)->commit;
   if (acknowledged <= last) return "no acknowledged commit is known to be lost";
   return std::to_string(acknowledged - last) + " acknowledged commits are lost";
 }
 
 /// Opens the store in a directory whose commit marker is locked. Modifies nothing on disk until all
 /// checks have passed or their failures have been accepted.
-class Opening {
+class StoreOpener {
  public:
-  Opening(const fs::path& directory, std::shared_ptr<Mark> mark, const RocksOptions& options)
+  StoreOpener(const fs::path& directory, std::shared_ptr<CommitMarker> marker,
+              const RocksOptions& options)
       : store_(directory / "rocksdb"),
         log_(directory / "log"),
-        mark_(std::move(mark)),
-        marked_(mark_->read()),
+        marker_(std::move(marker)),
+        marker_state_(marker_->read()),
         accept_loss_(options.accept_data_loss),
         is_copy_(options.is_copy) {
     if (accept_loss_) options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
@@ -128,30 +130,31 @@ class Opening {
 
  private:
   Result<std::unique_ptr<Backend>> open_checked() {
-    if (!marked_ && marked_.error().code != Code::corrupt) return std::unexpected(marked_.error());
+    if (!marker_state_ && marker_state_.error().code != Code::corrupt)
+      return std::unexpected(marker_state_.error());
     // Open it for reading, because RocksDB treats a directory that it cannot list as missing.
     const Result<File> existing = File::open(store_, O_RDONLY | O_DIRECTORY);
     if (!existing && existing.error().code != Code::not_found) {
       return std::unexpected(existing.error());
     }
-    const Result<Inspection> found = existing ? look() : create_new();
+    const Result<Inspection> found = existing ? inspect_existing() : create_new();
     if (!found) return std::unexpected(found.error());
-    const auto watch = std::make_shared<TableWatch>(mark_);
+    const auto watch = std::make_shared<ManifestListener>(marker_);
     Result<Database> database = open(*found, watch);
     if (!database) return std::unexpected(database.error());
-    const Result<LogSecret> secret = raise_format(*database, *found);
+    const Result<LogSecret> secret = upgrade_format(*database, *found);
     if (!secret) return std::unexpected(secret.error());
     const Result<std::uint64_t> applied = replay(*database, *secret, found->applied);
     if (!applied) return std::unexpected(applied.error());
-    if (const Result<> set = renew_mark(*database->db, *found); !set) {
+    if (const Result<> set = update_marker(*database->db, *found); !set) {
       return std::unexpected(set.error());
     }
     if (is_copy_) {
-      return std::make_unique<RocksBackend>(mark_, watch, nullptr, std::move(*database), 0);
+      return std::make_unique<RocksBackend>(marker_, watch, nullptr, std::move(*database), 0);
     }
     Result<std::shared_ptr<CommitLog>> log = CommitLog::begin(log_, *secret, *applied);
     if (!log) return std::unexpected(log.error());
-    return std::make_unique<RocksBackend>(mark_, watch, std::move(*log), std::move(*database),
+    return std::make_unique<RocksBackend>(marker_, watch, std::move(*log), std::move(*database),
                                           *applied);
   }
 
@@ -168,20 +171,20 @@ class Opening {
     if (!tail) return std::unexpected(tail.error());
     tail_ = std::move(*tail);
     if (!tail_) return {};
-    env_ = hiding(*tail_, *options_.env);
+    env_ = make_tail_hiding_env(*tail_, *options_.env);
     options_.env = env_.get();
     return {};
   }
 
-  Result<Inspection> look() {
-    files_ = check_files(store_, marked_);
+  Result<Inspection> inspect_existing() {
+    files_ = check_files(store_, marker_state_);
     if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
     if (const Result<> hidden = hide_invalid_tail(); !hidden)
       return std::unexpected(hidden.error());
     Result<Inspection> found = inspect(store_, log_, options_);
-    if (!found && !accept_loss_) found = look_without_last_record(std::move(found.error()));
+    if (!found && !accept_loss_) found = inspect_without_last_record(std::move(found.error()));
     if (!found || accept_loss_) return found;
-    if (const Result<> all = check_commits(*found, (*marked_)->commit); !all) {
+    if (const Result<> all = check_commits(*found, (*marker_state_)->commit); !all) {
       return std::unexpected(all.error());
     }
     return found;
@@ -189,12 +192,12 @@ class Opening {
 
   /// Inspects the store again, ignoring a last record torn by a power failure. Returns `error` if
   /// that is not the only damage. The caller checks against the marker whether it was acknowledged.
-  Result<Inspection> look_without_last_record(Error error) {
+  Result<Inspection> inspect_without_last_record(Error error) {
     if (error.code != Code::corrupt) return std::unexpected(std::move(error));
     options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     const Result<Inspection> found = inspect(store_, log_, options_);
     if (!found && found.error().code != Code::corrupt) return found;
-    const Result<bool> is_all = found ? ends_unfinished(store_, found->log) : false;
+    const Result<bool> is_all = found ? ends_with_torn_record(store_, found->log) : false;
     if (!is_all) return std::unexpected(is_all.error());
     if (!*is_all) return std::unexpected(std::move(error));
     spdlog::warn("ignoring the store's last record, which is incomplete, as after a power failure");
@@ -202,21 +205,21 @@ class Opening {
   }
 
   Result<Inspection> create_new() {
-    files_ = may_create(store_, log_, marked_);
+    files_ = may_create(store_, log_, marker_state_);
     if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
     // Write the marker first, because a store without one is rejected.
-    if (const Result<> set = mark_->set({}); !set) {
+    if (const Result<> set = marker_->set({}); !set) {
       return std::unexpected(set.error());
     }
     if (const Result<> created = create(store_); !created) {
       return std::unexpected(created.error());
     }
-    marked_ = Mark::Contents{};
+    marker_state_ = CommitMarker::Contents{};
     return inspect(store_, log_, options_);
   }
 
   /// Opens the database and replays RocksDB's own logs, up to the first hole if there is one.
-  Result<Database> open(const Inspection& found, std::shared_ptr<TableWatch> watch) {
+  Result<Database> open(const Inspection& found, std::shared_ptr<ManifestListener> watch) {
     CommitChain chain(found.stored);
     rocksdb::DBOptions options = options_;
     options.listeners.push_back(std::move(watch));
@@ -229,7 +232,7 @@ class Opening {
   /// Upgrades the format version before anything is written that an older release cannot read. By
   /// now, RocksDB has flushed its logs to table files. Existing records are not converted, because
   /// each one carries its own version.
-  static Result<LogSecret> raise_format(const Database& database, const Inspection& found) {
+  static Result<LogSecret> upgrade_format(const Database& database, const Inspection& found) {
     if (found.format == kFormat && found.secret) return *found.secret;
     spdlog::info("upgrading the store from format {} to {}", found.format, kFormat);
     const LogSecret secret = found.secret.value_or(new_secret());
@@ -259,23 +262,23 @@ class Opening {
     return record;
   }
 
-  Result<> renew_mark(rocksdb::DB& db, const Inspection& found) {
+  Result<> update_marker(rocksdb::DB& db, const Inspection& found) {
     const Result<std::uint64_t> last = stored_commit(db);
     if (!last) return std::unexpected(last.error());
     VCP_CHECK(accept_loss_ || *last >= found.last);
     if (accept_loss_) {
       spdlog::error("opened with --accept-data-loss: the store ends with commit {}; {}", *last,
-                    loss(files_, marked_, *last));
+                    loss(files_, marker_state_, *last));
     }
     const Result<Manifest> manifest = read_manifest(store_);
     if (!manifest) return std::unexpected(manifest.error());
-    return mark_->set({.commit = *last, .manifest = *manifest});
+    return marker_->set({.commit = *last, .manifest = *manifest});
   }
 
   fs::path store_;
   fs::path log_;
-  std::shared_ptr<Mark> mark_;
-  Marked marked_;
+  std::shared_ptr<CommitMarker> marker_;
+  MarkerState marker_state_;
   bool accept_loss_;
   bool is_copy_;
   Result<> files_;  // the result of check_files or may_create
@@ -299,10 +302,10 @@ Error advise(Error error, const RocksOptions& options) {
 Result<std::unique_ptr<Backend>> open_rocksdb(const fs::path& directory,
                                               const RocksOptions& options) {
   if (const Result<> made = make_directory(directory); !made) return std::unexpected(made.error());
-  Result<Mark> mark = Mark::open(directory / "acknowledged");
-  if (!mark) return std::unexpected(mark.error());
+  Result<CommitMarker> marker = CommitMarker::open(directory / "acknowledged");
+  if (!marker) return std::unexpected(marker.error());
   Result<std::unique_ptr<Backend>> opened =
-      Opening(directory, std::make_shared<Mark>(std::move(*mark)), options).run();
+      StoreOpener(directory, std::make_shared<CommitMarker>(std::move(*marker)), options).run();
   if (!opened) return std::unexpected(advise(opened.error(), options));
   return opened;
 }

@@ -33,7 +33,7 @@ constexpr std::size_t kSizeBytes = sizeof(std::uint64_t);
 std::string reason(int error) { return std::generic_category().message(error); }
 
 /// Returns true if the file belongs to this user and no other user has access to it.
-bool is_ours_alone(const struct stat& status) {
+bool is_private(const struct stat& status) {
   return status.st_uid == geteuid() && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
@@ -45,7 +45,7 @@ std::optional<std::string> read_private_file(const fs::path& path) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
   struct stat status{};
   if (file.get() < 0 || fstat(file.get(), &status) != 0) return std::nullopt;
-  if (!S_ISREG(status.st_mode) || !is_ours_alone(status)) return std::nullopt;
+  if (!S_ISREG(status.st_mode) || !is_private(status)) return std::nullopt;
   std::string bytes(static_cast<std::size_t>(status.st_size), '\0');
   std::size_t done = 0;
   while (done < bytes.size()) {
@@ -94,7 +94,7 @@ Result<> prepare_directory(const fs::path& directory) {
   if (::lstat(directory.c_str(), &status) != 0 || !S_ISDIR(status.st_mode)) {
     return fail(Code::io, directory.string() + " is not a directory");
   }
-  if (!is_ours_alone(status)) {
+  if (!is_private(status)) {
     return fail(Code::io,
                 directory.string() +
                     " must belong to this user and be inaccessible to others (mode 0700), "

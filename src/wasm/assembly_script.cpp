@@ -20,7 +20,7 @@ constexpr std::string_view kName = "abort";
 constexpr std::size_t kParameters = 4;
 
 /// Longer strings are truncated to this length and end in an ellipsis.
-constexpr std::uint32_t kMostCharacters = 1'000;
+constexpr std::uint32_t kMaxCharacters = 1'000;
 
 void append_utf8(std::string& out, char32_t c) {
   const auto put = [&out](char32_t byte) { out.push_back(static_cast<char>(byte)); };
@@ -49,7 +49,7 @@ std::string read_string(const Call& call, std::uint32_t pointer) {
   if (head == nullptr) return {};
   std::uint32_t bytes = 0;
   std::memcpy(&bytes, head, sizeof bytes);
-  std::u16string units(std::min(bytes / 2, kMostCharacters), u'\0');
+  std::u16string units(std::min(bytes / 2, kMaxCharacters), u'\0');
   const std::uint8_t* source = call.memory_at(pointer, units.size() * 2);
   if (source == nullptr) return {};
   if (!units.empty()) std::memcpy(units.data(), source, units.size() * 2);

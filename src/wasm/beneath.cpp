@@ -25,7 +25,7 @@ namespace {
 constexpr int kMaxLinksInLookup = 40;
 constexpr int kMaxLookupAttempts = 100;
 
-Located locate_entry(const Descriptor& directory, const std::string& name, int flags = 0) {
+LookupResult locate_entry(const Descriptor& directory, const std::string& name, int flags = 0) {
   const int found =
       ::openat(directory.get(), name.c_str(), flags | O_PATH | O_NOFOLLOW | O_CLOEXEC);
   if (found < 0) return std::unexpected(errno);
@@ -37,7 +37,7 @@ class WalkBeneath {
  public:
   WalkBeneath(const Descriptor& top, bool follow) : top_(top), follow_(follow) {}
 
-  Located run(std::string_view path) {
+  LookupResult run(std::string_view path) {
     int error = prepend(path);
     while (error == 0) {
       const std::size_t begin = rest_.find_first_not_of('/');
@@ -62,7 +62,7 @@ class WalkBeneath {
     return 0;
   }
 
-  int move_to(Located place) {
+  int move_to(LookupResult place) {
     if (!place) return place.error();
     here_ = std::move(*place);
     return 0;
@@ -85,7 +85,7 @@ class WalkBeneath {
   int descend(const std::string& name) {
     const bool needs_directory = !rest_.empty();  // true for a trailing slash too
     // O_DIRECTORY triggers automounts.
-    Located entry = locate_entry(here(), name, needs_directory ? O_DIRECTORY : 0);
+    LookupResult entry = locate_entry(here(), name, needs_directory ? O_DIRECTORY : 0);
     if (!entry && entry.error() == ENOTDIR) entry = locate_entry(here(), name);
     if (!entry) return entry.error();
     struct stat status{};
@@ -115,7 +115,7 @@ class WalkBeneath {
 
 }  // namespace
 
-Located find_beneath(const Descriptor& directory, const std::string& path, bool follow) {
+LookupResult find_beneath(const Descriptor& directory, const std::string& path, bool follow) {
   open_how how{
       .flags = O_PATH | O_CLOEXEC, .mode = 0, .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
   if (!follow) how.flags |= O_NOFOLLOW;
@@ -130,7 +130,7 @@ Located find_beneath(const Descriptor& directory, const std::string& path, bool 
   return std::unexpected(error);
 }
 
-Located walk_beneath(const Descriptor& directory, const std::string& path, bool follow) {
+LookupResult walk_beneath(const Descriptor& directory, const std::string& path, bool follow) {
   return WalkBeneath(directory, follow).run(path);
 }
 

@@ -19,10 +19,10 @@ namespace {
 using CompiledPtr = std::shared_ptr<const CompiledModule>;
 
 /// Maximum number of modules remembered as exceeding this machine's limits.
-constexpr std::size_t kMostRefused = 1'000;
+constexpr std::size_t kMaxRefused = 1'000;
 
 /// How often a caller that is waiting for a compilation checks for a stop request.
-constexpr std::chrono::milliseconds kLook{50};
+constexpr std::chrono::milliseconds kStopPollInterval{50};
 
 /// An LRU cache of modules, bounded by the total size of their machine code. Not thread-safe.
 class RecentModules {
@@ -101,15 +101,15 @@ struct ModuleCache::State {
     }
     auto info = inspect(binary, options.shape, options.host);
     if (!info) return std::unexpected(std::move(info.error()));
-    auto artifact = compile_in_turn(binary, stop);
+    auto artifact = compile_throttled(binary, stop);
     if (!artifact) return std::unexpected(std::move(artifact.error()));
     auto module = engine.load(std::move(*info), *artifact);
     if (module) disk.save(file_name(digest), binary, *artifact);
     return module;
   }
 
-  Result<std::string> compile_in_turn(std::string_view binary, const std::stop_token& stop) {
-    while (!compilations.try_acquire_for(kLook)) {
+  Result<std::string> compile_throttled(std::string_view binary, const std::stop_token& stop) {
+    while (!compilations.try_acquire_for(kStopPollInterval)) {
       if (stop.stop_requested()) return stopped();
     }
     const std::shared_ptr<void> turn(nullptr, [this](void*) { compilations.release(); });
@@ -127,13 +127,13 @@ struct ModuleCache::State {
 
   void refuse(const Digest& digest, const Error& why) {
     const std::lock_guard lock(mutex);
-    if (refused.size() >= kMostRefused) refused.clear();
+    if (refused.size() >= kMaxRefused) refused.clear();
     refused.emplace(digest, why);
   }
 
   void forget_work(const Digest& digest) {
     const std::lock_guard lock(mutex);
-    under_way.erase(digest);
+    in_flight.erase(digest);
   }
 
   static std::unexpected<Error> stopped() { return fail(Code::unavailable, "stopped"); }
@@ -152,7 +152,7 @@ struct ModuleCache::State {
 
   std::mutex mutex;  // guards the members below
   RecentModules recent;
-  std::unordered_map<Digest, Work> under_way;
+  std::unordered_map<Digest, Work> in_flight;
   std::unordered_map<Digest, Error> refused;  ///< modules that exceeded this machine's limits
 };
 
@@ -185,7 +185,7 @@ Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view bina
       return std::unexpected(known->second);
     }
     const State::Work own{.result = promise.get_future().share(), .stop = stop};
-    const auto [entry, first] = state_->under_way.try_emplace(digest, own);
+    const auto [entry, first] = state_->in_flight.try_emplace(digest, own);
     const State::Work work = entry->second;
     lock.unlock();
     if (first) {
@@ -194,7 +194,7 @@ Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view bina
       promise.set_value(loaded);
       return loaded;
     }
-    while (work.result.wait_for(kLook) != std::future_status::ready) {
+    while (work.result.wait_for(kStopPollInterval) != std::future_status::ready) {
       if (stop.stop_requested()) return State::stopped();
     }
     // If the compiling caller was stopped, loop and take over the compilation.

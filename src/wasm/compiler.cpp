@@ -21,12 +21,12 @@ namespace {
 
 /// The CPU time allowed on the reference machine (see kReferenceSeconds): a base amount plus an
 /// amount per MiB. Modules from ordinary toolchains need far less.
-constexpr double kLeastSeconds = 60;
+constexpr double kBaseSeconds = 60;
 constexpr double kSecondsPerMiB = 20;
 
-constexpr std::chrono::seconds kLeastDeadline{180};
+constexpr std::chrono::seconds kMinDeadline{180};
 
-constexpr std::uint64_t kLeastMemory = std::uint64_t{4} << 30;
+constexpr std::uint64_t kBaseMemory = std::uint64_t{4} << 30;
 constexpr std::uint64_t kMemoryPerByte = 64;
 
 /// Inputs up to this size compile in less time than it takes to benchmark the machine.
@@ -36,7 +36,7 @@ constexpr std::chrono::milliseconds kRetryDelay{100};
 
 /// The number of iterations in the benchmark, and how long they take on the reference machine.
 constexpr int kSteps = 10'000'000;
-constexpr double kUsualSeconds = 0.02;
+constexpr double kReferenceSeconds = 0.02;
 
 /// Returns the CPU time that this thread has used.
 double thread_seconds() {
@@ -57,16 +57,16 @@ double slowness() {
     }
     const double seconds = thread_seconds() - start;
     // x is never 0, but using it keeps the loop from being optimized away.
-    return x == 0 ? 1 : std::max(1.0, seconds / kUsualSeconds);
+    return x == 0 ? 1 : std::max(1.0, seconds / kReferenceSeconds);
   }();
   return kMeasured;
 }
 
 /// Replaces the limits that are 0 with the defaults for an input of this size.
-CompileLimits settle(CompileLimits limits, std::size_t bytes) {
+CompileLimits with_defaults(CompileLimits limits, std::size_t bytes) {
   if (limits.cpu.count() == 0) limits.cpu = compile_time(bytes);
-  if (limits.wall.count() == 0) limits.wall = std::max(kLeastDeadline, 3 * limits.cpu);
-  if (limits.memory_bytes == 0) limits.memory_bytes = kLeastMemory + kMemoryPerByte * bytes;
+  if (limits.wall.count() == 0) limits.wall = std::max(kMinDeadline, 3 * limits.cpu);
+  if (limits.memory_bytes == 0) limits.memory_bytes = kBaseMemory + kMemoryPerByte * bytes;
   return limits;
 }
 
@@ -110,7 +110,7 @@ std::unexpected<Error> explain_crash(const ChildResult& result, CompilerTask tas
         fmt::format("the compiler gave up, probably for lack of memory{}: {}",
                     describe_limits({Resource::address_space, Resource::data}), result.message));
   }
-  if (std::string named = with_limits_named(result.message);
+  if (std::string named = with_limit_hint(result.message);
       named != result.message && !failed_to_allocate(result)) {
     return fail(Code::unavailable, "the compiler gave up: " + named);
   }
@@ -153,7 +153,7 @@ std::unexpected<Error> explain(const ChildResult& result, CompilerTask task,
 
 Result<std::string> run(const CompilerProgram& program, const CompileLimits& asked,
                         CompilerTask task, std::string_view input, const std::stop_token& stop) {
-  CompileLimits limits = settle(asked, input.size());
+  CompileLimits limits = with_defaults(asked, input.size());
   const auto attempt = [&] {
     return run_child({.program = program.path(),
                       .arguments = child_arguments(task, limits, input.size()),
@@ -172,7 +172,7 @@ Result<std::string> run(const CompilerProgram& program, const CompileLimits& ask
     result = attempt();
   }
   if (stop.stop_requested()) return fail(Code::unavailable, "compilation was stopped");
-  if (!result) return fail(Code::unavailable, with_limits_named(std::move(result.error().message)));
+  if (!result) return fail(Code::unavailable, with_limit_hint(std::move(result.error().message)));
   if (result->signal != 0 || result->exit_code != 0) return explain(*result, task, limits);
   return std::move(result->output);
 }
@@ -182,7 +182,7 @@ Result<std::string> run(const CompilerProgram& program, const CompileLimits& ask
 std::chrono::seconds compile_time(std::size_t module_bytes) {
   const double mebibytes = static_cast<double>(module_bytes) / (1 << 20);
   const double factor = module_bytes <= kTinyBytes ? 1 : slowness();
-  return std::chrono::seconds(std::lround(factor * (kLeastSeconds + kSecondsPerMiB * mebibytes)));
+  return std::chrono::seconds(std::lround(factor * (kBaseSeconds + kSecondsPerMiB * mebibytes)));
 }
 
 CompilerProgram CompilerProgram::enter(int argc, char** argv) {

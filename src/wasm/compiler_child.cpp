@@ -31,7 +31,7 @@ constexpr const char* kChildVariable = "VCP_COMPILER_PROCESS";
 constexpr bool kSanitized = VCP_SANITIZED;
 
 /// The child's command-line arguments, in the order in which child_arguments writes them.
-struct Order {
+struct ChildOptions {
   CompilerTask task;
   std::uint64_t cpu_seconds;
   std::uint64_t memory_bytes;
@@ -72,14 +72,14 @@ void lower_limit(decltype(RLIMIT_AS) resource, rlim_t soft, rlim_t hard) {
 
 /// Sets limits that the kernel enforces even while the compiler is busy, and makes the process die
 /// with its parent.
-void confine(const Order& order) {
+void confine(const ChildOptions& options) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != order.parent) _exit(EXIT_FAILURE);  // The parent died before the prctl call.
+  if (getppid() != options.parent) _exit(EXIT_FAILURE);  // The parent died before the prctl call.
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  lower_limit(RLIMIT_CPU, order.cpu_seconds, order.cpu_seconds + 1);
+  lower_limit(RLIMIT_CPU, options.cpu_seconds, options.cpu_seconds + 1);
   lower_limit(RLIMIT_CORE, 0, 0);
   lower_limit(RLIMIT_FSIZE, 0, 0);
-  if (!kSanitized) lower_limit(RLIMIT_AS, order.memory_bytes, order.memory_bytes);
+  if (!kSanitized) lower_limit(RLIMIT_AS, options.memory_bytes, options.memory_bytes);
 }
 
 /// Reads exactly `size` bytes, so that truncated input is not mistaken for an invalid module.
@@ -99,9 +99,9 @@ std::string read_exactly(std::size_t size) {
 void check_compiled(wasmtime_error_t* error, wasm_engine_t* engine, std::string_view binary) {
   if (error == nullptr) return;
   const std::string reason = message(*error);
-  const bool of_system = reason.contains("(os error ") || reason.contains("out of memory");
-  if (of_system) check(wasmtime_module_validate(engine, as_bytes(binary), binary.size()));
-  exit_with(of_system ? EXIT_FAILURE : kRefusedExitCode, reason);
+  const bool is_system_error = reason.contains("(os error ") || reason.contains("out of memory");
+  if (is_system_error) check(wasmtime_module_validate(engine, as_bytes(binary), binary.size()));
+  exit_with(is_system_error ? EXIT_FAILURE : kRefusedExitCode, reason);
 }
 
 void compile(wasm_engine_t* engine, std::string_view binary) {
@@ -117,18 +117,18 @@ void compile(wasm_engine_t* engine, std::string_view binary) {
   write_or_exit(STDOUT_FILENO, artifact.view());
 }
 
-void run(const Order& order, std::string_view input) {
-  if (order.task == CompilerTask::wat_to_wasm) {
+void run(const ChildOptions& options, std::string_view input) {
+  if (options.task == CompilerTask::wat_to_wasm) {
     ByteVector binary;
     check(wasmtime_wat2wasm(input.data(), input.size(), binary.get()));
     return write_or_exit(STDOUT_FILENO, binary.view());
   }
-  ConfigPtr config = make_configuration(order.layout);
+  ConfigPtr config = make_configuration(options.layout);
 #ifdef WASMTIME_FEATURE_PARALLEL_COMPILATION
-  wasmtime_config_parallel_compilation_set(config.get(), order.parallel);
+  wasmtime_config_parallel_compilation_set(config.get(), options.parallel);
 #endif
   wasm_engine_t* engine = wasm_engine_new_with_config(config.release());
-  if (order.task == CompilerTask::validate) {
+  if (options.task == CompilerTask::validate) {
     check(wasmtime_module_validate(engine, as_bytes(input), input.size()));
   } else {
     compile(engine, input);
@@ -178,16 +178,16 @@ bool is_compiler_child() { return std::getenv(kChildVariable) != nullptr; }
 
 void run_compiler_child(int argc, char** argv) {
   if (argc != 8) _exit(EXIT_FAILURE);
-  const Order order{.task = static_cast<CompilerTask>(number(argv[1])),
-                    .cpu_seconds = number(argv[2]),
-                    .memory_bytes = number(argv[3]),
-                    .input_bytes = number(argv[4]),
-                    .layout = static_cast<MemoryLayout>(number(argv[5])),
-                    .parallel = number(argv[6]) != 0,
-                    .parent = static_cast<pid_t>(number(argv[7]))};
-  confine(order);
+  const ChildOptions options{.task = static_cast<CompilerTask>(number(argv[1])),
+                             .cpu_seconds = number(argv[2]),
+                             .memory_bytes = number(argv[3]),
+                             .input_bytes = number(argv[4]),
+                             .layout = static_cast<MemoryLayout>(number(argv[5])),
+                             .parallel = number(argv[6]) != 0,
+                             .parent = static_cast<pid_t>(number(argv[7]))};
+  confine(options);
   set_thread_stacks();
-  with_enough_stack([&order] { run(order, read_exactly(order.input_bytes)); });
+  with_enough_stack([&options] { run(options, read_exactly(options.input_bytes)); });
   _exit(EXIT_SUCCESS);
 }
 

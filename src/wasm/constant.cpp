@@ -22,7 +22,7 @@ std::optional<std::uint32_t> find_export(std::string_view binary, std::string_vi
 
 }  // namespace
 
-std::optional<std::int32_t> constant_of(std::string_view binary, std::string_view function) {
+std::optional<std::int32_t> constant_result(std::string_view binary, std::string_view function) {
   constexpr std::uint8_t kI32Const = 0x41;
   constexpr std::uint8_t kEnd = 0x0b;
   const auto index = find_export(binary, function);

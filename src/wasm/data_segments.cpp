@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kFewSegments = 100;
 
 /// Limit on the total zero padding that merging may add to a module.
-constexpr std::size_t kMostFillerBytes = std::size_t{32} << 20;
+constexpr std::size_t kMaxPaddingBytes = std::size_t{32} << 20;
 
 struct Segment {
   std::string_view source;   ///< its encoding in the module
@@ -52,8 +52,8 @@ std::optional<Segment> read_segment(std::string_view section, Reader& in,
   return segment;
 }
 
-/// Merges the active segments into images, bridging gaps of up to `most_gap` bytes.
-std::vector<Image> join(std::vector<Segment>& segments, std::size_t most_gap) {
+/// Merges the active segments into images, bridging gaps of up to `max_gap` bytes.
+std::vector<Image> join(std::vector<Segment>& segments, std::size_t max_gap) {
   std::vector<Segment*> by_place;
   for (Segment& segment : segments) {
     if (segment.active) by_place.push_back(&segment);
@@ -62,7 +62,7 @@ std::vector<Image> join(std::vector<Segment>& segments, std::size_t most_gap) {
   std::vector<Image> images;
   for (Segment* segment : by_place) {
     const std::size_t end = images.empty() ? 0 : images.back().begin + images.back().bytes.size();
-    if (images.empty() || segment->offset > end + most_gap) {
+    if (images.empty() || segment->offset > end + max_gap) {
       images.push_back({.begin = segment->offset, .bytes = {}});
     }
     Image& image = images.back();
@@ -79,11 +79,11 @@ std::vector<Image> join(std::vector<Segment>& segments, std::size_t most_gap) {
   return images;
 }
 
-/// Encodes the new data section. If code can refer to segments by index (`keep_numbers`), each
+/// Encodes the new data section. If code can refer to segments by index (`keep_indices`), each
 /// segment that was merged away becomes an empty passive one, which is how an active segment
 /// behaves after instantiation.
 std::string rewrite(const std::vector<Segment>& segments, std::vector<Image> images,
-                    bool keep_numbers) {
+                    bool keep_indices) {
   std::string body;
   std::size_t count = 0;
   for (const Segment& segment : segments) {
@@ -96,7 +96,7 @@ std::string rewrite(const std::vector<Segment>& segments, std::vector<Image> ima
       body.push_back('\x0b');
       append_unsigned(body, image.bytes.size());
       body.append(image.bytes);
-    } else if (keep_numbers) {
+    } else if (keep_indices) {
       body.append(std::string_view("\1\0", 2));
     } else {
       continue;
@@ -109,7 +109,7 @@ std::string rewrite(const std::vector<Segment>& segments, std::vector<Image> ima
 }
 
 std::optional<std::string> join_section(std::string_view section, std::uint64_t memory_bytes,
-                                        bool keep_numbers) {
+                                        bool keep_indices) {
   Reader in(section);
   const std::uint32_t count = in.u32();
   if (count <= kFewSegments) return std::nullopt;
@@ -120,7 +120,7 @@ std::optional<std::string> join_section(std::string_view section, std::uint64_t 
     if (!segment) return std::nullopt;
     segments.push_back(*segment);
   }
-  return rewrite(segments, join(segments, kMostFillerBytes / count), keep_numbers);
+  return rewrite(segments, join(segments, kMaxPaddingBytes / count), keep_indices);
 }
 
 }  // namespace
@@ -131,8 +131,8 @@ std::optional<std::string> join_data_segments(std::string_view binary) {
   if (!data || !memories || memories->u32() == 0) return std::nullopt;
   memories->byte();  // the flag for a maximum size
   const std::uint64_t memory_bytes = memories->u32() * kPageBytes;
-  const bool keep_numbers = find_section(binary, Section::data_count).has_value();
-  const auto joined = join_section(data->take(data->remaining()), memory_bytes, keep_numbers);
+  const bool keep_indices = find_section(binary, Section::data_count).has_value();
+  const auto joined = join_section(data->take(data->remaining()), memory_bytes, keep_indices);
   if (!joined) return std::nullopt;
   return replace_section(binary, Section::data, *joined);
 }

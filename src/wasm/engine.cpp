@@ -54,7 +54,7 @@ Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
                                                        artifact.size(), &module));
       error != nullptr) {
     return fail(Code::internal,
-                with_limits_named("the machine code cannot be loaded: " + message(*error)));
+                with_limit_hint("the machine code cannot be loaded: " + message(*error)));
   }
   auto state = std::make_unique<CompiledModule::State>();
   state->engine = state_;

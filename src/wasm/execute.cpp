@@ -129,7 +129,7 @@ class Execution {
 };
 
 /// Returns a failed outcome if the call cannot start, or nullopt if it can.
-std::optional<Outcome> refusal_of(const ModuleInfo& info, const Invocation& invocation) {
+std::optional<Outcome> check_preconditions(const ModuleInfo& info, const Invocation& invocation) {
   Outcome outcome;
   if (const auto checked = check_call(info, invocation.function, invocation.args); !checked) {
     outcome.status = Status::module_invalid;
@@ -163,7 +163,7 @@ std::string_view to_string(Status status) {
 
 Outcome Engine::execute(const CompiledModule& module, const Invocation& invocation) const {
   const CompiledModule::State& compiled = *module.state_;
-  if (auto refused = refusal_of(compiled.info, invocation)) return std::move(*refused);
+  if (auto refused = check_preconditions(compiled.info, invocation)) return std::move(*refused);
   const auto start = Call::Clock::now();
   const Ticker::Running ticking(compiled.engine->ticker);
   Outcome outcome = with_enough_stack([&] {

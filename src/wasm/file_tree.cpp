@@ -62,7 +62,7 @@ void for_each_file(const TreeNode& from, const Visit& visit) {
     for (const auto& [name, node] : directory.entries | std::views::reverse) {
       left.push_back({offset, name, &node});
     }
-    for (const GivenLeaf& file : directory.below.files | std::views::reverse) {
+    for (const InputLeaf& file : directory.below.files | std::views::reverse) {
       left.push_back({offset, file.path.substr(directory.below.offset), &file.node});
     }
   };
@@ -91,12 +91,12 @@ bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
 FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
                    std::shared_ptr<Storage> storage)
     : storage_(std::move(storage)),
-      most_bytes_(output ? output->bytes : 0),
+      max_bytes_(output ? output->bytes : 0),
       now_(ProgramClock::kRealtimeStartNs) {
   root_ = make_node(FileType::directory, ++inodes_, now_);
   root_->writable = output && output->path.empty();
-  number_given({files.begin(), files.end()});
-  root_->below = {.files = given_};
+  number_inputs({files.begin(), files.end()});
+  root_->below = {.files = inputs_};
   expand(root_);
   if (!output) return;
 
@@ -106,12 +106,12 @@ FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputD
     output_ = add(root_, output->path, FileType::directory);
   }
   output_->writable = true;
-  most_names_ = names_ + kMaxNewNames;
+  max_names_ = names_ + kMaxNewNames;
 }
 
 /// Assigns inode numbers to the input files and their directories in path order, regardless of how
 /// the files were listed. Programs see these numbers, so they must not change between releases.
-void FileTree::number_given(std::vector<InputFile> files) {
+void FileTree::number_inputs(std::vector<InputFile> files) {
   std::ranges::sort(files, {}, &InputFile::path);
   std::string_view previous;
   for (const InputFile& file : files) {
@@ -123,7 +123,7 @@ void FileTree::number_given(std::vector<InputFile> files) {
     if (std::exchange(previous, file.path) == file.path || is_displaced(file, files)) continue;
     TreeNodePtr node = make_node(FileType::regular, inodes_, now_);
     node->given = file.bytes;
-    given_.push_back({.path = file.path, .inode_base = inodes_ - depth, .node = std::move(node)});
+    inputs_.push_back({.path = file.path, .inode_base = inodes_ - depth, .node = std::move(node)});
   }
 }
 
@@ -253,10 +253,10 @@ Errno FileTree::remove(const Place& place, bool directory) {
 /// Checks that resizing `file` to `size` keeps the total size of all files within the limit.
 Result<> FileTree::may_grow(const TreeNode& file, std::uint64_t size) const {
   const std::uint64_t others = storage_->bytes() - file.size();
-  if (size <= file.size() || (size <= most_bytes_ && others <= most_bytes_ - size)) return {};
+  if (size <= file.size() || (size <= max_bytes_ && others <= max_bytes_ - size)) return {};
   return fail(Code::too_large,
               fmt::format("writing {} would bring the output files to more than {} bytes",
-                          path_of(file), most_bytes_));
+                          path_of(file), max_bytes_));
 }
 
 Result<> FileTree::write(TreeNode& file, std::uint64_t offset, std::string_view bytes) {
@@ -280,7 +280,7 @@ std::string FileTree::path_of(const TreeNode& node) const {
   return found.empty() ? "a deleted file" : "/" + found;
 }
 
-Result<> FileTree::take_over() {
+Result<> FileTree::make_inputs_writable() {
   std::vector<TreeNodePtr> given;
   for_each_file(*output_,
                 [&given](const std::string&, const TreeNodePtr& node) { given.push_back(node); });
@@ -302,7 +302,7 @@ Result<OutputFiles> FileTree::written() const {
     if (!node->stored) return;
     ++count;
     // An overlong path can be megabytes long, so do not copy it.
-    if (flaw.empty()) flaw = path_flaw(path);
+    if (flaw.empty()) flaw = path_problem(path);
     if (flaw.empty()) files.push_back({path, node->stored});
   });
   if (count > kMaxTaskFiles) {

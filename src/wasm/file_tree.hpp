@@ -63,7 +63,7 @@ class FileTree {
   // Operations on directory entries. Each requires a writable directory.
 
   /// Returns true if the tree has reached its limit on entries.
-  [[nodiscard]] bool is_full() const { return output_ != nullptr && names_ >= most_names_; }
+  [[nodiscard]] bool is_full() const { return output_ != nullptr && names_ >= max_names_; }
 
   /// Creates a file, directory or link. Fails if the entry already exists.
   [[nodiscard]] Found<TreeNodePtr> make(const Place& place, wasi::FileType type);
@@ -79,28 +79,28 @@ class FileTree {
 
   /// Copies the input files in the output directory to storage, so that the program can modify
   /// them. Fails like `write`.
-  [[nodiscard]] Result<> take_over();
+  [[nodiscard]] Result<> make_inputs_writable();
 
   /// Returns the writable regular files that remain in the output directory. Fails with `too_large`
   /// if there are too many, or if a path is too long for a result.
   [[nodiscard]] Result<OutputFiles> written() const;
 
  private:
-  void number_given(std::vector<InputFile> files);
+  void number_inputs(std::vector<InputFile> files);
   TreeNodePtr add(const TreeNodePtr& directory, std::string_view name, wasi::FileType type);
   [[nodiscard]] Result<> may_grow(const TreeNode& file, std::uint64_t size) const;
   [[nodiscard]] std::string path_of(const TreeNode& node) const;
   void touch(TreeNode& node) const { node.modified = node.changed = now_; }
 
   std::shared_ptr<Storage> storage_;
-  std::uint64_t most_bytes_;
-  std::vector<GivenLeaf> given_;  // sorted by path; directories hold spans into it
+  std::uint64_t max_bytes_;
+  std::vector<InputLeaf> inputs_;  // sorted by path; directories hold spans into it
   TreeNodePtr root_;
   TreeNodePtr output_;  // null if nothing may be written
   std::uint64_t now_;
   std::uint64_t inodes_ = 0;
   std::size_t names_ = 0;
-  std::size_t most_names_ = 0;
+  std::size_t max_names_ = 0;
 };
 
 }  // namespace vcp::wasm

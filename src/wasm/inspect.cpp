@@ -378,13 +378,13 @@ class Inspector {
       }
     }
     if (!missing_.empty()) {
-      refuse(fmt::format("imports that are not there: {}{}", list(missing_), way_out()));
+      refuse(fmt::format("imports that are not there: {}{}", list(missing_), toolchain_hint()));
     }
     if (!wrong.empty()) refuse("WASI functions imported with the wrong type: " + list(wrong));
   }
 
   /// Returns advice on how to rebuild the module, if its missing imports identify the toolchain.
-  [[nodiscard]] std::string_view way_out() const {
+  [[nodiscard]] std::string_view toolchain_hint() const {
     struct Hint {
       std::string_view import;  ///< an import prefix that is specific to the toolchain
       std::string_view advice;

@@ -60,22 +60,22 @@ struct LinearMemory {
   MemoryPool::Slot slot;
 
   ~LinearMemory() {
-    if (is_programs()) use->base = nullptr, use->size = 0;
+    if (is_program_memory()) use->base = nullptr, use->size = 0;
     pool->release(slot);
   }
 
-  [[nodiscard]] bool is_programs() const { return use->programs == this; }
+  [[nodiscard]] bool is_program_memory() const { return use->program_memory == this; }
 
   void publish() const {
-    if (!is_programs()) return;
+    if (!is_program_memory()) return;
     use->base = slot.base;
     use->size = slot.accessible;
   }
 
   /// Returns true if `bytes` is within this memory's limit. Otherwise records the violation.
-  [[nodiscard]] bool may_have(std::size_t bytes) const {
-    const bool within = bytes <= (is_programs() ? use->limit_bytes : kMostExceptionBytes);
-    if (!within) (is_programs() ? use->over_limit : use->over_exceptions) = true;
+  [[nodiscard]] bool check_limit(std::size_t bytes) const {
+    const bool within = bytes <= (is_program_memory() ? use->limit_bytes : kMaxExceptionBytes);
+    if (!within) (is_program_memory() ? use->over_limit : use->over_exceptions) = true;
     return within;
   }
 };
@@ -89,7 +89,8 @@ std::uint8_t* get_memory(void* env, std::size_t* size, std::size_t* capacity) {
 
 wasmtime_error_t* grow_memory(void* env, std::size_t new_size) {
   auto* memory = static_cast<LinearMemory*>(env);
-  if (!memory->may_have(new_size)) return wasmtime_error_new("the task's memory limit is exceeded");
+  if (!memory->check_limit(new_size))
+    return wasmtime_error_new("the task's memory limit is exceeded");
   if (!memory->pool->grow(memory->slot, new_size)) {
     memory->use->host_failed = true;
     return wasmtime_error_new("the system cannot provide more memory");
@@ -113,7 +114,7 @@ wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t mi
   }
   auto memory = std::make_unique<LinearMemory>(pool, current_use, slot);
   // The engine creates the program's memory after the exception heap, and before any code runs.
-  if (current_use->has_memory) current_use->programs = memory.get();
+  if (current_use->has_memory) current_use->program_memory = memory.get();
   memory->publish();
   *out = {memory.release(), get_memory, grow_memory, delete_memory};
   return nullptr;

@@ -12,7 +12,7 @@
 namespace vcp::wasm {
 
 /// Limit on the Wasmtime heap that holds a call's exception objects.
-inline constexpr std::size_t kMostExceptionBytes = std::size_t{1} << 20;
+inline constexpr std::size_t kMaxExceptionBytes = std::size_t{1} << 20;
 
 /// The memory of a running call: its location, its limit, and any allocation failures. `base` and
 /// `size` change when it grows.
@@ -21,10 +21,11 @@ struct MemoryUse {
   std::uint64_t limit_bytes = 0;
   std::uint8_t* base = nullptr;
   std::size_t size = 0;
-  bool over_limit = false;         ///< the program asked for more than its limit
-  bool host_failed = false;        ///< the system refused an allocation within the limit
-  bool over_exceptions = false;    ///< the exception heap exceeded its limit
-  const void* programs = nullptr;  ///< identifies which of Wasmtime's memories is the program's
+  bool over_limit = false;       ///< the program asked for more than its limit
+  bool host_failed = false;      ///< the system refused an allocation within the limit
+  bool over_exceptions = false;  ///< the exception heap exceeded its limit
+  const void* program_memory =
+      nullptr;  ///< identifies which of Wasmtime's memories is the program's
 
   /// Attributes the memories that this thread creates to `use` until the end of the scope. This is
   /// needed because the C API does not tell a memory creator which store it is allocating for.

@@ -58,7 +58,7 @@ std::string describe_limits(std::initializer_list<Resource> resources) {
   return text;
 }
 
-std::string with_limits_named(std::string message) {
+std::string with_limit_hint(std::string message) {
   if (message.contains("(ulimit -")) return message;
   const auto quotes = [&message](int error) {
     return message.contains(std::generic_category().message(error));

@@ -64,7 +64,7 @@ void exit_if_limit_was_hit() {
   try {
     if (const auto thrown = std::current_exception()) std::rethrow_exception(thrown);
   } catch (const std::exception& error) {
-    const std::string named = with_limits_named(error.what());
+    const std::string named = with_limit_hint(error.what());
     if (named == error.what()) return;
     std::fprintf(stderr, "%s: out of resources: %s\n", program_invocation_short_name,
                  named.c_str());

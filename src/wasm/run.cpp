@@ -88,7 +88,7 @@ Outcome Run::finish() {
   if (call_.memory.over_exceptions) {  // overrides whatever happened before it was detected
     outcome.status = Status::out_of_memory;
     outcome.detail =
-        fmt::format("the program's live exceptions use more than {} bytes", kMostExceptionBytes);
+        fmt::format("the program's live exceptions use more than {} bytes", kMaxExceptionBytes);
     gas_exact_ = false;
   }
   settle_gas(outcome);
@@ -97,7 +97,7 @@ Outcome Run::finish() {
     outcome.detail = "this machine is out of memory, although the task is within its limit" +
                      describe_limits({Resource::address_space, Resource::data});
   } else if (outcome.status == Status::host_failure) {
-    outcome.detail = with_limits_named(std::move(outcome.detail));
+    outcome.detail = with_limit_hint(std::move(outcome.detail));
   }
   outcome.exit_code = call_.wasi.exit_code;
   outcome.clock_ns = call_.wasi.clock.elapsed_ns();
@@ -136,10 +136,10 @@ void Run::settle_gas(Outcome& outcome) {
   const std::uint64_t limit = call_.gas_limit();
   const std::uint64_t left = call_.fuel_left();
   outcome.gas_used = !gas_exact_ || left == 0 ? limit : limit + 1 - left;
-  const bool programs_own = outcome.status == Status::ok || outcome.status == Status::exit_code ||
-                            outcome.status == Status::trap ||
-                            outcome.status == Status::out_of_memory;
-  if (outcome.status == Status::out_of_gas || (left == 0 && gas_exact_ && programs_own)) {
+  const bool ended_by_program =
+      outcome.status == Status::ok || outcome.status == Status::exit_code ||
+      outcome.status == Status::trap || outcome.status == Status::out_of_memory;
+  if (outcome.status == Status::out_of_gas || (left == 0 && gas_exact_ && ended_by_program)) {
     outcome.status = Status::out_of_gas;
     outcome.detail = fmt::format("the gas limit of {} is used up", limit);
     outcome.gas_used = limit;

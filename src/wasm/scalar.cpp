@@ -110,7 +110,7 @@ void append_value(std::string& out, ValueType type, ScalarBits bits) {
   }
 }
 
-std::string_view own_function(Abi abi) {
+std::string_view entry_point(Abi abi) {
   switch (abi) {
     case Abi::wasi_command:
       return "_start";
@@ -182,11 +182,11 @@ std::string results_to_json(const FunctionType& type, std::span<const ScalarBits
 }
 
 std::string_view called_function(const ModuleInfo& info, std::string_view function) {
-  return function.empty() ? own_function(info.abi) : function;
+  return function.empty() ? entry_point(info.abi) : function;
 }
 
 bool is_scalar_call(const ModuleInfo& info, std::string_view function) {
-  return called_function(info, function) != own_function(info.abi) || info.abi == Abi::scalar;
+  return called_function(info, function) != entry_point(info.abi) || info.abi == Abi::scalar;
 }
 
 Result<> check_call(const ModuleInfo& info, std::string_view function, std::string_view args) {

@@ -114,8 +114,8 @@ Result<> compile_and_run(const Engine& engine, const Compiler& compiler, const S
 Result<> test_sandbox(const Engine& engine, const Compiler& compiler, const SandboxUse& use) {
   const Result<> ran = compile_and_run(engine, compiler, use);
   if (ran) return {};
-  return fail(Code::unavailable, "the sandbox does not work on this machine: " +
-                                     with_limits_named(ran.error().message));
+  return fail(Code::unavailable,
+              "the sandbox does not work on this machine: " + with_limit_hint(ran.error().message));
 }
 
 std::uint64_t memory_for_tasks_mb(std::uint64_t wanted_mb, std::uint32_t threads) {

@@ -13,14 +13,14 @@ using wasi::FileType;
 namespace {
 
 /// Returns the first component of the file's path relative to the directory.
-std::string_view name_towards(const GivenLeaf& file, const GivenBelow& below) {
+std::string_view first_component(const InputLeaf& file, const InputSubtree& below) {
   const std::string_view rest = file.path.substr(below.offset);
   return rest.substr(0, rest.find('/'));
 }
 
 /// Returns the files whose paths relative to the directory begin with `prefix`.
-std::span<GivenLeaf> files_beginning(const GivenBelow& below, std::string_view prefix) {
-  const auto beginning = [&](const GivenLeaf& file) {
+std::span<InputLeaf> files_with_prefix(const InputSubtree& below, std::string_view prefix) {
+  const auto beginning = [&](const InputLeaf& file) {
     return file.path.substr(below.offset, prefix.size());
   };
   return std::ranges::equal_range(below.files, prefix, {}, beginning);
@@ -28,7 +28,7 @@ std::span<GivenLeaf> files_beginning(const GivenBelow& below, std::string_view p
 
 /// Creates the node for the subdirectory that contains `files`.
 TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
-                              std::span<GivenLeaf> files) {
+                              std::span<InputLeaf> files) {
   const std::uint64_t depth = directory.below.depth + 1;
   TreeNodePtr node = make_node(FileType::directory, files.front().inode_base + depth,
                                ProgramClock::kRealtimeStartNs);
@@ -40,15 +40,15 @@ TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
 
 /// Calls `visit` with the name and node of each entry in `directory.below`.
 template <class Visit>
-void for_each_given_entry(const TreeNode& directory, const Visit& visit) {
-  for (GivenBelow rest = directory.below; !rest.files.empty();) {
-    GivenLeaf& first = rest.files.front();
-    const std::string_view name = name_towards(first, rest);
+void for_each_input_entry(const TreeNode& directory, const Visit& visit) {
+  for (InputSubtree rest = directory.below; !rest.files.empty();) {
+    InputLeaf& first = rest.files.front();
+    const std::string_view name = first_component(first, rest);
     std::size_t count = 1;
     if (rest.offset + name.size() == first.path.size()) {
       visit(name, first.node);
     } else {
-      const auto files = files_beginning(rest, first.path.substr(rest.offset, name.size() + 1));
+      const auto files = files_with_prefix(rest, first.path.substr(rest.offset, name.size() + 1));
       TreeNodePtr node = make_subdirectory(directory, name, files);
       visit(name, node);
       count = files.size();
@@ -64,7 +64,7 @@ std::uint64_t TreeNode::size() const {
   return is(FileType::link) ? target.size() : given.size();
 }
 
-wasi::FileState TreeNode::state() const {
+wasi::FileStat TreeNode::state() const {
   constexpr std::uint64_t kDevice = 2;  // host files are on device 1, the standard streams on 0
   return {.device = kDevice,
           .inode = inode,
@@ -81,7 +81,7 @@ Result<std::size_t> TreeNode::read(std::uint64_t offset, std::span<char> out) co
   return offset < given.size() ? given.copy(out.data(), out.size(), offset) : 0;
 }
 
-std::uint64_t TreeNode::inode_above() const {
+std::uint64_t TreeNode::dotdot_inode() const {
   if (const TreeNodePtr above = parent.lock()) return above->inode;
   return parent_inode != 0 ? parent_inode : inode;
 }
@@ -95,7 +95,7 @@ TreeNodePtr make_node(FileType type, std::uint64_t inode, std::uint64_t now) {
 }
 
 void expand(const TreeNodePtr& directory) {
-  for_each_given_entry(*directory, [&directory](std::string_view name, TreeNodePtr& node) {
+  for_each_input_entry(*directory, [&directory](std::string_view name, TreeNodePtr& node) {
     if (node->is(FileType::directory)) {
       node->writable = directory->writable;
       node->parent = directory;
@@ -109,21 +109,21 @@ void expand(const TreeNodePtr& directory) {
 
 TreeNodePtr find_entry(const TreeNodePtr& directory, std::string_view name) {
   if (directory->writable) expand(directory);
-  const GivenBelow& below = directory->below;
+  const InputSubtree& below = directory->below;
   if (below.files.empty()) {
     const auto entry = directory->entries.find(name);
     return entry == directory->entries.end() ? nullptr : entry->second;
   }
-  const std::span<GivenLeaf> alike = files_beginning(below, name);
+  const std::span<InputLeaf> alike = files_with_prefix(below, name);
   if (alike.empty()) return nullptr;
   if (alike.front().path.size() == below.offset + name.size()) return alike.front().node;
-  const std::span<GivenLeaf> inside = files_beginning(below, std::string(name) + '/');
+  const std::span<InputLeaf> inside = files_with_prefix(below, std::string(name) + '/');
   return inside.empty() ? nullptr : make_subdirectory(*directory, name, inside);
 }
 
 TreeEntries list_entries(const TreeNode& directory) {
   TreeEntries entries = directory.entries;
-  for_each_given_entry(directory, [&entries](std::string_view name, const TreeNodePtr& node) {
+  for_each_input_entry(directory, [&entries](std::string_view name, const TreeNodePtr& node) {
     entries.emplace(name, node);
   });
   return entries;

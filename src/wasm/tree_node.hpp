@@ -23,7 +23,7 @@ using TreeNodePtr = std::shared_ptr<TreeNode>;
 using TreeEntries = std::map<std::string, TreeNodePtr, std::less<>>;
 
 /// An input file.
-struct GivenLeaf {
+struct InputLeaf {
   std::string_view path;
   /// If this is the first file under its ancestor at depth N, that ancestor's inode is this plus N.
   std::uint64_t inode_base = 0;
@@ -31,8 +31,8 @@ struct GivenLeaf {
 };
 
 /// The input files under a directory that have not been moved to its `entries` yet.
-struct GivenBelow {
-  std::span<GivenLeaf> files = {};  ///< sorted by path
+struct InputSubtree {
+  std::span<InputLeaf> files = {};  ///< sorted by path
   std::size_t offset = 0;           ///< length of the directory's prefix in their paths
   std::uint64_t depth = 0;          ///< the directory's original depth; 0 for the root
 };
@@ -49,7 +49,7 @@ struct TreeNode {
 
   // Directories only. A directory uses either `entries` or `below`.
   TreeEntries entries = {};
-  GivenBelow below = {};
+  InputSubtree below = {};
   std::weak_ptr<TreeNode> parent = {};
   std::uint64_t parent_inode = 0;  ///< replaces `parent` if the parent does not own this node
 
@@ -60,10 +60,10 @@ struct TreeNode {
   [[nodiscard]] bool is(wasi::FileType wanted) const { return type == wanted; }
   [[nodiscard]] bool has_entries() const { return !entries.empty() || !below.files.empty(); }
   [[nodiscard]] std::uint64_t size() const;
-  [[nodiscard]] wasi::FileState state() const;
+  [[nodiscard]] wasi::FileStat state() const;
 
   /// Returns the inode number of `..`.
-  [[nodiscard]] std::uint64_t inode_above() const;
+  [[nodiscard]] std::uint64_t dotdot_inode() const;
 
   /// Reads from `offset` into `out`. Returns the number of bytes read, which is short at EOF. Fails
   /// only on disk errors.

@@ -11,12 +11,12 @@ namespace {
 
 /// Preview 1's `fdstat`. The standard streams report an unknown type. They are not terminals, so
 /// libc buffers them, and not regular files, so programs do not seek in them.
-struct DescriptorState {
+struct DescriptorStat {
   uint64_t type_and_flags = 0;
   uint64_t rights = 0;
   uint64_t rights_inheriting = 0;
 };
-static_assert(sizeof(DescriptorState) == 24 && offsetof(DescriptorState, rights) == 8);
+static_assert(sizeof(DescriptorStat) == 24 && offsetof(DescriptorStat, rights) == 8);
 
 bool is_open(const Call& call, uint32_t fd) {
   const auto& descriptors = call.wasi.descriptors;
@@ -43,12 +43,12 @@ int stream_of(const Call& call, uint32_t fd) {
   return stream != nullptr ? stream->number : -1;
 }
 
-Errno refuse_descriptor(const Call& call, uint32_t fd, Errno error) {
+Errno descriptor_error(const Call& call, uint32_t fd, Errno error) {
   return is_open(call, fd) ? error : Errno::bad_descriptor;
 }
 
 Errno fd_fdstat_get(Call& call, uint32_t fd, uint32_t result) {
-  DescriptorState state;
+  DescriptorStat state;
   if (const int stream = stream_of(call, fd); stream >= 0) {
     state.rights = kRightPoll | (stream == 0 ? kRightRead : kRightWrite);
   } else if (const auto* file = open_as<OpenFile>(call, fd)) {
@@ -57,7 +57,7 @@ Errno fd_fdstat_get(Call& call, uint32_t fd, uint32_t result) {
   } else if (const auto* directory = open_as<OpenDirectory>(call, fd)) {
     state = {.type_and_flags = std::to_underlying(FileType::directory),
              .rights = directory->rights,
-             .rights_inheriting = directory->rights_below};
+             .rights_inheriting = directory->inheritable_rights};
   } else {
     return Errno::bad_descriptor;
   }
@@ -66,7 +66,7 @@ Errno fd_fdstat_get(Call& call, uint32_t fd, uint32_t result) {
 
 Errno fd_filestat_get(Call& call, uint32_t fd, uint32_t result) {
   if (const int stream = stream_of(call, fd); stream >= 0) {
-    return store_result(call, result, FileState{.inode = static_cast<uint64_t>(stream)});
+    return store_result(call, result, FileStat{.inode = static_cast<uint64_t>(stream)});
   }
   const Location* location = location_of(call, fd);
   if (location == nullptr) return Errno::bad_descriptor;
@@ -94,25 +94,25 @@ Errno fd_renumber(Call& call, uint32_t from, uint32_t to) {
 Errno fd_fdstat_set_flags(Call& call, uint32_t fd, uint32_t flags) {
   auto* file = open_as<OpenFile>(call, fd);
   if (file != nullptr && in_tree(file->location)) file->flags = static_cast<uint16_t>(flags);
-  return refuse_descriptor(call, fd,
-                           Errno::success);  // I/O never blocks here
+  return descriptor_error(call, fd,
+                          Errno::success);  // I/O never blocks here
 }
 
-Errno fd_fdstat_set_rights(Call& call, uint32_t fd, uint64_t rights, uint64_t rights_below) {
+Errno fd_fdstat_set_rights(Call& call, uint32_t fd, uint64_t rights, uint64_t inheritable_rights) {
   if (auto* file = open_as<OpenFile>(call, fd); file != nullptr && in_tree(file->location)) {
     return reduce(file->rights, rights);
   }
   auto* directory = open_as<OpenDirectory>(call, fd);
   if (directory == nullptr || !in_tree(directory->location)) {
-    return refuse_descriptor(call, fd, Errno::not_capable);
+    return descriptor_error(call, fd, Errno::not_capable);
   }
-  uint64_t below = directory->rights_below;
-  if (const Errno error = reduce(below, rights_below); error != Errno::success) return error;
+  uint64_t below = directory->inheritable_rights;
+  if (const Errno error = reduce(below, inheritable_rights); error != Errno::success) return error;
   const Errno error = reduce(directory->rights, rights);
-  if (error == Errno::success) directory->rights_below = below;
+  if (error == Errno::success) directory->inheritable_rights = below;
   return error;
 }
 
-Errno fd_sync(Call& call, uint32_t fd) { return refuse_descriptor(call, fd, Errno::success); }
+Errno fd_sync(Call& call, uint32_t fd) { return descriptor_error(call, fd, Errno::success); }
 
 }  // namespace vcp::wasm::wasi

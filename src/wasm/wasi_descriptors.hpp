@@ -39,11 +39,11 @@ struct OpenFile {
 struct OpenDirectory {
   Location location;
   std::string name = {};  ///< the path that the program sees, if preopened; otherwise empty
-  std::uint64_t rights = wasi::kRightsToLookBelow;
+  std::uint64_t rights = wasi::kRightsToReadDirectory;
   /// The inheritable rights. wasi-libc requests only these, so they include writing: opening a file
   /// for writing then fails immediately, rather than at each write.
-  std::uint64_t rights_below =
-      wasi::kRightsToLookBelow | wasi::kRightsToReadFile | wasi::kRightWrite;
+  std::uint64_t inheritable_rights =
+      wasi::kRightsToReadDirectory | wasi::kRightsToReadFile | wasi::kRightWrite;
   std::string listing = {};  ///< the entries, encoded as fd_readdir returns them
 };
 

@@ -26,14 +26,14 @@ void open_tree(Call& call) {
   std::shared_ptr<Storage> storage;
   if (invocation.output_directory) {
     auto created = Storage::create(invocation.output_directory->storage);
-    if (!created) return wasi::stop_for(call, created.error());
+    if (!created) return wasi::stop_on_file_error(call, created.error());
     storage = std::move(*created);
   }
   call.wasi.files =
       std::make_shared<FileTree>(invocation.files, invocation.output_directory, std::move(storage));
-  if (invocation.output_directory && invocation.output_directory->keeps_given) {
-    const Result<> taken = call.wasi.files->take_over();
-    if (!taken) return wasi::stop_for(call, taken.error());
+  if (invocation.output_directory && invocation.output_directory->inputs_writable) {
+    const Result<> taken = call.wasi.files->make_inputs_writable();
+    if (!taken) return wasi::stop_on_file_error(call, taken.error());
   }
   call.wasi.descriptors.emplace_back(wasi::open_directory(call.wasi.files->root(), "/"));
 }
@@ -68,13 +68,13 @@ struct Entry {
 
 /// Preview 1's `dirent`, which is followed by the name. The cookie is the offset of the next entry
 /// in the listing.
-struct EntryHead {
+struct EntryHeader {
   uint64_t next_cookie;
   uint64_t inode;
   uint32_t name_bytes;
   uint32_t type;
 };
-static_assert(sizeof(EntryHead) == 24 && offsetof(EntryHead, type) == 20);
+static_assert(sizeof(EntryHeader) == 24 && offsetof(EntryHeader, type) == 20);
 
 std::size_t listing_bytes(const Call& call) {
   std::size_t total = 0;
@@ -101,7 +101,7 @@ class Entries {
   explicit Entries(Call& call) : call_(call), room_(kMaxListingBytes - listing_bytes(call)) {}
 
   Errno add(Entry entry) {
-    const std::size_t size = sizeof(EntryHead) + entry.name.size();
+    const std::size_t size = sizeof(EntryHeader) + entry.name.size();
     if (size > room_) return Errno::out_of_memory;
     room_ -= size;
     all.push_back(std::move(entry));
@@ -139,7 +139,7 @@ Errno read_entries(Call& call, const Descriptor& directory, Entries& entries) {
 Errno read_entries(Call& call, const TreeNodePtr& directory, Entries& entries) {
   Errno error = entries.add({".", directory->inode, FileType::directory});
   if (error == Errno::success) {
-    error = entries.add({"..", directory->inode_above(), FileType::directory});
+    error = entries.add({"..", directory->dotdot_inode(), FileType::directory});
   }
   for (const auto& [name, node] : list_entries(*directory)) {
     if (error != Errno::success || call.stopped()) break;
@@ -158,8 +158,8 @@ Errno list(Call& call, OpenDirectory& directory) {
   }
   std::string& listing = directory.listing;
   for (const Entry& entry : entries.all) {
-    const EntryHead head{
-        .next_cookie = listing.size() + sizeof(EntryHead) + entry.name.size(),
+    const EntryHeader head{
+        .next_cookie = listing.size() + sizeof(EntryHeader) + entry.name.size(),
         .inode = entry.inode,
         .name_bytes = static_cast<uint32_t>(entry.name.size()),
         .type = std::to_underlying(entry.type),
@@ -193,7 +193,7 @@ Errno fd_prestat_dir_name(Call& call, uint32_t fd, uint32_t pointer, uint32_t si
 Errno fd_readdir(Call& call, uint32_t fd, uint32_t pointer, uint32_t size, uint64_t cookie,
                  uint32_t result) {
   auto* directory = open_as<OpenDirectory>(call, fd);
-  if (directory == nullptr) return refuse_descriptor(call, fd, Errno::not_a_directory);
+  if (directory == nullptr) return descriptor_error(call, fd, Errno::not_a_directory);
   uint8_t* target = call.memory_at(pointer, size);
   if (target == nullptr) return Errno::fault;
   if (cookie == 0) {

@@ -19,9 +19,9 @@ namespace {
 constexpr uint64_t kMaxPosition = std::numeric_limits<off_t>::max();
 
 /// Returns the error for an operation that requires a regular file, when `fd` is not one.
-Errno refuse_no_file(const Call& call, uint32_t fd, Errno of_a_stream) {
+Errno not_a_file_error(const Call& call, uint32_t fd, Errno stream_error) {
   if (open_as<OpenDirectory>(call, fd) != nullptr) return Errno::is_a_directory;
-  return refuse_descriptor(call, fd, of_a_stream);
+  return descriptor_error(call, fd, stream_error);
 }
 
 /// Reads one chunk and returns the number of bytes read, which is short at EOF.
@@ -29,7 +29,7 @@ std::expected<uint32_t, Errno> read_part(Call& call, const Location& file, uint6
                                          std::span<char> out) {
   if (const auto* node = std::get_if<TreeNodePtr>(&file)) {
     const auto count = (*node)->read(offset, out);
-    if (!count) stop_for(call, count.error());
+    if (!count) stop_on_file_error(call, count.error());
     return static_cast<uint32_t>(count.value_or(0));
   }
   const int host = std::get<Descriptor>(file).get();
@@ -83,8 +83,8 @@ std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64
     for (uint32_t at = 0; at < vector.size && !call.stopped(); at += kChunkBytes) {
       const std::string_view part = bytes.substr(at, kChunkBytes);
       if (!call.charge(part.size())) break;
-      const Result<> written = changing(call).write(node, offset + done + at, part);
-      if (!written) stop_for(call, written.error());
+      const Result<> written = mutable_tree(call).write(node, offset + done + at, part);
+      if (!written) stop_on_file_error(call, written.error());
       call.check_time();
     }
     done += vector.size;
@@ -93,19 +93,19 @@ std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64
 }
 
 /// Returns the open file if `fd` is writable, or else the error to report.
-std::expected<OpenFile*, Errno> file_to_change(Call& call, uint32_t fd, Errno of_a_stream) {
+std::expected<OpenFile*, Errno> file_to_change(Call& call, uint32_t fd, Errno stream_error) {
   const Location* location = location_of(call, fd);
   if (location != nullptr && !in_tree(*location)) return std::unexpected(Errno::read_only);
   auto* file = open_as<OpenFile>(call, fd);
-  if (file == nullptr) return std::unexpected(refuse_no_file(call, fd, of_a_stream));
+  if (file == nullptr) return std::unexpected(not_a_file_error(call, fd, stream_error));
   if ((file->rights & kRightWrite) == 0) return std::unexpected(Errno::bad_descriptor);
   return file;
 }
 
 Errno resize(Call& call, const OpenFile& file, uint64_t size) {
   if (size > kMaxPosition) return Errno::invalid;
-  const Result<> resized = changing(call).resize(*std::get<TreeNodePtr>(file.location), size);
-  if (!resized) stop_for(call, resized.error());
+  const Result<> resized = mutable_tree(call).resize(*std::get<TreeNodePtr>(file.location), size);
+  if (!resized) stop_on_file_error(call, resized.error());
   return Errno::success;
 }
 
@@ -114,7 +114,7 @@ Errno resize(Call& call, const OpenFile& file, uint64_t size) {
 Errno fd_read(Call& call, uint32_t fd, uint32_t pointer, uint32_t count, uint32_t result) {
   if (stream_of(call, fd) == 0) return read_input(call, pointer, count, result);
   auto* file = open_as<OpenFile>(call, fd);
-  if (file == nullptr) return refuse_no_file(call, fd, Errno::bad_descriptor);
+  if (file == nullptr) return not_a_file_error(call, fd, Errno::bad_descriptor);
   if ((file->rights & kRightRead) == 0) return Errno::bad_descriptor;
   const auto done = read_at(call, *file, file->position, pointer, count);
   if (!done) return done.error();
@@ -125,7 +125,7 @@ Errno fd_read(Call& call, uint32_t fd, uint32_t pointer, uint32_t count, uint32_
 Errno fd_pread(Call& call, uint32_t fd, uint32_t pointer, uint32_t count, uint64_t offset,
                uint32_t result) {
   const auto* file = open_as<OpenFile>(call, fd);
-  if (file == nullptr) return refuse_no_file(call, fd, Errno::not_seekable);
+  if (file == nullptr) return not_a_file_error(call, fd, Errno::not_seekable);
   if ((file->rights & kRightRead) == 0) return Errno::bad_descriptor;
   if (offset > kMaxPosition) return Errno::invalid;
   const auto done = read_at(call, *file, offset, pointer, count);
@@ -136,7 +136,7 @@ Errno fd_seek(Call& call, uint32_t fd, uint64_t offset, uint32_t whence, uint32_
   constexpr uint32_t kFromCurrent = 1;
   constexpr uint32_t kFromEnd = 2;
   auto* file = open_as<OpenFile>(call, fd);
-  if (file == nullptr) return refuse_no_file(call, fd, Errno::not_seekable);
+  if (file == nullptr) return not_a_file_error(call, fd, Errno::not_seekable);
   if (whence > kFromEnd) return Errno::invalid;
   uint64_t origin = 0;
   if (whence == kFromCurrent) origin = file->position;
@@ -150,13 +150,13 @@ Errno fd_seek(Call& call, uint32_t fd, uint64_t offset, uint32_t whence, uint32_
 
 Errno fd_tell(Call& call, uint32_t fd, uint32_t result) {
   const auto* file = open_as<OpenFile>(call, fd);
-  if (file == nullptr) return refuse_no_file(call, fd, Errno::not_seekable);
+  if (file == nullptr) return not_a_file_error(call, fd, Errno::not_seekable);
   return store_result(call, result, file->position);
 }
 
 Errno fd_advise(Call& call, uint32_t fd, uint64_t, uint64_t, uint32_t) {
   if (open_as<OpenFile>(call, fd) != nullptr) return Errno::success;  // advice may be ignored
-  return refuse_no_file(call, fd, Errno::not_seekable);
+  return not_a_file_error(call, fd, Errno::not_seekable);
 }
 
 Errno fd_write(Call& call, uint32_t fd, uint32_t pointer, uint32_t count, uint32_t result) {

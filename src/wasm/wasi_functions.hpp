@@ -65,7 +65,7 @@ template <class T>
 [[nodiscard]] int stream_of(const Call& call, uint32_t fd);
 
 /// Returns `error` if `fd` is open, and `bad_descriptor` otherwise.
-[[nodiscard]] Errno refuse_descriptor(const Call& call, uint32_t fd, Errno error);
+[[nodiscard]] Errno descriptor_error(const Call& call, uint32_t fd, Errno error);
 
 /// Returns the file or directory that `fd` refers to, or null if it is neither.
 [[nodiscard]] const Location* location_of(const Call& call, uint32_t fd);
@@ -96,7 +96,7 @@ Errno fd_filestat_get(Call& call, uint32_t fd, uint32_t result);
 Errno fd_close(Call& call, uint32_t fd);
 Errno fd_renumber(Call& call, uint32_t from, uint32_t to);
 Errno fd_fdstat_set_flags(Call& call, uint32_t fd, uint32_t flags);
-Errno fd_fdstat_set_rights(Call& call, uint32_t fd, uint64_t rights, uint64_t rights_below);
+Errno fd_fdstat_set_rights(Call& call, uint32_t fd, uint64_t rights, uint64_t inheritable_rights);
 Errno fd_sync(Call& call, uint32_t fd);
 
 // The standard streams.

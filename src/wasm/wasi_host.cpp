@@ -23,7 +23,7 @@ FileType file_type(mode_t mode) {
   return S_ISLNK(mode) ? FileType::link : FileType::unknown;
 }
 
-FileState file_state(Call& call, const struct stat& status) {
+FileStat file_state(Call& call, const struct stat& status) {
   constexpr uint64_t kDevice = 1;  // the standard streams are on device 0
   return {.device = kDevice,
           .inode = call.wasi.file_numbers.of(status.st_dev, status.st_ino),

@@ -14,7 +14,7 @@ namespace vcp::wasm::wasi {
 [[nodiscard]] FileType file_type(mode_t mode);
 
 /// Returns a file's type, size and virtual inode number. Reveals nothing else about the host.
-[[nodiscard]] FileState file_state(Call& call, const struct stat& status);
+[[nodiscard]] FileStat file_state(Call& call, const struct stat& status);
 
 /// Returns the current size of the file in bytes.
 [[nodiscard]] uint64_t size_of(const OpenFile& file);

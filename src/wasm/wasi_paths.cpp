@@ -19,7 +19,7 @@ namespace {
 /// Limits on a program's open descriptors, including the standard streams. The limit is lower
 /// without a FileTree, because each open host file uses one of this process's descriptors.
 constexpr std::size_t kMaxDescriptors = 64;
-constexpr std::size_t kMaxDescriptorsOfTree = 1'024;
+constexpr std::size_t kMaxDescriptorsWithTree = 1'024;
 
 /// A resolved host path. The descriptor is opened with O_PATH, which has no side effects on a
 /// device or a pipe.
@@ -32,11 +32,11 @@ std::expected<Found, Errno> find(Call& call, uint32_t fd, uint32_t lookup, uint3
                                  uint32_t size) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
   if (directory == nullptr) {
-    return std::unexpected(refuse_descriptor(call, fd, Errno::not_a_directory));
+    return std::unexpected(descriptor_error(call, fd, Errno::not_a_directory));
   }
   const auto path = load_path(call, pointer, size);
   if (!path) return std::unexpected(path.error());
-  Located host =
+  LookupResult host =
       find_beneath(std::get<Descriptor>(directory->location), *path, (lookup & kFollowLinks) != 0);
   if (!host) return std::unexpected(host_error(call, host.error()));
   Found found{std::move(*host)};
@@ -69,7 +69,7 @@ Errno add(Call& call, ProgramDescriptor opened, uint32_t result) {
     return std::holds_alternative<std::monostate>(descriptor);
   });
   const auto number = static_cast<std::size_t>(free - descriptors.begin());
-  const std::size_t most = call.wasi.files ? kMaxDescriptorsOfTree : kMaxDescriptors;
+  const std::size_t most = call.wasi.files ? kMaxDescriptorsWithTree : kMaxDescriptors;
   if (number >= most) return Errno::too_many_descriptors;
   if (!store(call, result, static_cast<uint32_t>(number))) return Errno::fault;
   if (number == descriptors.size()) descriptors.emplace_back();
@@ -78,7 +78,7 @@ Errno add(Call& call, ProgramDescriptor opened, uint32_t result) {
 }
 
 /// Returns true if `fd` is a directory in the program's FileTree.
-bool is_of_tree(const Call& call, uint32_t fd) {
+bool is_tree_directory(const Call& call, uint32_t fd) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
   return directory != nullptr && in_tree(directory->location);
 }
@@ -97,7 +97,7 @@ std::expected<std::string, Errno> load_path(Call& call, uint32_t pointer, uint32
 
 Errno path_open(Call& call, uint32_t fd, uint32_t lookup, uint32_t pointer, uint32_t size,
                 uint32_t flags, uint64_t rights, uint64_t, uint32_t state, uint32_t result) {
-  if (is_of_tree(call, fd)) {
+  if (is_tree_directory(call, fd)) {
     const auto place = find_in_tree(call, fd, last_link(lookup), pointer, size);
     if (!place) return place.error();
     auto opened =
@@ -105,7 +105,7 @@ Errno path_open(Call& call, uint32_t fd, uint32_t lookup, uint32_t pointer, uint
     return opened ? add(call, std::move(*opened), result) : opened.error();
   }
   if ((flags & (kCreate | kTruncate)) != 0 || (rights & kRightWrite) != 0) {
-    return refuse_descriptor(
+    return descriptor_error(
         call, fd,
         open_as<OpenDirectory>(call, fd) != nullptr ? Errno::read_only : Errno::not_a_directory);
   }
@@ -118,7 +118,7 @@ Errno path_open(Call& call, uint32_t fd, uint32_t lookup, uint32_t pointer, uint
 
 Errno path_filestat_get(Call& call, uint32_t fd, uint32_t lookup, uint32_t pointer, uint32_t size,
                         uint32_t result) {
-  if (is_of_tree(call, fd)) {
+  if (is_tree_directory(call, fd)) {
     const auto place = find_in_tree(call, fd, last_link(lookup), pointer, size);
     if (!place) return place.error();
     if (!place->node) return Errno::no_such_file;
@@ -132,7 +132,8 @@ Errno path_filestat_get(Call& call, uint32_t fd, uint32_t lookup, uint32_t point
 /// information about the host.
 Errno path_readlink(Call& call, uint32_t fd, uint32_t pointer, uint32_t size, uint32_t buffer,
                     uint32_t room, uint32_t result) {
-  if (is_of_tree(call, fd)) return read_link_in_tree(call, fd, pointer, size, buffer, room, result);
+  if (is_tree_directory(call, fd))
+    return read_link_in_tree(call, fd, pointer, size, buffer, room, result);
   const auto link = find(call, fd, 0, pointer, size);
   if (!link) return link.error();
   if (!S_ISLNK(link->status.st_mode)) return Errno::invalid;

@@ -22,13 +22,13 @@ uint64_t clock_origin(uint32_t clock) {
 struct Subscription {
   uint64_t userdata;
   uint8_t tag;
-  std::array<uint8_t, 7> unused;
+  std::array<uint8_t, 7> padding;
   uint32_t id;  // the clock id or the descriptor
-  uint32_t unused_too;
+  uint32_t padding2;
   uint64_t timeout;
   uint64_t precision;
   uint16_t flags;
-  std::array<uint16_t, 3> unused_as_well;
+  std::array<uint16_t, 3> padding3;
 };
 static_assert(sizeof(Subscription) == 48 && offsetof(Subscription, timeout) == 24);
 
@@ -36,7 +36,7 @@ struct Event {
   uint64_t userdata = 0;
   uint16_t error = 0;
   uint8_t type = 0;
-  std::array<uint8_t, 5> unused{};
+  std::array<uint8_t, 5> padding{};
   uint64_t bytes = 0;
   uint64_t flags = 0;
 };

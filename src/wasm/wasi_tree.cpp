@@ -27,7 +27,7 @@ Errno set_times(Call& call, TreeNode& node, uint64_t accessed, uint64_t modified
   const auto both = [which](uint32_t bits) { return (which & bits) == bits; };
   if (both(kAccessed | kAccessedNow) || both(kModified | kModifiedNow)) return Errno::invalid;
   if (!node.writable) return Errno::read_only;
-  const uint64_t now = changing(call).time();
+  const uint64_t now = mutable_tree(call).time();
   if ((which & kAccessed) != 0) node.accessed = accessed;
   if ((which & kAccessedNow) != 0) node.accessed = now;
   if ((which & kModified) != 0) node.modified = modified;
@@ -41,7 +41,7 @@ Errno make(Call& call, const std::expected<FileTree::Place, Errno>& place, FileT
            std::string target = {}) {
   if (!place) return place.error();
   if (!may_add(call)) return Errno::success;
-  const auto made = changing(call).make(*place, type);
+  const auto made = mutable_tree(call).make(*place, type);
   if (!made) return made.error();
   (*made)->target = std::move(target);
   return Errno::success;
@@ -55,16 +55,17 @@ uint64_t rights_to(const TreeNode& file, uint64_t asked) {
 }
 
 std::expected<ProgramDescriptor, Errno> open_file(Call& call, const OpenDirectory& from,
-                                                  const TreeNodePtr& file, const Opening& how) {
+                                                  const TreeNodePtr& file, const OpenOptions& how) {
   const bool truncates = (how.flags & kTruncate) != 0;
   if ((truncates || (how.rights & kRightWrite) != 0) && !file->writable) {
     return std::unexpected(Errno::read_only);
   }
-  if (truncates && (from.rights & kRightTruncateBelow) == 0) {
+  if (truncates && (from.rights & kRightPathSetSize) == 0) {
     return std::unexpected(Errno::not_capable);
   }
   if (truncates) {
-    if (const Result<> cut = changing(call).resize(*file, 0); !cut) stop_for(call, cut.error());
+    if (const Result<> cut = mutable_tree(call).resize(*file, 0); !cut)
+      stop_on_file_error(call, cut.error());
   }
   return OpenFile{.location = file,
                   .rights = rights_to(*file, how.rights),
@@ -73,23 +74,23 @@ std::expected<ProgramDescriptor, Errno> open_file(Call& call, const OpenDirector
 
 }  // namespace
 
-FileTree& changing(Call& call) {
+FileTree& mutable_tree(Call& call) {
   call.wasi.files->set_time(ProgramClock::kRealtimeStartNs + call.wasi.clock.elapsed_ns());
   return *call.wasi.files;
 }
 
-void stop_for(Call& call, const Error& error) {
+void stop_on_file_error(Call& call, const Error& error) {
   if (error.code == Code::too_large) return call.stop(Status::output_too_large, error.message);
   call.stop(Status::host_failure,
             "this machine cannot store the program's files: " + error.message);
 }
 
 OpenDirectory open_directory(TreeNodePtr node, std::string name) {
-  constexpr uint64_t kAll = kRightsToLookBelow | kRightsToChangeBelow;
+  constexpr uint64_t kAll = kRightsToReadDirectory | kRightsToChangeDirectory;
   return {.location = std::move(node),
           .name = std::move(name),
           .rights = kAll,
-          .rights_below = kAll | kRightsToReadFile | kRightsToChangeFile};
+          .inheritable_rights = kAll | kRightsToReadFile | kRightsToChangeFile};
 }
 
 std::expected<FileTree::Place, Errno> find_in_tree(Call& call, uint32_t fd,
@@ -97,7 +98,7 @@ std::expected<FileTree::Place, Errno> find_in_tree(Call& call, uint32_t fd,
                                                    uint32_t size) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
   if (directory == nullptr) {
-    return std::unexpected(refuse_descriptor(call, fd, Errno::not_a_directory));
+    return std::unexpected(descriptor_error(call, fd, Errno::not_a_directory));
   }
   if (!in_tree(directory->location)) return std::unexpected(Errno::read_only);
   const auto path = load_path(call, pointer, size);
@@ -107,7 +108,7 @@ std::expected<FileTree::Place, Errno> find_in_tree(Call& call, uint32_t fd,
 
 std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
                                                      const FileTree::Place& place,
-                                                     const Opening& how) {
+                                                     const OpenOptions& how) {
   const bool creates = (how.flags & kCreate) != 0;
   const bool wants_directory = (how.flags & kDirectory) != 0;
   const auto& from = *open_as<OpenDirectory>(call, fd);
@@ -115,7 +116,7 @@ std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
     if (!creates) return std::unexpected(Errno::no_such_file);
     if (wants_directory) return std::unexpected(Errno::invalid);
     if (!may_add(call)) return std::unexpected(Errno::success);
-    const auto made = changing(call).make(place, FileType::regular);
+    const auto made = mutable_tree(call).make(place, FileType::regular);
     return made ? open_file(call, from, *made, how) : std::unexpected(made.error());
   }
   if (creates && (how.flags & kExclusive) != 0) return std::unexpected(Errno::exists);
@@ -183,7 +184,7 @@ Errno path_link(Call& call, uint32_t from, uint32_t lookup, uint32_t from_pointe
   if (!place) return place.error();
   if ((lookup & kFollowLinks) != 0) return Errno::invalid;
   if (!source->node) return Errno::no_such_file;
-  return may_add(call) ? changing(call).link(source->node, *place) : Errno::success;
+  return may_add(call) ? mutable_tree(call).link(source->node, *place) : Errno::success;
 }
 
 Errno path_rename(Call& call, uint32_t from, uint32_t from_pointer, uint32_t from_size, uint32_t to,
@@ -191,17 +192,17 @@ Errno path_rename(Call& call, uint32_t from, uint32_t from_pointer, uint32_t fro
   const auto source = find_in_tree(call, from, kChange, from_pointer, from_size);
   if (!source) return source.error();
   const auto place = find_in_tree(call, to, kChange, to_pointer, to_size);
-  return place ? changing(call).rename(*source, *place) : place.error();
+  return place ? mutable_tree(call).rename(*source, *place) : place.error();
 }
 
 Errno path_remove_directory(Call& call, uint32_t fd, uint32_t pointer, uint32_t size) {
   const auto place = find_in_tree(call, fd, kChange, pointer, size);
-  return place ? changing(call).remove(*place, true) : place.error();
+  return place ? mutable_tree(call).remove(*place, true) : place.error();
 }
 
 Errno path_unlink_file(Call& call, uint32_t fd, uint32_t pointer, uint32_t size) {
   const auto place = find_in_tree(call, fd, kChange, pointer, size);
-  return place ? changing(call).remove(*place, false) : place.error();
+  return place ? mutable_tree(call).remove(*place, false) : place.error();
 }
 
 }  // namespace vcp::wasm::wasi

@@ -31,7 +31,7 @@ inline constexpr uint32_t kTruncate = 8;
 }
 
 /// The options passed to path_open.
-struct Opening {
+struct OpenOptions {
   uint32_t flags;
   uint64_t rights;
   uint32_t state;  ///< `fdflags`
@@ -40,16 +40,16 @@ struct Opening {
 /// Opens the entry at `place`, which was resolved relative to `fd`. Creates a file if requested.
 [[nodiscard]] std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
                                                                    const FileTree::Place& place,
-                                                                   const Opening& how);
+                                                                   const OpenOptions& how);
 
 [[nodiscard]] Errno read_link_in_tree(Call& call, uint32_t fd, uint32_t pointer, uint32_t size,
                                       uint32_t buffer, uint32_t room, uint32_t result);
 
 /// Returns the tree for modification, after setting its time to the program's clock.
-[[nodiscard]] FileTree& changing(Call& call);
+[[nodiscard]] FileTree& mutable_tree(Call& call);
 
 /// Stops the call after a file operation in the tree has failed, because either the size limit was
 /// exceeded or the host's disk failed.
-void stop_for(Call& call, const Error& error);
+void stop_on_file_error(Call& call, const Error& error);
 
 }  // namespace vcp::wasm::wasi

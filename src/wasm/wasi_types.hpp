@@ -41,7 +41,7 @@ enum class Errno : uint16_t {
 enum class FileType : uint8_t { unknown = 0, directory = 3, regular = 4, link = 7 };
 
 /// File metadata (`filestat`). Times are in nanoseconds since 1970.
-struct FileState {
+struct FileStat {
   uint64_t device = 0;
   uint64_t inode = 0;
   uint64_t type = 0;
@@ -51,14 +51,14 @@ struct FileState {
   uint64_t modified = 0;
   uint64_t changed = 0;
 };
-static_assert(sizeof(FileState) == 64);
+static_assert(sizeof(FileStat) == 64);
 
 /// Returns the mask for one bit of `rights`, the set of operations that a descriptor allows.
 constexpr uint64_t right(int bit) { return uint64_t{1} << bit; }
 
 inline constexpr uint64_t kRightRead = right(1);
 inline constexpr uint64_t kRightWrite = right(6);
-inline constexpr uint64_t kRightTruncateBelow = right(19);
+inline constexpr uint64_t kRightPathSetSize = right(19);
 inline constexpr uint64_t kRightPoll = right(27);
 
 /// File rights: read, seek, tell, advise, stat and poll.
@@ -68,11 +68,11 @@ inline constexpr uint64_t kRightsToReadFile =
 inline constexpr uint64_t kRightsToChangeFile =
     kRightWrite | right(0) | right(3) | right(4) | right(8) | right(22) | right(23);
 /// Directory rights: open entries, list them, read links, and stat entries or the directory itself.
-inline constexpr uint64_t kRightsToLookBelow =
+inline constexpr uint64_t kRightsToReadDirectory =
     right(13) | right(14) | right(15) | right(18) | right(21);
 /// Directory rights: create, link, rename, truncate and remove entries, and set times.
-inline constexpr uint64_t kRightsToChangeBelow =
-    right(9) | right(10) | right(11) | right(12) | right(16) | right(17) | kRightTruncateBelow |
+inline constexpr uint64_t kRightsToChangeDirectory =
+    right(9) | right(10) | right(11) | right(12) | right(16) | right(17) | kRightPathSetSize |
     right(20) | right(23) | right(24) | right(25) | right(26);
 
 /// The `fdflags` bit that makes each write append to the file.

@@ -75,14 +75,14 @@ struct Jacobian {
     const E h = q.x * zz - p.x;
     const E half_r = q.y * p.z * zz - p.y;
     if (h.is_zero()) return half_r.is_zero() ? p.doubled() : infinity();
-    return p.along(h, half_r, zz);
+    return p.finish_mixed_add(h, half_r, zz);
   }
 
   /// Returns this + q without checking for exceptional cases. Neither point may be infinity, and q
   /// must not be ±this.
-  [[nodiscard]] Jacobian plus_other(const Affine<E>& q) const {
+  [[nodiscard]] Jacobian plus_distinct(const Affine<E>& q) const {
     const E zz = z.squared();
-    return along(q.x * zz - x, q.y * z * zz - y, zz);
+    return finish_mixed_add(q.x * zz - x, q.y * z * zz - y, zz);
   }
 
   friend Jacobian operator+(const Jacobian& p, const Jacobian& q) {
@@ -127,7 +127,7 @@ struct Jacobian {
 
  private:
   /// Completes madd-2007-bl, given its intermediate values H, r/2 and Z².
-  [[nodiscard]] Jacobian along(const E& h, const E& half_r, const E& zz) const {
+  [[nodiscard]] Jacobian finish_mixed_add(const E& h, const E& half_r, const E& zz) const {
     const E hh = h.squared();
     const E i = hh.doubled().doubled();
     const E j = h * i;

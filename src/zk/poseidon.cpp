@@ -12,7 +12,7 @@ namespace {
 constexpr unsigned kFieldBits = 254;
 
 /// The number of partial rounds for each input count (eprint 2019/458, table 2, plus a margin).
-constexpr std::array<unsigned, Poseidon::kMostInputs> kPartialRounds = {
+constexpr std::array<unsigned, Poseidon::kMaxInputs> kPartialRounds = {
     56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65, 70, 60, 64, 68};
 
 /// The parameter generator Grain (eprint 2019/458, appendix E), an 80-bit shift register seeded

@@ -57,7 +57,7 @@ Jacobian<Lanes> scaled_p(Eight pairs) {
     const Lanes::Mask a = bits(pairs, &Weight::a, i);
     const Lanes::Mask b = bits(pairs, &Weight::b, i);
     sum = sum.doubled();
-    const Jacobian<Lanes> next = sum.plus_other(step(a, b));
+    const Jacobian<Lanes> next = sum.plus_distinct(step(a, b));
     sum = {Lanes::select(a | b, next.x, sum.x), Lanes::select(a | b, next.y, sum.y),
            Lanes::select(a | b, next.z, sum.z)};
   }

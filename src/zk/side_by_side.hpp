@@ -22,11 +22,11 @@ using Fp12 = std::array<Fp2, 6>;
 
 /// A function that returns the product of the Miller loops of `pairs`, or nullopt if some q does
 /// not have order r. The number of pairs must be a multiple of eight.
-using SideBySide = std::optional<Fp12>(std::span<const ScaledPair> pairs);
+using BatchMillerLoops = std::optional<Fp12>(std::span<const ScaledPair> pairs);
 
 #if defined(__x86_64__)
 /// Computes eight loops at a time. Requires Lanes::available().
-SideBySide miller_loops_by_eight;
+BatchMillerLoops miller_loops_by_eight;
 #endif
 
 }  // namespace vcp::zk

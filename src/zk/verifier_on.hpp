@@ -17,7 +17,7 @@ template <class Isa>
 class VerifierOn final : public Verifier {
  public:
   /// If `by_eight` is null, batches are verified without SIMD.
-  VerifierOn(const VerifyingKey& key, SideBySide* by_eight)
+  VerifierOn(const VerifyingKey& key, BatchMillerLoops* by_eight)
       : by_eight_(by_eight),
         filler_{.a = key.alpha, .b = key.beta, .c = {}},
         alpha_beta_(pairing(Point(key.alpha), TwistAffine(key.beta))),
@@ -47,12 +47,12 @@ class VerifierOn final : public Verifier {
   [[nodiscard]] std::vector<Verdict> verify_batch(std::span<const Claim> claims,
                                                   Random& random) const override {
     std::vector<Verdict> verdicts;
-    std::vector<std::size_t> sound;
+    std::vector<std::size_t> well_formed;
     for (const auto& [proof, signals] : claims) {
       verdicts.push_back(inspect(*proof, signals));
-      if (verdicts.back() == Verdict::valid) sound.push_back(verdicts.size() - 1);
+      if (verdicts.back() == Verdict::valid) well_formed.push_back(verdicts.size() - 1);
     }
-    settle(claims, sound, verdicts, random);
+    verify_subset(claims, well_formed, verdicts, random);
     return verdicts;
   }
 
@@ -64,11 +64,11 @@ class VerifierOn final : public Verifier {
 
   /// The window widths of the tables of odd multiples, for the key's points and for a proof's A.
   static constexpr unsigned kTableWidth = 7;
-  static constexpr unsigned kOnceWidth = 5;
+  static constexpr unsigned kProofTableWidth = 5;
   /// Smaller batches are verified one proof at a time.
-  static constexpr std::size_t kSmallestBatch = 2;
+  static constexpr std::size_t kMinBatchSize = 2;
   /// Smaller batches are faster without `by_eight_`.
-  static constexpr std::size_t kFewestForEights = 4;
+  static constexpr std::size_t kMinBatchSizeForLanes = 4;
 
   struct FixedTerm {
     Jacobian<F> p;
@@ -125,16 +125,16 @@ class VerifierOn final : public Verifier {
 
   /// Sets the verdicts of the claims with the indices in `numbers`. All are valid if their
   /// combination holds; otherwise each half is verified recursively.
-  void settle(std::span<const Claim> claims, std::span<const std::size_t> numbers,
-              std::span<Verdict> verdicts, Random& random) const {
-    if (numbers.size() < kSmallestBatch) {
+  void verify_subset(std::span<const Claim> claims, std::span<const std::size_t> numbers,
+                     std::span<Verdict> verdicts, Random& random) const {
+    if (numbers.size() < kMinBatchSize) {
       for (const std::size_t n : numbers) verdicts[n] = verify(*claims[n].proof, claims[n].signals);
       return;
     }
     if (combination_holds(claims, numbers, random)) return;
     const std::size_t half = numbers.size() / 2;
-    settle(claims, numbers.first(half), verdicts, random);
-    settle(claims, numbers.subspan(half), verdicts, random);
+    verify_subset(claims, numbers.first(half), verdicts, random);
+    verify_subset(claims, numbers.subspan(half), verdicts, random);
   }
 
   /// Returns true if every Bᵢ has order r and, for random rᵢ,
@@ -143,7 +143,7 @@ class VerifierOn final : public Verifier {
   /// extra rᵢ are then included in the first sum on the right.
   [[nodiscard]] bool combination_holds(std::span<const Claim> claims,
                                        std::span<const std::size_t> numbers, Random& random) const {
-    const bool eights = by_eight_ != nullptr && numbers.size() >= kFewestForEights;
+    const bool eights = by_eight_ != nullptr && numbers.size() >= kMinBatchSizeForLanes;
     const std::vector<Weight> r =
         draw(eights ? (numbers.size() + 7) / 8 * 8 : numbers.size(), random);
     const auto f = eights ? product_by_eight(claims, numbers, r) : product(claims, numbers, r);
@@ -207,12 +207,12 @@ class VerifierOn final : public Verifier {
                                            std::span<const Weight> r) {
     std::vector<Point> points;
     for (const std::size_t n : numbers) points.emplace_back(claims[n].proof->a);
-    const auto tables = odd_multiples(std::span<const Point>(points), kOnceWidth);
+    const auto tables = odd_multiples(std::span<const Point>(points), kProofTableWidth);
     std::vector<Jacobian<F>> multiples;
     for (std::size_t i = 0; i < points.size(); ++i) {
       const std::array<Split, 1> scalar = {r[i].split()};
-      multiples.push_back(
-          straus(std::span(tables).subspan(i, 1), std::span<const Split>(scalar), kOnceWidth));
+      multiples.push_back(straus(std::span(tables).subspan(i, 1), std::span<const Split>(scalar),
+                                 kProofTableWidth));
     }
     return to_affine(std::span<const Jacobian<F>>(multiples));
   }
@@ -249,7 +249,7 @@ class VerifierOn final : public Verifier {
     return scalars;
   }
 
-  SideBySide* by_eight_;
+  BatchMillerLoops* by_eight_;
   Proof filler_;  ///< padding, with A = α and B = β
   Ext12<F> alpha_beta_;
   FixedLines<F> beta_;

@@ -33,7 +33,7 @@ const std::string kModule = "a module";
 Lease lease(std::uint64_t epoch) {
   return {.task_id = "t" + std::to_string(epoch),
           .epoch = Epoch{epoch},
-          .lasts = std::chrono::seconds(30),
+          .expires_in = std::chrono::seconds(30),
           .module_id = sha256(kModule),
           .input = "input " + std::to_string(epoch),
           .limits = {.memory_mb = 1},

@@ -29,7 +29,7 @@ class FakeLink final : public agent::Link {
   std::deque<Error> report_errors;
   int answers_after_requests = 0;  ///< no results are answered before so many requests have come
   std::chrono::milliseconds pause{0};  ///< that it asks for
-  std::vector<protocol::LeaseName> cancelled;
+  std::vector<protocol::LeaseRef> cancelled;
   std::vector<agent::FollowedLog> followed;
 
   // What the test looks at.
@@ -78,7 +78,7 @@ class FakeLink final : public agent::Link {
     co_return leases;
   }
 
-  [[nodiscard]] std::chrono::milliseconds asked_pause() const override { return pause; }
+  [[nodiscard]] std::chrono::milliseconds retry_after() const override { return pause; }
 
   void interrupt() override { interrupted_ = true; }
 

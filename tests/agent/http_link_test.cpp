@@ -98,14 +98,14 @@ TEST_F(HttpLinkTest, ALimitThatWasReplacedEndsNoRequest) {
   // One of these delays puts the request between the timer's expiry and its handler.
   for (int turns = 0; turns < 4; ++turns) {
     open({kRegistered});
-    link_->give_up_after(std::chrono::milliseconds(0));
+    link_->cancel_calls_after(std::chrono::milliseconds(0));
     const auto leave = [](HttpLink& link, const Registration& registration,
                           int delay) -> Async<Result<std::string>> {
       const auto executor = co_await asio::this_coro::executor;
       for (int i = 0; i < delay; ++i) co_await asio::post(executor, use_async);
-      link.give_up_after(std::chrono::minutes(1));
+      link.cancel_calls_after(std::chrono::minutes(1));
       auto registered = co_await link.register_node(registration);
-      link.give_up_after(std::chrono::milliseconds(0));
+      link.cancel_calls_after(std::chrono::milliseconds(0));
       co_return registered;
     };
     EXPECT_TRUE(client::wait_for(io_, leave(*link_, registration_, turns))) << turns;
@@ -220,14 +220,14 @@ TEST_F(HttpLinkTest, AsksForLeases) {
 }
 
 TEST_F(HttpLinkTest, HoldsARetryAfterForAMinuteAtMost) {
-  const auto asked_pause = [&](const std::string& retry_after) {
+  const auto delay_for = [&](const std::string& retry_after) {
     open({testing::http_answer("503 Service Unavailable", "later", retry_after)});
     EXPECT_FALSE(client::wait_for(io_, link_->lease(5, std::chrono::seconds(0))));
-    return std::chrono::ceil<std::chrono::minutes>(link_->asked_pause());
+    return std::chrono::ceil<std::chrono::minutes>(link_->retry_after());
   };
-  EXPECT_EQ(asked_pause(""), std::chrono::minutes(0));
-  EXPECT_EQ(asked_pause("Retry-After: 50\r\n"), std::chrono::minutes(1));
-  EXPECT_EQ(asked_pause("Retry-After: 7200\r\n"), std::chrono::minutes(1));
+  EXPECT_EQ(delay_for(""), std::chrono::minutes(0));
+  EXPECT_EQ(delay_for("Retry-After: 50\r\n"), std::chrono::minutes(1));
+  EXPECT_EQ(delay_for("Retry-After: 7200\r\n"), std::chrono::minutes(1));
 }
 
 TEST_F(HttpLinkTest, HandsInOneResultByItself) {

@@ -22,10 +22,10 @@ Schedule schedule_of(std::initializer_list<const char*> rules) {
 }
 
 bool allows_at(const Schedule& schedule, minutes time) {
-  return schedule.why_not({.time_of_day = time, .idle = false, .on_mains = false}).empty();
+  return schedule.pause_reason({.time_of_day = time, .idle = false, .on_mains = false}).empty();
 }
 
-TEST(Schedule, AllowsEverythingWithoutRules) { EXPECT_EQ(Schedule().why_not({}), ""); }
+TEST(Schedule, AllowsEverythingWithoutRules) { EXPECT_EQ(Schedule().pause_reason({}), ""); }
 
 TEST(Schedule, HoursIncludeTheirBeginAndNotTheirEnd) {
   Schedule schedule = schedule_of({"09:30-17:00"});
@@ -58,7 +58,7 @@ TEST(Schedule, SeveralHoursAddUp) {
 TEST(Schedule, IdleAndMainsMustHoldBesides) {
   Schedule schedule = schedule_of({"idle", "mains", "01:00-02:00"});
   const auto why_not = [&](minutes time, bool idle, bool on_mains) {
-    return schedule.why_not({.time_of_day = time, .idle = idle, .on_mains = on_mains});
+    return schedule.pause_reason({.time_of_day = time, .idle = idle, .on_mains = on_mains});
   };
   EXPECT_EQ(why_not(hours(1), true, true), "");
   EXPECT_EQ(why_not(hours(1), false, true), "somebody uses the machine");

@@ -30,7 +30,7 @@ TEST(Wire, ReadsALease) {
   const Lease& lease = leases->at(0);
   EXPECT_EQ(lease.task_id, "t");
   EXPECT_EQ(lease.epoch, Epoch{18446744073709551615U});
-  EXPECT_EQ(lease.lasts, std::chrono::milliseconds(29'500));
+  EXPECT_EQ(lease.expires_in, std::chrono::milliseconds(29'500));
   EXPECT_EQ(lease.module_id.to_string(), kModuleId);
   EXPECT_EQ(lease.function, "");
   EXPECT_EQ(lease.args, "[1, 9007199254740993]");
@@ -170,7 +170,7 @@ TEST(Wire, ReadsTheAnswerToAHeartbeat) {
   ASSERT_TRUE(reply);
   EXPECT_EQ(reply->health_score, 87.5);
   EXPECT_EQ(reply->node_status, "online");
-  EXPECT_THAT(reply->cancelled, ElementsAre(protocol::LeaseName{"t", Epoch{7}}));
+  EXPECT_THAT(reply->cancelled, ElementsAre(protocol::LeaseRef{"t", Epoch{7}}));
 }
 
 TEST(Wire, WritesARegistration) {

@@ -6,8 +6,8 @@
 namespace vcp::api {
 namespace {
 
-using mesh::Standing;
 using mesh::WaitReason;
+using mesh::WaitStatus;
 
 mesh::NodePtr node(std::string name, std::string paused = {}, std::uint32_t leases = 0) {
   mesh::Node node;
@@ -48,11 +48,11 @@ TEST(Explanation, TellsNodesThatPrepareFromThoseThatRun) {
   shared.leases[0].epoch = Epoch{1};
   shared.leases[1].node = {"b"};
   shared.leases[1].epoch = Epoch{2};
-  Standing standing{.waiting_for = WaitReason::result, .preparing = {Epoch{2}}};
-  EXPECT_EQ(explain(shared, standing, {}),
+  WaitStatus wait_status{.waiting_for = WaitReason::result, .preparing = {Epoch{2}}};
+  EXPECT_EQ(explain(shared, wait_status, {}),
             "it runs on a; b is still downloading and compiling what it needs");
-  standing.preparing = {Epoch{1}, Epoch{2}};
-  EXPECT_EQ(explain(shared, standing, {}),
+  wait_status.preparing = {Epoch{1}, Epoch{2}};
+  EXPECT_EQ(explain(shared, wait_status, {}),
             "a, b are still downloading and compiling what it needs");
 }
 

@@ -10,23 +10,23 @@ using testing::HasSubstr;
 
 TEST(PathOfAFile, IsRelativeAndStaysInItsFolder) {
   for (const std::string_view path : {"a", "a/b.csv", "..a/b..", "ä/ö", "a b", "-", ".hidden"}) {
-    EXPECT_EQ(path_flaw(path), "") << path;
+    EXPECT_EQ(path_problem(path), "") << path;
   }
-  EXPECT_THAT(path_flaw(""), HasSubstr("empty"));
-  EXPECT_THAT(path_flaw("/etc/passwd"), HasSubstr("absolute"));
+  EXPECT_THAT(path_problem(""), HasSubstr("empty"));
+  EXPECT_THAT(path_problem("/etc/passwd"), HasSubstr("absolute"));
   for (const std::string_view path : {"..", "../a", "a/../b", "a/.."}) {
-    EXPECT_THAT(path_flaw(path), HasSubstr("leaves its folder")) << path;
+    EXPECT_THAT(path_problem(path), HasSubstr("leaves its folder")) << path;
   }
   for (const std::string_view path : {"a//b", "a/", "./a", "a/."}) {
-    EXPECT_THAT(path_flaw(path), HasSubstr("empty or '.'")) << path;
+    EXPECT_THAT(path_problem(path), HasSubstr("empty or '.'")) << path;
   }
-  EXPECT_THAT(path_flaw(std::string_view("a\0b", 3)), HasSubstr("NUL"));
-  EXPECT_THAT(path_flaw("\xff"), HasSubstr("UTF-8"));
-  EXPECT_THAT(path_flaw(std::string(256, 'a')), HasSubstr("255"));
-  EXPECT_THAT(path_flaw(std::string(600, '/')), HasSubstr("absolute"));
+  EXPECT_THAT(path_problem(std::string_view("a\0b", 3)), HasSubstr("NUL"));
+  EXPECT_THAT(path_problem("\xff"), HasSubstr("UTF-8"));
+  EXPECT_THAT(path_problem(std::string(256, 'a')), HasSubstr("255"));
+  EXPECT_THAT(path_problem(std::string(600, '/')), HasSubstr("absolute"));
   std::string deep = "a";
   while (deep.size() <= 1'024) deep += "/a";
-  EXPECT_THAT(path_flaw(deep), HasSubstr("1024"));
+  EXPECT_THAT(path_problem(deep), HasSubstr("1024"));
 }
 
 TEST(FileHasher, TellsFilesApartWhateverThePartsTheyComeIn) {

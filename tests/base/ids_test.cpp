@@ -93,7 +93,7 @@ TEST(UuidSource, GoesOnAfterAnIdOfAnother) {
   SeededRandom random(1);
   const auto later = UuidSource(random).next<TaskId>(kExampleTime + Duration(1'000'000));
   UuidSource source(random);
-  source.go_on_after(later);
+  source.continue_after(later);
   EXPECT_LT(later, source.next<TaskId>(kExampleTime));
 }
 

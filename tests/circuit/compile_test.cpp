@@ -333,7 +333,7 @@ TEST(Memory, CountsCopiesWhileTheyAreThere) {
 }
 
 TEST(Rows, TakeOnAverageSoManyBytes) {
-  const FieldSum sum(Rows::kMostBytes, {.place = 1, .coefficient = Fr(1)});
+  const FieldSum sum(Rows::kMaxAverageBytes, {.place = 1, .coefficient = Fr(1)});
   Rows rows(10);
   rows.add(sum, sum, sum);
   EXPECT_THROW(rows.add(sum, sum, sum), wasm::Refusal);

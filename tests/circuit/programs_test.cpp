@@ -128,7 +128,7 @@ INSTANTIATE_TEST_SUITE_P(Levels, NumbersInC,
 std::string output_of(const std::vector<zk::Fr>& witness) {
   std::string bytes;
   for (std::size_t i = 0; i < witness[1].value()[0]; ++i) {
-    bytes.push_back(witness.at(2 + i / kBytesInSignal).to_le().at(i % kBytesInSignal));
+    bytes.push_back(witness.at(2 + i / kBytesPerSignal).to_le().at(i % kBytesPerSignal));
   }
   return bytes;
 }

@@ -161,7 +161,7 @@ class Calculation {
   std::vector<Wire> inverses_;
 };
 
-Built built_of(std::string_view binary, const Options& options) {
+BuildResult built_of(std::string_view binary, const Options& options) {
   const auto info = wasm::inspect(binary);
   if (!info) throw wasm::Refusal{info.error()};
   Module module(binary);

@@ -54,7 +54,7 @@ class Simulated {
     FieldSum c;
   };
 
-  Built built_;
+  BuildResult built_;
   const Lowered& lowered_ = built_.lowered;
   const Constraints& constraints_ = built_.constraints;
   std::vector<Row> rows_;

@@ -12,8 +12,8 @@ Response problem(unsigned status, std::string body) {
 }
 
 TEST(Answer, ARefusalHasItsMessageAndFields) {
-  auto error =
-      refusal_of(problem(422, R"({"type":"about:blank","title":"Unprocessable Content","status":422,
+  auto error = api_error_of(
+      problem(422, R"({"type":"about:blank","title":"Unprocessable Content","status":422,
                "detail":"two fields are bad",
                "errors":[{"pointer":"/a","detail":"missing"},{"pointer":"/b","detail":"too long"}],
                "error":"invalid","message":"two fields are bad"})"));
@@ -25,12 +25,12 @@ TEST(Answer, ARefusalHasItsMessageAndFields) {
 }
 
 TEST(Answer, OthersHaveProblemsToo) {
-  EXPECT_FALSE(refusal_of(problem(404, R"({"type":"about:blank","title":"A","status":404})")));
-  EXPECT_FALSE(refusal_of(problem(404, R"({"error":"not_found","message":"a","status":400})")));
-  EXPECT_FALSE(refusal_of(problem(404, "404 page not found")));
-  EXPECT_FALSE(refusal_of({.status = 404,
-                           .content_type = "application/json",
-                           .body = R"({"error":"not_found","message":"a","status":404})"}));
+  EXPECT_FALSE(api_error_of(problem(404, R"({"type":"about:blank","title":"A","status":404})")));
+  EXPECT_FALSE(api_error_of(problem(404, R"({"error":"not_found","message":"a","status":400})")));
+  EXPECT_FALSE(api_error_of(problem(404, "404 page not found")));
+  EXPECT_FALSE(api_error_of({.status = 404,
+                             .content_type = "application/json",
+                             .body = R"({"error":"not_found","message":"a","status":404})"}));
 }
 
 TEST(Answer, ALoginPageIsNoSuccess) {

@@ -214,12 +214,12 @@ TEST(Completion, OffersVerbsFlagsValuesAndIds) {
 }
 
 TEST(Ids, OfTasksSayWhenTheyWereMade) {
-  const auto span = made_between("019c13f0-7a52");
+  const auto span = creation_time_range("019c13f0-7a52");
   ASSERT_TRUE(span);
   EXPECT_LT(span->from, *parse_rfc3339("2026-01-31T12:04:13.010Z"));
   EXPECT_GT(span->until, *parse_rfc3339("2026-01-31T12:04:13.010Z"));
-  EXPECT_FALSE(made_between("a task"));
-  EXPECT_TRUE(made_between("ffff"));
+  EXPECT_FALSE(creation_time_range("a task"));
+  EXPECT_TRUE(creation_time_range("ffff"));
 }
 
 }  // namespace

@@ -14,13 +14,13 @@ namespace vcp::client {
 namespace {
 
 using asio::ip::tcp;
-using Clock = Connecting::Clock;
+using Clock = Connector::Clock;
 
 constexpr std::chrono::seconds kPatience{20};
 
 tcp::endpoint any_port() { return {asio::ip::address_v4::loopback(), 0}; }
 
-Connecting::Address address(const tcp::endpoint& endpoint) {
+Connector::Address address(const tcp::endpoint& endpoint) {
   return {endpoint.data(), endpoint.size()};
 }
 
@@ -40,7 +40,7 @@ class SilentServer {
     }
   }
 
-  [[nodiscard]] Connecting::Address address() const {
+  [[nodiscard]] Connector::Address address() const {
     return client::address(acceptor_.local_endpoint());
   }
 
@@ -49,24 +49,24 @@ class SilentServer {
   std::deque<tcp::socket> waiting_;
 };
 
-class ConnectingTest : public ::testing::Test {
+class ConnectorTest : public ::testing::Test {
  protected:
-  Result<int> connect(std::vector<Connecting::Address> addresses,
+  Result<int> connect(std::vector<Connector::Address> addresses,
                       Clock::duration patience = kPatience) {
-    return wait_for(io_, connecting_.run(std::move(addresses), Clock::now() + patience));
+    return wait_for(io_, connector_.run(std::move(addresses), Clock::now() + patience));
   }
 
   /// Returns an address with no listener.
-  Connecting::Address refusing() {
+  Connector::Address refusing() {
     const tcp::acceptor taken(io_, any_port());
     return address(taken.local_endpoint());
   }
 
   asio::io_context io_{1};
-  Connecting connecting_{io_.get_executor()};
+  Connector connector_{io_.get_executor()};
 };
 
-TEST_F(ConnectingTest, GoesOnToTheNextAddressWhileOneIsSilent) {
+TEST_F(ConnectorTest, GoesOnToTheNextAddressWhileOneIsSilent) {
   const SilentServer silent(io_);
   const tcp::acceptor server(io_, any_port());
   const auto connected = connect({silent.address(), refusing(), address(server.local_endpoint())});
@@ -75,22 +75,22 @@ TEST_F(ConnectingTest, GoesOnToTheNextAddressWhileOneIsSilent) {
   EXPECT_EQ(socket.remote_endpoint(), server.local_endpoint());
 }
 
-TEST_F(ConnectingTest, SaysWhyNobodyAnswers) {
+TEST_F(ConnectorTest, SaysWhyNobodyAnswers) {
   const auto connected = connect({refusing(), refusing()});
   ASSERT_FALSE(connected);
   EXPECT_EQ(connected.error().code, Code::io);
   EXPECT_EQ(connected.error().message, "Connection refused");
 }
 
-TEST_F(ConnectingTest, EndsWhenItsTimeIsUp) {
+TEST_F(ConnectorTest, EndsWhenItsTimeIsUp) {
   const SilentServer silent(io_);
   EXPECT_EQ(connect({silent.address()}, std::chrono::milliseconds(1)).error().code,
             Code::timed_out);
 }
 
-TEST_F(ConnectingTest, EndsWhenItIsBrokenOff) {
+TEST_F(ConnectorTest, EndsWhenItIsBrokenOff) {
   const SilentServer silent(io_);
-  asio::post(io_, [this] { connecting_.break_off(); });
+  asio::post(io_, [this] { connector_.cancel(); });
   EXPECT_EQ(connect({silent.address()}).error().code, Code::io);
 }
 

@@ -43,26 +43,29 @@ TEST_P(ClockIsSet, TimesAreToldByTheNewClock) {
 }
 
 TEST_P(ClockIsSet, ARequestThatComesAgainIsStillTheSame) {
-  const Once once{.owner = "ann", .scope = {}, .key = "key", .request = {}};
+  const IdempotencyKey idempotency_key{.owner = "ann", .scope = {}, .key = "key", .request = {}};
   const auto create = [&] {
-    Coordinator::Command<Coordinator::Render> command = [](Writer& writer) -> Coordinator::Render {
-      return [task = *writer.submit(spec("ann"))] {
-        return Answer{.status = 201, .body = "", .subject = task->id.to_string()};
+    Coordinator::Command<Coordinator::Render> command =
+        [](Transaction& transaction) -> Coordinator::Render {
+      return [task = *transaction.submit(spec("ann"))] {
+        return StoredResponse{.status = 201, .body = "", .subject = task->id.to_string()};
       };
     };
-    return await(coordinator_->create({.once = once, .command = std::move(command)})).value();
+    return await(coordinator_->create(
+                     {.idempotency_key = idempotency_key, .command = std::move(command)}))
+        .value();
   };
   const Created first = create();
   set_clock(GetParam());
   set_clock(GetParam());
   const Created again = create();
   EXPECT_TRUE(again.replayed);
-  EXPECT_EQ(again.answer.subject, first.answer.subject);
+  EXPECT_EQ(again.response.subject, first.response.subject);
 }
 
 TEST_P(ClockIsSet, WhoKeepsTimesToComeHearsOfIt) {
   std::vector<Duration> heard;
-  coordinator_->on_clock_set([&heard](Writer&, Duration by) { heard.push_back(by); });
+  coordinator_->on_clock_set([&heard](Transaction&, Duration by) { heard.push_back(by); });
   pass(kOneDay);
   set_clock(Duration(20));  // the normal gap between two readings
   set_clock(GetParam());

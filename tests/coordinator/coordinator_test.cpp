@@ -65,7 +65,9 @@ TEST_F(CoordinatorTest, PutsWhatWaitsIntoOneCommit) {
 }
 
 TEST_F(CoordinatorTest, GivesTheErrorOfACommandAndWritesNothing) {
-  Coordinator::Command<int> refuse = [](Writer&) { return fail(Code::conflict, "not like this"); };
+  Coordinator::Command<int> refuse = [](Transaction&) {
+    return fail(Code::conflict, "not like this");
+  };
   const auto refused = await(coordinator_->apply<int>(std::move(refuse)));
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().message, "not like this");
@@ -90,45 +92,45 @@ TEST_F(CoordinatorTest, RendersACreationAfterItsPlacement) {
   ASSERT_TRUE(await(add_node("node")).has_value());
   const auto leased = start(lease("node", Duration(60'000)));
   settle();
-  Coordinator::Command<Coordinator::Render> create = [](Writer& writer) -> Coordinator::Render {
-    return [task = *writer.submit(spec("ann"))] {
-      return Answer{.status = 201,
-                    .body = std::string(to_string(task->status)),
-                    .subject = task->id.to_string()};
+  Coordinator::Command<Coordinator::Render> create =
+      [](Transaction& transaction) -> Coordinator::Render {
+    return [task = *transaction.submit(spec("ann"))] {
+      return StoredResponse{.status = 201,
+                            .body = std::string(to_string(task->status)),
+                            .subject = task->id.to_string()};
     };
   };
   const auto created = await(coordinator_->create({.command = std::move(create)}));
   ASSERT_TRUE(created.has_value());
-  EXPECT_EQ(created->answer.body, "running");
+  EXPECT_EQ(created->response.body, "running");
   EXPECT_EQ(await(leased).value().size(), 1U);
 }
 
 TEST_F(CoordinatorTest, GivesEachOfSeveralCreationsItsOutcomeInOrder) {
   std::vector<Coordinator::Creation> creations;
   for (const std::string body : {"first", "", "third"}) {
-    creations.push_back({.once = {}, .command = [body](Writer&) -> Result<Coordinator::Render> {
-                           if (body.empty()) return fail(Code::invalid, "empty");
-                           return [body] {
-                             return Answer{.status = 201, .body = body, .subject = {}};
-                           };
-                         }});
+    creations.push_back(
+        {.idempotency_key = {}, .command = [body](Transaction&) -> Result<Coordinator::Render> {
+           if (body.empty()) return fail(Code::invalid, "empty");
+           return [body] { return StoredResponse{.status = 201, .body = body, .subject = {}}; };
+         }});
   }
   const auto outcomes = await(coordinator_->create_all(std::move(creations)));
   ASSERT_TRUE(outcomes.has_value());
   ASSERT_EQ(outcomes->size(), 3U);
-  EXPECT_EQ((*outcomes)[0]->answer.body, "first");
+  EXPECT_EQ((*outcomes)[0]->response.body, "first");
   EXPECT_EQ((*outcomes)[1].error().message, "empty");
-  EXPECT_EQ((*outcomes)[2]->answer.body, "third");
+  EXPECT_EQ((*outcomes)[2]->response.body, "third");
 }
 
 TEST_F(CoordinatorTest, RefusesATokenThatWasRevokedEarlierInTheTurn) {
-  Coordinator::Command<int> command = [](Writer& writer) {
-    const TokenId id = writer.next_token_id();
-    writer.put_token({.id = id, .role = "submitter", .owner = "ann"});
-    EXPECT_TRUE(writer.check_token(id));
-    EXPECT_FALSE(writer.check_token(writer.next_token_id()));
-    writer.erase_token(id);
-    EXPECT_FALSE(writer.check_token(id));
+  Coordinator::Command<int> command = [](Transaction& transaction) {
+    const TokenId id = transaction.next_token_id();
+    transaction.put_token({.id = id, .role = "submitter", .owner = "ann"});
+    EXPECT_TRUE(transaction.check_token(id));
+    EXPECT_FALSE(transaction.check_token(transaction.next_token_id()));
+    transaction.erase_token(id);
+    EXPECT_FALSE(transaction.check_token(id));
     return 0;
   };
   EXPECT_TRUE(await(coordinator_->apply(std::move(command))).has_value());
@@ -136,15 +138,18 @@ TEST_F(CoordinatorTest, RefusesATokenThatWasRevokedEarlierInTheTurn) {
 
 TEST_F(CoordinatorTest, FindsNoModuleThatWasDeletedEarlierInTheTurnOrIsAnothers) {
   const Digest digest = coordinator_->contents().put("module")->digest();
-  Coordinator::Command<int> command = [&](Writer& writer) {
-    const Module module{
-        .digest = digest, .owner = "ann", .size = 6, .description = "{}", .created_at = writer.now};
-    writer.put_module(module);
-    EXPECT_TRUE(writer.has_module("ann", digest));
-    EXPECT_FALSE(writer.has_module("bob", digest));
-    EXPECT_TRUE(writer.has_module("ann", digest));
-    writer.erase_module(module);
-    EXPECT_FALSE(writer.has_module("ann", digest));
+  Coordinator::Command<int> command = [&](Transaction& transaction) {
+    const Module module{.digest = digest,
+                        .owner = "ann",
+                        .size = 6,
+                        .description = "{}",
+                        .created_at = transaction.now};
+    transaction.put_module(module);
+    EXPECT_TRUE(transaction.has_module("ann", digest));
+    EXPECT_FALSE(transaction.has_module("bob", digest));
+    EXPECT_TRUE(transaction.has_module("ann", digest));
+    transaction.erase_module(module);
+    EXPECT_FALSE(transaction.has_module("ann", digest));
     return 0;
   };
   EXPECT_TRUE(await(coordinator_->apply(std::move(command))).has_value());
@@ -204,12 +209,12 @@ TEST_F(CoordinatorTest, RemovesContentOnceTheLastReferenceIsGone) {
   std::optional<Contents::Pin> pin(coordinator_->contents().put("bytes").value());
   const Digest digest = pin->digest();
   const Blob blob{.digest = digest, .owner = "ann", .size = 5, .created_at = clock_.now()};
-  Coordinator::Command<int> put = [blob](Writer& writer) {
-    writer.put_blob(blob);
+  Coordinator::Command<int> put = [blob](Transaction& transaction) {
+    transaction.put_blob(blob);
     return 0;
   };
-  Coordinator::Command<int> erase = [blob](Writer& writer) {
-    writer.erase_blob(blob);
+  Coordinator::Command<int> erase = [blob](Transaction& transaction) {
+    transaction.erase_blob(blob);
     return 0;
   };
   ASSERT_TRUE(await(coordinator_->apply<int>(std::move(put))).has_value());

@@ -85,13 +85,13 @@ class CrashingBackend final : public store::Backend {
 class Deletion : public CoordinatorTest {
  protected:
   /// Runs a command, and waits until it is durable.
-  void write(std::function<void(Writer&)> command) {
+  void write(std::function<void(Transaction&)> command) {
     ASSERT_TRUE(await(start_writing(std::move(command))).has_value());
   }
 
-  Pending<Result<int>> start_writing(std::function<void(Writer&)> command) {
-    return start(coordinator_->apply<int>([command = std::move(command)](Writer& writer) {
-      command(writer);
+  Pending<Result<int>> start_writing(std::function<void(Transaction&)> command) {
+    return start(coordinator_->apply<int>([command = std::move(command)](Transaction& transaction) {
+      command(transaction);
       return 0;
     }));
   }
@@ -102,15 +102,16 @@ class Deletion : public CoordinatorTest {
     return {.bytes = {}, .content = pins_.back().digest(), .size = size};
   }
 
-  static void upload(Writer& writer, const std::string& owner, const mesh::Payload& file) {
+  static void upload(Transaction& transaction, const std::string& owner,
+                     const mesh::Payload& file) {
     const Blob blob{
-        .digest = *file.content, .owner = owner, .size = file.size, .created_at = writer.now};
-    if (writer.views.blobs.find(owner, blob.digest)) return writer.renew_blob(blob);
-    writer.put_blob(blob);
+        .digest = *file.content, .owner = owner, .size = file.size, .created_at = transaction.now};
+    if (transaction.views.blobs.find(owner, blob.digest)) return transaction.renew_blob(blob);
+    transaction.put_blob(blob);
   }
 
-  static TaskPtr cancelled(Writer& writer, mesh::TaskSpec wanted) {
-    return writer.cancel(writer.submit(std::move(wanted)).value()->id).value();
+  static TaskPtr cancelled(Transaction& transaction, mesh::TaskSpec wanted) {
+    return transaction.cancel(transaction.submit(std::move(wanted)).value()->id).value();
   }
 
   static mesh::TaskSpec reading(const std::string& owner, const mesh::Payload& input) {
@@ -121,30 +122,32 @@ class Deletion : public CoordinatorTest {
 
   TaskPtr ended_task(const mesh::Payload& input) {
     TaskPtr task;
-    write([&](Writer& writer) { task = cancelled(writer, reading("ann", input)); });
+    write([&](Transaction& transaction) { task = cancelled(transaction, reading("ann", input)); });
     return task;
   }
 
   mesh::SetPtr ended_set(const std::string& owner, std::uint32_t tasks,
                          const mesh::Payload& input) {
     mesh::SetId id;
-    write([&](Writer& writer) {
-      id = writer.core.create_set(writer.now, {.owner = owner, .tasks = tasks})->id;
+    write([&](Transaction& transaction) {
+      id = transaction.scheduler.create_set(transaction.now, {.owner = owner, .tasks = tasks})->id;
       mesh::TaskSpec member = reading(owner, input);
-      member.set = mesh::SetPlace{.set = id};
-      for (std::uint32_t i = 0; i < tasks; ++i) cancelled(writer, member);
+      member.set = mesh::SetPosition{.set = id};
+      for (std::uint32_t i = 0; i < tasks; ++i) cancelled(transaction, member);
     });
     return views().sets.find(id);
   }
 
-  static std::uint64_t erase(Writer& writer, const TaskPtr& task) {
+  static std::uint64_t erase(Transaction& transaction, const TaskPtr& task) {
     const EndedTask ended(*task);
-    return delete_tasks(writer, {&ended, 1}).value().deleted;
+    return delete_tasks(transaction, {&ended, 1}).value().deleted;
   }
 
   template <class Steps>
   void step(Steps& deletion) {
-    write([&deletion](Writer& writer) { EXPECT_TRUE(deletion.step(writer).has_value()); });
+    write([&deletion](Transaction& transaction) {
+      EXPECT_TRUE(deletion.step(transaction).has_value());
+    });
   }
 
   [[nodiscard]] const Views& views() const { return coordinator_->views(); }
@@ -173,11 +176,11 @@ TEST_F(Deletion, ContentCountsOnceForEachOwnerUntilItsLastReferenceGoes) {
   const mesh::Payload file = content(100);
   const TaskPtr first = ended_task(file);
   const TaskPtr second = ended_task(file);
-  write([&](Writer& writer) { upload(writer, "bob", file); });
+  write([&](Transaction& transaction) { upload(transaction, "bob", file); });
   EXPECT_EQ(usage(), 100U);
-  write([&](Writer& writer) { erase(writer, first); });
+  write([&](Transaction& transaction) { erase(transaction, first); });
   EXPECT_EQ(usage(), 100U);
-  write([&](Writer& writer) { erase(writer, second); });
+  write([&](Transaction& transaction) { erase(transaction, second); });
   EXPECT_EQ(usage(), 0U);
   EXPECT_EQ(usage("bob"), 100U);
   EXPECT_EQ(coordinator_->statistics().ended.cancelled, 2U);
@@ -189,18 +192,18 @@ TEST_F(Deletion, ATaskIsDeletedOnceWhileItsDeletionIsNotDurable) {
   const TaskPtr task = ended_task(file);
   ended_task(file);
   backend_.hold();
-  start_writing([&](Writer& writer) { EXPECT_EQ(erase(writer, task), 1U); });
+  start_writing([&](Transaction& transaction) { EXPECT_EQ(erase(transaction, task), 1U); });
   run_until_held();
-  const auto again = start_writing([&](Writer& writer) {
-    EXPECT_EQ(erase(writer, task), 0U);
+  const auto again = start_writing([&](Transaction& transaction) {
+    EXPECT_EQ(erase(transaction, task), 0U);
     mesh::TaskSpec later = spec("ann");
     later.after = mesh::After{.work = {{task->id.bytes}}, .on_failure = mesh::AfterFailure::run};
-    EXPECT_FALSE(writer.submit(std::move(later)).has_value());
+    EXPECT_FALSE(transaction.submit(std::move(later)).has_value());
   });
   settle();
   backend_.release();
   ASSERT_TRUE(await(again).has_value());
-  write([&](Writer& writer) { EXPECT_EQ(erase(writer, task), 0U); });
+  write([&](Transaction& transaction) { EXPECT_EQ(erase(transaction, task), 0U); });
   EXPECT_EQ(usage(), 100U);
 }
 
@@ -208,7 +211,9 @@ TEST_F(Deletion, AFailedCommitLeavesTheTaskAndTheCount) {
   const mesh::Payload file = content(100);
   const TaskPtr task = ended_task(file);
   backend_.fail({.code = Code::unavailable, .message = "the disk is gone"});
-  EXPECT_FALSE(await(start_writing([&](Writer& writer) { erase(writer, task); })).has_value());
+  EXPECT_FALSE(await(start_writing([&](Transaction& transaction) {
+                 erase(transaction, task);
+               })).has_value());
   EXPECT_EQ(usage(), 100U);
   EXPECT_EQ(views().usage.holding("ann", *file.content).references, 1U);
   EXPECT_NE(views().tasks.find(task->id).value(), nullptr);
@@ -218,9 +223,9 @@ TEST_F(Deletion, ALargeSetGoesInStepsAndIsFinishedAfterACrash) {
   constexpr std::uint32_t kTasks = 2'100;
   SetDeletion deletion(ended_set("ann", kTasks, content(100)));
   ended_task(content(7));
-  write([&](Writer& writer) {
-    EXPECT_TRUE(deletion.step(writer) && deletion.step(writer));
-    EXPECT_EQ(writer.forgotten, kMaxDeletedPerTurn / 2);
+  write([&](Transaction& transaction) {
+    EXPECT_TRUE(deletion.step(transaction) && deletion.step(transaction));
+    EXPECT_EQ(transaction.forgotten, kMaxDeletedPerCycle / 2);
   });
   ASSERT_EQ(records(Table::sets), 0U);
   ASSERT_GT(records(Table::finished), 1U);
@@ -240,24 +245,27 @@ TEST_F(Deletion, TheLoopFinishesASetWhoseCallerHasStopped) {
 
 TEST_F(Deletion, OtherTasksDoNotSlowTheDeletionOfASet) {
   mesh::TaskSpec member = spec("ann");
-  write([&](Writer& writer) {
-    member.set = mesh::SetPlace{.set = writer.core.create_set(writer.now, {.owner = "ann"})->id};
-    for (std::size_t i = 0; i < kMaxDeletedPerTurn; ++i) cancelled(writer, spec("ann"));
-    cancelled(writer, member);
+  write([&](Transaction& transaction) {
+    member.set = mesh::SetPosition{
+        .set = transaction.scheduler.create_set(transaction.now, {.owner = "ann"})->id};
+    for (std::size_t i = 0; i < kMaxDeletedPerCycle; ++i) cancelled(transaction, spec("ann"));
+    cancelled(transaction, member);
   });
   SetDeletion deletion(views().sets.find(member.set->set));
-  write([&](Writer& writer) { EXPECT_TRUE(deletion.step(writer) && deletion.step(writer)); });
+  write([&](Transaction& transaction) {
+    EXPECT_TRUE(deletion.step(transaction) && deletion.step(transaction));
+  });
   EXPECT_TRUE(deletion.done());
-  EXPECT_EQ(records(Table::finished), kMaxDeletedPerTurn);
+  EXPECT_EQ(records(Table::finished), kMaxDeletedPerCycle);
 }
 
 TEST_F(Deletion, TasksThatWereReplacedBeforeTheUpgradeGoWithTheirSet) {
   const mesh::SetId id = ended_set("ann", 1, content(100))->id;
-  write([&](Writer& writer) {
+  write([&](Transaction& transaction) {
     mesh::TaskSpec again = spec("ann");
-    again.set = mesh::SetPlace{.set = id, .index = 0};
-    const TaskPtr task = writer.submit(std::move(again), mesh::TaskStatus::cancelled).value();
-    EXPECT_TRUE(writer.cancel(task->id).has_value());
+    again.set = mesh::SetPosition{.set = id, .index = 0};
+    const TaskPtr task = transaction.submit(std::move(again), mesh::TaskStatus::cancelled).value();
+    EXPECT_TRUE(transaction.cancel(task->id).has_value());
   });
   store::Batch old;
   upgrade_with(old);
@@ -270,9 +278,9 @@ TEST_F(Deletion, TasksThatWereReplacedBeforeTheUpgradeGoWithTheirSet) {
 
 TEST_F(Deletion, TheUpgradeRaisesCountsOfContentThatAreTooLow) {
   const std::vector files{content(1), content(2), content(3)};
-  write([&](Writer& writer) {
+  write([&](Transaction& transaction) {
     for (const mesh::Payload& file : files) {
-      for (const char* owner : {"ann", "bob"}) upload(writer, owner, file);
+      for (const char* owner : {"ann", "bob"}) upload(transaction, owner, file);
     }
   });
   store::Batch old;
@@ -293,12 +301,16 @@ TEST_F(Deletion, AFailureStaysUntilAllOfItsSuccessorsAreCancelled) {
   const TaskId first = await(submit()).value()->id;
   mesh::TaskSpec later = spec("ann");
   later.after = mesh::After{.work = {{first.bytes}}};
-  write([&](Writer& writer) { EXPECT_TRUE(writer.submit(std::move(later)).has_value()); });
-  write([&](Writer& writer) {
-    EXPECT_TRUE(writer.cancel(first).has_value());
-    EXPECT_TRUE(writer.core.is_awaited({first.bytes}));
+  write([&](Transaction& transaction) {
+    EXPECT_TRUE(transaction.submit(std::move(later)).has_value());
   });
-  write([&](Writer& writer) { EXPECT_FALSE(writer.core.is_awaited({first.bytes})); });
+  write([&](Transaction& transaction) {
+    EXPECT_TRUE(transaction.cancel(first).has_value());
+    EXPECT_TRUE(transaction.scheduler.is_awaited({first.bytes}));
+  });
+  write([&](Transaction& transaction) {
+    EXPECT_FALSE(transaction.scheduler.is_awaited({first.bytes}));
+  });
 }
 
 TEST_F(Deletion, ARefutedResultDoesNotReturnWhileTheRefutationIsBeingDeleted) {
@@ -308,29 +320,29 @@ TEST_F(Deletion, ARefutedResultDoesNotReturnWhileTheRefutationIsBeingDeleted) {
   copy->reused = mesh::Reused{.task = original->id, .receipt = {}, .engine = {}};
   const auto checked = std::make_shared<mesh::Task>(*completed_task());
   checked->rechecked = true;
-  auto other = std::make_shared<mesh::TaskResult>(*checked->answers.at(0).result);
+  auto other = std::make_shared<mesh::TaskResult>(*checked->node_results.at(0).result);
   other->output_sha256 = sha256("other");
-  checked->answers.at(0).result = std::move(other);
+  checked->node_results.at(0).result = std::move(other);
   const std::string key = equality_key(*copy->spec);
-  write([&](Writer& writer) {
+  write([&](Transaction& transaction) {
     for (const auto& task : {copy, checked}) {
-      writer.batch.put(Table::finished, task->id.view(),
-                       [&task](std::string& out) { append_task(out, *task); });
+      transaction.batch.put(Table::finished, task->id.view(),
+                            [&task](std::string& out) { append_task(out, *task); });
     }
-    writer.batch.put(Table::equal, key, copy->id.view());
-    writer.batch.put(Table::equal, own_run_key(*checked), checked->id.view());
+    transaction.batch.put(Table::equal, key, copy->id.view());
+    transaction.batch.put(Table::equal, own_run_key(*checked), checked->id.view());
   });
   open();
-  write([&](Writer& writer) {
-    EXPECT_EQ(erase(writer, checked), 1U);
-    EXPECT_EQ(erase(writer, copy), 1U);
+  write([&](Transaction& transaction) {
+    EXPECT_EQ(erase(transaction, checked), 1U);
+    EXPECT_EQ(erase(transaction, copy), 1U);
   });
   EXPECT_FALSE(backend_.get(Table::equal, key).value().has_value());
 }
 
 TEST_F(Deletion, BlobsAreKeptForEverByDefault) {
   const mesh::Payload file = content(1);
-  write([&](Writer& writer) { upload(writer, "ann", file); });
+  write([&](Transaction& transaction) { upload(transaction, "ann", file); });
   pass(std::chrono::days(1'000));
   pass(Duration(1));
   EXPECT_TRUE(has_blob(file));
@@ -341,15 +353,15 @@ TEST_F(Deletion, UnusedBlobsExpireAfterTheirLastUploadOrUse) {
   open();
   const std::vector files{content(1), content(2), content(3), content(4)};
   TaskId waiting;
-  write([&](Writer& writer) {
-    for (const mesh::Payload& file : files) upload(writer, "ann", file);
-    waiting = writer.submit(reading("ann", files[2])).value()->id;
+  write([&](Transaction& transaction) {
+    for (const mesh::Payload& file : files) upload(transaction, "ann", file);
+    waiting = transaction.submit(reading("ann", files[2])).value()->id;
   });
   ended_task(files[3]);
   pass(std::chrono::days(2));
-  write([&](Writer& writer) { upload(writer, "ann", files[1]); });
+  write([&](Transaction& transaction) { upload(transaction, "ann", files[1]); });
   const TaskPtr ended = await(cancel(waiting)).value();
-  write([&](Writer& writer) { erase(writer, ended); });
+  write([&](Transaction& transaction) { erase(transaction, ended); });
   open();
   pass(std::chrono::days(2));
   run_until([&] { return !has_blob(files[0]); });
@@ -402,13 +414,13 @@ void Deletion::change_at_random(std::mt19937& random) {
   const auto sets = views().sets.list(owner, {}, 1);
   switch (random() % 12) {
     case 0:
-      return write([&](Writer& writer) { upload(writer, owner, file); });
+      return write([&](Transaction& transaction) { upload(transaction, owner, file); });
     case 1:
     case 2:
-      return write([&](Writer& writer) {
+      return write([&](Transaction& transaction) {
         mesh::TaskSpec wanted = reading(owner, file);
         wanted.reuse = true;
-        EXPECT_TRUE(writer.submit(std::move(wanted)).has_value());
+        EXPECT_TRUE(transaction.submit(std::move(wanted)).has_value());
       });
     case 3:
       for (const mesh::Offer& offer : await(lease("node")).value_or(Offers())) {
@@ -417,7 +429,8 @@ void Deletion::change_at_random(std::mt19937& random) {
         report.node = offer.lease.node;
         report.epoch = offer.lease.epoch;
         report.result.output = file;
-        write([&](Writer& writer) { EXPECT_TRUE(writer.report(report).has_value()); });
+        write(
+            [&](Transaction& transaction) { EXPECT_TRUE(transaction.report(report).has_value()); });
       }
       return;
     case 4:
@@ -425,20 +438,22 @@ void Deletion::change_at_random(std::mt19937& random) {
       return;
     case 5:
     case 6:
-      if (task && is_final(task->status)) write([&](Writer& writer) { erase(writer, task); });
+      if (task && is_final(task->status))
+        write([&](Transaction& transaction) { erase(transaction, task); });
       return;
     case 7:
       ended_set(owner, 2, file);
       return;
     case 8:
       if (sets.empty()) return;
-      return write([deletion = SetDeletion(sets.front())](Writer& writer) mutable {
+      return write([deletion = SetDeletion(sets.front())](Transaction& transaction) mutable {
         // Retention may finish first. Otherwise a restart completes the deletion.
-        if (deletion.step(writer)) static_cast<void>(deletion.step(writer));
+        if (deletion.step(transaction)) static_cast<void>(deletion.step(transaction));
       });
     case 9:
-      return write([&](Writer& writer) {
-        if (const auto blob = views().blobs.find(owner, *file.content)) writer.erase_blob(*blob);
+      return write([&](Transaction& transaction) {
+        if (const auto blob = views().blobs.find(owner, *file.content))
+          transaction.erase_blob(*blob);
       });
     case 10: {
       BlobDeletion deletion({.owner = owner, .only_orphaned = random() % 2 == 0});
@@ -459,10 +474,10 @@ void Deletion::expect_right_counts() {
   EXPECT_TRUE(meta_with(old, "stored_bytes/").empty());
   pins_.clear();
   open();  // removes the files that nothing refers to
-  write([&](Writer& writer) {
-    const TaskPage page = writer.views.tasks.list({}, {}, 1'000).value();
+  write([&](Transaction& transaction) {
+    const TaskPage page = transaction.views.tasks.list({}, {}, 1'000).value();
     for (const TaskPtr& task : page.tasks) {
-      if (!writer.views.tasks.is_kept(task->id).value()) continue;
+      if (!transaction.views.tasks.is_kept(task->id).value()) continue;
       const EndedTask kept(*task);
       for (const Digest& digest : kept.contents) EXPECT_TRUE(files_.size(digest).has_value());
     }

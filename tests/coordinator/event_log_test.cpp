@@ -185,8 +185,8 @@ TEST_F(CoordinatorEvents, TellOfNodes) {
 
 TEST_F(CoordinatorEvents, TellOfWhatIsAnnounced) {
   const Event::OfRound round{"job", 3, "closed", "ann", "{}"};
-  Coordinator::Command<int> announce = [&round](Writer& writer) {
-    writer.announce(round);
+  Coordinator::Command<int> announce = [&round](Transaction& transaction) {
+    transaction.announce(round);
     return 0;
   };
   ASSERT_TRUE(await(coordinator_->apply<int>(std::move(announce))).has_value());

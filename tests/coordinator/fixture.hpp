@@ -41,7 +41,7 @@ using Pending = std::shared_ptr<std::optional<T>>;
 /// io_context, and only where it says so.
 class CoordinatorTest : public testing::Test {
  protected:
-  using Writer = Coordinator::Writer;
+  using Transaction = Coordinator::Transaction;
   using Offers = std::vector<mesh::Offer>;
 
   CoordinatorTest() { open(); }
@@ -119,12 +119,14 @@ class CoordinatorTest : public testing::Test {
 
   /// A command that changes nothing.
   Async<Result<int>> look() {
-    return coordinator_->apply<int>([](Writer&) { return 0; });
+    return coordinator_->apply<int>([](Transaction&) { return 0; });
   }
 
   Async<Result<mesh::TaskPtr>> submit(const std::string& owner = "ann") {
     return coordinator_->apply<mesh::TaskPtr>(
-        [spec = spec(owner)](Writer& writer) mutable { return writer.submit(std::move(spec)); });
+        [spec = spec(owner)](Transaction& transaction) mutable {
+          return transaction.submit(std::move(spec));
+        });
   }
 
   Async<Result<mesh::NodePtr>> add_node(const std::string& id, std::uint32_t slots = 4) {
@@ -135,9 +137,10 @@ class CoordinatorTest : public testing::Test {
     node.type = mesh::NodeType::compute;
     node.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 4, .memory_gb = 16};
     node.slots = slots;
-    return coordinator_->apply<mesh::NodePtr>([node = std::move(node)](Writer& writer) mutable {
-      return writer.core.register_node(writer.now, std::move(node), false);
-    });
+    return coordinator_->apply<mesh::NodePtr>(
+        [node = std::move(node)](Transaction& transaction) mutable {
+          return transaction.scheduler.register_node(transaction.now, std::move(node), false);
+        });
   }
 
   Async<Result<Offers>> lease(const std::string& node, Duration wait = Duration::zero()) {
@@ -152,11 +155,14 @@ class CoordinatorTest : public testing::Test {
     report.epoch = offer.lease.epoch;
     report.outcome = outcome;
     return coordinator_->apply<mesh::TaskPtr>(
-        [report = std::move(report)](Writer& writer) { return writer.report(report); });
+        [report = std::move(report)](Transaction& transaction) {
+          return transaction.report(report);
+        });
   }
 
   Async<Result<mesh::TaskPtr>> cancel(const TaskId& id) {
-    return coordinator_->apply<mesh::TaskPtr>([id](Writer& writer) { return writer.cancel(id); });
+    return coordinator_->apply<mesh::TaskPtr>(
+        [id](Transaction& transaction) { return transaction.cancel(id); });
   }
 
   /// A task that was submitted and ran to its end.

@@ -39,7 +39,7 @@ class RandomRecords {
     (fill(members), ...);
   }
   template <class Member>
-  void operator()(Member& member, const About& about) {
+  void operator()(Member& member, const FieldSpec& about) {
     if (about.stored) fill(member);
   }
   template <class Part>
@@ -82,13 +82,13 @@ class RandomRecords {
     if (coin()) fill(value.emplace());
   }
   template <class T>
-  void fill(Rare<T>& value) {
+  void fill(BoxedOptional<T>& value) {
     std::optional<T> made;
     fill(made);
     value = std::move(made);
   }
   template <class T>
-  void fill(Usual<T>& value) {
+  void fill(BoxedDefault<T>& value) {
     std::optional<T> made;
     fill(made);
     value = std::move(made).value_or(T{});
@@ -164,7 +164,7 @@ inline void RandomRecords::mend(mesh::Task& task) {
   const std::uint32_t ranks = spec->requirements.min_nodes;
   task.spec = std::move(spec);
   for (mesh::Lease& lease : task.leases) lease.rank %= ranks;
-  for (mesh::Answer& answer : task.answers) {
+  for (mesh::NodeResult& answer : task.node_results) {
     answer.lease.rank %= ranks;
     mesh::TaskResult result = answer.result ? *answer.result : mesh::TaskResult();
     if (result.written) {

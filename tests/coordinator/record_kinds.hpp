@@ -47,8 +47,8 @@ struct Circuits {
 };
 struct Answers {
   static constexpr const char* kName = "answer";
-  static auto make(RandomRecords& records) { return records.make<AnswerRecord>(); }
-  static auto decode(std::string_view bytes) { return decode_answer(bytes); }
+  static auto make(RandomRecords& records) { return records.make<IdempotencyRecord>(); }
+  static auto decode(std::string_view bytes) { return decode_idempotency_record(bytes); }
 };
 struct ContentRecords {
   static constexpr const char* kName = "content";

@@ -29,7 +29,7 @@ bool equal(const mesh::Node& a, const mesh::Node& b) {
 bool equal(const mesh::Task& a, const mesh::Task& b) {
   const auto durable = [](const mesh::Task& t) {
     return std::tie(t.id, *t.spec, t.status, t.created_at, t.updated_at, t.not_before, t.started,
-                    t.leases, t.answers, t.failures, t.recheck, t.reason, t.detail);
+                    t.leases, t.node_results, t.failures, t.recheck, t.reason, t.detail);
   };
   const bool same_result =
       a.assembled && b.assembled ? *a.assembled == *b.assembled : a.assembled == b.assembled;
@@ -38,7 +38,7 @@ bool equal(const mesh::Task& a, const mesh::Task& b) {
 bool equal(const mesh::Set& a, const mesh::Set& b) {
   const auto durable = [](const mesh::Set& s) {
     return std::tie(s.id, s.spec, s.created_at, s.updated_at, s.given_up, s.submitted, s.completed,
-                    s.failed, s.cancelled, s.busy_since, s.ended_by_then);
+                    s.failed, s.cancelled, s.busy_since, s.ended_before_busy);
   };
   return durable(a) == durable(b);
 }

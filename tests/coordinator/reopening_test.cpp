@@ -13,8 +13,8 @@ class Reopening : public CoordinatorTest {
  protected:
   template <class Change>
   void change(Change change) {
-    Coordinator::Command<int> command = [change](Writer& writer) {
-      change(writer);
+    Coordinator::Command<int> command = [change](Transaction& transaction) {
+      change(transaction);
       return 0;
     };
     ASSERT_TRUE(await(coordinator_->apply<int>(std::move(command))).has_value());
@@ -44,8 +44,8 @@ TEST_F(Reopening, FindsNodesWithWhatWasRegistered) {
 
 TEST_F(Reopening, FindsNoNodeThatWasRemoved) {
   ASSERT_TRUE(await(add_node("node")).has_value());
-  change([](Writer& writer) {
-    EXPECT_TRUE(writer.core.remove_node(writer.now, {"node"}).has_value());
+  change([](Transaction& transaction) {
+    EXPECT_TRUE(transaction.scheduler.remove_node(transaction.now, {"node"}).has_value());
   });
   open();
   EXPECT_EQ(coordinator_->views().nodes.find({"node"}), nullptr);
@@ -53,11 +53,11 @@ TEST_F(Reopening, FindsNoNodeThatWasRemoved) {
 
 TEST_F(Reopening, FindsANodeThatWasRemovedAndRegisteredInOneTurn) {
   ASSERT_TRUE(await(add_node("node", 2)).has_value());
-  change([](Writer& writer) {
-    mesh::Registration again = writer.core.find_node({"node"})->registration;
+  change([](Transaction& transaction) {
+    mesh::Registration again = transaction.scheduler.find_node({"node"})->registration;
     again.slots = 3;
-    EXPECT_TRUE(writer.core.remove_node(writer.now, {"node"}).has_value());
-    EXPECT_TRUE(writer.core.register_node(writer.now, again, false).has_value());
+    EXPECT_TRUE(transaction.scheduler.remove_node(transaction.now, {"node"}).has_value());
+    EXPECT_TRUE(transaction.scheduler.register_node(transaction.now, again, false).has_value());
   });
   EXPECT_EQ(coordinator_->views().nodes.find({"node"})->registration.slots, 3U);
   open();
@@ -154,21 +154,21 @@ TEST_F(Reopening, NeverGivesACommitNumberTwice) {
 TEST_F(Reopening, FindsTokensUntilTheyAreErased) {
   const Digest secret = sha256("secret");
   TokenId id;
-  change([&](Writer& writer) {
-    id = writer.next_token_id();
-    writer.put_token({.id = id,
-                      .secret = secret,
-                      .role = "node",
-                      .owner = "ann",
-                      .name = "",
-                      .node = "node",
-                      .created_at = writer.now,
-                      .expires_at = {}});
+  change([&](Transaction& transaction) {
+    id = transaction.next_token_id();
+    transaction.put_token({.id = id,
+                           .secret = secret,
+                           .role = "node",
+                           .owner = "ann",
+                           .name = "",
+                           .node = "node",
+                           .created_at = transaction.now,
+                           .expires_at = {}});
   });
   open();
   ASSERT_NE(coordinator_->views().tokens.authenticate(secret, clock_.now()), nullptr);
   EXPECT_EQ(coordinator_->views().tokens.find_for_node({"node"})->id, id);
-  change([&](Writer& writer) { writer.erase_token(id); });
+  change([&](Transaction& transaction) { transaction.erase_token(id); });
   open();
   EXPECT_EQ(coordinator_->views().tokens.authenticate(secret, clock_.now()), nullptr);
   EXPECT_EQ(coordinator_->views().tokens.find_for_node({"node"}), nullptr);
@@ -177,13 +177,14 @@ TEST_F(Reopening, FindsTokensUntilTheyAreErased) {
 TEST_F(Reopening, FindsModulesAndBlobsOfTheirOwner) {
   const Digest module = coordinator_->contents().put("module")->digest();
   const Digest blob = coordinator_->contents().put("blob")->digest();
-  change([&](Writer& writer) {
-    writer.put_module({.digest = module,
-                       .owner = "ann",
-                       .size = 6,
-                       .description = "{}",
-                       .created_at = writer.now});
-    writer.put_blob({.digest = blob, .owner = "bob", .size = 4, .created_at = writer.now});
+  change([&](Transaction& transaction) {
+    transaction.put_module({.digest = module,
+                            .owner = "ann",
+                            .size = 6,
+                            .description = "{}",
+                            .created_at = transaction.now});
+    transaction.put_blob(
+        {.digest = blob, .owner = "bob", .size = 4, .created_at = transaction.now});
   });
   open();
   ASSERT_NE(coordinator_->views().modules.find("ann", module), nullptr);

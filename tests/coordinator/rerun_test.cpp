@@ -27,10 +27,11 @@ class Rerunning : public CoordinatorTest {
 
   /// Submits a task and reports its result, which starts a rerun that never finishes.
   void verify_one() {
-    Coordinator::Command<mesh::TaskPtr> submit = [spec = spec("ann")](Writer& writer) mutable {
-      spec.verification.mode = mesh::VerificationMode::recheck;
-      return writer.submit(std::move(spec));
-    };
+    Coordinator::Command<mesh::TaskPtr> submit =
+        [spec = spec("ann")](Transaction& transaction) mutable {
+          spec.verification.mode = mesh::VerificationMode::recheck;
+          return transaction.submit(std::move(spec));
+        };
     ASSERT_TRUE(await(coordinator_->apply(std::move(submit))).has_value());
     const Offers offers = await(lease("node")).value();
     ASSERT_EQ(offers.size(), 1U);
@@ -62,7 +63,7 @@ class FailingReruns : public CoordinatorTest {
  protected:
   /// Returns the number of attempts before the coordinator ends the task, which it must do.
   int runs_until_end(Code failure) {
-    options_.verify_again = std::chrono::milliseconds(0);
+    options_.retry_delay = std::chrono::milliseconds(0);
     options_.rerun = [this, failure](const mesh::Task&, std::uint32_t,
                                      const std::stop_token&) -> Result<mesh::Report> {
       ++runs_;
@@ -70,10 +71,11 @@ class FailingReruns : public CoordinatorTest {
     };
     open();
     EXPECT_TRUE(await(add_node("node")).has_value());
-    Coordinator::Command<mesh::TaskPtr> submit = [spec = spec("ann")](Writer& writer) mutable {
-      spec.verification.mode = mesh::VerificationMode::recheck;
-      return writer.submit(std::move(spec));
-    };
+    Coordinator::Command<mesh::TaskPtr> submit =
+        [spec = spec("ann")](Transaction& transaction) mutable {
+          spec.verification.mode = mesh::VerificationMode::recheck;
+          return transaction.submit(std::move(spec));
+        };
     const TaskId task = await(coordinator_->apply(std::move(submit))).value()->id;
     EXPECT_TRUE(await(report(await(lease("node")).value().at(0))).has_value());
     ended_ = await(coordinator_->ended(task, Duration(60'000))).value();

@@ -106,8 +106,8 @@ TEST_F(Retention, ReleasesTheInputThatNothingElseNeeds) {
   const Digest digest = pin->digest();
   mesh::TaskSpec wanted = spec("ann");
   wanted.input = {.bytes = {}, .content = digest, .size = 100};
-  Coordinator::Command<TaskPtr> submit = [&wanted](Writer& writer) {
-    return writer.submit(std::move(wanted));
+  Coordinator::Command<TaskPtr> submit = [&wanted](Transaction& transaction) {
+    return transaction.submit(std::move(wanted));
   };
   const TaskPtr task = await(coordinator_->apply<TaskPtr>(std::move(submit))).value();
   pin.reset();
@@ -121,10 +121,10 @@ TEST_F(Retention, ReleasesTheInputThatNothingElseNeeds) {
 TEST_F(Retention, TakesMoreThanOneSweepForMany) {
   reopen_with(kDay, {});
   constexpr std::size_t kMany = 2'500;
-  Coordinator::Command<int> submit_many = [](Writer& writer) {
+  Coordinator::Command<int> submit_many = [](Transaction& transaction) {
     for (std::size_t i = 0; i < kMany; ++i) {
-      const TaskPtr task = writer.submit(spec("ann")).value();
-      EXPECT_TRUE(writer.cancel(task->id).has_value());
+      const TaskPtr task = transaction.submit(spec("ann")).value();
+      EXPECT_TRUE(transaction.cancel(task->id).has_value());
     }
     return 0;
   };

@@ -75,8 +75,8 @@ TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheServerStops) {
 TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheNodeIsRemoved) {
   const auto leased = start(lease("node", kLong));
   settle();
-  Coordinator::Command<int> remove = [](Writer& writer) -> Result<int> {
-    const Result<> removed = writer.core.remove_node(writer.now, {"node"});
+  Coordinator::Command<int> remove = [](Transaction& transaction) -> Result<int> {
+    const Result<> removed = transaction.scheduler.remove_node(transaction.now, {"node"});
     if (!removed) return std::unexpected(removed.error());
     return 0;
   };

@@ -104,7 +104,7 @@ TEST(Strategy, MultiKrumsMIsAtMostMinClientsLessF) {
 
 TEST(Strategy, OnlyFedBuffTakesStaleUpdates) {
   for (const std::string_view name : strategy_names()) {
-    EXPECT_EQ(find_strategy(name)->takes_stale_updates, name == "fedbuff") << name;
+    EXPECT_EQ(find_strategy(name)->accepts_stale_updates, name == "fedbuff") << name;
   }
 }
 

@@ -39,7 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                    .revision = static_cast<std::uint32_t>(size % 3)};
     try {
       circuit::Module module(binary);
-      const circuit::Built built = circuit::build(module, *info, options, 2'000);
+      const circuit::BuildResult built = circuit::build(module, *info, options, 2'000);
       (void)circuit::warnings(built, module, options);
     } catch (const wasm::Refusal& refusal) {
       if (refusal.error.message.empty()) std::abort();

@@ -20,7 +20,7 @@ void check_any(const std::string& bytes) {
   const LogTail tail = tail_of(bytes);
   assert(tail.end <= bytes.size());
   assert(tail.damaged == (tail.end < bytes.size()));
-  assert(tail.damaged || !tail.goes_on);
+  assert(tail.damaged || !tail.has_later_record);
 }
 
 /// Returns the end of the last complete record before `at`.
@@ -33,7 +33,7 @@ void check_cut(const LogFile& log, std::size_t at) {
   const LogTail tail = tail_of(std::string_view(log.bytes).substr(0, at));
   assert(tail.end == end_before(log, at));
   assert(tail.damaged == (tail.end < at));
-  assert(!tail.goes_on);
+  assert(!tail.has_later_record);
 }
 
 void check_wrong_byte(LogFile log, std::size_t at, std::uint8_t by) {
@@ -43,7 +43,7 @@ void check_wrong_byte(LogFile log, std::size_t at, std::uint8_t by) {
   assert(tail.end == end_before(log, at));
   assert(tail.damaged);
   const bool in_last = log.ends.size() == 1 || at >= log.ends[log.ends.size() - 2];
-  assert(tail.goes_on == !in_last);
+  assert(tail.has_later_record == !in_last);
 }
 
 }  // namespace

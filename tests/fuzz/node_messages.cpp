@@ -18,7 +18,7 @@ using namespace vcp;
 using namespace vcp::protocol;
 
 template <class Message>
-std::optional<Message> read(std::string_view text, Reading reading) {
+std::optional<Message> read(std::string_view text, Strictness reading) {
   json::Document document;
   const auto body = document.parse(text);
   if (!body) return std::nullopt;
@@ -35,11 +35,11 @@ std::optional<Message> read(std::string_view text, Reading reading) {
 
 template <class Message>
 void pass_on(std::string_view text) {
-  for (const Reading reading : {Reading::strict, Reading::lenient}) {
+  for (const Strictness reading : {Strictness::strict, Strictness::lenient}) {
     const auto message = read<Message>(text, reading);
     if (!message) continue;
     const std::string written = to_json(*message);
-    const auto again = read<Message>(written, Reading::lenient);
+    const auto again = read<Message>(written, Strictness::lenient);
     if (!again || to_json(*again) != written) std::abort();
   }
 }

@@ -15,7 +15,7 @@ TEST(Limiter, AllowsABurstOfItsRateAndThenRefuses) {
   EXPECT_TRUE(limiter.take(1, 1000).allowed);
   const Limiter::Verdict refused = limiter.take(1, 1000);
   EXPECT_FALSE(refused.allowed);
-  EXPECT_EQ(refused.milliseconds_to, 334U);
+  EXPECT_EQ(refused.retry_after_ms, 334U);
 }
 
 TEST(Limiter, RefillsWithTime) {
@@ -49,25 +49,25 @@ TEST(Limiter, KeysBeyondTheMaximumShareOne) {
   EXPECT_FALSE(limiter.take(2'000'000, 1000).allowed);
 }
 
-TEST(Patience, RunsOutInSilence) {
-  Patience patience(100);
-  patience.waited(60, 0);
-  EXPECT_EQ(patience.left_ms(), 40);
-  patience.waited(60, 0);
-  EXPECT_EQ(patience.left_ms(), 0);
+TEST(TransferTimeout, RunsOutInSilence) {
+  TransferTimeout timeout(100);
+  timeout.waited(60, 0);
+  EXPECT_EQ(timeout.left_ms(), 40);
+  timeout.waited(60, 0);
+  EXPECT_EQ(timeout.left_ms(), 0);
 }
 
-TEST(Patience, AFewBytesDoNotRenewIt) {
-  Patience patience(100);
-  patience.waited(60, 1);
-  EXPECT_EQ(patience.left_ms(), 40);
+TEST(TransferTimeout, AFewBytesDoNotRenewIt) {
+  TransferTimeout timeout(100);
+  timeout.waited(60, 1);
+  EXPECT_EQ(timeout.left_ms(), 40);
 }
 
-TEST(Patience, ProgressRenewsItHoweverItComes) {
-  Patience patience(100);
-  patience.waited(60, Patience::kProgressBytes / 2);
-  patience.waited(30, Patience::kProgressBytes / 2);
-  EXPECT_EQ(patience.left_ms(), 100);
+TEST(TransferTimeout, ProgressRenewsItHoweverItComes) {
+  TransferTimeout timeout(100);
+  timeout.waited(60, TransferTimeout::kProgressBytes / 2);
+  timeout.waited(30, TransferTimeout::kProgressBytes / 2);
+  EXPECT_EQ(timeout.left_ms(), 100);
 }
 
 }  // namespace

@@ -17,9 +17,9 @@ Principal principal(Role role, std::string owner, std::string subject = "") {
 
 /// Tries to open 100 requests as `who`, and returns how many were admitted.
 std::size_t open_as_many_as_may_be(OpenRequests& requests, const Principal& who) {
-  std::vector<OpenRequests::Place> places;
+  std::vector<OpenRequests::Slot> places;
   for (int i = 0; i < 100; ++i) {
-    if (auto place = requests.enter(who)) places.push_back(std::move(*place));
+    if (auto slot = requests.enter(who)) places.push_back(std::move(*slot));
   }
   return places.size();
 }
@@ -37,7 +37,7 @@ TEST(OpenRequests, OfANodeAreCountedApartFromItsOwners) {
   OpenRequests requests(1'000);
   const auto of_owner = requests.enter(principal(Role::submitter, "ann"));
   EXPECT_EQ(open_as_many_as_may_be(requests, principal(Role::node, "ann", "n1")),
-            OpenRequests::kMostOfNode);
+            OpenRequests::kMaxPerNode);
 }
 
 TEST(OpenRequests, OfAdministratorsAreNotCounted) {

@@ -34,7 +34,7 @@ TEST(ResponseHead, SaysHowTheConnectionGoesOn) {
   std::string out;
   append_head(out, Response{.status = 204}, {}, {.keep_alive = false});
   EXPECT_TRUE(out.ends_with("Connection: close\r\n\r\n"));
-  append_head(out, Response{.status = 204}, {}, {.says_keep_alive = true});
+  append_head(out, Response{.status = 204}, {}, {.announce_keep_alive = true});
   EXPECT_TRUE(out.ends_with("Connection: keep-alive\r\n\r\n"));
 }
 

@@ -82,7 +82,7 @@ TEST_F(Automatic, AfterARefutedAnswerTheNextIsComparedWithTheSameRun) {
   ASSERT_TRUE(mesh_.report(again[0], Outcome::ok, "a lie").has_value());
   EXPECT_TRUE(ranks_to_run(*mesh_.task(task)).empty());
   mesh_.run_again(task, Outcome::ok, "truth");
-  EXPECT_EQ(mesh_.task(task)->answers.at(1).judgement, Judgement::disputed);
+  EXPECT_EQ(mesh_.task(task)->node_results.at(1).judgement, Judgement::disputed);
 }
 
 TEST_F(Automatic, GangsAreRechecked) {

@@ -58,7 +58,7 @@ TEST_P(ClockIsSet, ALeaseThatIsTakenBackIsPlacedAgainAtOnce) {
   mesh_.add_node("a");
   mesh_.set_clock(GetParam());
   const TaskPtr task = mesh_.submit();
-  mesh_.core().take_back(mesh_.now(), mesh_.lease("a").at(0).lease);
+  mesh_.scheduler().take_back(mesh_.now(), mesh_.lease("a").at(0).lease);
   mesh_.pass(Duration::zero());
   EXPECT_EQ(mesh_.task(task)->updated_at, mesh_.now());
   EXPECT_EQ(mesh_.lease("a").size(), 1U);
@@ -74,7 +74,7 @@ TEST_P(ClockIsSet, WhatIsToldIsTheTimeOfDay) {
   EXPECT_EQ(offer.deadline, mesh_.now() + kTerm);
   ASSERT_TRUE(mesh_.beat("a"));
   EXPECT_EQ(mesh_.node("a")->last_seen, mesh_.now());
-  EXPECT_EQ(mesh_.core().next_event(), mesh_.now() + kTerm);
+  EXPECT_EQ(mesh_.scheduler().next_event(), mesh_.now() + kTerm);
 }
 
 INSTANTIATE_TEST_SUITE_P(ForwardAndBack, ClockIsSet, ::testing::Values(kOneDay, -kOneDay));
@@ -86,9 +86,9 @@ class StoredByAFastClock : public ::testing::Test {
 
   void restart() {
     for (const TaskPtr& task : tasks_) {
-      after_.core().restore(std::make_shared<Task>(*before_.task(task)));
+      after_.scheduler().restore(std::make_shared<Task>(*before_.task(task)));
     }
-    after_.core().start(after_.now());
+    after_.scheduler().start(after_.now());
     after_.add_node("b");
   }
 
@@ -125,9 +125,9 @@ TEST_F(StoredByAFastClock, ALeaseIsNotRenewedUntilTomorrow) {
   spec.requirements.max_execution_time_sec = 60;
   tasks_ = {before_.submit(std::move(spec))};
   const Offer offer = before_.lease("a").at(0);
-  after_.core().restore(std::make_shared<Node>(before_.node("a")->registration));
+  after_.scheduler().restore(std::make_shared<Node>(before_.node("a")->registration));
   restart();
-  const std::vector<LeaseName> held{{offer.task->id, offer.lease.epoch}};
+  const std::vector<LeaseRef> held{{offer.task->id, offer.lease.epoch}};
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(after_.beat("a", {}, held));
     after_.pass(Duration(10'000));

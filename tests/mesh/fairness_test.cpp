@@ -59,11 +59,11 @@ TEST(Quota, OfPendingTasksRefusesMoreAndTellsTheNumbers) {
   Mesh mesh(settings);
   mesh.submit(of("ada"));
   mesh.submit(of("ada"));
-  const auto third = mesh.core().submit(mesh.now(), of("ada"));
+  const auto third = mesh.scheduler().submit(mesh.now(), of("ada"));
   ASSERT_FALSE(third.has_value());
   EXPECT_EQ(third.error().code, Code::rate_limited);
   EXPECT_NE(third.error().message.find("2 pending tasks"), std::string::npos);
-  EXPECT_TRUE(mesh.core().submit(mesh.now(), of("bob")).has_value());
+  EXPECT_TRUE(mesh.scheduler().submit(mesh.now(), of("bob")).has_value());
 }
 
 TEST(Quota, OfRunningTasksLetsOthersGoFirst) {
@@ -76,7 +76,8 @@ TEST(Quota, OfRunningTasksLetsOthersGoFirst) {
   mesh.submit(of("bob", 1));
   const auto offers = mesh.lease("a", 10);
   EXPECT_EQ(shares(offers), (std::map<std::string, int>{{"ada", 1}, {"bob", 1}}));
-  EXPECT_EQ(mesh.core().standing(mesh.now(), waiting->id, 1, 1).waiting_for, WaitReason::quota);
+  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), waiting->id, 1, 1).waiting_for,
+            WaitReason::quota);
   ASSERT_TRUE(mesh.report(offers[0], Outcome::ok).has_value());
   EXPECT_EQ(mesh.lease("a", 10).size(), 1U);
 }
@@ -101,7 +102,7 @@ TEST(Position, CountsTasksBeforeItByPriorityAndSubmission) {
   const TaskPtr second = mesh.submit(of("bob"));
   mesh.submit(of("ada"));
   mesh.submit(of("ada", 9));
-  EXPECT_EQ(mesh.core().standing(mesh.now(), second->id, 1, 1).position, 2U);
+  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), second->id, 1, 1).position, 2U);
 }
 
 TEST(Counts, FollowNodesAndTasks) {
@@ -111,15 +112,15 @@ TEST(Counts, FollowNodesAndTasks) {
   mesh.submit();
   const TaskPtr running = mesh.lease("a").at(0).task;
   mesh.submit();
-  const Counts& counts = mesh.core().counts();
+  const Counts& counts = mesh.scheduler().counts();
   EXPECT_EQ(counts.pending, 1U);
   EXPECT_EQ(counts.running, 1U);
   EXPECT_EQ(counts.all_nodes(), 2U);
   EXPECT_EQ(counts.cores, 8U);
   EXPECT_NEAR(counts.average_health(), mesh.node("a")->health_score(), 0.001);
-  ASSERT_TRUE(mesh.core().remove_node(mesh.now(), NodeId{"b"}).has_value());
+  ASSERT_TRUE(mesh.scheduler().remove_node(mesh.now(), NodeId{"b"}).has_value());
   mesh.turn();
-  EXPECT_EQ(mesh.core().counts().all_nodes(), 1U);
+  EXPECT_EQ(mesh.scheduler().counts().all_nodes(), 1U);
 }
 
 }  // namespace

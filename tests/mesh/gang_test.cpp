@@ -60,7 +60,7 @@ TEST_F(PlacedGang, IsAssembledOnceEveryRankHasAnswered) {
   EXPECT_EQ(now()->status, TaskStatus::verifying);
   Verdict verdict;
   verdict.assembled = std::make_shared<const TaskResult>();
-  mesh_.core().verified(mesh_.now(), task_->id, verdict);
+  mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
   mesh_.turn();
   EXPECT_EQ(now()->status, TaskStatus::completed);
   EXPECT_EQ(now()->result(), verdict.assembled.get());
@@ -73,7 +73,7 @@ TEST_F(PlacedGang, IsPlacedAgainAsAWholeWithHigherEpochsWhenARankFails) {
   ASSERT_TRUE(mesh_.report(offers_[0], Outcome::ok, "x").has_value());
   ASSERT_TRUE(mesh_.report(offers_[1], Outcome::node_error).has_value());
   EXPECT_EQ(now()->status, TaskStatus::pending);
-  EXPECT_TRUE(now()->answers.empty());
+  EXPECT_TRUE(now()->node_results.empty());
   mesh_.pass(Duration(3'000));
   place();
   ASSERT_EQ(offers_.size(), 2U);
@@ -177,7 +177,7 @@ TEST(Gang, ThatTooFewNodesCouldRunKeepsNothing) {
   static_cast<void>(mesh.beat("a"));
   EXPECT_EQ(mesh.lease("a").size(), 1U);
   EXPECT_EQ(mesh.task(small)->status, TaskStatus::running);
-  EXPECT_EQ(mesh.core().standing(mesh.now(), impossible->id, 1, 0).waiting_for,
+  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), impossible->id, 1, 0).waiting_for,
             WaitReason::eligible_nodes);
 }
 

@@ -41,7 +41,7 @@ TEST(Lease, EpochsRiseAcrossTasks) {
 
 TEST(Lease, EpochsGoOnAfterARestart) {
   Mesh mesh;
-  mesh.core().restore_epoch(Epoch{41});
+  mesh.scheduler().restore_epoch(Epoch{41});
   mesh.add_node("a");
   mesh.submit();
   EXPECT_EQ(mesh.lease("a").at(0).lease.epoch, Epoch{42});
@@ -84,7 +84,7 @@ TEST(Lease, TimeOfATaskBeginsWhenItIsPrepared) {
   const Offer offer = mesh.lease("a").at(0);
   const auto beat = [&](bool preparing) {
     mesh.pass(kTtl / 2);
-    const LeaseName named{.task = task->id, .epoch = offer.lease.epoch, .preparing = preparing};
+    const LeaseRef named{.task = task->id, .epoch = offer.lease.epoch, .preparing = preparing};
     return mesh.beat("a", {}, {named})->cancelled.empty();
   };
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(beat(true)) << i;
@@ -99,9 +99,9 @@ TEST(Lease, IsBeingPreparedUntilItsNodeSaysOtherwise) {
   const TaskPtr task = mesh.submit();
   const Offer offer = mesh.lease("a").at(0);
   const auto prepared_after_beat = [&](bool preparing) {
-    const LeaseName named{.task = task->id, .epoch = offer.lease.epoch, .preparing = preparing};
+    const LeaseRef named{.task = task->id, .epoch = offer.lease.epoch, .preparing = preparing};
     EXPECT_TRUE(mesh.beat("a", {}, {named}).has_value());
-    return mesh.core().standing(mesh.now(), task->id, 1, 0).preparing;
+    return mesh.scheduler().wait_status(mesh.now(), task->id, 1, 0).preparing;
   };
   EXPECT_EQ(prepared_after_beat(true), std::vector{offer.lease.epoch});
   EXPECT_TRUE(prepared_after_beat(false).empty());
@@ -117,7 +117,7 @@ TEST(Lease, CannotBePreparedForEver) {
   int renewed = 0;
   for (bool held = true; held && renewed < 100; ++renewed) {
     mesh.pass(kTtl / 2);
-    const LeaseName named{.task = task->id, .epoch = offer.lease.epoch, .preparing = true};
+    const LeaseRef named{.task = task->id, .epoch = offer.lease.epoch, .preparing = true};
     held = mesh.beat("a", {}, {named})->cancelled.empty();
   }
   EXPECT_LT(renewed, 20);
@@ -154,9 +154,9 @@ TEST(Lease, SameResultAgainIsAnsweredAndAnotherRefused) {
   again.node = offer.lease.node;
   again.epoch = offer.lease.epoch;
   again.result.output_sha256 = sha256("answer");
-  EXPECT_TRUE(answer_late_report(mesh.task(task), again).has_value());
+  EXPECT_TRUE(handle_late_report(mesh.task(task), again).has_value());
   again.result.output_sha256 = sha256("another");
-  EXPECT_EQ(answer_late_report(mesh.task(task), again).error().code, Code::conflict);
+  EXPECT_EQ(handle_late_report(mesh.task(task), again).error().code, Code::conflict);
 }
 
 TEST(Lease, IsPlacedAgainAfterItsDeadlineNotBefore) {
@@ -205,7 +205,7 @@ TEST(Lease, HeartbeatTellsOfLeasesThatAreGone) {
   mesh.add_node("a");
   const TaskPtr task = mesh.submit();
   const Offer offer = mesh.lease("a").at(0);
-  ASSERT_TRUE(mesh.core().cancel(mesh.now(), task->id).has_value());
+  ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
   mesh.turn();
   const auto reply = mesh.beat("a", {}, {{task->id, offer.lease.epoch}});
   ASSERT_EQ(reply->cancelled.size(), 1U);
@@ -219,7 +219,7 @@ TEST(Lease, RegisteringAnewGivesBackWhatTheNodeHeldAndCountsNoRetry) {
   spec.max_retries = 0;
   const TaskPtr task = mesh.submit(std::move(spec));
   const Offer offer = mesh.lease("a").at(0);
-  ASSERT_TRUE(mesh.core().register_node(mesh.now(), node->registration, true).has_value());
+  ASSERT_TRUE(mesh.scheduler().register_node(mesh.now(), node->registration, true).has_value());
   mesh.turn();
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::pending);
   EXPECT_EQ(mesh.report(offer, Outcome::ok).error().code, Code::conflict);
@@ -260,10 +260,10 @@ TEST(Lease, OutlivesARestartByOneTerm) {
   const Offer offer = before.lease("a").at(0);
 
   Mesh after;
-  after.core().restore(std::make_shared<Node>(*before.node("a")));
-  after.core().restore(std::make_shared<Task>(*before.task(task)));
-  after.core().restore_epoch(offer.lease.epoch);
-  after.core().start(after.now());
+  after.scheduler().restore(std::make_shared<Node>(*before.node("a")));
+  after.scheduler().restore(std::make_shared<Task>(*before.task(task)));
+  after.scheduler().restore_epoch(offer.lease.epoch);
+  after.scheduler().start(after.now());
   after.turn();
   after.pass(kTtl - Duration(1));
   EXPECT_TRUE(after.report(offer, Outcome::ok).has_value());
@@ -279,9 +279,9 @@ TEST(Lease, RunsOutATermAfterARestart) {
   stored->reserved_mb = 0;
 
   Mesh after;
-  after.core().restore(stored);
-  after.core().restore(std::make_shared<Task>(*before.task(task)));
-  after.core().start(after.now());
+  after.scheduler().restore(stored);
+  after.scheduler().restore(std::make_shared<Task>(*before.task(task)));
+  after.scheduler().start(after.now());
   EXPECT_EQ(after.node("a")->leases, 1U);
   after.pass(kTtl);
   EXPECT_EQ(after.task(task)->status, TaskStatus::pending);
@@ -294,12 +294,12 @@ TEST(Lease, NodeMayFetchOnlyWhatItsLeasesNeed) {
   TaskSpec spec;
   spec.module = sha256("module");
   mesh.submit(std::move(spec));
-  EXPECT_FALSE(mesh.core().needs_content(NodeId{"a"}, sha256("module")));
+  EXPECT_FALSE(mesh.scheduler().needs_content(NodeId{"a"}, sha256("module")));
   const Offer offer = mesh.lease("a").at(0);
-  EXPECT_TRUE(mesh.core().needs_content(NodeId{"a"}, sha256("module")));
-  EXPECT_FALSE(mesh.core().needs_content(NodeId{"a"}, sha256("another")));
+  EXPECT_TRUE(mesh.scheduler().needs_content(NodeId{"a"}, sha256("module")));
+  EXPECT_FALSE(mesh.scheduler().needs_content(NodeId{"a"}, sha256("another")));
   ASSERT_TRUE(mesh.report(offer, Outcome::ok).has_value());
-  EXPECT_FALSE(mesh.core().needs_content(NodeId{"a"}, sha256("module")));
+  EXPECT_FALSE(mesh.scheduler().needs_content(NodeId{"a"}, sha256("module")));
 }
 
 }  // namespace

@@ -65,9 +65,9 @@ TEST(Task, RetryGoesToTheSameNodeWhenNoOtherComes) {
   const PollId poll = mesh.wait_for_lease("a");
   mesh.pass(Settings{}.retry_backoff);
   EXPECT_FALSE(mesh.answered(poll));
-  ASSERT_TRUE(mesh.core().next_event().has_value());
-  while (!mesh.answered(poll) && *mesh.core().next_event() < mesh.now() + Duration(10'000)) {
-    mesh.pass(std::max(*mesh.core().next_event() - mesh.now(), Duration(1)));
+  ASSERT_TRUE(mesh.scheduler().next_event().has_value());
+  while (!mesh.answered(poll) && *mesh.scheduler().next_event() < mesh.now() + Duration(10'000)) {
+    mesh.pass(std::max(*mesh.scheduler().next_event() - mesh.now(), Duration(1)));
   }
   EXPECT_EQ(mesh.take(poll).size(), 1U);
 }
@@ -91,10 +91,10 @@ TEST(Task, CancelWhilePendingTakesItOutOfLine) {
   Mesh mesh;
   mesh.add_node("a");
   const TaskPtr task = mesh.submit();
-  ASSERT_TRUE(mesh.core().cancel(mesh.now(), task->id).has_value());
+  ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
   mesh.turn();
   EXPECT_TRUE(mesh.lease("a").empty());
-  EXPECT_EQ(mesh.core().counts().pending, 0U);
+  EXPECT_EQ(mesh.scheduler().counts().pending, 0U);
 }
 
 TEST(Task, CancelWhileRunningMakesItsResultStale) {
@@ -102,7 +102,7 @@ TEST(Task, CancelWhileRunningMakesItsResultStale) {
   mesh.add_node("a");
   const TaskPtr task = mesh.submit();
   const Offer offer = mesh.lease("a").at(0);
-  ASSERT_TRUE(mesh.core().cancel(mesh.now(), task->id).has_value());
+  ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
   const auto late = mesh.report(offer, Outcome::ok);
   EXPECT_EQ(late.error().code, Code::conflict);
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::cancelled);
@@ -117,8 +117,8 @@ TEST(Task, OfCancelAndResultInOneTurnTheFirstCounts) {
   report.task = task->id;
   report.node = offer.lease.node;
   report.epoch = offer.lease.epoch;
-  ASSERT_TRUE(mesh.core().report(mesh.now(), report).has_value());
-  EXPECT_EQ(mesh.core().cancel(mesh.now(), task->id).error().code, Code::conflict);
+  ASSERT_TRUE(mesh.scheduler().report(mesh.now(), report).has_value());
+  EXPECT_EQ(mesh.scheduler().cancel(mesh.now(), task->id).error().code, Code::conflict);
   mesh.turn();
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::completed);
 }
@@ -130,10 +130,10 @@ TEST(Task, ModuleIsInUseUntilTheTaskEnds) {
   spec.owner = "ada";
   spec.module = sha256("module");
   mesh.submit(std::move(spec));
-  EXPECT_TRUE(mesh.core().uses_content("ada", sha256("module")));
-  EXPECT_FALSE(mesh.core().uses_content("bob", sha256("module")));
+  EXPECT_TRUE(mesh.scheduler().uses_content("ada", sha256("module")));
+  EXPECT_FALSE(mesh.scheduler().uses_content("bob", sha256("module")));
   ASSERT_TRUE(mesh.report(mesh.lease("a").at(0), Outcome::ok).has_value());
-  EXPECT_FALSE(mesh.core().uses_content("ada", sha256("module")));
+  EXPECT_FALSE(mesh.scheduler().uses_content("ada", sha256("module")));
 }
 
 Report timed_out(const Offer& offer, std::string log) {
@@ -155,7 +155,8 @@ TEST(Task, KeepsTheLastLogOfRunsThatGaveNoAnswer) {
   const TaskPtr task = mesh.submit(std::move(spec));
   for (const char* log : {"first", "second", ""}) {
     EXPECT_EQ(mesh.task(task)->last_run(), nullptr) << "while it may still give a result";
-    ASSERT_TRUE(mesh.core().report(mesh.now(), timed_out(mesh.lease("a").at(0), log)).has_value());
+    ASSERT_TRUE(
+        mesh.scheduler().report(mesh.now(), timed_out(mesh.lease("a").at(0), log)).has_value());
     mesh.pass(Duration(5'000));  // longer than the back-off
     mesh.beat("a");
   }
@@ -171,8 +172,8 @@ TEST(Task, KeepsNoLogOfATraining) {
   spec.training = Training{};
   const TaskPtr task = mesh.submit(std::move(spec));
   const Offer offer = mesh.lease("a").at(0);
-  ASSERT_TRUE(mesh.core().report(mesh.now(), timed_out(offer, "row 7: Ann")).has_value());
-  EXPECT_EQ(mesh.core().find_task(task->id)->cut_off, nullptr);
+  ASSERT_TRUE(mesh.scheduler().report(mesh.now(), timed_out(offer, "row 7: Ann")).has_value());
+  EXPECT_EQ(mesh.scheduler().find_task(task->id)->aborted_run, nullptr);
 }
 
 }  // namespace

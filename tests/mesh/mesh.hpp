@@ -15,9 +15,9 @@ namespace vcp::mesh {
 /// A core with a hand on its clock. Each call is followed by what a turn of the writer does.
 class Mesh {
  public:
-  explicit Mesh(Settings settings = {}) : core_(settings, random_) {}
+  explicit Mesh(Settings settings = {}) : scheduler_(settings, random_) {}
 
-  Core& core() { return core_; }
+  Scheduler& scheduler() { return scheduler_; }
   [[nodiscard]] Time now() const { return now_; }
 
   void pass(Duration time) {
@@ -29,7 +29,7 @@ class Mesh {
   void set_clock(Duration by) {
     now_ += by;
     ahead_ += by;
-    core_.set_clock_ahead(ahead_);
+    scheduler_.set_clock_ahead(ahead_);
     turn();
   }
 
@@ -46,14 +46,14 @@ class Mesh {
   }
 
   NodePtr add_node(Registration node) {
-    auto added = core_.register_node(now_, std::move(node), false);
+    auto added = scheduler_.register_node(now_, std::move(node), false);
     EXPECT_TRUE(added.has_value());
     turn();
     return *added;
   }
 
   TaskPtr submit(TaskSpec spec = {}) {
-    const auto task = core_.submit(now_, std::move(spec));
+    const auto task = scheduler_.submit(now_, std::move(spec));
     EXPECT_TRUE(task.has_value());
     turn();
     return *task;
@@ -62,7 +62,7 @@ class Mesh {
   /// What the node is given at once.
   std::vector<Offer> lease(const std::string& node, std::uint32_t max = 1) {
     const PollId poll{++polls_};
-    EXPECT_TRUE(core_.poll(poll, NodeId{node}, max, now_).has_value());
+    EXPECT_TRUE(scheduler_.poll(poll, NodeId{node}, max, now_).has_value());
     turn();
     pass(Duration::zero());
     return take(poll);
@@ -72,7 +72,7 @@ class Mesh {
   PollId wait_for_lease(const std::string& node, std::uint32_t max = 1,
                         Duration wait = Duration(60'000)) {
     const PollId poll{++polls_};
-    EXPECT_TRUE(core_.poll(poll, NodeId{node}, max, now_ + wait).has_value());
+    EXPECT_TRUE(scheduler_.poll(poll, NodeId{node}, max, now_ + wait).has_value());
     turn();
     return poll;
   }
@@ -98,7 +98,7 @@ class Mesh {
     report.outcome = outcome;
     report.result.output_sha256 = sha256(output);
     report.result.output.bytes = std::move(output);
-    auto reported = core_.report(now_, report);
+    auto reported = scheduler_.report(now_, report);
     turn();
     return reported;
   }
@@ -113,7 +113,7 @@ class Mesh {
     for (const std::uint32_t rank : ranks_to_run(*this->task(task))) {
       verdict.runs.push_back({.rank = rank, .outcome = outcome, .result = result});
     }
-    core_.verified(now_, task->id, verdict);
+    scheduler_.verified(now_, task->id, verdict);
     turn();
   }
 
@@ -126,32 +126,34 @@ class Mesh {
     report.outcome = Outcome::handed_back;
     report.detail = why;
     report.unfit = true;
-    EXPECT_TRUE(core_.report(now_, report).has_value());
+    EXPECT_TRUE(scheduler_.report(now_, report).has_value());
     turn();
   }
 
   Result<HeartbeatReply> beat(const std::string& node, Telemetry telemetry = {},
-                              const std::vector<LeaseName>& leases = {}) {
-    auto reply = core_.heartbeat(now_, NodeId{node}, telemetry, leases);
+                              const std::vector<LeaseRef>& leases = {}) {
+    auto reply = scheduler_.heartbeat(now_, NodeId{node}, telemetry, leases);
     turn();
     return reply;
   }
 
   /// The newest record of a task, also after its end.
   [[nodiscard]] TaskPtr task(const TaskPtr& task) const { return tasks_.at(task->id); }
-  [[nodiscard]] NodePtr node(const std::string& id) const { return core_.find_node(NodeId{id}); }
+  [[nodiscard]] NodePtr node(const std::string& id) const {
+    return scheduler_.find_node(NodeId{id});
+  }
 
   void turn() {
-    core_.advance(now_);
-    core_.place(now_);
-    Changes changes = core_.take_changes(++commit_);
+    scheduler_.advance(now_);
+    scheduler_.place(now_);
+    Changes changes = scheduler_.take_changes(++commit_);
     for (const auto& change : changes.tasks) tasks_[change.record->id] = change.record;
-    for (PollAnswer& answer : changes.polls) answers_[answer.poll] = std::move(answer.offers);
+    for (PollResponse& answer : changes.polls) answers_[answer.poll] = std::move(answer.offers);
   }
 
  private:
   SeededRandom random_{1};
-  Core core_;
+  Scheduler scheduler_;
   Time now_{Duration(1'700'000'000'000)};
   Duration ahead_{0};
   std::uint64_t polls_ = 0;

@@ -32,7 +32,7 @@ TEST(Node, ReputationLosesAtMostThirtyPercentToDisputes) {
 TEST(Node, IdIsTakenOnce) {
   Mesh mesh;
   const NodePtr node = mesh.add_node("a");
-  const auto second = mesh.core().register_node(mesh.now(), node->registration, false);
+  const auto second = mesh.scheduler().register_node(mesh.now(), node->registration, false);
   EXPECT_EQ(second.error().code, Code::conflict);
 }
 
@@ -67,9 +67,9 @@ TEST(Node, IsOfflineUnlessItIsHeardOfSoonAfterARestart) {
   Mesh before;
   Mesh after;
   for (const char* id : {"beats", "asks", "stopped"}) {
-    after.core().restore(std::make_shared<Node>(*before.add_node(id)));
+    after.scheduler().restore(std::make_shared<Node>(*before.add_node(id)));
   }
-  after.core().start(after.now());
+  after.scheduler().start(after.now());
   EXPECT_EQ(after.node("stopped")->status(), NodeStatus::online);
   after.beat("beats");
   after.lease("asks");
@@ -82,12 +82,12 @@ TEST(Node, IsOfflineUnlessItIsHeardOfSoonAfterARestart) {
 TEST(Node, DrainingTakesNoNewWorkAndStaysSoOverBeats) {
   Mesh mesh;
   mesh.add_node("a");
-  ASSERT_TRUE(mesh.core().set_draining(mesh.now(), NodeId{"a"}, true).has_value());
+  ASSERT_TRUE(mesh.scheduler().set_draining(mesh.now(), NodeId{"a"}, true).has_value());
   mesh.submit();
   mesh.beat("a");
   EXPECT_EQ(mesh.node("a")->status(), NodeStatus::draining);
   EXPECT_TRUE(mesh.lease("a").empty());
-  ASSERT_TRUE(mesh.core().set_draining(mesh.now(), NodeId{"a"}, false).has_value());
+  ASSERT_TRUE(mesh.scheduler().set_draining(mesh.now(), NodeId{"a"}, false).has_value());
   EXPECT_EQ(mesh.lease("a").size(), 1U);
 }
 
@@ -114,7 +114,7 @@ TEST(SafeMode, AFarNodeIsInNoDanger) {
 TEST(SafeMode, TheOldDefaultOfAStoredNodeIsNotItsOwnersBound) {
   SafetyPolicy stored{.max_latency_ms = 100};
   EXPECT_EQ(stored.latency_bound_ms(), 5'000);
-  stored.states_latency = true;
+  stored.has_explicit_latency = true;
   EXPECT_EQ(stored.latency_bound_ms(), 100);
 }
 
@@ -122,9 +122,10 @@ TEST(SafeMode, IsWrittenDownWhenItTrips) {
   Mesh mesh;
   mesh.add_node("a");
   const auto durable_beat = [&mesh](double celsius) {
-    EXPECT_TRUE(
-        mesh.core().heartbeat(mesh.now(), NodeId{"a"}, {.temperature_c = celsius}, {}).has_value());
-    return mesh.core().take_changes(1).nodes.at(0).durable;
+    EXPECT_TRUE(mesh.scheduler()
+                    .heartbeat(mesh.now(), NodeId{"a"}, {.temperature_c = celsius}, {})
+                    .has_value());
+    return mesh.scheduler().take_changes(1).nodes.at(0).durable;
   };
   EXPECT_FALSE(durable_beat(40));
   EXPECT_TRUE(durable_beat(99));
@@ -154,7 +155,7 @@ TEST(SafeMode, OffersAnotherTrialWhenOneWasCancelled) {
   mesh.beat("a", {.temperature_c = 99});
   mesh.beat("a");
   ASSERT_EQ(mesh.lease("a").size(), 1U);
-  ASSERT_TRUE(mesh.core().cancel(mesh.now(), task->id).has_value());
+  ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
   mesh.turn();
   mesh.beat("a");
   EXPECT_TRUE(mesh.node("a")->trial);
@@ -204,7 +205,7 @@ int run_through(Mesh& mesh, int tasks, Outcome outcome) {
       EXPECT_TRUE(mesh.report(offer, outcome).has_value());
     }
     if (!is_final(mesh.task(task)->status)) {
-      EXPECT_TRUE(mesh.core().cancel(mesh.now(), task->id).has_value());
+      EXPECT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
     }
     mesh.turn();
   }
@@ -229,7 +230,7 @@ TEST(HandingBack, CostsTimeWithoutWorkAsAHabit) {
   const PollId poll = mesh.wait_for_lease("a");
   mesh.pass(Duration(1'999));
   EXPECT_FALSE(mesh.answered(poll));
-  EXPECT_EQ(mesh.core().next_event(), mesh.now() + Duration(1));
+  EXPECT_EQ(mesh.scheduler().next_event(), mesh.now() + Duration(1));
   mesh.pass(Duration(1));
   EXPECT_EQ(mesh.take(poll).size(), 1U);
 }

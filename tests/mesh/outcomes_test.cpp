@@ -35,7 +35,8 @@ std::vector<Verification> strict_settings(VerificationMode mode) {
     case VerificationMode::automatic:
       return {{.mode = mode, .max_wrong = 1e-9}};
     case VerificationMode::proof:
-      return {{.mode = mode, .proof = ProofDemand{.circuit = sha256("circuit"), .bind = {"any"}}}};
+      return {
+          {.mode = mode, .proof = ProofRequirement{.circuit = sha256("circuit"), .bind = {"any"}}}};
   }
   return {};
 }
@@ -72,7 +73,7 @@ class Trial {
 
   [[nodiscard]] TaskPtr task() const { return mesh_.task(task_); }
   [[nodiscard]] NodePtr liar() const { return mesh_.node("liar"); }
-  [[nodiscard]] std::size_t own_runs() const { return own_runs_; }
+  [[nodiscard]] std::size_t coordinator_runs() const { return own_runs_; }
 
   [[nodiscard]] std::uint64_t honest_disputed() const {
     std::uint64_t disputed = 0;
@@ -110,11 +111,12 @@ class Trial {
     Verdict verdict;
     if (task()->verification().mode != VerificationMode::proof) {
       verdict.assembled = task()->accepted(0)->result;
-    } else if (const Lease& lease = task()->believed(0)->lease; lease.node.value == "liar") {
+    } else if (const Lease& lease = task()->accepted_or_open(0)->lease;
+               lease.node.value == "liar") {
       verdict.refused.push_back(
           {.epoch = lease.epoch, .reason = Outcome::proof_invalid, .detail = "It does not hold."});
     }
-    mesh_.core().verified(mesh_.now(), task_->id, verdict);
+    mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
     mesh_.turn();
   }
 
@@ -134,12 +136,13 @@ void expect_truth(const TaskSpec& spec, Outcome truth, Outcome claim) {
   const TaskPtr task = trial.task();
   ASSERT_EQ(task->status, truth == Outcome::ok ? TaskStatus::completed : TaskStatus::failed);
   EXPECT_EQ(task->reason.value_or(Outcome::ok), truth);
-  for (const Answer& answer : task->answers) {
-    EXPECT_FALSE(answer.lease.node.value == "liar" && answer.judgement == Judgement::accepted);
+  for (const NodeResult& node_result : task->node_results) {
+    EXPECT_FALSE(node_result.lease.node.value == "liar" &&
+                 node_result.judgement == Judgement::accepted);
   }
   EXPECT_EQ(trial.liar()->valid_in_a_row, 0U);
   EXPECT_EQ(trial.honest_disputed(), 0U);
-  EXPECT_LE(trial.own_runs(), spec.requirements.min_nodes);
+  EXPECT_LE(trial.coordinator_runs(), spec.requirements.min_nodes);
   if (spec.requirements.min_nodes > 1)
     return;  // Another rank can end the task before it is judged.
   const bool bad_proof = spec.verification.mode == VerificationMode::proof && claim == Outcome::ok;
@@ -172,7 +175,7 @@ TEST(Unverified, TakesEveryOutcomeOnTheNodesWordAndEarnsItNoTrust) {
     const Trial trial({}, Outcome::ok, claim);
     EXPECT_EQ(trial.task()->reason.value_or(Outcome::ok), claim);
     EXPECT_EQ(trial.liar()->valid_in_a_row, 0U);
-    EXPECT_EQ(trial.own_runs(), 0U);
+    EXPECT_EQ(trial.coordinator_runs(), 0U);
   }
 }
 

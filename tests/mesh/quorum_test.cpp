@@ -55,7 +55,7 @@ TEST_F(QuorumTest, OfDistinctOwnersTakesOneAnswerOfEach) {
     const NodePtr node = mesh_.add_node(id, 4);
     Registration registration = node->registration;
     registration.owner = owner;
-    ASSERT_TRUE(mesh_.core().register_node(mesh_.now(), std::move(registration), true));
+    ASSERT_TRUE(mesh_.scheduler().register_node(mesh_.now(), std::move(registration), true));
     mesh_.turn();
     ids_.push_back(id);
   };
@@ -159,7 +159,7 @@ class LateResultTest : public QuorumTest {
     late_.emplace(offers.at(0));
     mesh_.pass(Duration(20'000));
     for (const std::string& id : ids_) EXPECT_TRUE(mesh_.beat(id).has_value());
-    const std::vector<LeaseName> renewed{{task_->id, offers.at(1).lease.epoch}};
+    const std::vector<LeaseRef> renewed{{task_->id, offers.at(1).lease.epoch}};
     EXPECT_TRUE(mesh_.beat(offers.at(1).lease.node.value, {}, renewed).has_value());
     mesh_.pass(Duration(11'000));  // the first lease ran out
     mesh_.pass(Duration(200));
@@ -183,7 +183,7 @@ class LateResultTest : public QuorumTest {
     report.node = late_->lease.node;
     report.epoch = late_->lease.epoch;
     report.result.output_sha256 = sha256(output);
-    mesh_.core().note_late(mesh_.now(), report);
+    mesh_.scheduler().note_late(mesh_.now(), report);
     mesh_.turn();
   }
 
@@ -199,7 +199,7 @@ TEST_F(LateResultTest, CountsForItsNodeIfItAgrees) {
   report_late("x");
   EXPECT_EQ(late_node()->completed, 1U);
   EXPECT_EQ(late_node()->valid_in_a_row, 1U);
-  EXPECT_EQ(mesh_.task(task_)->answers.size(), 2U);
+  EXPECT_EQ(mesh_.task(task_)->node_results.size(), 2U);
 }
 
 TEST_F(LateResultTest, CountsOnce) {
@@ -257,7 +257,7 @@ TEST_F(QuorumTest, AdaptiveMostlyBelievesNodesThatHave) {
       static_cast<void>(mesh_.report(offer, Outcome::ok, "x"));
     }
     ASSERT_EQ(mesh_.task(task)->status, TaskStatus::completed) << "round " << round;
-    if (mesh_.task(task)->answers.size() == 1) ++alone;
+    if (mesh_.task(task)->node_results.size() == 1) ++alone;
     if (round < 10) {
       ASSERT_EQ(alone, 0);
     }
@@ -328,7 +328,7 @@ TEST(Recheck, IsAlwaysDoneOnceAnAnswerWasRefutedSoThatItDoesNotComeAgain) {
     const Offer second = mesh.lease("accomplice").at(0);
     ASSERT_TRUE(mesh.report(second, Outcome::ok, "lie").has_value());
     ASSERT_EQ(mesh.task(task)->status, TaskStatus::verifying);
-    ASSERT_TRUE(mesh.core().cancel(mesh.now(), task->id).has_value());
+    ASSERT_TRUE(mesh.scheduler().cancel(mesh.now(), task->id).has_value());
     mesh.turn();
   }
   EXPECT_GT(refuted, 10);
@@ -337,7 +337,7 @@ TEST(Recheck, IsAlwaysDoneOnceAnAnswerWasRefutedSoThatItDoesNotComeAgain) {
 TaskSpec proven_spec() {
   TaskSpec spec;
   spec.verification.mode = VerificationMode::proof;
-  spec.verification.proof = ProofDemand{.circuit = sha256("circuit"), .bind = {"any"}};
+  spec.verification.proof = ProofRequirement{.circuit = sha256("circuit"), .bind = {"any"}};
   return spec;
 }
 
@@ -350,7 +350,7 @@ TEST(Proof, IsVerifiedBeforeTheAnswerCounts) {
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::verifying);
   EXPECT_EQ(mesh.task(task)->result(), nullptr);
   EXPECT_EQ(mesh.node("n")->completed, 0U);
-  mesh.core().verified(mesh.now(), task->id, {});
+  mesh.scheduler().verified(mesh.now(), task->id, {});
   mesh.turn();
   EXPECT_EQ(mesh.task(task)->status, TaskStatus::completed);
   EXPECT_EQ(mesh.task(task)->result()->output.bytes, "proved");
@@ -367,7 +367,7 @@ TEST(Proof, ThatIsInvalidDisputesItsNodeAndTheTaskGoesElsewhere) {
   Verdict invalid;
   invalid.refused.push_back(
       {.epoch = offer.lease.epoch, .reason = Outcome::proof_invalid, .detail = "why"});
-  mesh.core().verified(mesh.now(), task->id, invalid);
+  mesh.scheduler().verified(mesh.now(), task->id, invalid);
   mesh.turn();
   EXPECT_EQ(mesh.node("liar")->disputed, 1U);
   EXPECT_EQ(mesh.task(task)->failures.at(0).outcome, Outcome::proof_invalid);
@@ -395,9 +395,9 @@ TEST(Proof, IsAskedOfAnotherNodeWhereTheCoordinatorCannotCheckAFailure) {
   ASSERT_TRUE(mesh.report(mesh.lease("n").at(0), Outcome::trap).has_value());
   Verdict verdict;
   verdict.undecided = "there is no key";
-  mesh.core().verified(mesh.now(), task->id, verdict);
+  mesh.scheduler().verified(mesh.now(), task->id, verdict);
   mesh.pass(Duration(10'000));
-  EXPECT_EQ(mesh.task(task)->answers.at(0).judgement, Judgement::inconclusive);
+  EXPECT_EQ(mesh.task(task)->node_results.at(0).judgement, Judgement::inconclusive);
   EXPECT_EQ(mesh.node("n")->disputed, 0U);
   EXPECT_TRUE(mesh.lease("n").empty());
   EXPECT_EQ(mesh.lease("other").size(), 1U);
@@ -405,18 +405,18 @@ TEST(Proof, IsAskedOfAnotherNodeWhereTheCoordinatorCannotCheckAFailure) {
 
 TEST(Proof, IsVerifiedAfterARestartToo) {
   SeededRandom random(1);
-  Core core({}, random);
+  Scheduler scheduler({}, random);
   Task task;
   task.id.bytes[0] = 1;
   task.spec = std::make_shared<const TaskSpec>(proven_spec());
   task.status = TaskStatus::verifying;
-  task.answers.push_back({.lease = {.node = {"n"}, .epoch = Epoch{1}, .granted_at = {}},
-                          .detail = {},
-                          .result = std::make_shared<const TaskResult>()});
+  task.node_results.push_back({.lease = {.node = {"n"}, .epoch = Epoch{1}, .granted_at = {}},
+                               .detail = {},
+                               .result = std::make_shared<const TaskResult>()});
   const TaskId id = task.id;
-  core.restore(std::make_shared<Task>(std::move(task)));
-  core.start(Time());
-  const Changes changes = core.take_changes(1);
+  scheduler.restore(std::make_shared<Task>(std::move(task)));
+  scheduler.start(Time());
+  const Changes changes = scheduler.take_changes(1);
   ASSERT_EQ(changes.to_verify.size(), 1U);
   EXPECT_EQ(changes.to_verify[0]->id, id);
 }

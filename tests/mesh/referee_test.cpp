@@ -53,8 +53,8 @@ class OwnRuns : public testing::Test {
     result->gas_used = gas;
     Verdict verdict;
     verdict.runs.push_back({.rank = 0, .outcome = Outcome::ok, .result = result});
-    if (same_engine) verdict.same_engine.push_back(task()->answers.back().lease.epoch);
-    mesh_.core().verified(mesh_.now(), task_->id, verdict);
+    if (same_engine) verdict.same_engine.push_back(task()->node_results.back().lease.epoch);
+    mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
     mesh_.turn();
   }
 
@@ -97,7 +97,7 @@ TEST_F(OwnRuns, AreMadeOnceAndLeaveNothingToVotesUntilTheReplicasAreSpent) {
     mesh_.run_again(task_, Outcome::ok, "truth");
   }
   EXPECT_EQ(task()->reason, Outcome::no_agreement);
-  EXPECT_EQ(mesh_.core().counts().trust.rechecked, 1U);
+  EXPECT_EQ(mesh_.scheduler().counts().trust.rechecked, 1U);
 }
 
 TEST_F(OwnRuns, ThatCannotBeMadeFailARefereedTask) {
@@ -106,7 +106,7 @@ TEST_F(OwnRuns, ThatCannotBeMadeFailARefereedTask) {
   answer(1, Outcome::ok, "y");
   Verdict verdict;
   verdict.undecided = "The module is too large.";
-  mesh_.core().verified(mesh_.now(), task_->id, verdict);
+  mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
   mesh_.turn();
   EXPECT_EQ(task()->reason, Outcome::no_agreement);
   EXPECT_EQ(task()->result(), nullptr);
@@ -119,10 +119,10 @@ TEST_F(OwnRuns, CostTheNodeThatCausedThemFourTimesAsLong) {
     answer(1, Outcome::ok, "truth");
     mesh_.run_again(task_, Outcome::ok, "truth", 5'000);
     wait(Duration(19'999));
-    EXPECT_TRUE(node(0)->resting);
-    EXPECT_FALSE(node(1)->resting);
+    EXPECT_TRUE(node(0)->in_cooldown);
+    EXPECT_FALSE(node(1)->in_cooldown);
     wait(Duration(1));
-    EXPECT_FALSE(node(0)->resting);
+    EXPECT_FALSE(node(0)->in_cooldown);
   }
 }
 
@@ -131,7 +131,7 @@ TEST_F(OwnRuns, ThatOverflowAloneBlameNobodyAndEndInNoAgreement) {
   for (int honest = 0; honest <= static_cast<int>(task_->spec->max_retries); ++honest) {
     answer(honest, Outcome::ok, "truth");
     mesh_.run_again(task_, Outcome::stack_overflow);
-    EXPECT_EQ(task()->answers.back().judgement, Judgement::inconclusive);
+    EXPECT_EQ(task()->node_results.back().judgement, Judgement::inconclusive);
     EXPECT_EQ(node(honest)->disputed + node(honest)->failed + node(honest)->valid_in_a_row, 0U);
   }
   EXPECT_EQ(task()->reason, Outcome::no_agreement);
@@ -139,7 +139,7 @@ TEST_F(OwnRuns, ThatOverflowAloneBlameNobodyAndEndInNoAgreement) {
 
 TEST_F(OwnRuns, ThatAreInconclusiveEndATaskWhenNoNodeIsLeft) {
   for (int i = 1; i < kNodes; ++i) {
-    ASSERT_TRUE(mesh_.core().remove_node(mesh_.now(), NodeId{name(i)}).has_value());
+    ASSERT_TRUE(mesh_.scheduler().remove_node(mesh_.now(), NodeId{name(i)}).has_value());
   }
   submit({.mode = VerificationMode::recheck});
   ASSERT_TRUE(mesh_.report(mesh_.lease(name(0)).at(0), Outcome::stack_overflow).has_value());
@@ -162,12 +162,12 @@ TEST_F(OwnRuns, ExcuseAClaimOfTooLittleGasOnlyNearTheLimit) {
   submit({.mode = VerificationMode::recheck}, 1'000);
   answer(0, Outcome::out_of_gas);
   run_with_gas(990, true);
-  EXPECT_EQ(task()->answers.back().judgement, Judgement::inconclusive);
-  ASSERT_TRUE(mesh_.core().cancel(mesh_.now(), task_->id).has_value());
+  EXPECT_EQ(task()->node_results.back().judgement, Judgement::inconclusive);
+  ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), task_->id).has_value());
   submit({.mode = VerificationMode::recheck}, 1'000);
   answer(0, Outcome::out_of_gas);
   run_with_gas(500, false);
-  EXPECT_EQ(task()->answers.back().judgement, Judgement::disputed);
+  EXPECT_EQ(task()->node_results.back().judgement, Judgement::disputed);
 }
 
 TEST_F(OwnRuns, ReplaceTheGasOfAnotherEngineAndGiveNoCreditForIt) {
@@ -188,7 +188,7 @@ TEST_F(OwnRuns, AreNotMadeForFilesThatTheOwnerHasNoRoomFor) {
                       .detail = {},
                       .result = {},
                       .over_quota = true};
-  ASSERT_TRUE(mesh_.core().report(mesh_.now(), report).has_value());
+  ASSERT_TRUE(mesh_.scheduler().report(mesh_.now(), report).has_value());
   mesh_.turn();
   EXPECT_EQ(task()->status, TaskStatus::pending);
   EXPECT_EQ(node(0)->disputed + node(0)->failed, 0U);
@@ -199,9 +199,9 @@ TEST_F(OwnRuns, ThatTimeOutCostTheNodeWhoseClaimOfAFailureCausedThem) {
   answer(0, Outcome::stack_overflow);
   Verdict verdict;
   verdict.undecided = "It took too long.";
-  verdict.spent_in_vain = Duration(1'000);
-  mesh_.core().verified(mesh_.now(), task_->id, verdict);
-  EXPECT_TRUE(node(0)->resting);
+  verdict.wasted_time = Duration(1'000);
+  mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
+  EXPECT_TRUE(node(0)->in_cooldown);
 }
 
 TEST_F(OwnRuns, CoverAllRanksOfAGangEvenIfItStartsAgainAfterADisagreement) {
@@ -265,9 +265,9 @@ TEST_F(Votes, DoNotBlameANodeForOneVotersFalseCountOfGas) {
       .task = task_->id, .node = lease.node, .epoch = lease.epoch, .detail = {}, .result = {}};
   report.result.output_sha256 = sha256("");
   report.result.gas_used = 990;
-  ASSERT_TRUE(mesh_.core().report(mesh_.now(), report).has_value());
+  ASSERT_TRUE(mesh_.scheduler().report(mesh_.now(), report).has_value());
   mesh_.turn();
-  EXPECT_EQ(task()->answers.at(1).judgement, Judgement::inconclusive);
+  EXPECT_EQ(task()->node_results.at(1).judgement, Judgement::inconclusive);
 }
 
 TEST(AdaptiveQuorum, WithdrawsItsTrustFromLeasesOfANodeThatIsCaught) {

@@ -41,7 +41,7 @@ TEST_F(RefusalTest, OtherTasksComeToTheNode) {
 TEST_F(RefusalTest, ANodeThatRegistersAnewMayBeAbleTo) {
   mesh_.pass(kLater);
   const Registration same = mesh_.node("small")->registration;
-  ASSERT_TRUE(mesh_.core().register_node(mesh_.now(), same, true).has_value());
+  ASSERT_TRUE(mesh_.scheduler().register_node(mesh_.now(), same, true).has_value());
   mesh_.turn();
   EXPECT_EQ(mesh_.lease("small").size(), 1U);
 }
@@ -58,7 +58,7 @@ TEST_F(RefusalTest, ItWaitsForANodeThatCouldAndIsAway) {
   for (int i = 0; i < 5; ++i) mesh_.pass(Duration(60'000));
   EXPECT_EQ(mesh_.node("large")->status(), NodeStatus::offline);
   EXPECT_EQ(mesh_.task(task_)->status, TaskStatus::pending);
-  ASSERT_TRUE(mesh_.core().remove_node(mesh_.now(), NodeId{"large"}).has_value());
+  ASSERT_TRUE(mesh_.scheduler().remove_node(mesh_.now(), NodeId{"large"}).has_value());
   mesh_.pass(Duration(60'000));
   EXPECT_EQ(mesh_.task(task_)->status, TaskStatus::failed);
 }

@@ -11,20 +11,20 @@ namespace {
 
 class Sets : public testing::Test {
  protected:
-  SetPtr make(std::uint32_t tasks, OnFailure on_failure = OnFailure::go_on) {
+  SetPtr make(std::uint32_t tasks, OnFailure on_failure = OnFailure::keep_going) {
     const SetPtr set =
-        mesh_.core().create_set(mesh_.now(), {.tasks = tasks, .on_failure = on_failure});
+        mesh_.scheduler().create_set(mesh_.now(), {.tasks = tasks, .on_failure = on_failure});
     mesh_.turn();
     return set;
   }
 
-  static TaskSpec in(const SetPtr& set, std::uint32_t index = SetPlace::kNext) {
+  static TaskSpec in(const SetPtr& set, std::uint32_t index = SetPosition::kNext) {
     TaskSpec spec;
-    spec.set = SetPlace{.set = set->id, .index = index};
+    spec.set = SetPosition{.set = set->id, .index = index};
     return spec;
   }
 
-  [[nodiscard]] SetPtr now(const SetPtr& set) { return mesh_.core().find_set(set->id); }
+  [[nodiscard]] SetPtr now(const SetPtr& set) { return mesh_.scheduler().find_set(set->id); }
 
   void end_next(Outcome outcome) {
     const auto offers = mesh_.lease("a");
@@ -55,41 +55,41 @@ TEST_F(Sets, CountTheirTasks) {
 TEST_F(Sets, GiveTheirTasksTheNextIndexAndNoOther) {
   const SetPtr set = make(2);
   EXPECT_EQ(mesh_.submit(in(set))->spec->set->index, 0);
-  EXPECT_EQ(mesh_.core().submit(mesh_.now(), in(set, 0)).error().code, Code::conflict);
-  EXPECT_EQ(mesh_.core().submit(mesh_.now(), in(set, 2)).error().code, Code::conflict);
+  EXPECT_EQ(mesh_.scheduler().submit(mesh_.now(), in(set, 0)).error().code, Code::conflict);
+  EXPECT_EQ(mesh_.scheduler().submit(mesh_.now(), in(set, 2)).error().code, Code::conflict);
   EXPECT_EQ(mesh_.submit(in(set, 1))->spec->set->index, 1);
-  EXPECT_EQ(mesh_.core().submit(mesh_.now(), in(set)).error().code, Code::conflict);
+  EXPECT_EQ(mesh_.scheduler().submit(mesh_.now(), in(set)).error().code, Code::conflict);
 }
 
 TEST_F(Sets, OfOtherOwnersAreNotThere) {
   TaskSpec spec = in(make(1));
   spec.owner = "another";
-  EXPECT_EQ(mesh_.core().submit(mesh_.now(), std::move(spec)).error().code, Code::invalid);
+  EXPECT_EQ(mesh_.scheduler().submit(mesh_.now(), std::move(spec)).error().code, Code::invalid);
 }
 
 TEST_F(Sets, AreCancelledAPartAtATime) {
   constexpr std::uint32_t kTasks = 2'500;
   const SetPtr set = make(kTasks);
   for (std::uint32_t i = 0; i < kTasks; ++i) {
-    ASSERT_TRUE(mesh_.core().submit(mesh_.now(), in(set)));
+    ASSERT_TRUE(mesh_.scheduler().submit(mesh_.now(), in(set)));
   }
-  ASSERT_TRUE(mesh_.core().cancel_set(mesh_.now(), set->id));
+  ASSERT_TRUE(mesh_.scheduler().cancel_set(mesh_.now(), set->id));
   EXPECT_GT(now(set)->cancelled, 0);
   EXPECT_LT(now(set)->cancelled, kTasks);
-  EXPECT_EQ(mesh_.core().submit(mesh_.now(), in(set)).error().code, Code::conflict);
+  EXPECT_EQ(mesh_.scheduler().submit(mesh_.now(), in(set)).error().code, Code::conflict);
   for (int turn = 0; turn < 3; ++turn) mesh_.turn();
   EXPECT_EQ(now(set)->cancelled, kTasks);
   EXPECT_EQ(now(set)->status(), SetStatus::cancelled);
-  EXPECT_EQ(mesh_.core().next_event(), std::nullopt);
+  EXPECT_EQ(mesh_.scheduler().next_event(), std::nullopt);
 }
 
 TEST_F(Sets, EndWithWhatWasSubmittedWhenTheyAreCancelled) {
   const SetPtr set = make(5);
   mesh_.submit(in(set));
-  ASSERT_TRUE(mesh_.core().cancel_set(mesh_.now(), set->id));
+  ASSERT_TRUE(mesh_.scheduler().cancel_set(mesh_.now(), set->id));
   EXPECT_EQ(now(set)->spec.tasks, 1);
   EXPECT_TRUE(now(set)->has_ended());
-  EXPECT_EQ(mesh_.core().cancel_set(mesh_.now(), set->id).error().code, Code::conflict);
+  EXPECT_EQ(mesh_.scheduler().cancel_set(mesh_.now(), set->id).error().code, Code::conflict);
 }
 
 TEST_F(Sets, MayCancelTheRestWhenATaskFails) {
@@ -106,8 +106,9 @@ TEST_F(Sets, TakeAFailedTaskAgainInItsPlace) {
   const SetPtr set = make(1);
   const TaskPtr first = mesh_.submit(in(set));
   end_next(Outcome::trap);
-  ASSERT_TRUE(mesh_.core().reopen_set(mesh_.now(), set->id));
-  const auto again = mesh_.core().submit(mesh_.now(), TaskSpec(*first->spec), TaskStatus::failed);
+  ASSERT_TRUE(mesh_.scheduler().reopen_set(mesh_.now(), set->id));
+  const auto again =
+      mesh_.scheduler().submit(mesh_.now(), TaskSpec(*first->spec), TaskStatus::failed);
   ASSERT_TRUE(again);
   EXPECT_EQ((*again)->spec->set->index, 0);
   EXPECT_EQ(now(set)->failed, 0);
@@ -138,8 +139,8 @@ class After : public Sets {
   static WorkId id(const TaskPtr& task) { return {task->id.bytes}; }
   static WorkId id(const SetPtr& set) { return {set->id.bytes}; }
 
-  [[nodiscard]] Standing standing(const TaskPtr& task) {
-    return mesh_.core().standing(mesh_.now(), task->id, 1, 1);
+  [[nodiscard]] WaitStatus wait_status(const TaskPtr& task) {
+    return mesh_.scheduler().wait_status(mesh_.now(), task->id, 1, 1);
   }
 };
 
@@ -148,9 +149,9 @@ TEST_F(After, TheyWaitForAllOfThem) {
   const TaskPtr first = mesh_.submit();
   const TaskPtr second = mesh_.submit();
   const TaskPtr last = mesh_.submit(after({id(first), id(second)}));
-  EXPECT_EQ(standing(last).tasks_before, (std::vector{first->id, second->id}));
+  EXPECT_EQ(wait_status(last).tasks_before, (std::vector{first->id, second->id}));
   end_next(Outcome::ok);
-  EXPECT_EQ(standing(last).waiting_for, WaitReason::other_tasks);
+  EXPECT_EQ(wait_status(last).waiting_for, WaitReason::other_tasks);
   end_next(Outcome::ok);
   const auto offers = mesh_.lease("a");
   ASSERT_EQ(offers.size(), 1);
@@ -164,7 +165,7 @@ TEST_F(After, TheyWaitForTheWholeSet) {
   mesh_.submit(in(set));
   end_next(Outcome::ok);
   EXPECT_TRUE(mesh_.lease("a").empty());
-  EXPECT_EQ(standing(last).sets_before, std::vector{set->id});
+  EXPECT_EQ(wait_status(last).sets_before, std::vector{set->id});
   mesh_.submit(in(set));
   end_next(Outcome::ok);
   EXPECT_EQ(mesh_.lease("a").size(), 1);
@@ -194,8 +195,8 @@ TEST_F(After, NoCircleCanForm) {
   const TaskPtr later = mesh_.submit(after({id(set)}));
   const auto refused = [&](const WorkId& before) {
     TaskSpec spec = after({before});
-    spec.set = SetPlace{.set = set->id};
-    const auto task = mesh_.core().submit(mesh_.now(), std::move(spec));
+    spec.set = SetPosition{.set = set->id};
+    const auto task = mesh_.scheduler().submit(mesh_.now(), std::move(spec));
     return !task && task.error().fields.front().pointer == "/after/0";
   };
   EXPECT_TRUE(refused(id(set)));
@@ -205,23 +206,24 @@ TEST_F(After, NoCircleCanForm) {
 
 TEST_F(After, ARestartDecidesWhatWasLeftOpen) {
   SeededRandom random(3);
-  Core core({}, random);
+  Scheduler scheduler({}, random);
   const auto restore = [&](TaskSpec spec) {
     auto task = std::make_shared<Task>();
     task->id = UuidSource(random).next<TaskId>(mesh_.now());
     task->spec = std::make_shared<const TaskSpec>(std::move(spec));
-    core.restore(task);
+    scheduler.restore(task);
     return TaskPtr(task);
   };
   const TaskId failed = UuidSource(random).next<TaskId>(mesh_.now());
   const TaskPtr active = restore({});
   const TaskPtr hopeless = restore(after({{failed.bytes}}));
   const TaskPtr waiting = restore(after({id(active)}));
-  core.restore_failure(failed);
-  core.start(mesh_.now());
-  core.place(mesh_.now());
-  EXPECT_EQ(core.find_task(hopeless->id)->status, TaskStatus::cancelled);
-  EXPECT_EQ(core.standing(mesh_.now(), waiting->id, 1, 1).tasks_before, std::vector{active->id});
+  scheduler.restore_failure(failed);
+  scheduler.start(mesh_.now());
+  scheduler.place(mesh_.now());
+  EXPECT_EQ(scheduler.find_task(hopeless->id)->status, TaskStatus::cancelled);
+  EXPECT_EQ(scheduler.wait_status(mesh_.now(), waiting->id, 1, 1).tasks_before,
+            std::vector{active->id});
 }
 
 }  // namespace

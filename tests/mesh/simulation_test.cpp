@@ -18,7 +18,7 @@ namespace {
 /// from what it had made durable.
 class World {
  public:
-  explicit World(std::uint64_t seed) : random_(seed), core_random_(seed + 1) { boot(); }
+  explicit World(std::uint64_t seed) : random_(seed), scheduler_random_(seed + 1) { boot(); }
 
   void step() {
     switch (random_.below(13)) {
@@ -50,9 +50,9 @@ class World {
 
   /// What a turn of the writer does.
   void turn() {
-    core_->advance(now_);
-    core_->place(now_);
-    const Changes changes = core_->take_changes(++commit_);
+    scheduler_->advance(now_);
+    scheduler_->place(now_);
+    const Changes changes = scheduler_->take_changes(++commit_);
     for (const NodeId& id : changes.removed_nodes) nodes_.erase(id);
     for (const auto& change : changes.nodes) nodes_[change.record->id()] = change.record;
     for (const auto& change : changes.tasks) {
@@ -64,7 +64,7 @@ class World {
       tasks_[task->id] = task;
     }
     for (const TaskPtr& task : changes.to_verify) verifying_.push_back(task);
-    for (const PollAnswer& answer : changes.polls) {
+    for (const PollResponse& answer : changes.polls) {
       for (const Offer& offer : answer.offers) {
         ASSERT_TRUE(epochs_.insert(offer.lease.epoch).second) << "an epoch was given twice";
         if (random_.below(5) != 0) held_.push_back(offer);  // or the answer is lost on its way
@@ -96,10 +96,10 @@ class World {
         ASSERT_LE(task->failures.size(), task->spec->max_retries * (verified ? 2 : 1) + 2);
       }
     }
-    ASSERT_EQ(core_->counts().pending, counted.pending);
-    ASSERT_EQ(core_->counts().running, counted.running);
-    ASSERT_EQ(core_->counts().verifying, counted.verifying);
-    ASSERT_EQ(core_->counts().all_nodes(), nodes_.size());
+    ASSERT_EQ(scheduler_->counts().pending, counted.pending);
+    ASSERT_EQ(scheduler_->counts().running, counted.running);
+    ASSERT_EQ(scheduler_->counts().verifying, counted.verifying);
+    ASSERT_EQ(scheduler_->counts().all_nodes(), nodes_.size());
     for (const auto& [id, node] : nodes_) {
       ASSERT_EQ(node->leases, leases[id]);
       ASSERT_EQ(node->reserved_mb, memory[id]);
@@ -123,13 +123,13 @@ class World {
   static void check_answer(const Task& task) {
     const Verification& asked = task.spec->verification;
     for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
-      const Answer* accepted = task.accepted(rank);
+      const NodeResult* accepted = task.accepted(rank);
       ASSERT_NE(accepted, nullptr);
       if (asked.mode == VerificationMode::recheck) {
         ASSERT_EQ(accepted->result->output_sha256, sha256("truth")) << "a lie passed a recheck";
       }
       if (asked.mode != VerificationMode::quorum) continue;
-      const auto equal = std::ranges::count_if(task.answers, [&](const Answer& answer) {
+      const auto equal = std::ranges::count_if(task.node_results, [&](const NodeResult& answer) {
         return answer.lease.rank == rank && answer.judgement == Judgement::accepted &&
                answer.result->output_sha256 == accepted->result->output_sha256;
       });
@@ -146,8 +146,9 @@ class World {
       for (int i = 0; i < 12; ++i) {
         const std::string saviour = "saviour" + std::to_string(i);
         if (round == 0) register_node(saviour, false);
-        static_cast<void>(core_->heartbeat(now_, NodeId{saviour}, {}, {}));
-        static_cast<void>(core_->poll(PollId{++polls_}, NodeId{saviour}, 8, now_ + Duration(100)));
+        static_cast<void>(scheduler_->heartbeat(now_, NodeId{saviour}, {}, {}));
+        static_cast<void>(
+            scheduler_->poll(PollId{++polls_}, NodeId{saviour}, 8, now_ + Duration(100)));
       }
       turn();
       turn();
@@ -166,18 +167,18 @@ class World {
     Settings settings;
     settings.owners["eve"] = {.weight = 2, .max_running = 3};
     verifying_.clear();
-    core_ = std::make_unique<Core>(std::move(settings), core_random_);
+    scheduler_ = std::make_unique<Scheduler>(std::move(settings), scheduler_random_);
     for (const auto& [id, node] : nodes_) {
       auto stored = std::make_shared<Node>(*node);
       stored->leases = 0;
       stored->reserved_mb = 0;
-      core_->restore(std::move(stored));
+      scheduler_->restore(std::move(stored));
     }
     for (const auto& [id, task] : tasks_) {
-      if (!is_final(task->status)) core_->restore(std::make_shared<Task>(*task));
+      if (!is_final(task->status)) scheduler_->restore(std::make_shared<Task>(*task));
     }
-    core_->restore_epoch(stored_epoch_);
-    core_->start(now_);
+    scheduler_->restore_epoch(stored_epoch_);
+    scheduler_->start(now_);
   }
 
   void register_node(const std::string& id, bool again) {
@@ -187,7 +188,7 @@ class World {
     node.threads = 1 + static_cast<std::uint32_t>(random_.below(node.slots));
     node.capabilities.memory_gb = 4;
     node.safety_policy.max_consecutive_errors = 1'000;
-    static_cast<void>(core_->register_node(now_, std::move(node), again));
+    static_cast<void>(scheduler_->register_node(now_, std::move(node), again));
   }
 
   void add_node() { register_node("n" + std::to_string(random_.below(6)), false); }
@@ -195,7 +196,7 @@ class World {
   void remove_or_restart_node() {
     const NodeId id = any_node();
     if (random_.below(2) == 0) {
-      static_cast<void>(core_->remove_node(now_, id));
+      static_cast<void>(scheduler_->remove_node(now_, id));
     } else {
       register_node(id.value, true);
     }
@@ -215,22 +216,22 @@ class World {
                    VerificationMode::recheck}[random_.below(4)];
     spec.verification.adaptive = random_.below(2) == 0;
     spec.owner = std::array{"ada", "bob", "eve"}[random_.below(3)];
-    ASSERT_TRUE(core_->submit(now_, std::move(spec)).has_value());
+    ASSERT_TRUE(scheduler_->submit(now_, std::move(spec)).has_value());
   }
 
   void beat() {
     const NodeId id = any_node();
-    std::vector<LeaseName> names;
+    std::vector<LeaseRef> names;
     for (const Offer& offer : held_) {
       if (offer.lease.node == id) names.push_back({offer.task->id, offer.lease.epoch});
     }
-    static_cast<void>(core_->heartbeat(now_, id, {}, names));
+    static_cast<void>(scheduler_->heartbeat(now_, id, {}, names));
   }
 
   void poll() {
     const Time until = now_ + Duration(static_cast<std::int64_t>(random_.below(30'000)));
     const auto max = 1 + static_cast<std::uint32_t>(random_.below(4));
-    static_cast<void>(core_->poll(PollId{++polls_}, any_node(), max, until));
+    static_cast<void>(scheduler_->poll(PollId{++polls_}, any_node(), max, until));
   }
 
   void report() {
@@ -255,7 +256,7 @@ class World {
     if (!task->recheck && task->spec->requirements.min_nodes > 1) {
       verdict.assembled = std::make_shared<const TaskResult>();
     }
-    core_->verified(now_, task->id, verdict);
+    scheduler_->verified(now_, task->id, verdict);
   }
 
   void finish(std::size_t which, Outcome outcome, const std::string& answer) {
@@ -269,7 +270,7 @@ class World {
     report.rank = offer.lease.rank;
     report.outcome = outcome;
     report.result.output_sha256 = sha256(answer);
-    const auto taken = core_->report(now_, report);
+    const auto taken = scheduler_->report(now_, report);
     if (!taken) return;
   }
 
@@ -277,7 +278,7 @@ class World {
     if (tasks_.empty()) return;
     auto task = tasks_.begin();
     std::advance(task, static_cast<std::ptrdiff_t>(random_.below(tasks_.size())));
-    static_cast<void>(core_->cancel(now_, task->first));
+    static_cast<void>(scheduler_->cancel(now_, task->first));
   }
 
   [[nodiscard]] NodeId any_node() {
@@ -293,8 +294,8 @@ class World {
   }
 
   SeededRandom random_;
-  SeededRandom core_random_;
-  std::unique_ptr<Core> core_;
+  SeededRandom scheduler_random_;
+  std::unique_ptr<Scheduler> scheduler_;
   Time now_{Duration(1'700'000'000'000)};
   std::uint64_t commit_ = 0;
   std::uint64_t polls_ = 0;

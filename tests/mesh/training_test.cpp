@@ -60,8 +60,8 @@ TEST_F(TrainingTest, CompletesOnceAllHaveAnsweredWhateverTheySay) {
   EXPECT_EQ(mesh_.task(task)->status, TaskStatus::running);
   ASSERT_TRUE(mesh_.report(offers[1], Outcome::ok, "b"));
   EXPECT_EQ(mesh_.task(task)->status, TaskStatus::completed);
-  for (const Answer& answer : mesh_.task(task)->answers) {
-    EXPECT_EQ(answer.judgement, Judgement::accepted);
+  for (const NodeResult& node_result : mesh_.task(task)->node_results) {
+    EXPECT_EQ(node_result.judgement, Judgement::accepted);
   }
   EXPECT_EQ(mesh_.node("n0")->valid_in_a_row, 0U) << "nobody has confirmed anything";
 }

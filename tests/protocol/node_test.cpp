@@ -17,7 +17,7 @@ std::string passed_on(const Message& sent) {
   const std::string text = to_json(sent);
   json::Document document;
   FieldErrors errors;
-  Fields fields(document.parse(text).value(), errors, protocol::Reading::lenient);
+  Fields fields(document.parse(text).value(), errors, protocol::Strictness::lenient);
   Message received;
   MemberReader members(fields);
   describe(members, received);
@@ -29,7 +29,7 @@ TEST(NodeMessages, ArriveAsTheyWereSent) {
   const Lease lease{.task_id = "t",
                     .epoch = Epoch{7},
                     .task_type = "zk_proof",
-                    .lasts = std::chrono::milliseconds(30'000),
+                    .expires_in = std::chrono::milliseconds(30'000),
                     .module_id = sha256("module"),
                     .function = "f",
                     .args = "[1, 2.50]",

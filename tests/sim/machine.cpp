@@ -9,12 +9,12 @@
 namespace vcp::sim {
 
 using coordinator::Coordinator;
-using mesh::LeaseName;
+using mesh::LeaseRef;
 using mesh::NodePtr;
 using mesh::Offer;
 using mesh::Outcome;
 using mesh::TaskPtr;
-using Writer = Coordinator::Writer;
+using Transaction = Coordinator::Transaction;
 
 namespace {
 
@@ -63,8 +63,8 @@ void Machine::freeze(Duration time) { frozen_until_ = stage_.schedule.steady() +
 void Machine::sign_up() {
   signed_up_ = false;
   const auto command = [registration = registration_, again = known_](Coordinator& server) {
-    return server.apply<NodePtr>([=](Writer& writer) mutable {
-      return writer.core.register_node(writer.now, std::move(registration), again);
+    return server.apply<NodePtr>([=](Transaction& transaction) mutable {
+      return transaction.scheduler.register_node(transaction.now, std::move(registration), again);
     });
   };
   const std::function<void(Result<NodePtr>)> then = [this](const Result<NodePtr>& answer) {
@@ -83,13 +83,14 @@ void Machine::sign_up() {
 
 void Machine::beat() {
   if (!signed_up_) return;
-  std::vector<LeaseName> leases;
+  std::vector<LeaseRef> leases;
   for (const auto& [epoch, run] : runs_) {
     if (run.told) leases.push_back({run.offer.task->id, epoch, stage_.random.uniform()});
   }
   const auto command = [id = id(), telemetry = measure(), leases](Coordinator& server) {
-    return server.apply<mesh::HeartbeatReply>(
-        [=](Writer& writer) { return writer.core.heartbeat(writer.now, id, telemetry, leases); });
+    return server.apply<mesh::HeartbeatReply>([=](Transaction& transaction) {
+      return transaction.scheduler.heartbeat(transaction.now, id, telemetry, leases);
+    });
   };
   using Reply = Result<mesh::HeartbeatReply>;
   const std::function<void(Reply)> then = [this](const Reply& reply) {
@@ -97,7 +98,7 @@ void Machine::beat() {
       if (reply.error().code == Code::not_found && signed_up_) sign_up();
       return;
     }
-    for (const LeaseName& cancelled : reply->cancelled) {
+    for (const LeaseRef& cancelled : reply->cancelled) {
       if (!stage_.chance(character_.silent)) runs_.erase(cancelled.epoch);
     }
   };
@@ -219,7 +220,7 @@ void Machine::tell(const mesh::Report& report, int tries) {
       .operation =
           [report](Coordinator& server) {
             return server.apply<TaskPtr>(
-                [report](Writer& writer) { return writer.report(report); });
+                [report](Transaction& transaction) { return transaction.report(report); });
           },
       .answered =
           [this, report](const Result<TaskPtr>& taken) {

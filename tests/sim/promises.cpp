@@ -10,9 +10,9 @@
 namespace vcp::sim {
 
 using coordinator::decode_task;
-using mesh::Answer;
 using mesh::Lease;
 using mesh::Node;
+using mesh::NodeResult;
 using mesh::Task;
 using mesh::TaskPtr;
 using mesh::TaskStatus;
@@ -38,8 +38,8 @@ const Lease* find_lease(const Task& task, Epoch epoch) {
 }
 
 bool has_answer(const Task& task, Epoch epoch) {
-  return std::ranges::any_of(task.answers,
-                             [epoch](const Answer& each) { return each.lease.epoch == epoch; });
+  return std::ranges::any_of(task.node_results,
+                             [epoch](const NodeResult& each) { return each.lease.epoch == epoch; });
 }
 
 bool has_attempt(const Task& task, Epoch epoch) {
@@ -64,7 +64,7 @@ std::string Promises::word(const Task& task) {
   return "task " + *spec.name + " of " + std::to_string(spec.requirements.min_nodes) + " nodes, " +
          std::string(to_string(task.verification().mode)) + ", " +
          std::string(to_string(task.status)) + ", " + std::to_string(task.leases.size()) +
-         " leases, " + std::to_string(task.answers.size()) + " answers, " +
+         " leases, " + std::to_string(task.node_results.size()) + " answers, " +
          std::to_string(task.failures.size()) + " failures, " + std::to_string(task.started) +
          " attempts";
 }
@@ -109,7 +109,7 @@ void Promises::check_against_disk() {
     if (found == now_.tasks.end()) return;
     const Task& task = *found->second;
     require(task.status == on_disk.status && task.leases == on_disk.leases &&
-                task.answers == on_disk.answers && task.failures == on_disk.failures,
+                task.node_results == on_disk.node_results && task.failures == on_disk.failures,
             "readers see another record of ", on_disk);
   });
   require(active == now_.tasks.size(), "readers see tasks that are not on the disk");
@@ -242,8 +242,8 @@ void Promises::check_gang(const Task& task) {
     ranks[lease.rank].insert(lease.node);
   };
   std::ranges::for_each(task.leases, count);
-  for (const Answer& answer : task.answers) {
-    if (answer.stands()) count(answer.lease);
+  for (const NodeResult& node_result : task.node_results) {
+    if (node_result.is_viable()) count(node_result.lease);
   }
   require(ranks.size() == task.spec->requirements.min_nodes, task, ": a gang is not whole");
   std::set<NodeId> nodes;
@@ -257,12 +257,13 @@ void Promises::check_step(const Task* before, const Task& task) {
   const Task& old = before == nullptr ? none : *before;
   note(std::to_underlying(task.status));
   note(task.started);
-  for (const Answer& answer : task.answers) {
-    if (has_answer(old, answer.lease.epoch)) continue;
-    const Lease* lease = find_lease(old, answer.lease.epoch);
-    require(lease != nullptr && lease->node == answer.lease.node &&
-                lease->rank == answer.lease.rank && lease->trusted >= answer.lease.trusted,
-            task, " took an answer of a stale ", answer.lease.epoch);
+  for (const NodeResult& node_result : task.node_results) {
+    if (has_answer(old, node_result.lease.epoch)) continue;
+    const Lease* lease = find_lease(old, node_result.lease.epoch);
+    require(lease != nullptr && lease->node == node_result.lease.node &&
+                lease->rank == node_result.lease.rank &&
+                lease->trusted >= node_result.lease.trusted,
+            task, " took an answer of a stale ", node_result.lease.epoch);
   }
   for (const mesh::Attempt& attempt : task.failures) {
     const Epoch epoch = attempt.epoch;
@@ -316,7 +317,7 @@ void Promises::check_end(const Task& task) {
 
 /// The result is an answer that was accepted.
 void Promises::check_accepted(const Task& task, std::uint32_t rank) {
-  const Answer* accepted = task.accepted(rank);
+  const NodeResult* accepted = task.accepted(rank);
   require(accepted != nullptr, task, " completed without an accepted answer");
   if (accepted == nullptr) return;
   if (!is_gang(task)) {
@@ -475,9 +476,9 @@ void Promises::submitted(const TaskId& id, const std::string& key) {
   require(fresh || at->second == key, "two submissions were given one task");
 }
 
-void Promises::reused(const Task& task, const coordinator::Writer& writer) {
-  const auto original = writer.views.tasks.find(task.reused->task);
-  const auto broken = broken_reuse(task, original.value_or(nullptr), writer.core);
+void Promises::reused(const Task& task, const coordinator::Transaction& transaction) {
+  const auto original = transaction.views.tasks.find(task.reused->task);
+  const auto broken = broken_reuse(task, original.value_or(nullptr), transaction.scheduler);
   if (broken) require(false, task, ": ", *broken);
 }
 
@@ -525,13 +526,13 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   const auto found = now_.nodes.find(id);
   if (found == now_.nodes.end()) return false;
   const Node& node = *found->second;
-  if (!takes_work(node) || !has_room(node, *task.spec) ||
+  if (!accepts_work(node) || !has_room(node, *task.spec) ||
       !meets(node, task.spec->requirements.constraints))
     return false;
   const bool compared = task.verification().mode == VerificationMode::quorum;
-  for (const Answer& answer : task.answers) {
-    if (answer.lease.node != id) continue;
-    if (compared || !answer.stands()) return false;
+  for (const NodeResult& node_result : task.node_results) {
+    if (node_result.lease.node != id) continue;
+    if (compared || !node_result.is_viable()) return false;
   }
   const bool failed_it =
       std::ranges::find(task.failures, id, &mesh::Attempt::node) != task.failures.end();
@@ -578,7 +579,7 @@ void Promises::check_waiting() {
   for (const auto& [id, task] : now_.tasks) {
     const bool waits = task->status == TaskStatus::pending && !told_by_another_clock(*task) &&
                        task->not_before > schedule_.now();
-    if (!waits || !task->answers.empty()) continue;  // another answer ends a back-off
+    if (!waits || !task->node_results.empty()) continue;  // another answer ends a back-off
     const Time due = schedule_.steady() + (task->not_before - schedule_.now());
     require(wakes_at && *wakes_at <= due, "nothing wakes the writer for ", *task);
   }

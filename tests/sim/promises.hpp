@@ -47,7 +47,7 @@ class Promises {
   // --- What it answers.
 
   void submitted(const TaskId& id, const std::string& key);
-  void reused(const mesh::Task& task, const coordinator::Writer& writer);
+  void reused(const mesh::Task& task, const coordinator::Transaction& transaction);
   void refused_by_quota(const std::string& owner);
   void showed(const mesh::Task& task);
   void offered(const std::vector<mesh::Offer>& offers);

@@ -6,7 +6,7 @@
 namespace vcp::sim {
 namespace {
 
-constexpr Duration kLongestSilence{10'000};
+constexpr Duration kSilenceTimeout{10'000};
 constexpr Duration kBetweenLooksAtLead{100};
 
 }  // namespace
@@ -20,9 +20,9 @@ Sharer::Sharer(const Ground& ground, std::string name, Database& database,
       renewing_(ground.schedule, outage_),
       committing_(ground.schedule, outage_),
       standing_link_(ground.schedule, ground.random, database, weather, outage_, standing_,
-                     [](Duration silence) { return silence < kLongestSilence; }),
+                     [](Duration silence) { return silence < kSilenceTimeout; }),
       renewing_link_(ground.schedule, ground.random, database, weather, outage_, renewing_,
-                     [this](Duration) { return leadership_->holds(); }),
+                     [this](Duration) { return lease_->holds(); }),
       committing_link_(ground.schedule, ground.random, database, weather, outage_, committing_,
                        [this](Duration silence) { return retrier_->keeps_waiting(silence); }),
       server_(
@@ -49,8 +49,8 @@ void Sharer::stand_by() {
         won->emplace(standing_link_, standing_, ground_.server_random, replica_, name_,
                      [](const store::Leader&) { return Result<>(); });
         while (!*leads && !standing_.ending()) {
-          *leads = (*won)->look().value_or(false);
-          if (!*leads) standing_.sleep(store::kBetweenLooks);
+          *leads = (*won)->poll().value_or(false);
+          if (!*leads) standing_.sleep(store::kFollowInterval);
         }
       },
       [=, this] {
@@ -59,17 +59,17 @@ void Sharer::stand_by() {
 }
 
 void Sharer::lead(std::uint64_t term, store::BootClock::time_point begun) {
-  leadership_.emplace(renewing_, term, begun);
-  retrier_.emplace(committing_, *leadership_, health_.emplace());
-  log_.emplace(committing_link_, *retrier_, replica_, *leadership_, [](std::size_t) {});
+  lease_.emplace(renewing_, term, begun);
+  retrier_.emplace(committing_, *lease_, health_.emplace());
+  log_.emplace(committing_link_, *retrier_, replica_, *lease_, [](std::size_t) {});
   renewing_.start(
       [this] {
         // The real leader waits for a probe before it ends a term in which a commit has failed.
-        while (leadership_->holds() && !log_->has_failed() && !renewing_.ending()) {
-          static_cast<void>(leadership_->renew(renewing_link_));
-          renewing_.sleep(store::kBetweenRenewals);
+        while (lease_->holds() && !log_->has_failed() && !renewing_.ending()) {
+          static_cast<void>(lease_->renew(renewing_link_));
+          renewing_.sleep(store::kRenewalInterval);
         }
-        if (!renewing_.ending()) leadership_->lose();
+        if (!renewing_.ending()) lease_->lose();
       },
       [] {});
   const Result<> booted = server_.boot(*log_);
@@ -83,7 +83,7 @@ void Sharer::lead(std::uint64_t term, store::BootClock::time_point begun) {
 void Sharer::watch_lead() {
   ground_.schedule.after(kBetweenLooksAtLead, [this, life = life_] {
     if (life != life_) return;
-    if (ground_.schedule.steady() < outage_.stopped_until || leadership_->holds()) {
+    if (ground_.schedule.steady() < outage_.stopped_until || lease_->holds()) {
       return watch_lead();
     }
     end_lead();
@@ -93,7 +93,7 @@ void Sharer::watch_lead() {
 
 void Sharer::end_lead() {
   ++life_;
-  if (leadership_) leadership_->lose();
+  if (lease_) lease_->lose();
   server_.close();
   renewing_.end();
   committing_.end();
@@ -105,7 +105,7 @@ void Sharer::kill() {
   end_lead();
   standing_.end();
   outage_ = {};
-  if (ground_.random.below(3) == 0) static_cast<void>(replica_.begin_anew());
+  if (ground_.random.below(3) == 0) static_cast<void>(replica_.clear());
 }
 
 void Sharer::resign() {
@@ -113,7 +113,7 @@ void Sharer::resign() {
   ++life_;
   server_.kill();
   renewing_.end();
-  standing_.start([this] { leadership_->resign(standing_link_); },
+  standing_.start([this] { lease_->resign(standing_link_); },
                   [this] {
                     if (!standing_.ending()) stand_by();
                   });

@@ -66,7 +66,7 @@ class Sharer {
   [[nodiscard]] bool is_leader() const { return server_.is_up(); }
 
   /// Returns whether it is serving requests.
-  [[nodiscard]] bool answers() const { return is_leader() && leadership_->holds(); }
+  [[nodiscard]] bool answers() const { return is_leader() && lease_->holds(); }
   [[nodiscard]] Server& server() { return server_; }
 
  private:
@@ -86,7 +86,7 @@ class Sharer {
   Link standing_link_;
   Link renewing_link_;
   Link committing_link_;
-  std::optional<store::Leadership> leadership_;
+  std::optional<store::LeaderLease> lease_;
   std::optional<store::Health> health_;
   std::optional<store::Retrier> retrier_;
   std::optional<store::SharedLog> log_;

@@ -11,7 +11,7 @@ using mesh::Strategy;
 using mesh::TaskPtr;
 using mesh::TaskSpec;
 using mesh::VerificationMode;
-using Writer = Coordinator::Writer;
+using Transaction = Coordinator::Transaction;
 
 namespace {
 
@@ -22,15 +22,17 @@ constexpr std::uint32_t kTasksPerSet = 4;
 constexpr std::size_t kRemembered = 6;
 
 Async<Result<Created>> create(Coordinator& server, const TaskSpec& spec, Promises& promises) {
-  const coordinator::Once once{
+  const coordinator::IdempotencyKey idempotency_key{
       .owner = spec.owner, .scope = {}, .key = *spec.name, .request = sha256(*spec.name)};
   Coordinator::Creation creation{
-      .once = once, .command = [spec, &promises](Writer& writer) -> Result<Coordinator::Render> {
-        const auto task = writer.submit(TaskSpec(spec));
+      .idempotency_key = idempotency_key,
+      .command = [spec, &promises](Transaction& transaction) -> Result<Coordinator::Render> {
+        const auto task = transaction.submit(TaskSpec(spec));
         if (!task) return std::unexpected(task.error());
-        if ((*task)->reused) promises.reused(**task, writer);
+        if ((*task)->reused) promises.reused(**task, transaction);
         const std::string id = (*task)->id.to_string();
-        return [id] { return coordinator::Answer{.status = 201, .body = "", .subject = id}; };
+        return
+            [id] { return coordinator::StoredResponse{.status = 201, .body = "", .subject = id}; };
       }};
   return server.create(std::move(creation));
 }
@@ -92,7 +94,7 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.verification.mode = VerificationMode::recheck;
     spec.verification.probability = random.below(2) == 0 ? 1 : 0.5;
   }
-  if (set_ && stage_.chance(tastes_.sets)) spec.set = mesh::SetPlace{.set = *set_};
+  if (set_ && stage_.chance(tastes_.sets)) spec.set = mesh::SetPosition{.set = *set_};
   if (!spec.reuse && !earlier_.empty() && stage_.chance(tastes_.successors)) {
     spec.after = mesh::After{
         .work = {earlier_[random.below(earlier_.size())]},
@@ -115,7 +117,7 @@ void Submitter::submit(const TaskSpec& spec, int tries) {
       .answered =
           [this, key](const Result<Created>& created) {
             if (created) {
-              stage_.promises.submitted(TaskId::parse(created->answer.subject).value(), key);
+              stage_.promises.submitted(TaskId::parse(created->response.subject).value(), key);
             } else if (created.error().code == Code::rate_limited) {
               stage_.promises.refused_by_quota(owner_);
             }
@@ -128,7 +130,7 @@ void Submitter::submit(const TaskSpec& spec, int tries) {
       if (final_answer || tries == 1) return;
       return stage_.schedule.after(Duration(200), [=, this] { submit(spec, tries - 1); });
     }
-    const TaskId id = TaskId::parse(created->answer.subject).value();
+    const TaskId id = TaskId::parse(created->response.subject).value();
     remember({id.bytes});
     if (stage_.chance(tastes_.cancels)) {
       stage_.schedule.after(stage_.up_to(10'000), [=, this] { cancel(id); });
@@ -156,7 +158,8 @@ void Submitter::cancel(const TaskId& id) {
   const Network::Request<TaskPtr> request{
       .operation =
           [id](Coordinator& server) {
-            return server.apply<TaskPtr>([id](Writer& writer) { return writer.cancel(id); });
+            return server.apply<TaskPtr>(
+                [id](Transaction& transaction) { return transaction.cancel(id); });
           },
       .answered =
           [this](const Result<TaskPtr>& task) {
@@ -171,8 +174,8 @@ void Submitter::begin_set() {
   mesh::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet};
   if (stage_.random.below(2) == 0) spec.on_failure = mesh::OnFailure::cancel;
   const Network::Request<mesh::SetPtr> request{.operation = [spec](Coordinator& server) {
-    return server.apply<mesh::SetPtr>([spec](Writer& writer) -> Result<mesh::SetPtr> {
-      return writer.core.create_set(writer.now, spec);
+    return server.apply<mesh::SetPtr>([spec](Transaction& transaction) -> Result<mesh::SetPtr> {
+      return transaction.scheduler.create_set(transaction.now, spec);
     });
   }};
   stage_.network.call<mesh::SetPtr>(request, kMaxSilence, [this](const Result<mesh::SetPtr>& set) {
@@ -186,8 +189,9 @@ void Submitter::begin_set() {
 /// Until there is an answer.
 void Submitter::cancel_set(const mesh::SetId& id) {
   const Network::Request<mesh::SetPtr> request{.operation = [id](Coordinator& server) {
-    return server.apply<mesh::SetPtr>(
-        [id](Writer& writer) { return writer.core.cancel_set(writer.now, id); });
+    return server.apply<mesh::SetPtr>([id](Transaction& transaction) {
+      return transaction.scheduler.cancel_set(transaction.now, id);
+    });
   }};
   stage_.network.call<mesh::SetPtr>(
       request, kMaxSilence, [this, id](const Result<mesh::SetPtr>& cancelled) {

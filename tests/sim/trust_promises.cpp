@@ -11,38 +11,41 @@ namespace {
 
 using Broken = std::optional<std::string>;
 
-bool says(const mesh::Answer& answer, mesh::Outcome outcome, const mesh::TaskResult& result) {
-  return answer.outcome == outcome && answer.result->output_sha256 == result.output_sha256 &&
-         answer.result->exit_code == result.exit_code;
+bool says(const mesh::NodeResult& node_result, mesh::Outcome outcome,
+          const mesh::TaskResult& result) {
+  return node_result.outcome == outcome &&
+         node_result.result->output_sha256 == result.output_sha256 &&
+         node_result.result->exit_code == result.exit_code;
 }
 
 /// Returns whether some honest engine produces this result.
-bool is_true(const mesh::Task& task, const mesh::Answer& answer) {
-  const mesh::Report usual = run_program(task, answer.lease.rank);
-  const mesh::Report small = run_with_small_stack(task, answer.lease.rank);
-  return says(answer, usual.outcome, usual.result) || says(answer, small.outcome, small.result);
+bool is_true(const mesh::Task& task, const mesh::NodeResult& node_result) {
+  const mesh::Report usual = run_program(task, node_result.lease.rank);
+  const mesh::Report small = run_with_small_stack(task, node_result.lease.rank);
+  return says(node_result, usual.outcome, usual.result) ||
+         says(node_result, small.outcome, small.result);
 }
 
 /// The results for the rank of `accepted`, split into accepted results and others.
 struct Sides {
   std::set<NodeId> for_it;
-  std::vector<const mesh::Answer*> against;
+  std::vector<const mesh::NodeResult*> against;
 };
 
-Sides sides_of(const mesh::Task& task, const mesh::Answer& accepted) {
+Sides sides_of(const mesh::Task& task, const mesh::NodeResult& accepted) {
   Sides sides;
-  for (const mesh::Answer& answer : task.answers) {
-    if (answer.lease.rank != accepted.lease.rank) continue;
-    if (answer.judgement == mesh::Judgement::accepted) {
-      sides.for_it.insert(answer.lease.node);
+  for (const mesh::NodeResult& node_result : task.node_results) {
+    if (node_result.lease.rank != accepted.lease.rank) continue;
+    if (node_result.judgement == mesh::Judgement::accepted) {
+      sides.for_it.insert(node_result.lease.node);
     } else {
-      sides.against.push_back(&answer);
+      sides.against.push_back(&node_result);
     }
   }
   return sides;
 }
 
-Broken check_quorum(const mesh::Task& task, const mesh::Answer& accepted) {
+Broken check_quorum(const mesh::Task& task, const mesh::NodeResult& accepted) {
   const mesh::Verification& asked = task.verification();
   const Sides sides = sides_of(task, accepted);
   const bool enough = sides.for_it.size() >= asked.agree;
@@ -57,7 +60,7 @@ Broken check_quorum(const mesh::Task& task, const mesh::Answer& accepted) {
   return "an answer was accepted with fewer equal ones than asked for";
 }
 
-Broken check_acceptance(const mesh::Task& task, const mesh::Answer& accepted) {
+Broken check_acceptance(const mesh::Task& task, const mesh::NodeResult& accepted) {
   const mesh::Verification& asked = task.verification();
   if (!says(*task.accepted(accepted.lease.rank), accepted.outcome, *accepted.result)) {
     return "different answers were accepted";
@@ -75,7 +78,7 @@ Broken check_acceptance(const mesh::Task& task, const mesh::Answer& accepted) {
 }
 
 /// Liars can outvote an honest node, but the coordinator never blames one, whatever its engine.
-Broken check_blame(const mesh::Task& task, const mesh::Answer& disputed,
+Broken check_blame(const mesh::Task& task, const mesh::NodeResult& disputed,
                    const std::set<NodeId>& liars) {
   const mesh::Verification& asked = task.verification();
   const bool by_votes = asked.mode == mesh::VerificationMode::quorum && !asked.referee;
@@ -86,25 +89,27 @@ Broken check_blame(const mesh::Task& task, const mesh::Answer& disputed,
 }  // namespace
 
 std::optional<std::string> broken_trust(const mesh::Task& task, const std::set<NodeId>& liars) {
-  if (task.own_runs->size() > task.spec->requirements.min_nodes) {
+  if (task.coordinator_runs->size() > task.spec->requirements.min_nodes) {
     return "the coordinator ran a rank twice";
   }
-  for (const mesh::Answer& answer : task.answers) {
+  for (const mesh::NodeResult& node_result : task.node_results) {
     Broken broken;
-    if (answer.judgement == mesh::Judgement::accepted) broken = check_acceptance(task, answer);
-    if (answer.judgement == mesh::Judgement::disputed) broken = check_blame(task, answer, liars);
+    if (node_result.judgement == mesh::Judgement::accepted)
+      broken = check_acceptance(task, node_result);
+    if (node_result.judgement == mesh::Judgement::disputed)
+      broken = check_blame(task, node_result, liars);
     if (broken) return broken;
   }
   return std::nullopt;
 }
 
 std::optional<std::string> broken_reuse(const mesh::Task& task, const mesh::TaskPtr& original,
-                                        const mesh::Core& core) {
+                                        const mesh::Scheduler& scheduler) {
   if (original && task.spec->verification.referee && !original->spec->verification.referee) {
     return "a refereed quorum was given a result that votes decided";
   }
-  for (const mesh::Answer& answer : task.answers) {
-    const mesh::NodePtr node = core.find_node(answer.lease.node);
+  for (const mesh::NodeResult& node_result : task.node_results) {
+    const mesh::NodePtr node = scheduler.find_node(node_result.lease.node);
     if (!task.rechecked && (!node || node->disputed > 0)) {
       return "an unchecked result of a node that was caught or removed was reused";
     }

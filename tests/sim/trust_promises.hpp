@@ -18,6 +18,6 @@ namespace vcp::sim {
 /// if it cannot be read.
 [[nodiscard]] std::optional<std::string> broken_reuse(const mesh::Task& task,
                                                       const mesh::TaskPtr& original,
-                                                      const mesh::Core& core);
+                                                      const mesh::Scheduler& scheduler);
 
 }  // namespace vcp::sim

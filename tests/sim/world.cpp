@@ -221,24 +221,25 @@ class World {
       case 1:
         return machine.freeze(stage_.up_to(20'000));
       case 2:
-        return administer([id = machine.id()](coordinator::Coordinator::Writer& writer) {
-          return writer.core.remove_node(writer.now, id);
+        return administer([id = machine.id()](coordinator::Coordinator::Transaction& transaction) {
+          return transaction.scheduler.remove_node(transaction.now, id);
         });
       default:
         return administer([id = machine.id(), draining = random_.below(3) == 0](
-                              coordinator::Coordinator::Writer& writer) -> Result<> {
-          const auto done = writer.core.set_draining(writer.now, id, draining);
+                              coordinator::Coordinator::Transaction& transaction) -> Result<> {
+          const auto done = transaction.scheduler.set_draining(transaction.now, id, draining);
           return done ? Result<>{} : std::unexpected(done.error());
         });
     }
   }
 
-  void administer(std::function<Result<>(coordinator::Coordinator::Writer&)> command) {
+  void administer(std::function<Result<>(coordinator::Coordinator::Transaction&)> command) {
     const auto operation = [command](coordinator::Coordinator& server) {
-      return server.apply<int>([command](coordinator::Coordinator::Writer& writer) -> Result<int> {
-        const Result<> done = command(writer);
-        return done ? Result<int>(0) : std::unexpected(done.error());
-      });
+      return server.apply<int>(
+          [command](coordinator::Coordinator::Transaction& transaction) -> Result<int> {
+            const Result<> done = command(transaction);
+            return done ? Result<int>(0) : std::unexpected(done.error());
+          });
     };
     network_.call<int>({.operation = operation}, Duration(5'000), [](const Result<int>&) {});
   }

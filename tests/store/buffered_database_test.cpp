@@ -92,7 +92,7 @@ class BufferedDatabaseTest : public testing::Test {
  protected:
   static constexpr std::size_t kSmallBuffer = 4'096;
 
-  void open(std::size_t buffer_bytes = BufferedDatabase::kUsualBufferBytes) {
+  void open(std::size_t buffer_bytes = BufferedDatabase::kDefaultBufferBytes) {
     database_.reset();
     rocksdb::DBOptions options = database_options();
     options.create_if_missing = true;
@@ -118,7 +118,7 @@ class BufferedDatabaseTest : public testing::Test {
 
   TemporaryDirectory directory_;
   std::shared_ptr<FailingDisk> disk_ = std::make_shared<FailingDisk>();
-  std::unique_ptr<rocksdb::Env> env_ = keeping_ingested_files(disk_);
+  std::unique_ptr<rocksdb::Env> env_ = make_ingestion_env(disk_);
   std::function<void(std::uint64_t)> on_flush_;
   std::uint64_t record_ = 0;
   std::optional<BufferedDatabase> database_;

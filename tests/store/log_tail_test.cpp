@@ -21,7 +21,7 @@ TEST(LogTail, OfARecordThatWasBeingWrittenIsTheEndOfTheOneBefore) {
   const LogTail tail = tail_of(std::string_view(log.bytes).substr(0, 70'000));
   EXPECT_EQ(tail.end, log.ends[0]);
   EXPECT_TRUE(tail.damaged);
-  EXPECT_FALSE(tail.goes_on);
+  EXPECT_FALSE(tail.has_later_record);
 }
 
 TEST(LogTail, GoesOnWhereARecordFollowsTheDamage) {
@@ -30,7 +30,7 @@ TEST(LogTail, GoesOnWhereARecordFollowsTheDamage) {
   log.bytes[log.ends[0] + 8] = 'y';
   const LogTail tail = tail_of(log.bytes);
   EXPECT_EQ(tail.end, log.ends[0]);
-  EXPECT_TRUE(tail.goes_on);
+  EXPECT_TRUE(tail.has_later_record);
 }
 
 TEST(LogTail, GoesOnWhereARecordBeginsWithTheNextBlock) {
@@ -38,7 +38,7 @@ TEST(LogTail, GoesOnWhereARecordBeginsWithTheNextBlock) {
   log.add(LogFile::kBlockBytes - LogFile::kHeaderBytes);
   log.add(10);
   log.bytes[100] = 'y';
-  EXPECT_TRUE(tail_of(log.bytes).goes_on);
+  EXPECT_TRUE(tail_of(log.bytes).has_later_record);
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ class OldStore final : public Backend {
   explicit OldStore(const std::filesystem::path& directory)
       : path_(directory / "rocksdb"),
         mark_((std::filesystem::create_directories(path_),
-               Mark::open(directory / "acknowledged").value())),
+               CommitMarker::open(directory / "acknowledged").value())),
         database_(open_new(path_)) {
     Batch batch;
     batch.put(Table::meta, kFormatKey, "\7");
@@ -74,7 +74,7 @@ class OldStore final : public Backend {
   }
 
   std::filesystem::path path_;
-  Mark mark_;
+  CommitMarker mark_;
   Database database_;
   std::uint64_t last_ = 0;
 };

@@ -283,7 +283,7 @@ TEST_F(TornManifestTest, AcceptingLossOpensAManifestThatIsDamagedInItsMiddle) {
 
 TEST_F(TornManifestTest, AFirstStartThatLeftPartOfTheMarkIsRepeated) {
   fs::create_directory(image());
-  ASSERT_TRUE(Mark::open(image() / "acknowledged").value().set({}));
+  ASSERT_TRUE(CommitMarker::open(image() / "acknowledged").value().set({}));
   const std::string mark = read_file(image() / "acknowledged");
   for (const std::string& part : {mark.substr(0, 24), std::string(mark.size(), '\0'),
                                   std::string(kSectorBytes, '\0') + mark.substr(kSectorBytes)}) {

@@ -42,7 +42,7 @@ class Beneath : public DataDirectory {
 
   void TearDown() override { ::setfsuid(::geteuid()); }
 
-  static Seen seen(const Located& found) {
+  static Seen seen(const LookupResult& found) {
     if (!found) return {found.error(), 0};
     struct stat status{};
     EXPECT_EQ(::fstat(found->get(), &status), 0);

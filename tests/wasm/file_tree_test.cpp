@@ -130,7 +130,7 @@ void list_inodes(const TreeNodePtr& directory, const std::string& path,
     ASSERT_NE(node, nullptr);
     EXPECT_EQ(node->inode, listed->inode);
     if (node->is(FileType::directory)) {
-      EXPECT_EQ(node->inode_above(), directory->inode);
+      EXPECT_EQ(node->dotdot_inode(), directory->inode);
     }
     EXPECT_EQ(find_entry(directory, name + "!"), nullptr);
     list_inodes(node, path + "/" + name, inodes);
@@ -165,7 +165,7 @@ TEST_F(FileTreeOfOutput, GivenStateCanBeChangedAndFreesItsBytes) {
                                      {.path = "state/d/e", .bytes = "4"}};
   FileTree state(files, OutputDirectory{.path = "state", .storage = outside, .bytes = 4},
                  Storage::create(outside).value());
-  ASSERT_TRUE(state.take_over());
+  ASSERT_TRUE(state.make_inputs_writable());
   const auto place = [&state](std::string_view path) {
     return FileTree::find(state.root(), path, FileTree::LastLink::change).value();
   };

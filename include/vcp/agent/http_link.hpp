@@ -44,10 +44,10 @@ class HttpLink final : public Link {
   Async<Result<std::vector<FollowedLog>>> share_logs(std::vector<LogPart> parts,
                                                      std::chrono::seconds wait) override;
   Async<Result<>> download(const Digest& id, const ByteSink& sink) override;
-  [[nodiscard]] std::chrono::milliseconds asked_pause() const override;
+  [[nodiscard]] std::chrono::milliseconds retry_after() const override;
   void interrupt() override;
-  void give_up_files() override;
-  void give_up_after(std::chrono::milliseconds time) override;
+  void cancel_file_uploads() override;
+  void cancel_calls_after(std::chrono::milliseconds time) override;
   [[nodiscard]] std::uint64_t failovers() const override;
 
   /// Sends a training update to its round. Retries after transient failures until the update is

@@ -55,7 +55,7 @@ class Link {
 
   /// Returns the retry delay that the coordinator requested when it last could not serve a call.
   /// The delay is advisory: heartbeats may ignore it, because they keep leases alive.
-  [[nodiscard]] virtual std::chrono::milliseconds asked_pause() const {
+  [[nodiscard]] virtual std::chrono::milliseconds retry_after() const {
     return std::chrono::milliseconds::zero();
   }
 
@@ -64,11 +64,11 @@ class Link {
   virtual void interrupt() = 0;
 
   /// Makes pending reports with files fail promptly. Thread-safe.
-  virtual void give_up_files() {}
+  virtual void cancel_file_uploads() {}
 
   /// Sets a shutdown deadline: registrations, heartbeats and reports that are still pending after
   /// `time` fail. Replaces any earlier deadline. Thread-safe.
-  virtual void give_up_after(std::chrono::milliseconds /*time*/) {}
+  virtual void cancel_calls_after(std::chrono::milliseconds /*time*/) {}
 
   /// Returns how many times the link has switched to another coordinator.
   [[nodiscard]] virtual std::uint64_t failovers() const { return 0; }

@@ -11,7 +11,7 @@
 namespace vcp::agent {
 
 /// The machine's conditions at a point in time, against which a Schedule is evaluated.
-struct Moment {
+struct Conditions {
   std::chrono::minutes time_of_day{0};  ///< local time since midnight
   bool idle = false;                    ///< no other program needs the machine
   bool on_mains = false;
@@ -26,7 +26,7 @@ class Schedule {
   [[nodiscard]] Result<> add(std::string_view rule);
 
   /// Returns why the machine may not run tasks now, such as "on battery", or an empty string.
-  [[nodiscard]] std::string why_not(const Moment& moment) const;
+  [[nodiscard]] std::string pause_reason(const Conditions& conditions) const;
 
  private:
   struct Hours {

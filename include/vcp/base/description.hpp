@@ -49,7 +49,7 @@ enum class Text : std::uint8_t {
 enum class Empty : std::uint8_t { left_out, written, null };
 
 /// The specification of one member of a record. Bounds are inclusive.
-struct About {
+struct FieldSpec {
   static constexpr double kAny = std::numeric_limits<double>::max();
   static constexpr std::uint32_t kAnyCount = std::numeric_limits<std::uint32_t>::max();
 

@@ -27,7 +27,7 @@ struct ListedFile {
 
 /// Returns the reason why `path` is invalid, such as "leaves its folder", or "" if it is valid. A
 /// valid path is relative and uses `/` as the separator.
-[[nodiscard]] std::string_view path_flaw(std::string_view path);
+[[nodiscard]] std::string_view path_problem(std::string_view path);
 
 /// Computes the hash of each file from the files' concatenated contents.
 class FileHasher {

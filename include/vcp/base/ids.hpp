@@ -92,7 +92,7 @@ class UuidSource {
 
   /// Ensures that all future ids, of any kind, are greater than `made`.
   template <class Tag>
-  void go_on_after(const Uuid<Tag>& made) {
+  void continue_after(const Uuid<Tag>& made) {
     constexpr std::uint64_t kCounter = 0xfff;
     last_ = std::max(last_, (made.half(0) >> 16 << 12) | (made.half(0) & kCounter));
   }

@@ -10,18 +10,19 @@ namespace vcp {
 /// A heap-allocated optional value that occupies only a pointer when empty. Use it for rarely set
 /// members of records that exist by the million.
 template <class T>
-class Rare {
+class BoxedOptional {
  public:
-  Rare() = default;
-  explicit(false) Rare(T value) : value_(std::make_unique<const T>(std::move(value))) {}
-  explicit(false) Rare(std::optional<T> value) {
+  BoxedOptional() = default;
+  explicit(false) BoxedOptional(T value) : value_(std::make_unique<const T>(std::move(value))) {}
+  explicit(false) BoxedOptional(std::optional<T> value) {
     if (value) value_ = std::make_unique<const T>(std::move(*value));
   }
-  Rare(const Rare& other) : value_(other ? std::make_unique<const T>(*other) : nullptr) {}
-  Rare(Rare&&) noexcept = default;
-  Rare& operator=(const Rare& other) { return *this = Rare(other); }
-  Rare& operator=(Rare&&) noexcept = default;
-  ~Rare() = default;
+  BoxedOptional(const BoxedOptional& other)
+      : value_(other ? std::make_unique<const T>(*other) : nullptr) {}
+  BoxedOptional(BoxedOptional&&) noexcept = default;
+  BoxedOptional& operator=(const BoxedOptional& other) { return *this = BoxedOptional(other); }
+  BoxedOptional& operator=(BoxedOptional&&) noexcept = default;
+  ~BoxedOptional() = default;
 
   void reset() { value_.reset(); }
   [[nodiscard]] bool has_value() const { return value_ != nullptr; }
@@ -29,7 +30,7 @@ class Rare {
   const T& operator*() const { return *value_; }
   const T* operator->() const { return value_.get(); }
 
-  friend bool operator==(const Rare& a, const Rare& b) {
+  friend bool operator==(const BoxedOptional& a, const BoxedOptional& b) {
     return a && b ? *a == *b : a.has_value() == b.has_value();
   }
 
@@ -40,26 +41,26 @@ class Rare {
 /// A value that occupies only a pointer while it equals T{}, and is heap-allocated otherwise. Use
 /// it for members that rarely differ from the default, in records that exist by the million.
 template <class T>
-class Usual {
+class BoxedDefault {
  public:
-  Usual() = default;
-  explicit(false) Usual(T value) {
+  BoxedDefault() = default;
+  explicit(false) BoxedDefault(T value) {
     if (!(value == T{})) other_ = std::move(value);
   }
 
   const T& operator*() const {
-    static const T usual{};
-    return other_ ? *other_ : usual;
+    static const T default_value{};
+    return other_ ? *other_ : default_value;
   }
   const T* operator->() const { return &**this; }
 
   /// Returns whether the value equals T{}.
-  [[nodiscard]] bool is_usual() const { return !other_; }
+  [[nodiscard]] bool is_default() const { return !other_; }
 
-  friend bool operator==(const Usual&, const Usual&) = default;
+  friend bool operator==(const BoxedDefault&, const BoxedDefault&) = default;
 
  private:
-  Rare<T> other_;
+  BoxedOptional<T> other_;
 };
 
 }  // namespace vcp

@@ -18,7 +18,7 @@
 namespace vcp::circuit {
 
 /// Bytes packed into one public signal. With 15, the bounds of the sum fit in a 128-bit integer.
-inline constexpr std::size_t kBytesInSignal = 15;
+inline constexpr std::size_t kBytesPerSignal = 15;
 
 /// The parts of a circuit's manifest that are needed to call its function.
 struct ProvedFunction {

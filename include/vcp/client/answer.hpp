@@ -17,7 +17,7 @@ namespace vcp::client {
 
 /// Parses the coordinator's error: a problem document (RFC 9457) with the extra members of our API.
 /// Returns nullopt for any other response.
-[[nodiscard]] std::optional<Error> refusal_of(const Response& response);
+[[nodiscard]] std::optional<Error> api_error_of(const Response& response);
 
 /// Returns whether the coordinator handled the request, either successfully or with an error that
 /// any other coordinator of the mesh would also return. If not, the caller should try the next one.

@@ -15,7 +15,7 @@ namespace vcp::client {
 
 /// Returns whether retrying the request may succeed. This covers connection failures, timeouts, and
 /// the statuses 408, 429, 502, 503 and 504.
-[[nodiscard]] bool may_pass(Code code);
+[[nodiscard]] bool is_transient(Code code);
 
 /// The retry policy. Only idempotent requests are retried, and only after transient failures (see
 /// is_transient), using back-off, jitter and the server's Retry-After. With several servers, each
@@ -54,9 +54,9 @@ class Api {
   struct Failure;
   struct Progress;
 
-  [[nodiscard]] Async<std::expected<Response, Failure>> ask_in_turn(const Request& request,
-                                                                    const Sink* sink,
-                                                                    Progress& progress);
+  [[nodiscard]] Async<std::expected<Response, Failure>> try_each_server(const Request& request,
+                                                                        const Sink* sink,
+                                                                        Progress& progress);
   [[nodiscard]] bool is_repeatable(const Request& request) const;
   [[nodiscard]] Async<Result<Response>> call_with_retries(Request request, const Sink* sink);
   [[nodiscard]] Async<Result<Response>> send(const Request& request, const Sink* sink);
@@ -66,7 +66,7 @@ class Api {
   std::string token_;
   Random& random_;
   Retries retries_;
-  std::chrono::steady_clock::time_point alone_until_;  ///< end of the last Retry-After period
+  std::chrono::steady_clock::time_point retry_after_until_;  ///< end of the last Retry-After period
 };
 
 /// Returns a new Idempotency-Key: 128 random bits in hexadecimal.

@@ -40,7 +40,7 @@ struct Request {
 
 /// Returns whether the request is safe to send twice: a GET, a PUT, or any request with an
 /// idempotency key.
-[[nodiscard]] bool may_repeat(const Request& request);
+[[nodiscard]] bool is_idempotent(const Request& request);
 
 struct Response {
   unsigned status = 0;

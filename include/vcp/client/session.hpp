@@ -30,7 +30,9 @@ class Session {
 
   /// Makes later calls wait for an unreachable coordinator instead of failing. `on_wait` is called
   /// with the error when such a wait begins, and with null when it ends.
-  void outlast_silence(std::function<void(const Error*)> tell) { tell_ = std::move(tell); }
+  void wait_when_unreachable(std::function<void(const Error*)> on_wait) {
+    on_wait_ = std::move(on_wait);
+  }
 
   /// Sends a GET and returns the body. `timeout` limits the wait for the response to start.
   [[nodiscard]] Result<std::string> get(std::string target,
@@ -73,7 +75,7 @@ class Session {
   SystemRandom random_;
   std::unique_ptr<Http> http_;
   std::unique_ptr<Api> api_;
-  std::function<void(const Error*)> tell_;  // if empty, calls fail instead of waiting
+  std::function<void(const Error*)> on_wait_;  // if empty, calls fail instead of waiting
 };
 
 }  // namespace vcp::client

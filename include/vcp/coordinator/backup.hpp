@@ -58,7 +58,7 @@ class Backup {
   [[nodiscard]] Result<> list_store();
   [[nodiscard]] Entry entry(std::size_t number) const;
   [[nodiscard]] Result<> begin(std::string& part);
-  [[nodiscard]] Result<> go_on(std::string& part);
+  [[nodiscard]] Result<> append_data(std::string& part);
   void note_damage(const Digest& content);
 
   Contents::Hold hold_;

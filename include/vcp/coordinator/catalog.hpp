@@ -44,11 +44,11 @@ class Catalog {
 
   /// Returns an entry with this digest regardless of its owner, or null. For administrators.
   [[nodiscard]] Ptr find(const Digest& digest) const {
-    const auto found = of_all_owners(digest);
+    const auto found = find_all(digest);
     return found.empty() ? nullptr : found.front();
   }
 
-  [[nodiscard]] std::vector<Ptr> of_all_owners(const Digest& digest) const {
+  [[nodiscard]] std::vector<Ptr> find_all(const Digest& digest) const {
     std::vector<Ptr> found;
     const std::shared_lock lock(mutex_);
     for (const auto& [key, entry] : entries_) {

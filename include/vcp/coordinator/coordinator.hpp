@@ -25,7 +25,7 @@ namespace vcp::coordinator {
 
 /// The response to a creation request, and whether it is a replay of an earlier response.
 struct Created {
-  Answer answer;
+  StoredResponse response;
   bool replayed = false;
 };
 
@@ -35,10 +35,10 @@ class Loop;
 /// and ensures that no response is sent before the state it shows is on disk.
 class Coordinator {
  public:
-  using Writer = coordinator::Writer;
+  using Transaction = coordinator::Transaction;
 
   template <class T>
-  using Command = std::move_only_function<Result<T>(Writer&)>;
+  using Command = std::move_only_function<Result<T>(Transaction&)>;
 
   using Render = coordinator::Render;
 
@@ -58,7 +58,7 @@ class Coordinator {
 
   /// Returns whether the object that an earlier request created still exists. If it does not, the
   /// stored response is ignored and the request is treated as new.
-  using Stands = std::move_only_function<bool(Writer&, const KeptAnswer&)>;
+  using StillExists = std::move_only_function<bool(Transaction&, const OriginalResponse&)>;
 
   /// A command that creates something. If it has an idempotency key, repeating it returns the
   /// original response.
@@ -66,9 +66,9 @@ class Coordinator {
     /// The caller's token. If it is no longer valid when the command runs, the creation fails with
     /// `unauthenticated`.
     std::optional<TokenId> token = {};
-    std::optional<Once> once = {};
+    std::optional<IdempotencyKey> idempotency_key = {};
     Command<Render> command;
-    Stands stands = {};  ///< if empty, the response is always replayed
+    StillExists still_exists = {};  ///< if empty, the response is always replayed
   };
   [[nodiscard]] Async<Result<Created>> create(Creation&& creation);
 
@@ -124,14 +124,14 @@ class Coordinator {
 
   // --- Reading.
 
-  [[nodiscard]] const Views& views() const { return parts_.views; }
-  [[nodiscard]] LiveLogs& live_logs() { return parts_.live_logs; }
-  [[nodiscard]] ReceiptLog& receipts() { return parts_.receipts; }
-  [[nodiscard]] Contents& contents() { return parts_.contents; }
-  [[nodiscard]] ProofVerifier& proofs() { return parts_.proofs; }
-  [[nodiscard]] Pools& pools() { return parts_.pools; }
-  [[nodiscard]] const Clock& clock() const { return parts_.clock; }
-  [[nodiscard]] Random& random() { return parts_.random; }
+  [[nodiscard]] const Views& views() const { return services_.views; }
+  [[nodiscard]] LiveLogs& live_logs() { return services_.live_logs; }
+  [[nodiscard]] ReceiptLog& receipts() { return services_.receipts; }
+  [[nodiscard]] Contents& contents() { return services_.contents; }
+  [[nodiscard]] ProofVerifier& proofs() { return services_.proofs; }
+  [[nodiscard]] Pools& pools() { return services_.pools; }
+  [[nodiscard]] const Clock& clock() const { return services_.clock; }
+  [[nodiscard]] Random& random() { return services_.random; }
 
   /// Fails with `no_space` unless the disk has `bytes` free in addition to its reserve. Call this
   /// before accepting new data, except for data that finishes existing work.
@@ -142,7 +142,7 @@ class Coordinator {
 
   /// Registers a callback that the writer calls with the size of each wall clock adjustment, for
   /// components that store deadlines in their records. Must be called before any command runs.
-  void on_clock_set(std::function<void(Writer&, Duration)> follow);
+  void on_clock_set(std::function<void(Transaction&, Duration)> follow);
 
   [[nodiscard]] Statistics statistics() const;
 
@@ -160,8 +160,9 @@ class Coordinator {
 
   /// Runs one creation. `creation` and `outcome` must stay alive until the cycle has placed its
   /// tasks; `outcome` is complete only then.
-  void decide(Turn& turn, Creation& creation, Result<Created>& outcome);
-  void decide(Turn& turn, std::vector<Creation>& creations, std::vector<Result<Created>>& outcomes);
+  void decide(CommitCycle& cycle, Creation& creation, Result<Created>& outcome);
+  void decide(CommitCycle& cycle, std::vector<Creation>& creations,
+              std::vector<Result<Created>>& outcomes);
 
   /// Queues a call to `decide` for `asked`, and returns the outcome once it is durable.
   template <class T, class Outcome, class Asked>
@@ -173,7 +174,7 @@ class Coordinator {
   store::Backend& backend_;
   const std::uint64_t disk_reserve_bytes_;
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
-  Parts parts_;
+  Services services_;
   std::unique_ptr<Loop> loop_;
 };
 
@@ -193,10 +194,11 @@ Async<T> Coordinator::suspend(Start start) {
 template <class T>
 Async<Result<T>> Coordinator::apply(Command<T> command) {
   return suspend<Result<T>>([this, command = std::move(command)](auto resume) mutable {
-    enqueue([command = std::move(command), resume = std::move(resume)](Result<Turn*> turn) mutable {
-      if (!turn) return resume(std::unexpected(turn.error()));
-      (*turn)->when_durable.push_back(
-          [result = command((*turn)->writer),
+    enqueue([command = std::move(command),
+             resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      (*cycle)->when_durable.push_back(
+          [result = command((*cycle)->transaction),
            resume = std::move(resume)](const Result<>& durable) mutable {
             if (durable) return resume(std::move(result));
             resume(std::unexpected(durable.error()));

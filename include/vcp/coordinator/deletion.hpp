@@ -23,7 +23,7 @@ namespace vcp::coordinator {
 
 /// The approximate number of tasks and content references deleted per commit cycle. The limit
 /// keeps a large deletion from delaying other commands.
-inline constexpr std::size_t kMaxDeletedPerTurn = 2'000;
+inline constexpr std::size_t kMaxDeletedPerCycle = 2'000;
 
 /// The data that the writer needs to delete an ended task. It can be prepared on any thread.
 struct EndedTask {
@@ -37,7 +37,7 @@ struct EndedTask {
   Time ended_at;
   std::vector<std::string> tags;        ///< keys in Table::by_tag
   std::array<std::string, 2> equality;  ///< keys in Table::equal; empty if not applicable
-  std::optional<mesh::SetPlace> place;
+  std::optional<mesh::SetPosition> place;
   std::optional<TaskId> original;  ///< the task whose result this one reused
   std::vector<Digest> contents;    ///< one entry for each reference
   std::optional<Digest> proof;
@@ -53,7 +53,8 @@ struct DeletedTasks {
 
 /// Deletes the tasks with their receipts and index entries, and releases their content. Ignores
 /// tasks that have been deleted already.
-[[nodiscard]] Result<DeletedTasks> delete_tasks(Writer& writer, std::span<const EndedTask> tasks);
+[[nodiscard]] Result<DeletedTasks> delete_tasks(Transaction& transaction,
+                                                std::span<const EndedTask> tasks);
 
 /// Records that a retry replaced `task` in its set, so that it is still deleted with the set.
 void note_replaced(store::Batch& batch, const mesh::SetId& set, const TaskId& task);
@@ -73,16 +74,16 @@ class SetDeletion {
 
   /// Runs the next step. Fails with `conflict`, and deletes nothing, if the set has not ended or
   /// unfinished tasks need its files.
-  [[nodiscard]] Result<> step(Writer& writer);
+  [[nodiscard]] Result<> step(Transaction& transaction);
 
   [[nodiscard]] bool done() const { return done_; }
 
  private:
   SetDeletion() = default;
 
-  [[nodiscard]] Result<> remove_set(Writer& writer);
-  [[nodiscard]] Result<bool> check_members(const Writer& writer);
-  [[nodiscard]] Result<> delete_members(Writer& writer);
+  [[nodiscard]] Result<> remove_set(Transaction& transaction);
+  [[nodiscard]] Result<bool> check_members(const Transaction& transaction);
+  [[nodiscard]] Result<> delete_members(Transaction& transaction);
 
   mesh::SetId id_;
   mesh::SetPtr set_;           // null once the set is removed
@@ -113,7 +114,7 @@ class BlobDeletion {
 
   explicit BlobDeletion(Filter filter) : filter_(std::move(filter)) {}
 
-  [[nodiscard]] Result<> step(Writer& writer);
+  [[nodiscard]] Result<> step(Transaction& transaction);
 
   [[nodiscard]] bool done() const { return done_; }
   [[nodiscard]] std::uint64_t blobs() const { return blobs_; }

@@ -45,7 +45,7 @@ struct FlJobView {
 /// written in one commit, so even after a crash each update counts once and each round closes once.
 class FlJobs {
  public:
-  using Writer = Coordinator::Writer;
+  using Transaction = Coordinator::Transaction;
 
   /// Loads all jobs from the store and resumes them.
   /// `coordinator`, `backend` and `io` must outlive the object.
@@ -86,22 +86,22 @@ class FlJobs {
   // --- Commands. Call these only from a coordinator command, with any files pinned.
 
   /// Creates a job. Fails with `no_space` if the owner has reached its job limit.
-  [[nodiscard]] Result<FlJobView> create(Writer& writer, std::string owner, FlTerms terms,
+  [[nodiscard]] Result<FlJobView> create(Transaction& transaction, std::string owner, FlTerms terms,
                                          std::optional<fl::PrivacyPlan> plan);
 
   /// Sets the first global model and opens round 1.
-  [[nodiscard]] Result<FlJobView> set_model(Writer& writer, const FlJobId& id,
+  [[nodiscard]] Result<FlJobView> set_model(Transaction& transaction, const FlJobId& id,
                                             const StoredFile& model);
 
   /// Accepts a validated update. Returns true if an identical update was already accepted. An
   /// update from a node ends the node's lease, and is rejected if the node has none.
-  [[nodiscard]] Result<bool> accept(Writer& writer, const FlJobId& id, FlUpdate update);
+  [[nodiscard]] Result<bool> accept(Transaction& transaction, const FlJobId& id, FlUpdate update);
 
-  [[nodiscard]] Result<FlJobView> pause(Writer& writer, const FlJobId& id);
-  [[nodiscard]] Result<FlJobView> resume(Writer& writer, const FlJobId& id);
+  [[nodiscard]] Result<FlJobView> pause(Transaction& transaction, const FlJobId& id);
+  [[nodiscard]] Result<FlJobView> resume(Transaction& transaction, const FlJobId& id);
 
   /// Deletes the job with its models, updates, rounds and tokens.
-  [[nodiscard]] Result<> erase(Writer& writer, const FlJobId& id);
+  [[nodiscard]] Result<> erase(Transaction& transaction, const FlJobId& id);
 
   /// Returns whether any unfinished job of this owner uses the module to train on nodes.
   [[nodiscard]] bool uses_module(const std::string& owner, const Digest& module) const;
@@ -140,35 +140,38 @@ class FlJobs {
   [[nodiscard]] Result<Entry*> entry_of(const FlJobId& id);
 
   // Record changes. These run on the writer with the lock held.
-  static void put(Writer& writer, Entry& entry, FlJob job);
-  static void put_update(Writer& writer, Entry& entry, FlUpdate update);
-  static void announce(Writer& writer, const FlJob& job, std::uint64_t round,
+  static void put(Transaction& transaction, Entry& entry, FlJob job);
+  static void put_update(Transaction& transaction, Entry& entry, FlUpdate update);
+  static void announce(Transaction& transaction, const FlJob& job, std::uint64_t round,
                        std::string_view state, std::string metrics = {});
 
   // Rounds. These run on the writer with the lock held, except `aggregate`.
-  static void open_next_round(Writer& writer, const Entry& entry, FlJob& job);
-  void advance(Writer& writer, Entry& entry);
-  void time_out(Writer& writer, Entry& entry);
-  void start_closing(Writer& writer, Entry& entry);
+  static void open_next_round(Transaction& transaction, const Entry& entry, FlJob& job);
+  void advance(Transaction& transaction, Entry& entry);
+  void time_out(Transaction& transaction, Entry& entry);
+  void start_closing(Transaction& transaction, Entry& entry);
   [[nodiscard]] Closing plan_closing(const Entry& entry);
   [[nodiscard]] static Result<Aggregated> aggregate(const fl::Round& round, Contents& contents,
                                                     Random& random, std::size_t threads);
-  static void fail_closing(Writer& writer, Entry& entry, const Error& error);
-  void publish(Writer& writer, Entry& entry, const Closing& closing, const Aggregated& aggregated);
-  static void spend_updates(Writer& writer, Entry& entry, const Closing& closing);
-  void drop_old_models(Writer& writer, Entry& entry, FlJob& job) const;
+  static void fail_closing(Transaction& transaction, Entry& entry, const Error& error);
+  void publish(Transaction& transaction, Entry& entry, const Closing& closing,
+               const Aggregated& aggregated);
+  static void spend_updates(Transaction& transaction, Entry& entry, const Closing& closing);
+  void drop_old_models(Transaction& transaction, Entry& entry, FlJob& job) const;
   void arm_timer(Time now);
 
   // Training on nodes. These run on the writer with the lock held.
-  static void ask_nodes(Writer& writer, const Entry& entry, FlJob& job);
-  static void release_nodes(Writer& writer, FlJob& job, std::uint64_t before = UINT64_MAX);
-  [[nodiscard]] static bool end_training(Writer& writer, const FlJob& job, const NodeId& node,
-                                         std::uint64_t round);
+  static void request_training(Transaction& transaction, const Entry& entry, FlJob& job);
+  static void release_nodes(Transaction& transaction, FlJob& job,
+                            std::uint64_t before = UINT64_MAX);
+  [[nodiscard]] static bool end_training(Transaction& transaction, const FlJob& job,
+                                         const NodeId& node, std::uint64_t round);
 
   // These run on the writer and acquire the lock.
-  void advance(Writer& writer);
-  void follow_clock(Writer& writer, Duration by);
-  void finish_closing(Writer& writer, const Closing& closing, const Result<Aggregated>& aggregated);
+  void advance(Transaction& transaction);
+  void follow_clock(Transaction& transaction, Duration by);
+  void finish_closing(Transaction& transaction, const Closing& closing,
+                      const Result<Aggregated>& aggregated);
 
   [[nodiscard]] Async<void> close(Closing closing);
   [[nodiscard]] Async<void> tick();

@@ -89,7 +89,7 @@ struct FlTerms {
   [[nodiscard]] std::uint64_t least() const;
 
   /// Returns whether the job accepts updates trained from a model older than the newest.
-  [[nodiscard]] bool takes_stale_updates() const;
+  [[nodiscard]] bool accepts_stale_updates() const;
 };
 
 template <class Visitor>

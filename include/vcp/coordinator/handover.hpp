@@ -32,17 +32,17 @@ struct LeasedInput {
 
 /// Builds the lease message that is sent to the node.
 [[nodiscard]] protocol::Lease to_lease(const mesh::Task& task, const mesh::Lease& given,
-                                       Duration lasts, LeasedInput input);
+                                       Duration expires_in, LeasedInput input);
 
 /// Converts a node's registration message to the form that the core uses.
 [[nodiscard]] mesh::Registration to_registration(protocol::Registration given, std::string owner);
 
 /// Returns the node with its track record cleared, for showing to the node itself. The counters
 /// would reveal which of its results are checked.
-[[nodiscard]] mesh::Node without_record(mesh::Node node);
+[[nodiscard]] mesh::Node without_track_record(mesh::Node node);
 
 /// Renews a node's leases. Leases that the node does not hold are reported as cancelled.
-[[nodiscard]] Async<Result<protocol::HeartbeatReply>> take_heartbeat(
+[[nodiscard]] Async<Result<protocol::HeartbeatReply>> handle_heartbeat(
     Coordinator& coordinator, NodeId node, const protocol::Heartbeat& beat);
 
 /// Returns whether `node` holds a live lease on the task with this epoch.

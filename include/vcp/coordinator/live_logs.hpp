@@ -24,7 +24,7 @@ class LiveLogs {
  public:
   static constexpr std::size_t kMaxBytes = 64 * 1024;  ///< per log, the same limit as in results
   static constexpr std::size_t kMaxFollowers = 1'000;
-  static constexpr std::size_t kMaxFollowersOfOwner = 100;
+  static constexpr std::size_t kMaxFollowersPerOwner = 100;
 
   explicit LiveLogs(const Clock& clock);
 
@@ -52,7 +52,7 @@ class LiveLogs {
                                                          std::shared_ptr<Signal> more);
 
   /// Wakes the followers of changed tasks. The writer calls this once readers can see the changes.
-  void tell(std::span<const mesh::TaskChange> changes);
+  void notify(std::span<const mesh::TaskChange> changes);
 
   // --- For nodes.
 

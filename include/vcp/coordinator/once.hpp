@@ -10,7 +10,7 @@
 namespace vcp::coordinator {
 
 /// An Idempotency-Key header, together with its sender and the request that it identifies.
-struct Once {
+struct IdempotencyKey {
   std::string owner;
   std::string scope;  ///< who uses the key within the owner: a role, and a client or node
   std::string key;
@@ -21,8 +21,8 @@ struct Once {
 };
 
 /// The response that was stored for the first request with an Idempotency-Key.
-struct KeptAnswer {
-  Answer answer;
+struct OriginalResponse {
+  StoredResponse response;
   Time made_at;
 };
 

@@ -36,11 +36,11 @@ struct Options {
   std::size_t keep_events = 100'000;
   std::size_t pool_threads = 2;
   std::size_t max_pool_queue = 1'000;
-  Duration keep_answers{24 * 60 * 60 * 1000};  ///< for requests with an Idempotency-Key
-  Rerun rerun = {};                            ///< for the verification mode `recheck`
+  Duration keep_responses{24 * 60 * 60 * 1000};  ///< for requests with an Idempotency-Key
+  Rerun rerun = {};                              ///< for the verification mode `recheck`
   /// The delay before retrying after a failure of the coordinator itself. Doubles with each
   /// failure, up to 64 times this value.
-  std::chrono::milliseconds verify_again{1'000};
+  std::chrono::milliseconds retry_delay{1'000};
   ReceiptLog::Options receipts = {};  ///< must have at least one key
   std::shared_ptr<const zk::ReceiptVerifiers> receipt_verifiers =
       zk::ReceiptVerifiers::make().value();

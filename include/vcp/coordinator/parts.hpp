@@ -86,7 +86,7 @@ struct Pools {
   bool step() { return quick.step() || slow.step() || reruns.step(); }
 };
 
-struct Parts {
+struct Services {
   const Clock& clock;
   Random& random;
   Pools pools;

@@ -50,11 +50,11 @@ class ProofVerifier {
       std::span<const zk::Presentation> presentations);
 
  private:
-  struct Kept {
+  struct CacheEntry {
     zk::Circuit circuit;
     std::size_t bytes;
   };
-  using Order = std::list<Kept>;  // most recently used first
+  using Order = std::list<CacheEntry>;  // most recently used first
 
   void keep(const zk::Circuit& circuit);
 

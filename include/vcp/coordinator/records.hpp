@@ -174,19 +174,19 @@ void describe(Visitor& visit, Is<Circuit> auto& r) {
 }
 
 /// The response to a creation request. It is stored if the request had an Idempotency-Key.
-struct Answer {
+struct StoredResponse {
   unsigned status = 0;
   std::string body;
   std::string subject;  ///< the id of the created object
 
-  friend bool operator==(const Answer&, const Answer&) = default;
+  friend bool operator==(const StoredResponse&, const StoredResponse&) = default;
 };
-struct AnswerRecord {
+struct IdempotencyRecord {
   Digest request;  ///< hash of the path and body
   Time expires_at;
-  Answer answer;
+  StoredResponse response;
 
-  friend bool operator==(const AnswerRecord&, const AnswerRecord&) = default;
+  friend bool operator==(const IdempotencyRecord&, const IdempotencyRecord&) = default;
 };
 
 /// The reference count of a content file. The file is removed when the count reaches zero.
@@ -244,7 +244,7 @@ using Events = std::vector<Event>;
 [[nodiscard]] std::string encode(const Module& module);
 [[nodiscard]] std::string encode(const Blob& blob);
 [[nodiscard]] std::string encode(const Circuit& circuit);
-[[nodiscard]] std::string encode(const AnswerRecord& record);
+[[nodiscard]] std::string encode(const IdempotencyRecord& record);
 [[nodiscard]] std::string encode(const ContentRecord& record);
 [[nodiscard]] std::string encode(const EndedCounts& counts);
 [[nodiscard]] std::string encode(const Events& events);
@@ -260,7 +260,7 @@ void append_task(std::string& out, const mesh::Task& task);
 [[nodiscard]] Result<Module> decode_module(std::string_view bytes);
 [[nodiscard]] Result<Blob> decode_blob(std::string_view bytes);
 [[nodiscard]] Result<Circuit> decode_circuit(std::string_view bytes);
-[[nodiscard]] Result<AnswerRecord> decode_answer(std::string_view bytes);
+[[nodiscard]] Result<IdempotencyRecord> decode_idempotency_record(std::string_view bytes);
 [[nodiscard]] Result<ContentRecord> decode_content(std::string_view bytes);
 [[nodiscard]] Result<EndedCounts> decode_counts(std::string_view bytes);
 [[nodiscard]] Result<Events> decode_events(std::string_view bytes);
@@ -280,7 +280,7 @@ using Tag = std::pair<std::string, std::string>;
 [[nodiscard]] std::vector<std::string> tag_keys(const mesh::Task& task);
 
 /// Returns the key in Table::set_tasks for a position in a set.
-[[nodiscard]] std::string place_key(const mesh::SetPlace& place);
+[[nodiscard]] std::string place_key(const mesh::SetPosition& place);
 
 /// Returns the key in Table::proofs for a task completed by `proof`. `owned` is its `owned_key`.
 [[nodiscard]] std::string proof_key(const Digest& proof, std::string_view owned);

@@ -19,6 +19,6 @@ void mark_as_copy(store::Batch& batch, Time now);
 
 /// Turns a copy that has never been opened into an ordinary store, in a single commit, before
 /// anything is read. Does nothing if the store is not such a copy.
-[[nodiscard]] Result<> go_on_with_copy(store::Backend& store, Time now);
+[[nodiscard]] Result<> adopt_copy(store::Backend& store, Time now);
 
 }  // namespace vcp::coordinator

@@ -23,20 +23,20 @@ namespace vcp::coordinator {
 
 /// The context in which commands run during one commit cycle. Commands use it to call the core and
 /// to read and change records. The loop that runs the cycle commits the changes.
-class Writer {
+class Transaction {
  public:
-  Writer(mesh::Core& core_of_all, Time at, std::uint64_t number, store::Batch& changes,
-         UuidSource& source, Parts& parts)
-      : core(core_of_all),
+  Transaction(mesh::Scheduler& mesh_scheduler, Time at, std::uint64_t number, store::Batch& changes,
+              UuidSource& source, Services& services)
+      : scheduler(mesh_scheduler),
         now(at),
         commit(number),
         batch(changes),
-        views(parts.views),
-        random(parts.random),
+        views(services.views),
+        random(services.random),
         ids_(source),
-        parts_(parts) {}
+        services_(services) {}
 
-  mesh::Core& core;
+  mesh::Scheduler& scheduler;
   const Time now;
   const std::uint64_t commit;
   store::Batch& batch;
@@ -70,7 +70,7 @@ class Writer {
                                              std::optional<mesh::TaskStatus> again = std::nullopt);
 
   /// Completes a task that is ready to run by reusing the result of an equal task, if there is one.
-  void answer(const mesh::Task& task);
+  void complete_by_reuse(const mesh::Task& task);
 
   /// Records a new task's position in its set, and its references to content.
   void record_new(const mesh::Task& task);
@@ -95,37 +95,37 @@ class Writer {
   std::vector<Digest> unreferenced = {};  ///< content to remove once this commit is durable
 
  private:
-  struct KnownAnswer;
-  [[nodiscard]] Result<std::optional<KnownAnswer>> find_answer(const mesh::TaskSpec& spec);
+  struct ReusableResult;
+  [[nodiscard]] Result<std::optional<ReusableResult>> find_reusable(const mesh::TaskSpec& spec);
   [[nodiscard]] Result<mesh::TaskPtr> submit_or_reuse(mesh::TaskSpec&& spec,
                                                       std::optional<mesh::TaskStatus> again);
-  void refer_to_answers(const mesh::Task& task);
+  void refer_to_results(const mesh::Task& task);
 
   UuidSource& ids_;
-  Parts& parts_;
+  Services& services_;
   std::optional<TokenId> last_token_;
   Catalog<Module>::Ptr last_module_;
 };
 
 /// Renders the response to a creation. Called after placement and before the commit.
-using Render = std::move_only_function<Answer()>;
+using Render = std::move_only_function<StoredResponse()>;
 
 /// The state of one iteration of the loop, which runs the queued steps, places tasks and commits.
-struct Turn {
+struct CommitCycle {
   /// A response that is rendered after placement. Placement may still change the created object,
   /// and a repeated request must get the same response.
-  struct Unanswered {
+  struct PendingResponse {
     Render render;
-    const std::optional<Once>& once;
-    Answer& answer;
+    const std::optional<IdempotencyKey>& idempotency_key;
+    StoredResponse& response;
   };
 
-  Writer writer;
-  std::vector<Unanswered> after_placement = {};
+  Transaction transaction;
+  std::vector<PendingResponse> after_placement = {};
   std::vector<std::move_only_function<void(const Result<>&)>> when_durable = {};
 };
 
 /// A queued callback. It receives the cycle it runs in, or the error that prevents it from running.
-using Step = std::move_only_function<void(Result<Turn*>)>;
+using Step = std::move_only_function<void(Result<CommitCycle*>)>;
 
 }  // namespace vcp::coordinator

@@ -21,9 +21,9 @@ struct ReceivedFiles {
 };
 
 /// A stream of bytes that arrives in chunks.
-class Incoming {
+class IncomingBytes {
  public:
-  virtual ~Incoming() = default;
+  virtual ~IncomingBytes() = default;
 
   /// Returns the next chunk, or an empty view at the end. The view is valid until the next call.
   [[nodiscard]] virtual Async<Result<std::string_view>> next() = 0;
@@ -35,6 +35,6 @@ class Incoming {
 [[nodiscard]] Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator,
                                                          const NodeId& node,
                                                          const protocol::Report& report,
-                                                         Incoming& bytes);
+                                                         IncomingBytes& bytes);
 
 }  // namespace vcp::coordinator

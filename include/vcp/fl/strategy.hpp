@@ -45,7 +45,7 @@ struct Interval {
 };
 
 /// Returns `about` with its value restricted to `interval`.
-[[nodiscard]] constexpr About within(const Interval& interval, About about) {
+[[nodiscard]] constexpr FieldSpec within(const Interval& interval, FieldSpec about) {
   about.least = interval.low;
   about.greatest = interval.high;
   about.above = interval.low_open;
@@ -64,7 +64,7 @@ struct Parameter {
 struct StrategyInfo {
   std::string_view name;
   std::vector<Parameter> parameters;
-  bool takes_stale_updates = false;  ///< updates trained from earlier model versions
+  bool accepts_stale_updates = false;  ///< updates trained from earlier model versions
   bool allows_privacy = true;
 };
 

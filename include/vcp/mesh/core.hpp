@@ -69,7 +69,7 @@ struct Offer {
 };
 
 /// The response to a poll. It contains no offers if the poll timed out.
-struct PollAnswer {
+struct PollResponse {
   PollId poll{};
   std::vector<Offer> offers;
 };
@@ -87,7 +87,7 @@ struct Report {
   bool over_quota = false;  ///< The owner's storage quota caused `output_too_large`.
 };
 
-struct LeaseName {
+struct LeaseRef {
   TaskId task;
   Epoch epoch{};
   std::optional<double> progress = {};  ///< From 0 to 1, as reported by the node.
@@ -96,7 +96,7 @@ struct LeaseName {
 
 struct HeartbeatReply {
   NodePtr node;
-  std::vector<LeaseName> cancelled;  ///< Leases that the node listed but does not hold.
+  std::vector<LeaseRef> cancelled;  ///< Leases that the node listed but does not hold.
 };
 
 /// Verification counters since startup.
@@ -167,7 +167,7 @@ enum class WaitReason : std::uint8_t {
 [[nodiscard]] std::string_view to_string(WaitReason reason);
 
 /// Describes why a task is waiting, and its position in the queue.
-struct Standing {
+struct WaitStatus {
   WaitReason waiting_for = WaitReason::nothing;
   std::optional<std::uint64_t> position = {};  ///< Tasks ahead, by priority and submission order.
   std::optional<Time> until = {};              ///< The end of the back-off.
@@ -187,9 +187,9 @@ struct Verdict {
   std::vector<Refusal> refused;                 ///< Results that failed verification.
   std::string undecided = {};                   ///< Why no decision was possible, or empty.
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang.
-  std::vector<OwnRun> runs = {};                ///< One run for each rank in `ranks_to_run`.
+  std::vector<CoordinatorRun> runs = {};        ///< One run for each rank in `ranks_to_run`.
   std::vector<Epoch> same_engine = {};          ///< Results that declare the coordinator's engine.
-  Duration spent_in_vain{0};  ///< If undecided: time spent on runs that timed out.
+  Duration wasted_time{0};  ///< If undecided: time spent on runs that timed out.
 };
 
 /// Returns the ranks that the coordinator must run itself to verify the task.
@@ -214,7 +214,7 @@ struct Changes {
   std::vector<SetId> removed_sets;
   std::vector<Change<NodePtr>> nodes;
   std::vector<NodeId> removed_nodes;
-  std::vector<PollAnswer> polls;
+  std::vector<PollResponse> polls;
   /// The owner and digest of each piece of content that a record has stopped referring to.
   std::vector<std::pair<std::string, Digest>> dropped_contents;
   std::vector<TaskPtr> to_verify;       ///< Call `Scheduler::verified` for each.
@@ -227,12 +227,12 @@ struct Changes {
 ///
 /// The scheduler reads no clock, starts no threads and touches no files, so the same calls with the
 /// same seed always produce the same decisions. It is not thread-safe.
-class Core {
+class Scheduler {
  public:
-  Core(Settings settings, Random& random);
-  ~Core();
-  Core(const Core&) = delete;
-  Core& operator=(const Core&) = delete;
+  Scheduler(Settings settings, Random& random);
+  ~Scheduler();
+  Scheduler(const Scheduler&) = delete;
+  Scheduler& operator=(const Scheduler&) = delete;
 
   // --- Recovery. Pass in the stored records before calling any other method.
 
@@ -266,7 +266,7 @@ class Core {
   /// starts to count when the node has finished preparing the lease.
   [[nodiscard]] Result<HeartbeatReply> heartbeat(Time now, const NodeId& id,
                                                  const Telemetry& telemetry,
-                                                 std::span<const LeaseName> leases);
+                                                 std::span<const LeaseRef> leases);
 
   /// Opens a poll for up to `max` leases. The response appears in `Changes::polls` by `until`.
   [[nodiscard]] Result<> poll(PollId poll, const NodeId& id, std::uint32_t max, Time until);
@@ -280,12 +280,12 @@ class Core {
   /// Submits a task. Fails with `rate_limited` if the owner has too many pending tasks. If the task
   /// replaces an ended task of its set, `replaced` is the final status of that task.
   [[nodiscard]] Result<TaskPtr> submit(Time now, TaskSpec&& spec,
-                                       std::optional<TaskStatus> again = std::nullopt);
+                                       std::optional<TaskStatus> replaced = std::nullopt);
 
   /// Submits a task and completes it immediately with the results of `equal`, a completed task.
-  [[nodiscard]] Result<TaskPtr> submit_answered(Time now, TaskSpec&& spec, const Task& equal,
-                                                Reused reused,
-                                                std::optional<TaskStatus> again = std::nullopt);
+  [[nodiscard]] Result<TaskPtr> submit_reused(Time now, TaskSpec&& spec, const Task& equal,
+                                              Reused reused,
+                                              std::optional<TaskStatus> replaced = std::nullopt);
 
   /// Applies a node's report. Fails with `conflict` if the lease is not live. Repeating a report
   /// succeeds and has no further effect.
@@ -329,7 +329,7 @@ class Core {
 
   /// Completes a task that has not run yet with the results of `equal`. Returns null if the task is
   /// not pending.
-  TaskPtr answer(Time now, const TaskId& id, const Task& equal, Reused reused);
+  TaskPtr complete_reused(Time now, const TaskId& id, const Task& equal, Reused reused);
 
   // --- Time and placement. These run once for each batch of commands.
 
@@ -366,12 +366,12 @@ class Core {
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;
 
   /// Returns the offline nodes that have been silent for long enough to be removed.
-  [[nodiscard]] std::vector<NodeId> long_gone(Time now) const;
+  [[nodiscard]] std::vector<NodeId> expired_nodes(Time now) const;
 
   /// Returns why an active task is waiting. `eligible` is the number of nodes that could run it,
   /// and `with_room` is how many of them have room for it now.
-  [[nodiscard]] Standing standing(Time now, const TaskId& id, std::uint64_t eligible,
-                                  std::uint64_t with_room) const;
+  [[nodiscard]] WaitStatus wait_status(Time now, const TaskId& id, std::uint64_t eligible,
+                                       std::uint64_t with_room) const;
 
   /// Returns whether any of the node's leases needs the content, such as a module or an input.
   [[nodiscard]] bool needs_content(const NodeId& node, const Digest& content) const;
@@ -386,7 +386,7 @@ class Core {
 
 /// Handles a report whose lease is no longer live. Returns the task if the report duplicates one
 /// that was already applied, and fails with `conflict` otherwise.
-[[nodiscard]] Result<TaskPtr> answer_late_report(const TaskPtr& task, const Report& report);
+[[nodiscard]] Result<TaskPtr> handle_late_report(const TaskPtr& task, const Report& report);
 
 /// Tests a node against one constraint, ignoring its status and its free slots and memory.
 /// `constraints` lists all checks, with the names and in the order that `explain` shows.
@@ -395,10 +395,10 @@ struct ConstraintCheck {
   bool (*passes)(const Node& node, const Constraints& wanted);
 };
 [[nodiscard]] std::span<const ConstraintCheck> constraints();
-[[nodiscard]] bool meets(const Node& node, const Usual<Constraints>& wanted);
+[[nodiscard]] bool meets(const Node& node, const BoxedDefault<Constraints>& wanted);
 
 /// Returns whether the node's current state allows it to receive new work.
-[[nodiscard]] bool takes_work(const Node& node);
+[[nodiscard]] bool accepts_work(const Node& node);
 
 /// Returns whether the node has enough memory for the task when it is idle.
 [[nodiscard]] bool has_memory(const Node& node, const TaskSpec& spec);

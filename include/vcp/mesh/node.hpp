@@ -39,7 +39,7 @@ struct SafetyPolicy {
   double max_temperature_c = 85;
   double max_latency_ms = 5'000;
   std::uint32_t max_consecutive_errors = 25;
-  bool states_latency = false;  ///< The node's owner set `max_latency_ms`.
+  bool has_explicit_latency = false;  ///< The node's owner set `max_latency_ms`.
 
   /// Returns the effective latency limit. Ignores the old default of 100 ms, which release 0.1.0
   /// wrote into its records.
@@ -77,11 +77,11 @@ struct Node {
   Time redeclared_at = {};  ///< When its labels, region, type or GPU availability last changed.
   std::optional<Telemetry> telemetry;  ///< From the last heartbeat.
 
-  bool offline = false;    ///< The node shut down or missed too many heartbeats.
-  bool draining = false;   ///< An administrator has stopped new work for the node.
-  bool safe_mode = false;  ///< Its circuit breaker tripped; it only gets a trial task.
-  bool trial = false;      ///< In safe mode: the next task is the trial.
-  bool resting = false;    ///< Suspended for handing back too often or wasting a recheck.
+  bool offline = false;      ///< The node shut down or missed too many heartbeats.
+  bool draining = false;     ///< An administrator has stopped new work for the node.
+  bool safe_mode = false;    ///< Its circuit breaker tripped; it only gets a trial task.
+  bool trial = false;        ///< In safe mode: the next task is the trial.
+  bool in_cooldown = false;  ///< Suspended for handing back too often or wasting a recheck.
 
   std::uint32_t leases = 0;
   std::uint64_t reserved_mb = 0;  ///< Sum of the memory that its leases may use.

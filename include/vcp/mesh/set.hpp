@@ -22,7 +22,7 @@ using WorkId = Uuid<struct WorkTag>;
 enum class SetStatus : std::uint8_t { running, completed, failed, cancelled };
 
 /// Determines what happens to the rest of a set when one of its tasks fails.
-enum class OnFailure : std::uint8_t { go_on, cancel };
+enum class OnFailure : std::uint8_t { keep_going, cancel };
 
 /// Determines what happens to a task when one of its predecessors does not complete.
 enum class AfterFailure : std::uint8_t { cancel, run };
@@ -39,7 +39,7 @@ struct SetSpec {
   std::string owner = {};
   std::string name = {};
   std::uint32_t tasks = 1;
-  OnFailure on_failure = OnFailure::go_on;
+  OnFailure on_failure = OnFailure::keep_going;
 
   friend bool operator==(const SetSpec&, const SetSpec&) = default;
 };
@@ -73,8 +73,8 @@ struct Set {
   std::uint32_t completed = 0;
   std::uint32_t failed = 0;
   std::uint32_t cancelled = 0;
-  std::optional<Time> busy_since;   ///< When the first task, or the first of a retry, started.
-  std::uint32_t ended_by_then = 0;  ///< Tasks that had ended at `busy_since`.
+  std::optional<Time> busy_since;       ///< When the first task, or the first of a retry, started.
+  std::uint32_t ended_before_busy = 0;  ///< Tasks that had ended at `busy_since`.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
@@ -90,18 +90,18 @@ struct Set {
 using SetPtr = std::shared_ptr<const Set>;
 
 /// The set that a task belongs to, and its index in that set.
-struct SetPlace {
+struct SetPosition {
   /// Requests the next free index.
   static constexpr std::uint32_t kNext = UINT32_MAX;
 
   SetId set;
   std::uint32_t index = kNext;
 
-  friend bool operator==(const SetPlace&, const SetPlace&) = default;
+  friend bool operator==(const SetPosition&, const SetPosition&) = default;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, Is<SetPlace> auto& r) {
+void describe(Visitor& visit, Is<SetPosition> auto& r) {
   visit(r.set, r.index);
 }
 

@@ -117,12 +117,12 @@ struct TaskResult {
   std::uint64_t gas_used = 0;
   std::uint64_t execution_time_ms = 0;
   std::optional<Evidence> proof = {};
-  Rare<WrittenFiles> written = {};  ///< Set if the task keeps files, even zero files.
-  Rare<Segment> segment = {};       ///< For a segment: the position where it ended.
-  Rare<protocol::LogCut> log_cut = {};
+  BoxedOptional<WrittenFiles> written = {};  ///< Set if the task keeps files, even zero files.
+  BoxedOptional<Segment> segment = {};       ///< For a segment: the position where it ended.
+  BoxedOptional<protocol::LogCut> log_cut = {};
 
   /// Returns whether both runs have the same output, files, exit code and segment clock.
-  [[nodiscard]] bool gave_same(const TaskResult& other) const;
+  [[nodiscard]] bool matches(const TaskResult& other) const;
 
   /// Returns the result's payloads that are held in the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
@@ -142,7 +142,7 @@ enum class Judgement : std::uint8_t {
 [[nodiscard]] std::string_view to_string(Judgement judgement);
 
 /// A node's result for a run that ended with a deterministic outcome.
-struct Answer {
+struct NodeResult {
   Lease lease;
   Outcome outcome = Outcome::ok;
   std::string detail;
@@ -150,21 +150,21 @@ struct Answer {
   Judgement judgement = Judgement::open;
 
   /// Returns whether the result has been accepted or still can be.
-  [[nodiscard]] bool stands() const { return judgement <= Judgement::accepted; }
+  [[nodiscard]] bool is_viable() const { return judgement <= Judgement::accepted; }
 
-  friend bool operator==(const Answer& a, const Answer& b) {
+  friend bool operator==(const NodeResult& a, const NodeResult& b) {
     return a.lease == b.lease && a.outcome == b.outcome && a.detail == b.detail &&
            a.judgement == b.judgement && *a.result == *b.result;
   }
 };
 
 /// The outcome of the coordinator's own run of a rank. The result holds hashes but no content.
-struct OwnRun {
+struct CoordinatorRun {
   std::uint32_t rank = 0;
   Outcome outcome = Outcome::ok;
   std::shared_ptr<const TaskResult> result;
 
-  friend bool operator==(const OwnRun& a, const OwnRun& b) {
+  friend bool operator==(const CoordinatorRun& a, const CoordinatorRun& b) {
     return a.rank == b.rank && a.outcome == b.outcome && *a.result == *b.result;
   }
 };
@@ -188,11 +188,11 @@ struct Task {
   std::uint32_t started = 0;  ///< Total number of leases granted.
   Time created_at;
   Time updated_at;
-  Time not_before;              ///< The end of the retry back-off.
-  std::vector<Lease> leases;    ///< Live leases only.
-  std::vector<Answer> answers;  ///< Includes rejected results.
+  Time not_before;                       ///< The end of the retry back-off.
+  std::vector<Lease> leases;             ///< Live leases only.
+  std::vector<NodeResult> node_results;  ///< Includes rejected results.
   std::vector<Attempt> failures;
-  Rare<Plan> plan;                              ///< For `automatic`: chosen with the first node.
+  BoxedOptional<Plan> plan;                     ///< For `automatic`: chosen with the first node.
   bool recheck = false;                         ///< The coordinator must rerun the task.
   bool rechecked = false;                       ///< The coordinator's run confirmed the result.
   bool recounted = false;                       ///< The gas count comes from that run.
@@ -200,15 +200,15 @@ struct Task {
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang's ranks.
   std::string detail;
   /// The log and resource usage of the last run that wrote a log but produced no result.
-  std::shared_ptr<const TaskResult> cut_off;
-  Rare<Digest> receipt;                 ///< SHA-256 of the receipt, once completed.
-  Rare<NodeId> handed_back_by;          ///< Temporarily avoided. Not durable.
-  Rare<std::vector<Attempt>> refusals;  ///< From nodes that can never run the task.
-  Rare<Reused> reused;
-  Rare<TaskId> next;               ///< The next segment, which inherits this one's files.
+  std::shared_ptr<const TaskResult> aborted_run;
+  BoxedOptional<Digest> receipt;                 ///< SHA-256 of the receipt, once completed.
+  BoxedOptional<NodeId> handed_back_by;          ///< Temporarily avoided. Not durable.
+  BoxedOptional<std::vector<Attempt>> refusals;  ///< From nodes that can never run the task.
+  BoxedOptional<Reused> reused;
+  BoxedOptional<TaskId> next;      ///< The next segment, which inherits this one's files.
   std::optional<double> progress;  ///< Progress of the current run, from 0 to 1. Not durable.
   /// Kept until the task ends, so that no node can make the coordinator run a rank twice.
-  Usual<std::vector<OwnRun>> own_runs;
+  BoxedDefault<std::vector<CoordinatorRun>> coordinator_runs;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
@@ -218,13 +218,13 @@ struct Task {
   }
 
   /// Returns the accepted result for a rank, or null.
-  [[nodiscard]] const Answer* accepted(std::uint32_t rank) const;
+  [[nodiscard]] const NodeResult* accepted(std::uint32_t rank) const;
 
   /// Returns the accepted result for a rank, otherwise one that awaits verification, or null.
-  [[nodiscard]] const Answer* believed(std::uint32_t rank) const;
+  [[nodiscard]] const NodeResult* accepted_or_open(std::uint32_t rank) const;
 
   /// Returns the coordinator's own run of a rank, or null.
-  [[nodiscard]] const OwnRun* own_run(std::uint32_t rank) const;
+  [[nodiscard]] const CoordinatorRun* coordinator_run(std::uint32_t rank) const;
 
   /// Returns the accepted result, or the combined result of a gang. Returns null if there is none.
   [[nodiscard]] const TaskResult* result() const;

@@ -73,17 +73,17 @@ void describe(Visitor& visit, Is<ProvedCall> auto& r) {
 
 /// The proof that a result requires: a proof for `circuit`, bound to the task by either `bind` or
 /// `call`.
-struct ProofDemand {
+struct ProofRequirement {
   Digest circuit;
   std::vector<std::string> bind;  ///< The required value of each public signal. Empty for a zkVM.
   std::optional<ProvingFiles> files = {};  ///< If unset, nodes need their own proving files.
-  Rare<ProvedCall> call = {};
+  BoxedOptional<ProvedCall> call = {};
 
-  friend bool operator==(const ProofDemand&, const ProofDemand&) = default;
+  friend bool operator==(const ProofRequirement&, const ProofRequirement&) = default;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, Is<ProofDemand> auto& r) {
+void describe(Visitor& visit, Is<ProofRequirement> auto& r) {
   visit(r.circuit, {.name = "circuit_id",
                     .help = "proof: the circuit that the proof is verified against.",
                     .required = true});
@@ -104,9 +104,9 @@ struct Verification {
   bool adaptive = true;            ///< quorum: one result from a trusted node may be enough.
   double probability = 1;          ///< recheck: the probability of a recheck.
   double max_wrong = 1e-4;         ///< automatic: acceptable probability of a wrong result.
-  Rare<ProofDemand> proof = {};    ///< proof: what must be proved.
-  bool distinct_owners = false;    ///< quorum, automatic: at most one result per node owner.
-  bool referee = false;            ///< quorum: the coordinator's run settles disagreements.
+  BoxedOptional<ProofRequirement> proof = {};  ///< proof: what must be proved.
+  bool distinct_owners = false;  ///< quorum, automatic: at most one result per node owner.
+  bool referee = false;          ///< quorum: the coordinator's run settles disagreements.
 
   friend bool operator==(const Verification&, const Verification&) = default;
 };
@@ -171,7 +171,7 @@ void describe(Visitor& visit, Is<Plan> auto& r) {
 /// Labels that a node must have. A label without a value matches any value.
 using WantedLabels = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
-inline constexpr About kWantedLabels{
+inline constexpr FieldSpec kWantedLabels{
     .name = "labels",
     .help = "Labels that a node must have: the value, or `true` for any value.",
     .greatest = 256,
@@ -220,7 +220,7 @@ void describe(Visitor& visit, Is<Constraints> auto& r) {
 struct Requirements {
   std::uint32_t min_nodes = 1;
   std::uint32_t max_execution_time_sec = 60;
-  Usual<Constraints> constraints;
+  BoxedDefault<Constraints> constraints;
 
   friend bool operator==(const Requirements&, const Requirements&) = default;
 };
@@ -273,7 +273,7 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
 /// A byte string. Small ones are stored inline, and large ones by digest in the content store.
 struct Payload {
   std::string bytes;
-  Rare<Digest> content;
+  BoxedOptional<Digest> content;
   std::uint64_t size = 0;
 
   friend bool operator==(const Payload&, const Payload&) = default;
@@ -437,21 +437,21 @@ struct TaskSpec {
   Requirements requirements;
   Limits limits;
   Verification verification;
-  Rare<Training> training = {};
-  Usual<std::string> name = {};
-  Usual<Pairs> tags = {};  ///< Sorted.
-  Rare<SetPlace> set = {};
-  Usual<Pairs> parameters = {};  ///< Sorted.
-  Usual<After> after = {};
+  BoxedOptional<Training> training = {};
+  BoxedDefault<std::string> name = {};
+  BoxedDefault<Pairs> tags = {};  ///< Sorted.
+  BoxedOptional<SetPosition> set = {};
+  BoxedDefault<Pairs> parameters = {};  ///< Sorted.
+  BoxedDefault<After> after = {};
   bool reuse = false;  ///< The result of an identical task is acceptable.
-  Rare<TaskFiles> files = {};
+  BoxedOptional<TaskFiles> files = {};
   /// Files from predecessors in `after`. They move to `files` once the predecessors have ended.
-  Rare<std::vector<BorrowedFiles>> borrowed = {};
+  BoxedOptional<std::vector<BorrowedFiles>> borrowed = {};
   std::optional<std::uint64_t> seed = {};      ///< See randomness().
   std::optional<std::uint32_t> segments = {};  ///< The maximum number of segments in the run.
-  Rare<Segment> segment = {};                  ///< The position where this segment starts.
+  BoxedOptional<Segment> segment = {};         ///< The position where this segment starts.
   bool keep_state = false;  ///< A segment keeps its state after the next segment inherits it.
-  Usual<Lineage> lineage = {};
+  BoxedDefault<Lineage> lineage = {};
 
   /// Returns whether any arguments or the input are private to the nodes that run the task.
   [[nodiscard]] bool is_private() const {

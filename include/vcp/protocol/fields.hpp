@@ -39,7 +39,7 @@ struct Range {
 };
 
 /// How strictly a message is validated.
-enum class Reading : std::uint8_t {
+enum class Strictness : std::uint8_t {
   strict,
   nullable,  ///< Null members are treated as absent.
   lenient,   ///< Like `nullable`, and unknown members are ignored.
@@ -50,7 +50,7 @@ enum class Reading : std::uint8_t {
 class Fields {
  public:
   /// Reads `value`, the whole request. Records an error if it is not an object.
-  Fields(json::Value value, FieldErrors& errors, Reading reading = Reading::strict);
+  Fields(json::Value value, FieldErrors& errors, Strictness strictness = Strictness::strict);
 
   /// Reads `value`, which is the member `name` of `outer` or the element `index` of that member.
   /// `outer` must outlive this object.
@@ -105,7 +105,7 @@ class Fields {
 
   [[nodiscard]] std::string pointer(std::string_view name) const;
   [[nodiscard]] FieldErrors& errors() { return errors_; }
-  [[nodiscard]] Reading reading() const { return reading_; }
+  [[nodiscard]] Strictness strictness() const { return strictness_; }
 
   /// Records an error for each member that was not read, unless validation is lenient.
   void finish();
@@ -136,7 +136,7 @@ class Fields {
   std::optional<std::size_t> index_;
 
   FieldErrors& errors_;
-  Reading reading_;
+  Strictness strictness_;
   std::vector<Member> members_;
   std::uint64_t names_ = 0;  // The union of json::name_bit over all members.
 };

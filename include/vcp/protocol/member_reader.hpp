@@ -32,11 +32,11 @@ class MemberReader {
   void operator()(Members&... /*stored only*/) {}
 
   template <class Member>
-  [[gnu::always_inline]] void operator()(Member& member, const About& about) {
+  [[gnu::always_inline]] void operator()(Member& member, const FieldSpec& about) {
     if (!about.when) return;
     if (about.name.text().empty()) return;
     // Passing a copy lets the compiler build the FieldSpec only for members that are present.
-    if (fields_.may_have(about.name.text()) && read(member, About(about))) return;
+    if (fields_.may_have(about.name.text()) && read(member, FieldSpec(about))) return;
     if (about.required) missing<Member>(about.name.text());
   }
 
@@ -52,27 +52,27 @@ class MemberReader {
   /// Reads all remaining members as numbers.
   template <class Compare>
   void operator()(std::map<std::string, double, Compare>& numbers, const Flat& /*about*/) {
-    constexpr double kMost = std::numeric_limits<double>::max();
+    constexpr double kMax = std::numeric_limits<double>::max();
     for (const std::string_view name : fields_.unread()) {
-      const auto number = fields_.number(name, {-kMost, kMost});
+      const auto number = fields_.number(name, {-kMax, kMax});
       if (number) numbers.emplace(name, *number);
     }
   }
 
   /// Returns false if a required enum, which may determine the valid members, could not be read.
-  [[nodiscard]] bool is_clear() const { return clear_; }
+  [[nodiscard]] bool members_are_known() const { return members_are_known_; }
 
  private:
   template <class Member>
   void missing(std::string_view name) {
     if (!fields_.has(name)) fields_.fail(name, "missing");
-    if (Named<Member>) clear_ = false;
+    if (Named<Member>) members_are_known_ = false;
   }
 
   // Each overload returns whether the member is present and valid.
 
   template <class T>
-  bool read(T& value, const About& about) {
+  bool read(T& value, const FieldSpec& about) {
     if constexpr (requires { *value; }) {
       std::remove_cvref_t<decltype(*value)> given{};
       if (!read(given, about)) return false;
@@ -96,24 +96,24 @@ class MemberReader {
       if (!inner) return false;
       MemberReader members(*inner);
       describe(members, value);
-      if (members.is_clear()) inner->finish();
+      if (members.members_are_known()) inner->finish();
       return true;
     }
   }
   template <class Rep, class Period>
-  bool read(std::chrono::duration<Rep, Period>& value, const About& about) {
+  bool read(std::chrono::duration<Rep, Period>& value, const FieldSpec& about) {
     const auto number = integer(static_cast<std::uint64_t>(std::numeric_limits<Rep>::max()), about);
     if (number) value = std::chrono::duration<Rep, Period>(*number);
     return number.has_value();
   }
   template <class Tag>
-  bool read(Uuid<Tag>& value, const About& about) {
+  bool read(Uuid<Tag>& value, const FieldSpec& about) {
     const auto id = fields_.choice(about.name.text(), Uuid<Tag>::parse, "is not a valid id");
     if (id) value = *id;
     return id.has_value();
   }
   template <class Record>
-  bool read(std::vector<Record>& records, const About& about) {
+  bool read(std::vector<Record>& records, const FieldSpec& about) {
     const auto array = elements(about);
     if (!array) return false;
     for (const json::Item& item : *array) {
@@ -124,24 +124,25 @@ class MemberReader {
     }
     return true;
   }
-  bool read(bool& value, const About& about);
-  bool read(std::int32_t& value, const About& about);
-  bool read(double& value, const About& about);
-  bool read(Digest& value, const About& about);
-  bool read(Time& value, const About& about);
-  bool read(std::string& value, const About& about);
-  bool read(std::vector<std::string>& values, const About& about);
-  bool read(std::map<std::string, std::string>& values, const About& about);
-  bool read(std::vector<std::pair<std::string, std::string>>& values, const About& about);
+  bool read(bool& value, const FieldSpec& about);
+  bool read(std::int32_t& value, const FieldSpec& about);
+  bool read(double& value, const FieldSpec& about);
+  bool read(Digest& value, const FieldSpec& about);
+  bool read(Time& value, const FieldSpec& about);
+  bool read(std::string& value, const FieldSpec& about);
+  bool read(std::vector<std::string>& values, const FieldSpec& about);
+  bool read(std::map<std::string, std::string>& values, const FieldSpec& about);
+  bool read(std::vector<std::pair<std::string, std::string>>& values, const FieldSpec& about);
   bool read(std::vector<std::pair<std::string, std::optional<std::string>>>& values,
-            const About& about);
+            const FieldSpec& about);
 
-  [[nodiscard]] std::optional<json::Value> elements(const About& about);
-  std::optional<std::uint64_t> integer(std::uint64_t greatest, const About& about);
-  std::optional<std::size_t> choice(std::span<const std::string_view> names, const About& about);
+  [[nodiscard]] std::optional<json::Value> elements(const FieldSpec& about);
+  std::optional<std::uint64_t> integer(std::uint64_t greatest, const FieldSpec& about);
+  std::optional<std::size_t> choice(std::span<const std::string_view> names,
+                                    const FieldSpec& about);
 
   Fields& fields_;
-  bool clear_ = true;
+  bool members_are_known_ = true;
 };
 
 /// Fills in several records from the members of a single object.
@@ -155,9 +156,9 @@ void read_members(Fields& fields, Records&... records) {
 /// is invalid or that `read` did not consume.
 template <class Read>
 [[nodiscard]] Result<> visit_object(json::Value value, Read read,
-                                    Reading reading = Reading::strict) {
+                                    Strictness strictness = Strictness::strict) {
   FieldErrors errors;
-  Fields fields(value, errors, reading);
+  Fields fields(value, errors, strictness);
   if (value.is(json::Kind::object)) read(fields);
   fields.finish();
   return errors.result();
@@ -166,23 +167,24 @@ template <class Read>
 /// Works like `visit_object`, but returns the value that `read` produces.
 template <class Read, class Message = std::invoke_result_t<Read, Fields&>>
 [[nodiscard]] Result<Message> read_object(json::Value value, Read read,
-                                          Reading reading = Reading::strict) {
+                                          Strictness strictness = Strictness::strict) {
   std::optional<Message> message;
   Result<> valid =
-      visit_object(value, [&](Fields& fields) { message.emplace(read(fields)); }, reading);
+      visit_object(value, [&](Fields& fields) { message.emplace(read(fields)); }, strictness);
   if (!valid) return std::unexpected(std::move(valid.error()));
   return std::move(*message);
 }
 
 /// Reads a message that needs no validation beyond its `describe` function.
 template <class Message>
-[[nodiscard]] Result<Message> read_message(json::Value value, Reading reading = Reading::strict) {
+[[nodiscard]] Result<Message> read_message(json::Value value,
+                                           Strictness strictness = Strictness::strict) {
   const auto read = [](Fields& fields) {
     Message message;
     read_members(fields, message);
     return message;
   };
-  return read_object(value, read, reading);
+  return read_object(value, read, strictness);
 }
 
 }  // namespace vcp::protocol

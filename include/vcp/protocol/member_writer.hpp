@@ -23,7 +23,7 @@ concept Optional = requires(const T& value) {
 
 /// A value that rarely differs from its default. See vcp::BoxedDefault.
 template <class T>
-concept Defaulted = requires(const T& value) { value.is_usual(); };
+concept Defaulted = requires(const T& value) { value.is_default(); };
 
 template <class T>
 concept MayBeEmpty = std::same_as<T, bool> || Optional<T> || Defaulted<T> ||
@@ -36,7 +36,7 @@ template <class T>
   } else if constexpr (std::same_as<T, bool> || Optional<T>) {
     return static_cast<bool>(value);
   } else if constexpr (Defaulted<T>) {
-    return !value.is_usual();
+    return !value.is_default();
   } else {
     return !value.empty();
   }
@@ -47,7 +47,8 @@ void write_text(json::Writer& writer, std::string_view text, Text kind);
 /// Writes a member's value, encoding strings as `text` specifies. `empty_default` applies to nested
 /// members; see MemberWriter.
 template <class T>
-void write_value(json::Writer& writer, const T& value, Text text, Empty usually = Empty::left_out);
+void write_value(json::Writer& writer, const T& value, Text text,
+                 Empty empty_default = Empty::left_out);
 
 /// Writes the members of a record that are marked as `shown` into an open object. Empty members are
 /// omitted, so adding a member does not change the responses for records that do not use it.
@@ -59,7 +60,7 @@ class ShownMembers {
   void operator()(const Members&... /*stored only*/) {}
 
   template <class Member>
-  [[gnu::always_inline]] void operator()(const Member& member, const About& about) {
+  [[gnu::always_inline]] void operator()(const Member& member, const FieldSpec& about) {
     if (!about.shown || !has_content(member)) return;
     writer_.key(about.name);
     write_value(writer_, member, about.text);
@@ -80,23 +81,23 @@ struct Shown {};
 /// Node messages omit them, whereas responses to users always contain every member.
 class MemberWriter {
  public:
-  explicit MemberWriter(json::Writer& writer, Empty usually = Empty::left_out)
-      : writer_(writer), usually_(usually) {}
+  explicit MemberWriter(json::Writer& writer, Empty empty_default = Empty::left_out)
+      : writer_(writer), empty_default_(empty_default) {}
 
   template <class... Members>
   void operator()(const Members&... /*stored only*/) {}
 
   template <class Member>
-  [[gnu::always_inline]] void operator()(const Member& member, const About& about) {
+  [[gnu::always_inline]] void operator()(const Member& member, const FieldSpec& about) {
     if (!about.when || about.name.text().empty()) return;
     const bool is_empty = !has_content(member);
-    const Empty empty = about.required ? Empty::written : about.empty.value_or(usually_);
+    const Empty empty = about.required ? Empty::written : about.empty.value_or(empty_default_);
     if (is_empty && empty == Empty::left_out) return;
     writer_.key(about.name);
     if (is_empty && empty == Empty::null) {
       writer_.null();
     } else {
-      write_value(writer_, member, about.text, usually_);
+      write_value(writer_, member, about.text, empty_default_);
     }
   }
 
@@ -117,11 +118,11 @@ class MemberWriter {
 
  private:
   json::Writer& writer_;
-  Empty usually_;
+  Empty empty_default_;
 };
 
 template <class T>
-void write_value(json::Writer& writer, const T& value, Text text, Empty usually) {
+void write_value(json::Writer& writer, const T& value, Text text, Empty empty_default) {
   if constexpr (std::is_arithmetic_v<T>) {
     writer.value(value);
   } else if constexpr (Named<T>) {
@@ -130,7 +131,7 @@ void write_value(json::Writer& writer, const T& value, Text text, Empty usually)
     writer.value(std::to_underlying(value));
   } else if constexpr (Optional<T> || Defaulted<T>) {
     if (has_content(value)) {
-      write_value(writer, *value, text, usually);
+      write_value(writer, *value, text, empty_default);
     } else {
       writer.null();
     }
@@ -156,25 +157,25 @@ void write_value(json::Writer& writer, const T& value, Text text, Empty usually)
     writer.end_object();
   } else if constexpr (requires { value.begin(); }) {
     writer.begin_array();
-    for (const auto& each : value) write_value(writer, each, text, usually);
+    for (const auto& each : value) write_value(writer, each, text, empty_default);
     writer.end_array();
   } else {
     writer.begin_object();
-    MemberWriter members(writer, usually);
+    MemberWriter members(writer, empty_default);
     describe(members, value);
     writer.end_object();
   }
 }
 
-inline constexpr std::size_t kMostMessages = 1'024;  ///< Large enough for most messages.
+inline constexpr std::size_t kTypicalMessageBytes = 1'024;  ///< Large enough for most messages.
 
 /// Serializes a message as JSON.
 template <class Message>
-[[nodiscard]] std::string to_json(const Message& message, Empty usually = Empty::left_out) {
+[[nodiscard]] std::string to_json(const Message& message, Empty empty_default = Empty::left_out) {
   std::string text;
-  text.reserve(kMostMessages);
+  text.reserve(kTypicalMessageBytes);
   json::Writer writer(text);
-  write_value(writer, message, Text::any, usually);
+  write_value(writer, message, Text::any, empty_default);
   return text;
 }
 

@@ -129,8 +129,8 @@ struct Lease {
   std::string task_id = {};
   Epoch epoch{};
   std::string task_type = "wasm_execution";
-  std::string deadline = {};           ///< Only meaningful if the reader's clock is correct.
-  std::chrono::milliseconds lasts{0};  ///< Time left unless renewed. 0 if not sent.
+  std::string deadline = {};                ///< Only meaningful if the reader's clock is correct.
+  std::chrono::milliseconds expires_in{0};  ///< Time left unless renewed. 0 if not sent.
   Digest module_id = {};
   std::string function = {};  ///< The function of a scalar call. Empty for the other ABIs.
   std::string args = {};      ///< A JSON array, exactly as submitted, or empty.
@@ -169,7 +169,7 @@ void describe(Visitor& visit, Is<Lease> auto& r) {
   visit(r.epoch, {.name = "epoch", .required = true});
   visit(r.deadline, {.name = "deadline", .empty = Empty::written, .schema = "Time"});
   visit(r.owner, {.name = "owner", .empty = Empty::written, .schema = "Owner"});
-  visit(r.lasts,
+  visit(r.expires_in,
         {.name = "expires_in_ms",
          .help = "The time until the deadline, for nodes whose clock differs from the server's."});
   visit(r.task_type, {.name = "task_type", .required = true, .schema = "TaskType"});
@@ -411,15 +411,15 @@ void describe(Visitor& visit, Is<Heartbeat> auto& r) {
 }
 
 /// Identifies a lease.
-struct LeaseName {
+struct LeaseRef {
   std::string task_id = {};
   Epoch epoch{};
 
-  friend bool operator==(const LeaseName&, const LeaseName&) = default;
+  friend bool operator==(const LeaseRef&, const LeaseRef&) = default;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, Is<LeaseName> auto& r) {
+void describe(Visitor& visit, Is<LeaseRef> auto& r) {
   visit(r.task_id, {.name = "task_id", .required = true});
   visit(r.epoch, {.name = "epoch", .required = true});
 }
@@ -428,7 +428,7 @@ struct HeartbeatReply {
   double health_score = 0;
   std::string node_status = {};
   bool safe_mode = false;
-  std::vector<LeaseName> cancelled = {};  ///< Leases that the node has lost and should stop.
+  std::vector<LeaseRef> cancelled = {};  ///< Leases that the node has lost and should stop.
 };
 
 template <class Visitor>

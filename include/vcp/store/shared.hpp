@@ -45,9 +45,9 @@ class SharedStore {
 
   /// The state of a database that has not been opened.
   struct Summary {
-    bool is_empty = true;  ///< nothing has ever been committed
-    bool is_whole = true;  ///< see Leadership::set_complete
-    std::string note;      ///< see Leadership::set_note
+    bool is_empty = true;     ///< nothing has ever been committed
+    bool is_complete = true;  ///< see Leadership::set_complete
+    std::string note;         ///< see Leadership::set_note
   };
 
   /// Reads the database's state without modifying it. Fails in the same cases as `open`.
@@ -68,9 +68,9 @@ class SharedStore {
   ~SharedStore();
 
   /// The leader's access to the store. Destroying it allows an immediate takeover.
-  class Lead {
+  class Leadership {
    public:
-    virtual ~Lead() = default;
+    virtual ~Leadership() = default;
 
     /// Returns the records. Commits fail once this coordinator has lost leadership.
     [[nodiscard]] virtual Backend& records() = 0;
@@ -84,14 +84,14 @@ class SharedStore {
     [[nodiscard]] virtual Result<> set_note(std::string_view note) = 0;
 
     /// Records whether the database holds a complete mesh. Coordinators refuse an incomplete one.
-    [[nodiscard]] virtual Result<> set_whole(bool whole) = 0;
+    [[nodiscard]] virtual Result<> set_complete(bool complete) = 0;
   };
 
   /// Follows the log until this coordinator becomes the leader and has every acknowledged commit.
   /// Returns null if a stop is requested first. `url` is the address that this coordinator
   /// advertises. Only one Leadership may exist at a time.
-  [[nodiscard]] Result<std::unique_ptr<Lead>> stand_by(const std::string& url,
-                                                       const std::stop_token& stop);
+  [[nodiscard]] Result<std::unique_ptr<Leadership>> stand_by(const std::string& url,
+                                                             const std::stop_token& stop);
 
   /// Returns this coordinator's replica of the records, which may be out of date. Use it only on
   /// the thread that calls `stand_by`, and only until that call next reads from the database.

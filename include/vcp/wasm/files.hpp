@@ -17,7 +17,7 @@ namespace vcp::wasm {
 
 /// A file under `/` that a command can read. Large contents should be memory-mapped.
 struct InputFile {
-  std::string_view path;  ///< must be valid according to path_flaw()
+  std::string_view path;  ///< must be valid according to path_problem()
   std::string_view bytes;
 };
 
@@ -26,7 +26,7 @@ struct OutputDirectory {
   std::string path = "out";       ///< relative to `/`; if empty, the root itself is writable
   std::filesystem::path storage;  ///< host directory that holds the files' contents
   std::uint64_t bytes = 0;        ///< limit on the total size of all files
-  bool keeps_given = false;       ///< whether the program can modify input files under `path`
+  bool inputs_writable = false;   ///< whether the program can modify input files under `path`
 };
 
 class StoredFile;

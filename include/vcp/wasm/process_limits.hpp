@@ -28,7 +28,7 @@ enum class Resource : std::uint8_t {
 
 /// If the message quotes a system error that a limit can cause, such as "Too many open files",
 /// appends the description of that limit.
-[[nodiscard]] std::string with_limits_named(std::string message);
+[[nodiscard]] std::string with_limit_hint(std::string message);
 
 /// Returns how many more bytes this process may map, or nullopt if neither its address space nor
 /// its data segment is limited.

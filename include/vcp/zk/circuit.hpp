@@ -80,11 +80,11 @@ struct Presentation {
 
   /// Set if the text of a receipt's output is valid as both base64 and hexadecimal. Holds the
   /// receipt under the other decoding, and the advice to give if only that one verifies.
-  struct Otherwise;
-  std::shared_ptr<const Otherwise> otherwise = {};
+  struct Alternative;
+  std::shared_ptr<const Alternative> alternative = {};
 };
 
-struct Presentation::Otherwise {
+struct Presentation::Alternative {
   Presentation presentation;
   FieldError advice;
 };

@@ -13,7 +13,7 @@ namespace vcp::zk {
 /// compatible with circomlib. Each object hashes a fixed number of inputs.
 class Poseidon {
  public:
-  static constexpr std::size_t kMostInputs = 16;
+  static constexpr std::size_t kMaxInputs = 16;
   static constexpr std::size_t kFullRounds = 8;  ///< half before the partial rounds, half after
 
   explicit Poseidon(std::size_t inputs);

@@ -13,22 +13,22 @@ namespace {
 constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
 
 // The state of SignalHold. It is global because a signal handler can only reach globals.
-volatile std::sig_atomic_t held = 0;
-std::string_view notice_of_hold;
+volatile std::sig_atomic_t held_signal = 0;
+std::string_view hold_notice;
 
 void hold(int signal) {
-  held = signal;
+  held_signal = signal;
   for (const int each : kSignals) {
     if (std::signal(each, SIG_DFL) == SIG_IGN) std::signal(each, SIG_IGN);
   }
-  (void)!::write(STDERR_FILENO, notice_of_hold.data(), notice_of_hold.size());
+  (void)!::write(STDERR_FILENO, hold_notice.data(), hold_notice.size());
 }
 
 }  // namespace
 
-AtSignal* AtSignal::newest = nullptr;
+SignalCallback* SignalCallback::newest = nullptr;
 
-AtSignal::AtSignal(std::function<void()> act) : act_(std::move(act)), older_(newest) {
+SignalCallback::SignalCallback(std::function<void()> act) : act_(std::move(act)), older_(newest) {
   newest = this;
   if (older_ != nullptr) return;
   for (const int signal : kSignals) {
@@ -37,21 +37,21 @@ AtSignal::AtSignal(std::function<void()> act) : act_(std::move(act)), older_(new
   }
 }
 
-AtSignal::~AtSignal() {
-  AtSignal** at = &newest;
+SignalCallback::~SignalCallback() {
+  SignalCallback** at = &newest;
   while (*at != this) at = &(*at)->older_;
   *at = older_;
 }
 
-void AtSignal::handle(int signal) {
-  for (const AtSignal* each = newest; each != nullptr; each = each->older_) each->act_();
+void SignalCallback::handle(int signal) {
+  for (const SignalCallback* each = newest; each != nullptr; each = each->older_) each->act_();
   std::signal(signal, SIG_DFL);
   std::raise(signal);
 }
 
 SignalHold::SignalHold(std::string_view notice) {
-  held = 0;
-  notice_of_hold = notice;
+  held_signal = 0;
+  hold_notice = notice;
   for (std::size_t i = 0; i < kSignals.size(); ++i) {
     before_[i] = std::signal(kSignals[i], hold);
     if (before_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);
@@ -60,9 +60,9 @@ SignalHold::SignalHold(std::string_view notice) {
 
 SignalHold::~SignalHold() {
   for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], before_[i]);
-  if (held != 0) std::raise(held);
+  if (held_signal != 0) std::raise(held_signal);
 }
 
-bool SignalHold::has_come() const { return held != 0; }
+bool SignalHold::signal_received() const { return held_signal != 0; }
 
 }  // namespace vcp::cli

@@ -9,21 +9,21 @@ namespace vcp::cli {
 
 /// Runs a callback if SIGINT, SIGTERM or SIGHUP arrives during this object's lifetime. Callbacks
 /// run newest first, and then the signal terminates the program as usual. Not thread-safe.
-class AtSignal {
+class SignalCallback {
  public:
   /// `act` must be async-signal-safe: see signal-safety(7).
-  explicit AtSignal(std::function<void()> act);
-  ~AtSignal();
-  AtSignal(const AtSignal&) = delete;
-  AtSignal& operator=(const AtSignal&) = delete;
+  explicit SignalCallback(std::function<void()> act);
+  ~SignalCallback();
+  SignalCallback(const SignalCallback&) = delete;
+  SignalCallback& operator=(const SignalCallback&) = delete;
 
  private:
   static void handle(int signal);
 
-  static AtSignal* newest;
+  static SignalCallback* newest;
 
   std::function<void()> act_;
-  AtSignal* older_;
+  SignalCallback* older_;
 };
 
 /// Defers termination by SIGINT, SIGTERM or SIGHUP until this object is destroyed, so that partial
@@ -37,7 +37,7 @@ class SignalHold {
   SignalHold(const SignalHold&) = delete;
   SignalHold& operator=(const SignalHold&) = delete;
 
-  [[nodiscard]] bool has_come() const;
+  [[nodiscard]] bool signal_received() const;
 
  private:
   std::array<void (*)(int), 3> before_{};

@@ -13,7 +13,7 @@ namespace vcp::cli {
 namespace {
 
 /// The timeout is long because the server reads its whole copy before it sends the first byte.
-constexpr std::chrono::hours kBackupPatience{2};
+constexpr std::chrono::hours kBackupTimeout{2};
 
 /// Streams an archive to a file, holding back the last bytes because they may be the seal.
 class SealedFile {
@@ -23,11 +23,11 @@ class SealedFile {
   Result<> write(std::string_view part) {
     held_back_ += part;
     if (held_back_.size() <= tar::kSealBytes) return {};
-    const std::size_t sure = held_back_.size() - tar::kSealBytes;
-    const std::string_view before = std::string_view(held_back_).substr(0, sure);
+    const std::size_t writable = held_back_.size() - tar::kSealBytes;
+    const std::string_view before = std::string_view(held_back_).substr(0, writable);
     hash_.update(before);
     if (const Result<> written = file_.write(before); !written) return written;
-    held_back_.erase(0, sure);
+    held_back_.erase(0, writable);
     return {};
   }
 
@@ -51,7 +51,7 @@ Result<Exit> back_up(Session& session, const std::string& path) {
   SealedFile file(path);
   const auto sink = [&file](std::string_view part) { return file.write(part); };
   const Result<> received =
-      session.download("/backup", sink, kBackupPatience, std::numeric_limits<std::uint64_t>::max());
+      session.download("/backup", sink, kBackupTimeout, std::numeric_limits<std::uint64_t>::max());
   if (!received) return std::unexpected(received.error());
   const Result<std::string> remark = file.finish();
   if (!remark) return std::unexpected(remark.error());

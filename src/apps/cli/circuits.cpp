@@ -41,9 +41,9 @@ Result<std::string> upload_key(Session& session, const std::string& path) {
 }
 
 /// Uploads one of a circuit's files. Does nothing if `path` is empty.
-Result<> give_file(Session& session, const std::string& id, std::string_view kind,
-                   const std::string& path,
-                   std::string_view media_type = "application/octet-stream") {
+Result<> upload_circuit_file(Session& session, const std::string& id, std::string_view kind,
+                             const std::string& path,
+                             std::string_view media_type = "application/octet-stream") {
   if (path.empty()) return {};
   const auto bytes = read_file(path, kMaxProvingKeyBytes);
   if (!bytes) return std::unexpected(bytes.error());
@@ -71,10 +71,12 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
   const std::string& generator = arguments.witness_generator;
   Result<> given;
   if (arguments.replace)
-    given = give_file(session, id, "witness-generator?replace=true", generator);
-  if (given) given = give_file(session, id, "proving-key", arguments.proving_key);
-  if (given && !arguments.replace) given = give_file(session, id, "witness-generator", generator);
-  if (given) given = give_file(session, id, "manifest", arguments.manifest, "application/json");
+    given = upload_circuit_file(session, id, "witness-generator?replace=true", generator);
+  if (given) given = upload_circuit_file(session, id, "proving-key", arguments.proving_key);
+  if (given && !arguments.replace)
+    given = upload_circuit_file(session, id, "witness-generator", generator);
+  if (given)
+    given = upload_circuit_file(session, id, "manifest", arguments.manifest, "application/json");
   if (!given) return std::unexpected(given.error());
   return print_member(circuit, "circuit_id", arguments.json);
 }

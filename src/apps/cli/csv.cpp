@@ -20,7 +20,7 @@ using Cells = std::vector<std::string>;
 
 constexpr std::string_view kBlanks = " \t";
 
-std::unexpected<Error> wrong(std::size_t line, const std::string& detail) {
+std::unexpected<Error> line_error(std::size_t line, const std::string& detail) {
   return fail(Code::invalid, "line " + std::to_string(line) + ": " + detail);
 }
 
@@ -96,9 +96,9 @@ std::optional<char> take_directive(std::string_view& text) {
 }
 
 /// Splits text into rows. Must not be used after an error.
-class Rows {
+class RowReader {
  public:
-  Rows(std::string_view text, char separator, std::size_t first_line)
+  RowReader(std::string_view text, char separator, std::size_t first_line)
       : text_(text), separator_(separator), next_line_(first_line) {}
 
   [[nodiscard]] bool done() const { return text_.empty(); }
@@ -138,7 +138,7 @@ class Rows {
     std::string cell;
     while (true) {
       const std::size_t end = text_.find('"');
-      if (end == std::string_view::npos) return wrong(line_, "a quote is not closed");
+      if (end == std::string_view::npos) return line_error(line_, "a quote is not closed");
       cell.append(text_.substr(0, end));
       text_.remove_prefix(end + 1);
       if (!take('"')) break;
@@ -150,8 +150,8 @@ class Rows {
     if (ends) return cell;
     const std::string advice =
         "; separate cells with commas, not spaces (in R, use write.csv with row.names = FALSE)";
-    return wrong(line_,
-                 "there is text after a closing quote" + (text_.front() == ' ' ? advice : ""));
+    return line_error(line_,
+                      "there is text after a closing quote" + (text_.front() == ' ' ? advice : ""));
   }
 
   std::string_view text_;
@@ -181,11 +181,11 @@ std::string advice_on_extra_cells(const Cells& cells, const Csv& csv) {
 Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
   while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
   if (cells.size() == csv.names.size()) return {};
-  return wrong(line,
-               "has " + std::to_string(cells.size()) + " cells, and the first row has " +
-                   std::to_string(csv.names.size()) +
-                   (csv.rows.empty() ? ": it must have the names of the columns" : "") +
-                   (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : ""));
+  return line_error(line,
+                    "has " + std::to_string(cells.size()) + " cells, and the first row has " +
+                        std::to_string(csv.names.size()) +
+                        (csv.rows.empty() ? ": it must have the names of the columns" : "") +
+                        (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : ""));
 }
 
 /// Returns whether the cells look like column names. If so, a single cell above them is a title.
@@ -197,16 +197,17 @@ bool are_names(const Cells& cells) {
 
 Result<> check_names(const Cells& names, std::size_t line) {
   if (names.front().empty()) {
-    return wrong(line,
-                 "column 1 has no name; name it, or leave it out if it only numbers the rows "
-                 "(in pandas, index=False; in R, row.names = FALSE)");
+    return line_error(line,
+                      "column 1 has no name; name it, or leave it out if it only numbers the rows "
+                      "(in pandas, index=False; in R, row.names = FALSE)");
   }
   std::unordered_map<std::string_view, std::size_t> uses;
   for (const std::string& name : names) ++uses[name];
   for (std::size_t i = 0; i < names.size(); ++i) {
-    if (names[i].empty()) return wrong(line, "column " + std::to_string(i + 1) + " has no name");
+    if (names[i].empty())
+      return line_error(line, "column " + std::to_string(i + 1) + " has no name");
     if (uses[names[i]] > 1) {
-      return wrong(line, "several columns are called '" + names[i] + "'");
+      return line_error(line, "several columns are called '" + names[i] + "'");
     }
   }
   return {};
@@ -227,7 +228,7 @@ Result<Csv> read_csv(std::string_view bytes) {
       rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
       ++line;
     }
-    return wrong(line, "is not UTF-8; save the table as \"CSV UTF-8\"");
+    return line_error(line, "is not UTF-8; save the table as \"CSV UTF-8\"");
   }
   if (text.contains('\0')) return fail(Code::invalid, "is not a text file");
   // Convert classic Mac OS line endings, which Excel still offers.
@@ -236,10 +237,10 @@ Result<Csv> read_csv(std::string_view bytes) {
     std::ranges::replace(converted, '\r', '\n');
     text = converted;
   }
-  const std::optional<char> told = take_directive(text);
+  const std::optional<char> declared = take_directive(text);
   Csv csv;
-  csv.separator = told ? *told : separator_of(text);
-  for (Rows rows(text, csv.separator, told ? 2 : 1); !rows.done();) {
+  csv.separator = declared ? *declared : separator_of(text);
+  for (RowReader rows(text, csv.separator, declared ? 2 : 1); !rows.done();) {
     Result<Cells> cells = rows.next();
     if (!cells) return std::unexpected(cells.error());
     if (is_empty(*cells)) continue;

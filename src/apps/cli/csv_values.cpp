@@ -20,7 +20,7 @@ constexpr std::string_view kDecimalDigits = "0123456789";
 /// or no-break spaces between thousands. Returns any other text unchanged.
 std::string plain_number(const std::string& cell) {
   constexpr std::string_view kMinus = "\u2212";
-  constexpr std::array<std::string_view, 3> kThinBlanks{"\u00A0", "\u2009", "\u202F"};
+  constexpr std::array<std::string_view, 3> kThinSpaces{"\u00A0", "\u2009", "\u202F"};
   std::string number;
   std::string_view rest = cell;
   while (!rest.empty()) {
@@ -31,8 +31,8 @@ std::string plain_number(const std::string& cell) {
       continue;
     }
     const auto blank = std::ranges::find_if(
-        kThinBlanks, [rest](std::string_view each) { return rest.starts_with(each); });
-    if (blank != kThinBlanks.end()) {
+        kThinSpaces, [rest](std::string_view each) { return rest.starts_with(each); });
+    if (blank != kThinSpaces.end()) {
       rest.remove_prefix(blank->size());
       const std::size_t digits = std::min(rest.find_first_not_of(kDecimalDigits), rest.size());
       if (number.empty() || !kDecimalDigits.contains(number.back()) || digits != 3) return cell;
@@ -99,13 +99,13 @@ bool may_be_pair(std::string_view cell) {
 }
 
 /// Replaces no-break spaces with ordinary ones.
-std::string with_plain_blanks(std::string_view text) {
-  constexpr std::string_view kFixedBlank = "\u00A0";
+std::string with_plain_spaces(std::string_view text) {
+  constexpr std::string_view kNoBreakSpace = "\u00A0";
   std::string plain;
   while (!text.empty()) {
-    const bool is_fixed = text.starts_with(kFixedBlank);
+    const bool is_fixed = text.starts_with(kNoBreakSpace);
     plain.push_back(is_fixed ? ' ' : text.front());
-    text.remove_prefix(is_fixed ? kFixedBlank.size() : 1);
+    text.remove_prefix(is_fixed ? kNoBreakSpace.size() : 1);
   }
   return plain;
 }
@@ -115,7 +115,7 @@ bool is_formatted_number(std::string cell) {
   constexpr std::array<std::string_view, 6> kMarks{"%", "$", "\u20AC", "\u00A3", "(", ")"};
   if (is_plain_number(cell) || has_decimal_comma(cell)) return false;
   if (has_typographic_minus(cell)) return true;
-  cell = with_plain_blanks(cell);
+  cell = with_plain_spaces(cell);
   for (const std::string_view mark : kMarks) {
     if (const std::size_t at = cell.find(mark); at != std::string::npos)
       cell.erase(at, mark.size());
@@ -262,10 +262,10 @@ bool is_spreadsheet_error(std::string_view cell) {
                                                      "#N/V", "#SAKNAS", "#\u041D/\u0414"};
   if (cell.starts_with("Err:")) return is_plain_number(cell.substr(cell.find(':') + 1));
   if (cell.size() < 3 || !cell.starts_with('#')) return false;
-  const bool is_shouted =
+  const bool is_upper_case =
       (cell.ends_with('!') || cell.ends_with('?')) &&
       std::ranges::none_of(cell, [](unsigned char c) { return std::islower(c) != 0; });
-  return is_shouted || cell.find_first_not_of('#') == std::string_view::npos ||
+  return is_upper_case || cell.find_first_not_of('#') == std::string_view::npos ||
          std::ranges::find(kMissing, cell) != kMissing.end();
 }
 

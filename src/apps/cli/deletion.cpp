@@ -96,9 +96,9 @@ std::string counted(std::uint64_t count, const std::string& noun) {
 }
 
 /// Summarises the response to a bulk deletion.
-Result<std::string> summarize_deletion(const std::string& answer, const std::string& noun) {
+Result<std::string> summarize_deletion(const std::string& response, const std::string& noun) {
   json::Document document;
-  const auto counts = read(document, answer);
+  const auto counts = read(document, response);
   if (!counts) return std::unexpected(counts.error());
   std::string text = "Deleted " + counted(integer_at(*counts, "deleted"), noun);
   if (counts->find("bytes")) text += " with " + counted(integer_at(*counts, "bytes"), "byte");
@@ -117,16 +117,16 @@ Result<std::string> summarize_deletion(const std::string& answer, const std::str
 
 Result<Exit> remove_many(Session& session, const Removal& removal, std::string query) {
   add_filter(query, removal, "owner");
-  const auto answer = session.post(removal.path() + "/delete?" + query, {}, {}, kDeletionTimeout);
-  if (!answer || removal.json) return print_object(answer, true);
-  const auto summary = summarize_deletion(*answer, removal.noun);
+  const auto response = session.post(removal.path() + "/delete?" + query, {}, {}, kDeletionTimeout);
+  if (!response || removal.json) return print_object(response, true);
+  const auto summary = summarize_deletion(*response, removal.noun);
   if (!summary) return std::unexpected(summary.error());
   return print(*summary);
 }
 
 Result<Exit> remove_one(Session& session, const Removal& removal, const std::string& query = {}) {
   std::string target = removal.path() + "/" + client::percent_encode(removal.id) + query;
-  return quietly(session.remove(std::move(target), kDeletionTimeout));
+  return to_exit(session.remove(std::move(target), kDeletionTimeout));
 }
 
 /// Deletes one blob. Always names the owner, because an administrator could otherwise delete
@@ -134,10 +134,10 @@ Result<Exit> remove_one(Session& session, const Removal& removal, const std::str
 Result<Exit> remove_blob(Session& session, const Removal& removal) {
   std::string owner = removal.owner;
   if (!removal.has("--owner")) {
-    const auto answer = session.get("/whoami");
-    if (!answer) return std::unexpected(answer.error());
+    const auto response = session.get("/whoami");
+    if (!response) return std::unexpected(response.error());
     json::Document document;
-    const auto who = read(document, *answer);
+    const auto who = read(document, *response);
     if (!who) return std::unexpected(who.error());
     owner = text_at(*who, "owner");
   }
@@ -146,14 +146,14 @@ Result<Exit> remove_blob(Session& session, const Removal& removal) {
 
 /// Returns how many blobs `vcp blobs rm --WHICH` would delete. Prints a hint with their size if
 /// there are more than `known`.
-std::uint64_t tell_of_blobs(Session& session, const Removal& removal, const std::string& which,
-                            std::string_view subject, std::uint64_t known) {
+std::uint64_t print_blob_hint(Session& session, const Removal& removal, const std::string& which,
+                              std::string_view subject, std::uint64_t known) {
   std::string target = "/blobs/delete?dry_run=true&which=" + which;
   add_filter(target, removal, "owner");
-  const auto answer = session.post(target, {}, {});
-  if (!answer) return 0;  // The deletion itself has succeeded.
+  const auto response = session.post(target, {}, {});
+  if (!response) return 0;  // The deletion itself has succeeded.
   json::Document document;
-  const auto counts = read(document, *answer);
+  const auto counts = read(document, *response);
   const std::uint64_t blobs = counts ? integer_at(*counts, "deleted") : 0;
   if (blobs <= known) return blobs;
   std::cerr << "vcp: " << subject << " take " << counted(integer_at(*counts, "bytes"), "byte")
@@ -165,10 +165,10 @@ std::uint64_t tell_of_blobs(Session& session, const Removal& removal, const std:
 /// Prints hints about blobs that could be deleted too. Deleting a task keeps its blobs, because the
 /// owner may want them for other tasks. Blobs from before an upgrade or from a rejected submission
 /// are unused but not orphaned.
-void tell_of_orphans(Session& session, const Removal& removal) {
+void print_orphan_hints(Session& session, const Removal& removal) {
   const std::uint64_t orphaned =
-      tell_of_blobs(session, removal, "orphaned", "files of deleted tasks still", 0);
-  tell_of_blobs(session, removal, "unused", "all unused uploads", orphaned);
+      print_blob_hint(session, removal, "orphaned", "files of deleted tasks still", 0);
+  print_blob_hint(session, removal, "unused", "all unused uploads", orphaned);
 }
 
 /// Rejects options of `list`, such as `--limit`, which the parent command also accepts. Ignoring
@@ -192,7 +192,7 @@ Result<Exit> remove_work(Session& session, const Removal& removal) {
   }
   Result<Exit> exit =
       one ? remove_one(session, removal) : remove_many(session, removal, "all=true" + filters);
-  if (exit) tell_of_orphans(session, removal);
+  if (exit) print_orphan_hints(session, removal);
   return exit;
 }
 

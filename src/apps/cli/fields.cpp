@@ -38,8 +38,8 @@ void describe_members(const json::Value& object, const std::string& path, std::s
 
 }  // namespace
 
-Result<json::Value> read(json::Document& document, std::string_view answer) {
-  return document.parse(answer, 2 * json::Document::kMaxDepth);
+Result<json::Value> read(json::Document& document, std::string_view response) {
+  return document.parse(response, 2 * json::Document::kMaxDepth);
 }
 
 std::string text_at(const json::Value& object, std::string_view path) {

@@ -14,7 +14,7 @@
 namespace vcp::cli {
 
 /// Parses a response, which must outlive the document.
-[[nodiscard]] Result<json::Value> read(json::Document& document, std::string_view answer);
+[[nodiscard]] Result<json::Value> read(json::Document& document, std::string_view response);
 
 /// Returns the member at a dotted path, or "" if it is absent or null. Strings are returned without
 /// quotes, and all other values as JSON.

@@ -93,7 +93,7 @@ FileKind kind_of_file(const std::string& path) {
 }
 
 /// Returns whether a file of kind `found` may be valid for an argument of kind `wanted`.
-bool may_serve_as(FileKind found, FileKind wanted) {
+bool is_compatible(FileKind found, FileKind wanted) {
   if (found == wanted || found == FileKind::unknown || wanted == FileKind::unknown) return true;
   // An unrecognised JSON object may be a journal or a damaged key; let its parser report that.
   if (found == FileKind::inputs) return kind_info(wanted).magic.empty();
@@ -107,7 +107,7 @@ std::string given_as(const FileArgument& file) {
   return file.path + ", given as " + std::string(file.role) + ",";
 }
 
-std::string is_of_kind(const FileArgument& file, FileKind kind) {
+std::string describe_kind(const FileArgument& file, FileKind kind) {
   return given_as(file) + " is " + std::string(kind_info(kind).name);
 }
 
@@ -116,16 +116,16 @@ std::string find_swapped(const FileArguments& files, const FileArgument& input) 
   for (const auto* list : {&files.inputs, &files.outputs}) {
     for (const FileArgument& other : *list) {
       const FileKind found = kind_of_file(other.path);
-      const bool is_it =
+      const bool is_match =
           found == input.kind || (found == FileKind::salt && input.kind == FileKind::inputs);
-      if (is_it && found != FileKind::unknown) return is_of_kind(other, found);
+      if (is_match && found != FileKind::unknown) return describe_kind(other, found);
     }
   }
   return {};
 }
 
 /// Returns whether two paths name the same regular file, or will once it is written.
-bool are_one_file(const std::string& a, const std::string& b) {
+bool is_same_file(const std::string& a, const std::string& b) {
   std::error_code ignored;
   if (is_regular_argument(a) && is_regular_argument(b)) return fs::equivalent(a, b, ignored);
   const auto resolved = [&ignored](const std::string& path) {
@@ -141,26 +141,26 @@ bool is_regular_argument(const std::string& path) {
   return path != "-" && fs::is_regular_file(path, ignored);
 }
 
-std::string_view without_blanks(std::string_view text) {
+std::string_view trim_whitespace(std::string_view text) {
   constexpr std::string_view kBlanks = " \t\r\n";
   text = text.substr(0, text.find_last_not_of(kBlanks) + 1);
   return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
 }
 
 bool is_bare_salt(std::string_view text) {
-  return circuit::read_salt(without_blanks(text)).has_value();
+  return circuit::read_salt(trim_whitespace(text)).has_value();
 }
 
 Result<> FileArguments::check_inputs() const {
   for (const FileArgument& input : inputs) {
     const FileKind found = kind_of_file(input.path);
-    const bool is_wrong = !may_serve_as(found, input.kind);
+    const bool is_wrong = !is_compatible(found, input.kind);
     if (!is_wrong && !is_missing_argument(input.path)) continue;
     const std::string swapped = find_swapped(*this, input);
     if (!is_wrong && swapped.empty()) continue;
     std::string message = given_as(input) + " does not exist";
     if (is_wrong) {
-      message = is_of_kind(input, found) + ", not " + std::string(kind_info(input.kind).name);
+      message = describe_kind(input, found) + ", not " + std::string(kind_info(input.kind).name);
     }
     if (found == FileKind::proof_record) {
       message += ": vcp proofs get TASK --proof FILE --public FILE writes its two parts";
@@ -177,13 +177,13 @@ Result<> FileArguments::check_outputs() const {
   std::erase_if(taken, [](const FileArgument& input) { return !is_regular_argument(input.path); });
   for (const FileArgument& output : outputs) {
     for (const FileArgument& other : taken) {
-      if (!are_one_file(output.path, other.path)) continue;
+      if (!is_same_file(output.path, other.path)) continue;
       return fail(Code::invalid, given_as(output) + " is the same file as " +
                                      std::string(other.role) + ", and would overwrite it");
     }
     const FileKind found = kind_of_file(output.path);
     if (found != output.kind && kind_info(found).is_precious) {
-      return fail(Code::invalid, is_of_kind(output, found) + " and would be overwritten with " +
+      return fail(Code::invalid, describe_kind(output, found) + " and would be overwritten with " +
                                      std::string(kind_info(output.kind).name) +
                                      ": name another file, or remove this one first");
     }

@@ -36,7 +36,7 @@ enum class FileKind : std::uint8_t {
 [[nodiscard]] bool is_regular_argument(const std::string& path);
 
 /// Returns the text without leading and trailing white space.
-[[nodiscard]] std::string_view without_blanks(std::string_view text);
+[[nodiscard]] std::string_view trim_whitespace(std::string_view text);
 
 /// Returns whether the text consists only of a number that is a valid salt.
 [[nodiscard]] bool is_bare_salt(std::string_view text);

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kReadBytes = std::size_t{1} << 20;
 
 /// How long to wait for the first byte before telling the user that vcp is reading standard input.
-constexpr int kPatienceMs = 3'000;
+constexpr int kStdinHintDelayMs = 3'000;
 
 std::unexpected<Error> failed(const std::string& name) {
   return fail(Code::io, name + ": " + std::generic_category().message(errno));
@@ -41,9 +41,9 @@ Result<std::string> read_rest(int descriptor, const std::string& name, std::size
   }
 }
 
-void tell_if_nothing_comes() {
+void print_hint_if_stdin_idle() {
   pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-  if (::poll(&input, 1, kPatienceMs) == 0) {
+  if (::poll(&input, 1, kStdinHintDelayMs) == 0) {
     std::cerr << "vcp: reading standard input until it ends; if there is none, add </dev/null\n";
   }
 }
@@ -52,7 +52,7 @@ void tell_if_nothing_comes() {
 
 Result<std::string> read_file(const std::string& path, std::size_t max_bytes) {
   if (path == "-") {
-    tell_if_nothing_comes();
+    print_hint_if_stdin_idle();
     return read_rest(STDIN_FILENO, "standard input", max_bytes);
   }
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);

@@ -39,7 +39,7 @@ std::string job_path(std::string_view id) { return "/fl/jobs/" + client::percent
 // --- create
 
 /// Warns up front if the privacy budget does not cover all rounds, since a job can run for weeks.
-void warn_of_budget(const json::Value& job) {
+void warn_if_budget_short(const json::Value& job) {
   const std::string affordable = text_at(job, "affordable_rounds");
   const std::string rounds = text_at(job, "rounds");
   if (affordable.empty() || affordable == rounds) return;
@@ -77,17 +77,17 @@ Result<Exit> create(Session& session, const FlArguments& arguments) {
   if (!arguments.model.empty()) {
     auto started = start(session, id, model);
     if (!started) return std::unexpected(started.error());
-    warn_of_budget(*made);
+    warn_if_budget_short(*made);
     return print_member(started, "job_id", arguments.json);
   }
-  warn_of_budget(*made);
+  warn_if_budget_short(*made);
   return print_member(job, "job_id", arguments.json);
 }
 
 // --- watch
 
 /// The state that `vcp fl watch` displays while a job runs.
-struct Training {
+struct TrainingView {
   std::string state;
   std::string reason;             ///< why the job is paused, or ended before its last round
   std::string line;               ///< the status line
@@ -97,7 +97,7 @@ struct Training {
   std::vector<std::string> news;  ///< one line per closed round that is not yet printed
 };
 
-void take_round(const json::Value& round, Training& training) {
+void add_round(const json::Value& round, TrainingView& training) {
   std::string line =
       "round " + text_at(round, "round") + ": " + text_at(round, "client_count") + " clients";
   if (const auto metrics = round.find("metrics")) {
@@ -113,11 +113,11 @@ void take_round(const json::Value& round, Training& training) {
 }
 
 /// Fetches the job's state and the rounds that have closed since the last call.
-Result<> look(Session& session, const FlArguments& arguments, Training& training) {
-  auto answer = session.get(job_path(arguments.id));
-  if (!answer) return std::unexpected(answer.error());
+Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& training) {
+  auto response = session.get(job_path(arguments.id));
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto job = read(document, *answer);
+  const auto job = read(document, *response);
   if (!job) return std::unexpected(job.error());
   const std::string state = text_at(*job, "state");
   const std::uint64_t open = integer_at(*job, "round");
@@ -134,21 +134,21 @@ Result<> look(Session& session, const FlArguments& arguments, Training& training
     json::Document parsed;
     const auto round = read(parsed, *text);
     if (!round) return std::unexpected(round.error());
-    take_round(*round, training);
+    add_round(*round, training);
     ++training.closed;
   }
   training.state = state;
   return {};
 }
 
-std::string picture(const Training& training) {
+std::string picture(const TrainingView& training) {
   std::string text = training.line + "\n\n";
   if (training.values.empty()) return text;
   return text + training.metric + "\n" + curve(training.values, terminal_width(), kCurveHeight);
 }
 
 /// Returns the text to print after a poll: a full screen on a terminal, or else a line per round.
-std::string news(const Training& training, bool on_terminal) {
+std::string news(const TrainingView& training, bool on_terminal) {
   if (on_terminal) return screen(picture(training), {});
   std::string text;
   for (const std::string& line : training.news) text += line + "\n";
@@ -158,20 +158,21 @@ std::string news(const Training& training, bool on_terminal) {
 /// Follows a job until it completes or pauses. Shows a chart on a terminal, or a line per round.
 Result<Exit> watch(Session& session, const FlArguments& arguments) {
   const bool on_terminal = isatty(STDOUT_FILENO) != 0;
-  Training training;
+  TrainingView training;
   training.metric = arguments.metric;
-  outlast_silence(session, "job " + arguments.id + " continues, and vcp is waiting to reconnect");
+  wait_when_unreachable(session,
+                        "job " + arguments.id + " continues, and vcp is waiting to reconnect");
   while (true) {
-    if (const auto looked = look(session, arguments, training); !looked) {
-      return std::unexpected(looked.error());
+    if (const auto polled = poll_job(session, arguments, training); !polled) {
+      return std::unexpected(polled.error());
     }
-    if (const auto told = print(news(training, on_terminal)); !told) return told;
+    if (const auto printed = print(news(training, on_terminal)); !printed) return printed;
     if (training.state == "completed" || training.state == "paused") break;
     training.news.clear();
     std::this_thread::sleep_for(kJobRefresh);
   }
-  const auto told = print(on_terminal ? "" : training.line + "\n");
-  if (!told) return told;
+  const auto printed = print(on_terminal ? "" : training.line + "\n");
+  if (!printed) return printed;
   const bool did_all = training.state == "completed" && training.reason.empty();
   return did_all ? Exit::success : Exit::failure;
 }

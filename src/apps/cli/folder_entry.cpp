@@ -95,14 +95,14 @@ std::optional<std::string> FolderEntry::set_aside() const {
 }
 
 ReplacingFile::~ReplacingFile() {
-  if (tidy_) ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0);
+  if (cleanup_) ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0);
 }
 
 bool ReplacingFile::create() {
   temporary_ = ".vcp-part-" + std::to_string(SystemRandom().next());
   file_ = open_entry(entry_.folder, temporary_, O_WRONLY | O_CREAT | O_EXCL);
   if (!file_) return false;
-  tidy_.emplace([this] { ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0); });
+  cleanup_.emplace([this] { ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0); });
   const auto old = entry_.status();
   if (!old || !S_ISREG(old->st_mode)) return true;
   // Ignore failures: only root may change the owner, and some file systems have no modes.
@@ -118,7 +118,7 @@ bool ReplacingFile::replace() {
   // Without the sync, a power cut could leave an empty file under the new name.
   if (::fsync(file_.get()) != 0) return false;
   if (::renameat(folder, temporary_.c_str(), folder, entry_.name.c_str()) != 0) return false;
-  tidy_.reset();
+  cleanup_.reset();
   return true;
 }
 

@@ -92,7 +92,7 @@ class ReplacingFile {
   FolderEntry entry_;
   OwnedDescriptor file_;
   std::string temporary_;
-  std::optional<AtSignal> tidy_;
+  std::optional<SignalCallback> cleanup_;
 };
 
 }  // namespace vcp::cli

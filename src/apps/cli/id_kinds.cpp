@@ -27,11 +27,11 @@ const IdKind* id_kind(std::string_view type) {
   return found == kKinds.end() ? nullptr : found;
 }
 
-std::optional<Span> made_between(std::string_view beginning) {
+std::optional<TimeRange> creation_time_range(std::string_view id_prefix) {
   constexpr int kDigits = 12;  // the leading timestamp, in ms (RFC 9562, section 5.7)
   std::uint64_t value = 0;
   int digits = 0;
-  for (const char c : beginning) {
+  for (const char c : id_prefix) {
     if (c == '-') continue;
     const std::size_t digit = std::string_view("0123456789abcdef").find(c);
     if (digit == std::string_view::npos) return std::nullopt;
@@ -44,7 +44,8 @@ std::optional<Span> made_between(std::string_view beginning) {
   constexpr std::uint64_t kLatest = 253'402'300'798'000;  // in the year 9999
   const Duration first(std::min(value << missing, kLatest));
   const Duration last(std::min(((value + 1) << missing) - 1, kLatest));
-  return Span{.from = Time(std::max(first - kSlack, Duration(0))), .until = Time(last + kSlack)};
+  return TimeRange{.from = Time(std::max(first - kSlack, Duration(0))),
+                   .until = Time(last + kSlack)};
 }
 
 }  // namespace vcp::cli

@@ -22,13 +22,13 @@ struct IdKind {
 /// Returns the kind with this type name, or null if there is none.
 [[nodiscard]] const IdKind* id_kind(std::string_view type);
 
-struct Span {
+struct TimeRange {
   Time from;
   Time until;
 };
 
 /// Returns the period in which a version 7 UUID with this prefix must have been created, or nullopt
 /// if the text is not a UUID prefix.
-[[nodiscard]] std::optional<Span> made_between(std::string_view beginning);
+[[nodiscard]] std::optional<TimeRange> creation_time_range(std::string_view id_prefix);
 
 }  // namespace vcp::cli

@@ -17,16 +17,16 @@ namespace {
 constexpr std::string_view kHash = "sha256:";
 
 /// The number of list entries that are searched for a prefix. Later entries are ignored.
-constexpr std::size_t kSearched = 10'000;
+constexpr std::size_t kMaxSearchedIds = 10'000;
 
-constexpr std::size_t kNamedMatches = 5;
+constexpr std::size_t kMaxListedMatches = 5;
 
 std::string_view without_prefix(std::string_view id) {
   if (id.starts_with(kHash)) id.remove_prefix(kHash.size());
   return id;
 }
 
-bool is_whole(Session& session, const IdKind& kind, const std::string& typed) {
+bool is_full_id(Session& session, const IdKind& kind, const std::string& typed) {
   if (kind.type == "NODE") {  // Node ids are names, and one may be a prefix of another.
     return session.get("/nodes/" + client::percent_encode(typed)).has_value();
   }
@@ -54,15 +54,15 @@ std::optional<std::string> id_of_name(Session& session, const std::string& name)
 
 /// Returns all ids with this prefix among the first kMaxSearchedIds entries of the list.
 Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
-                                        std::string_view beginning) {
+                                        std::string_view id_prefix) {
   std::string list(kind.list);
   if (kind.type == "TASK") {
-    const auto span = made_between(beginning);
+    const auto span = creation_time_range(id_prefix);
     if (!span) return std::vector<std::string>();
     list += "?created_after=" + client::percent_encode(to_rfc3339(span->from)) +
             "&created_before=" + client::percent_encode(to_rfc3339(span->until));
   }
-  const auto items = session.list(list, kSearched);
+  const auto items = session.list(list, kMaxSearchedIds);
   if (!items) return std::unexpected(items.error());
   std::vector<std::string> found;
   for (const std::string& item : *items) {
@@ -70,7 +70,7 @@ Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
     const auto object = read(document, item);
     if (!object) return std::unexpected(object.error());
     std::string id = text_at(*object, kind.member);
-    if (without_prefix(id).starts_with(without_prefix(beginning))) found.push_back(std::move(id));
+    if (without_prefix(id).starts_with(without_prefix(id_prefix))) found.push_back(std::move(id));
   }
   return found;
 }
@@ -81,10 +81,10 @@ std::string name_of(const IdKind& kind) {
   return name;
 }
 
-Result<std::string> whole_id(Session& session, const IdKind& kind, const std::string& typed,
-                             const wasm::CompilerProgram& compiler) {
+Result<std::string> resolve_id(Session& session, const IdKind& kind, const std::string& typed,
+                               const wasm::CompilerProgram& compiler) {
   if (typed.empty()) return fail(Code::invalid, "the id of the " + name_of(kind) + " is empty");
-  if (is_whole(session, kind, typed)) return typed;
+  if (is_full_id(session, kind, typed)) return typed;
   std::error_code ignored;
   if (kind.type == "MODULE" && std::filesystem::is_regular_file(typed, ignored)) {
     return id_of_file(typed, compiler);
@@ -105,9 +105,9 @@ Result<std::string> find_id(Session& session, const IdKind& kind, const std::str
   }
   if (found->size() == 1) return std::move(found->front());
   std::string message = std::to_string(found->size()) + " ids begin with '" + typed + "':";
-  for (std::size_t i = 0; i < std::min(found->size(), kNamedMatches); ++i)
+  for (std::size_t i = 0; i < std::min(found->size(), kMaxListedMatches); ++i)
     message += "\n  " + (*found)[i];
-  if (found->size() > kNamedMatches) message += "\n  ...";
+  if (found->size() > kMaxListedMatches) message += "\n  ...";
   return fail(Code::invalid, std::move(message));
 }
 
@@ -116,7 +116,7 @@ Result<> complete_ids(Session& session, CLI::App& verb, const wasm::CompilerProg
     const IdKind* const kind = id_kind(option->get_type_name());
     if (kind == nullptr || option->count() == 0) continue;
     const std::string typed = option->results().front();
-    auto id = whole_id(session, *kind, typed, compiler);
+    auto id = resolve_id(session, *kind, typed, compiler);
     if (!id) return std::unexpected(std::move(id.error()));
     if (*id == typed) continue;
     option->clear();

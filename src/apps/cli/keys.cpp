@@ -8,19 +8,20 @@
 
 namespace vcp::cli {
 
-Keys::Keys() {
+KeyReader::KeyReader() {
   if (isatty(STDIN_FILENO) == 0 || tcgetattr(STDIN_FILENO, &before_) != 0) return;
-  restore_ = std::make_unique<AtSignal>([this] { tcsetattr(STDIN_FILENO, TCSANOW, &before_); });
+  restore_ =
+      std::make_unique<SignalCallback>([this] { tcsetattr(STDIN_FILENO, TCSANOW, &before_); });
   termios raw = before_;
   raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   tcsetattr(STDIN_FILENO, TCSANOW, &raw);
 }
 
-Keys::~Keys() {
+KeyReader::~KeyReader() {
   if (restore_) tcsetattr(STDIN_FILENO, TCSANOW, &before_);
 }
 
-char Keys::next(std::chrono::milliseconds wait) {
+char KeyReader::next(std::chrono::milliseconds wait) {
   char key = 0;
   pollfd input{.fd = restore_ ? STDIN_FILENO : -1, .events = POLLIN, .revents = 0};
   if (::poll(&input, 1, static_cast<int>(wait.count())) > 0 && ::read(STDIN_FILENO, &key, 1) != 1) {

@@ -102,7 +102,7 @@ void add_modules(CLI::App& app, Commands& commands) {
       ->type_name("MODULE")
       ->required();
   commands.push_back(
-      {remove_app, [arguments](Session& s) { return quietly(s.remove(path_of(*arguments))); }});
+      {remove_app, [arguments](Session& s) { return to_exit(s.remove(path_of(*arguments))); }});
 
   add_list(
       *modules, "List modules", commands,

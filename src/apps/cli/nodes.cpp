@@ -74,16 +74,16 @@ void add_nodes(CLI::App& app, Commands& commands) {
                       }});
   commands.push_back(
       {add_json_verb("drain", "Stop giving a node new work"), [arguments](Session& s) {
-         auto answer = s.post(path_of(*arguments) + "/drain", {}, {});
-         return print_object(answer, arguments->json);
+         auto response = s.post(path_of(*arguments) + "/drain", {}, {});
+         return print_object(response, arguments->json);
        }});
   commands.push_back(
       {add_json_verb("undrain", "Give a drained node work again"), [arguments](Session& s) {
-         auto answer = s.post(path_of(*arguments) + "/undrain", {}, {});
-         return print_object(answer, arguments->json);
+         auto response = s.post(path_of(*arguments) + "/undrain", {}, {});
+         return print_object(response, arguments->json);
        }});
   commands.push_back({add_verb("rm", "Remove a node; its tasks move to other nodes"),
-                      [arguments](Session& s) { return quietly(s.remove(path_of(*arguments))); }});
+                      [arguments](Session& s) { return to_exit(s.remove(path_of(*arguments))); }});
 
   auto declare_filter = [arguments](CLI::App& verb) {
     verb.add_option("--status", arguments->status, "only nodes in this state")

@@ -52,7 +52,7 @@ Result<> OutputFile::open() {
     descriptor_ = ::mkostemp(unfinished.data(), O_CLOEXEC);
     if (descriptor_ >= 0) {
       unfinished_ = std::move(unfinished);
-      tidy_.emplace([path = unfinished_] { ::unlink(path.c_str()); });
+      cleanup_.emplace([path = unfinished_] { ::unlink(path.c_str()); });
       if (exists)
         mode_ = old.st_mode & 07777;
       else
@@ -85,7 +85,7 @@ Result<> OutputFile::finish() {
   if (unfinished_.empty()) return {};
   if (::rename(unfinished_.c_str(), target_.c_str()) != 0) return failed();
   unfinished_.clear();
-  tidy_.reset();
+  cleanup_.reset();
   return {};
 }
 

@@ -35,9 +35,9 @@ class OutputFile {
   std::string path_;
   mode_t mode_;
   int descriptor_ = -1;
-  std::string target_ = {};            ///< the path with symbolic links resolved
-  std::string unfinished_ = {};        ///< the temporary file; "" when writing directly
-  std::optional<AtSignal> tidy_ = {};  ///< removes the temporary file on a signal
+  std::string target_ = {};                     ///< the path with symbolic links resolved
+  std::string unfinished_ = {};                 ///< the temporary file; "" when writing directly
+  std::optional<SignalCallback> cleanup_ = {};  ///< removes the temporary file on a signal
 };
 
 /// Writes all bytes to an open file. Returns false if that fails, with the reason in `errno`.

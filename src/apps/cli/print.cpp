@@ -54,7 +54,7 @@ void add_list(CLI::App& group, const std::string& help, Commands& commands,
 Result<Exit> print(std::string_view text) {
   if (auto written = finish_output(std::cout); !written) return std::unexpected(written.error());
   OutputFile output("-");  // Unlike a stream, this reports why a write failed.
-  return quietly(output.write(text));
+  return to_exit(output.write(text));
 }
 
 Result<Exit> save(Session& session, std::string target, const std::string& path) {
@@ -62,7 +62,7 @@ Result<Exit> save(Session& session, std::string target, const std::string& path)
   auto done = session.download(std::move(target),
                                [&file](std::string_view part) { return file.write(part); });
   if (done) done = file.finish();
-  return quietly(std::move(done));
+  return to_exit(std::move(done));
 }
 
 Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
@@ -75,20 +75,20 @@ Result<Exit> print_list(Session& session, const std::string& target, const ListA
   return print(*table);
 }
 
-Result<Exit> print_object(const Result<std::string>& answer, bool as_json) {
-  if (!answer) return std::unexpected(answer.error());
-  if (as_json) return print(*answer + "\n");
+Result<Exit> print_object(const Result<std::string>& response, bool as_json) {
+  if (!response) return std::unexpected(response.error());
+  if (as_json) return print(*response + "\n");
   json::Document document;
-  auto object = read(document, *answer);
+  auto object = read(document, *response);
   if (!object) return std::unexpected(std::move(object.error()));
   return print(describe(*object, "output").render());  // The output is long and in base64.
 }
 
-Result<Exit> print_member(const Result<std::string>& answer, std::string_view member,
+Result<Exit> print_member(const Result<std::string>& response, std::string_view member,
                           bool as_json) {
-  if (!answer || as_json) return print_object(answer, as_json);
+  if (!response || as_json) return print_object(response, as_json);
   json::Document document;
-  auto object = read(document, *answer);
+  auto object = read(document, *response);
   if (!object) return std::unexpected(std::move(object.error()));
   const std::string text = text_at(*object, member);
   auto printed = print(text + "\n");
@@ -97,7 +97,7 @@ Result<Exit> print_member(const Result<std::string>& answer, std::string_view me
   return printed;
 }
 
-Result<Exit> quietly(Result<> done) {
+Result<Exit> to_exit(Result<> done) {
   if (!done) return std::unexpected(std::move(done.error()));
   return Exit::success;
 }

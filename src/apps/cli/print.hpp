@@ -50,13 +50,13 @@ void add_list(CLI::App& group, const std::string& help, Commands& commands,
                                       const ListArguments& arguments, const Columns& columns);
 
 /// Prints a response as a table of its members, or unchanged if `as_json` is set.
-[[nodiscard]] Result<Exit> print_object(const Result<std::string>& answer, bool as_json);
+[[nodiscard]] Result<Exit> print_object(const Result<std::string>& response, bool as_json);
 
 /// Prints one member of a response, or the whole response if `as_json` is set.
-[[nodiscard]] Result<Exit> print_member(const Result<std::string>& answer, std::string_view member,
-                                        bool as_json);
+[[nodiscard]] Result<Exit> print_member(const Result<std::string>& response,
+                                        std::string_view member, bool as_json);
 
 /// Converts a result to a command's outcome without printing anything.
-[[nodiscard]] Result<Exit> quietly(Result<> done);
+[[nodiscard]] Result<Exit> to_exit(Result<> done);
 
 }  // namespace vcp::cli

@@ -18,7 +18,7 @@ using std::chrono::seconds;
 constexpr std::size_t kBarWidth = 30;
 
 /// Without a terminal, nothing is printed until the operation has taken this long.
-constexpr seconds kWorthTelling{10};
+constexpr seconds kLogDelay{10};
 
 /// Moves the cursor to the start of the line and clears the line (ECMA-48: EL).
 constexpr std::string_view kClearLine = "\r\x1b[K";
@@ -49,14 +49,14 @@ Progress::~Progress() { clear_line(); }
 void Progress::show(std::string_view status, std::optional<double> done,
                     const std::string& reason) {
   const auto elapsed = std::chrono::duration_cast<seconds>(Clock::now() - start_);
-  const std::string text = harmless(reason);
+  const std::string text = strip_controls(reason);
   if (visible_) {
     const std::size_t width = terminal_width(STDERR_FILENO);
     const std::string line = progress_line(status, done, elapsed, text);
     std::cerr << kClearLine << cut(line, width > 0 ? width - 1 : 0) << std::flush;
-  } else if (elapsed >= kWorthTelling && !text.empty() && text != told_) {
+  } else if (elapsed >= kLogDelay && !text.empty() && text != last_reason_) {
     std::cerr << "vcp: " << status << ": " << text << std::endl;
-    told_ = text;
+    last_reason_ = text;
   }
 }
 

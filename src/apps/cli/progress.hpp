@@ -29,7 +29,7 @@ class Progress {
 
   bool visible_;
   Clock::time_point start_ = Clock::now();
-  std::string told_ = {};  ///< the last reason printed, when not on a terminal
+  std::string last_reason_ = {};  ///< the last reason printed, when not on a terminal
 };
 
 /// Clears the progress line, so that something else can be written to standard error.

@@ -45,7 +45,7 @@ void render(json::Writer& writer, const zk::Outcome& outcome) {
 
 /// Prints a verdict and returns its exit code, or 2 if printing fails, so that a lost verdict is
 /// not mistaken for a different one.
-Exit tell(std::string_view text, bool valid) {
+Exit report_verdict(std::string_view text, bool valid) {
   if (const auto printed = print(text); !printed) return unreadable(printed.error());
   return valid ? Exit::success : Exit::failure;
 }
@@ -60,7 +60,7 @@ Exit print_outcome(const zk::Outcome& outcome, bool as_json) {
   } else {
     line = outcome.valid ? "valid" : "invalid: " + outcome.reason;
   }
-  return tell(line + "\n", outcome.valid);
+  return report_verdict(line + "\n", outcome.valid);
 }
 
 Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
@@ -79,7 +79,7 @@ Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
     }
   }
   if (!as_json && all) text += "all " + std::to_string(outcomes.size()) + " are valid\n";
-  return tell(text, all);
+  return report_verdict(text, all);
 }
 
 using SharedVerifiers = std::shared_ptr<const zk::ReceiptVerifiers>;
@@ -159,10 +159,10 @@ struct GetArguments {
 
 /// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
 Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
-  const auto answer = session.get("/tasks/" + arguments.task);
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.get("/tasks/" + arguments.task);
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto task = read(document, *answer);
+  const auto task = read(document, *response);
   if (!task) return std::unexpected(task.error());
   const std::string id = text_at(*task, "proof_id");
   if (id.empty()) return fail(Code::not_found, "task " + arguments.task + " has no proof");
@@ -178,8 +178,8 @@ Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
     written = write_file(arguments.proof, text_at(*proof, "proof"), 0666);
   }
   const std::string signals = text_at(*proof, "public_signals");
-  if (!written || arguments.statement.empty()) return quietly(std::move(written));
-  if (!signals.empty()) return quietly(write_file(arguments.statement, signals, 0666));
+  if (!written || arguments.statement.empty()) return to_exit(std::move(written));
+  if (!signals.empty()) return to_exit(write_file(arguments.statement, signals, 0666));
   // A zkVM proof has no public signals: its statement is the task's output.
   return save(session, "/tasks/" + arguments.task + "/output", arguments.statement);
 }

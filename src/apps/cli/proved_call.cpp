@@ -168,10 +168,10 @@ Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const js
   const auto expected = asked.call.public_signals(asked.call.commitment(*salt), *output);
   if (!expected) return std::unexpected(expected.error());
 
-  const auto answer = session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id")));
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id")));
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto proof = read(document, *answer);
+  const auto proof = read(document, *response);
   if (!proof) return std::unexpected(proof.error());
   if (auto good = check_proof(asked.key, *proof, *expected); !good) {
     return std::unexpected(good.error());

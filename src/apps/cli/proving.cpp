@@ -111,7 +111,7 @@ Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerPr
   if (!inputs) return std::unexpected(inputs.error());
   const auto witness = run_calculator(arguments, *inputs, program);
   if (!witness) return std::unexpected(witness.error());
-  warn_of_weak_salt(*inputs);
+  warn_if_weak_salt(*inputs);
   std::cerr << with_cut_shown(
       {.text = witness->log, .cut_at = witness->log_cut_at, .omitted = witness->log_omitted});
   if (auto written = write_secret(arguments.wtns, witness->wtns); !written) {

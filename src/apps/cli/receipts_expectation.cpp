@@ -143,7 +143,7 @@ void write_text_list(json::Writer& writer, std::string_view name,
 }
 
 void write_expected_call(json::Writer& writer, const ExpectationArguments& asked) {
-  if (asked.task) writer.member("task_id", spelled_task_id(*asked.task));
+  if (asked.task) writer.member("task_id", canonical_task_id(*asked.task));
   if (asked.module_id) writer.member("module_id", asked.module_id);
   if (asked.function || asked.exact) writer.member("function", asked.function);
   if (asked.args || asked.exact) writer.member("args", asked.args.value_or(""));
@@ -184,7 +184,7 @@ Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& 
   const bool has_no_sources = asked.exact && asked.sources.empty();
   if (has_no_sources) writer.member("sources", nullptr);
   std::vector<std::string> sources = asked.sources;
-  for (std::string& id : sources) id = spelled_task_id(id);
+  for (std::string& id : sources) id = canonical_task_id(id);
   if (!sources.empty()) write_text_list(writer, "sources", sources);
   if (!asked.files.empty() || has_no_sources) {
     const auto files = map_files(asked.files);

@@ -17,7 +17,7 @@ namespace vcp::cli {
 namespace {
 
 /// The timeout allows for the server reading each chunk of a file before sending it.
-constexpr std::chrono::minutes kStateDownloadPatience{5};
+constexpr std::chrono::minutes kStateDownloadTimeout{5};
 
 /// Extra room in a download's size limit, which also applies to an error response.
 constexpr std::uint64_t kMaxProblemBytes = std::uint64_t{64} << 10;
@@ -50,7 +50,7 @@ Result<LocalFile> download_given_file(Session& session, const json::Value& recei
   OutputFile out(place.string());
   Result<> saved = session.download(
       target + "?given=true", [&out](std::string_view part) { return out.write(part); },
-      kStateDownloadPatience, file.size + kMaxProblemBytes);
+      kStateDownloadTimeout, file.size + kMaxProblemBytes);
   if (saved) saved = out.finish();
   if (!saved) return std::unexpected(std::move(saved.error()));
   auto content = zk::MappedFile::open(place);
@@ -74,7 +74,7 @@ std::vector<ListedFile> list_local_files(std::span<const LocalFile> files) {
   return listed;
 }
 
-bool are_files_of(const json::Value& receipt, std::span<const ListedFile> files) {
+bool files_match_receipt(const json::Value& receipt, std::span<const ListedFile> files) {
   const std::string hash = text_at(receipt, "files.sha256");
   return hash.empty() ? files.empty() : hash == sha256(to_json(files)).to_string();
 }
@@ -100,11 +100,11 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
   auto files = map_files(arguments);
   if (!files) return files;
   const std::vector<ListedFile> local = list_local_files(*files);
-  if (are_files_of(receipt, local)) return files;
+  if (files_match_receipt(receipt, local)) return files;
   if (receipt.find("clock_ns") && receipt.find("files")) {
     const auto given = list_given_files(session, text_at(receipt, "task_id"));
     if (!given) return std::unexpected(given.error());
-    if (!are_files_of(receipt, *given)) {
+    if (!files_match_receipt(receipt, *given)) {
       return fail(Code::corrupt,
                   "the server's list of the segment's files does not match the receipt");
     }
@@ -117,7 +117,7 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
       files->push_back(std::move(*fetched));
     }
     std::ranges::sort(*files, {}, &LocalFile::path);
-    if (are_files_of(receipt, list_local_files(*files))) return files;
+    if (files_match_receipt(receipt, list_local_files(*files))) return files;
   }
   return fail(Code::invalid, local.empty() ? "the task had files: name the same ones with --file"
                                            : "these are not the files that the task had");

@@ -18,7 +18,8 @@ namespace vcp::cli {
 [[nodiscard]] std::vector<ListedFile> list_local_files(std::span<const LocalFile> files);
 
 /// Returns whether the task of a receipt was given exactly these files.
-[[nodiscard]] bool are_files_of(const json::Value& receipt, std::span<const ListedFile> files);
+[[nodiscard]] bool files_match_receipt(const json::Value& receipt,
+                                       std::span<const ListedFile> files);
 
 /// Returns the server's list of the files that a segment was given. Fails with `conflict` if the
 /// server no longer has them, or is too old to serve them.

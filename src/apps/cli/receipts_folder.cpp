@@ -53,8 +53,8 @@ Result<std::vector<ListedFile>> list_received_files(const std::string& folder) t
     if (entry.is_directory() && !entry.is_symlink()) continue;
     if (!entry.is_regular_file()) {
       const std::string kind = entry.is_directory() ? "a link to a folder" : "not a regular file";
-      return fail(Code::invalid, harmless("--out: " + entry.path().string() + " is " + kind +
-                                          ", which no task can have written"));
+      return fail(Code::invalid, strip_controls("--out: " + entry.path().string() + " is " + kind +
+                                                ", which no task can have written"));
     }
     if (path == kResultRecordName) continue;
     if (files.size() == kMaxTaskFiles) {
@@ -82,9 +82,10 @@ std::string describe_folder_difference(const std::string& folder, const json::Va
                              (own.empty() ? "no files" : own + " bytes");
   const std::string names = compare_with_record(folder, *files);
   if (names.empty()) {
-    return harmless(totals + "; `vcp tasks files " + text_at(receipt, "task_id") + "` lists them");
+    return strip_controls(totals + "; `vcp tasks files " + text_at(receipt, "task_id") +
+                          "` lists them");
   }
-  return harmless(totals + "; compared with " + std::string(kResultRecordName) + names);
+  return strip_controls(totals + "; compared with " + std::string(kResultRecordName) + names);
 }
 
 }  // namespace vcp::cli

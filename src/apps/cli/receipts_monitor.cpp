@@ -54,7 +54,7 @@ void keep_fork(const Error& error, const std::string& note, const std::string& s
   if (error.code != Code::corrupt) return;
   const std::string file = state + ".fork";
   std::cerr << "vcp: this checkpoint contradicts the one in " << state << ":\n"
-            << harmless_lines(note);
+            << escape_controls(note);
   if (const Result<> saved = write_file(file, note, 0666); saved) {
     std::cerr << "vcp: it is saved in " << file << "; keep both files as evidence\n";
   } else {
@@ -84,8 +84,8 @@ Result<std::string> find_unwitnessed(Session& session, const log::Checkpoint& se
 }
 
 /// Checks the log once: the new checkpoint must be signed, witnessed and consistent with the last.
-Result<> look_at_log(Session& session, const MonitorArguments& arguments,
-                     const log::TrustPolicy& policy) {
+Result<> check_log_once(Session& session, const MonitorArguments& arguments,
+                        const log::TrustPolicy& policy) {
   const auto seen = last_seen(arguments.state, policy);
   if (!seen) return std::unexpected(seen.error());
   const auto note = session.get_at_root("/log/checkpoint");
@@ -103,9 +103,9 @@ Result<> look_at_log(Session& session, const MonitorArguments& arguments,
   }
   if (!good) return good;
   const std::uint64_t before = *seen ? (*seen)->tree.size : 0;
-  const auto told = print(next.origin + ": " + std::to_string(next.tree.size) + " leaves, " +
-                          std::to_string(next.tree.size - before) + " new, consistent\n");
-  if (!told) return std::unexpected(told.error());
+  const auto printed = print(next.origin + ": " + std::to_string(next.tree.size) + " leaves, " +
+                             std::to_string(next.tree.size - before) + " new, consistent\n");
+  if (!printed) return std::unexpected(printed.error());
   return {};
 }
 
@@ -118,11 +118,11 @@ Result<Exit> monitor_log(Session& session, const MonitorArguments& arguments) {
   const auto policy = read_policy(session, arguments.trust);
   if (!policy) return std::unexpected(policy.error());
   while (true) {
-    const Result<> looked = look_at_log(session, arguments, *policy);
-    if (!looked && (arguments.once || !is_outage(looked.error()))) {
-      return std::unexpected(looked.error());
+    const Result<> checked = check_log_once(session, arguments, *policy);
+    if (!checked && (arguments.once || !is_outage(checked.error()))) {
+      return std::unexpected(checked.error());
     }
-    if (!looked) std::cerr << "vcp: " << looked.error().message << '\n';
+    if (!checked) std::cerr << "vcp: " << checked.error().message << '\n';
     if (arguments.once) return Exit::success;
     std::this_thread::sleep_for(std::chrono::seconds(arguments.interval));
   }

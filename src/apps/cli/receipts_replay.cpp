@@ -52,7 +52,7 @@ struct CheckedReceipt {
 using CheckedPtr = std::unique_ptr<CheckedReceipt>;
 
 /// Returns the files that the next segment must receive: this segment's files, with the new state.
-std::vector<ListedFile> files_handed_on(const Rerun& rerun) {
+std::vector<ListedFile> next_segment_files(const Rerun& rerun) {
   std::vector<ListedFile> files = rerun.given;
   std::erase_if(files, [](const ListedFile& file) { return file.path.starts_with("state/"); });
   for (ListedFile file : rerun.written) {
@@ -69,11 +69,11 @@ std::string find_handover_flaw(const Rerun& rerun, const json::Value& next) {
     return "clock: " + std::to_string(rerun.clock_ns) + " ns here, " + text_at(next, "clock_ns") +
            " ns in the receipt of the next segment";
   }
-  return are_files_of(next, files_handed_on(rerun)) ? "" : kOtherState;
+  return files_match_receipt(next, next_segment_files(rerun)) ? "" : kOtherState;
 }
 
 Result<Exit> print_verdict(const std::string& prefix, const Rerun& rerun) {
-  const Result<Exit> printed = print(harmless(prefix + rerun.verdict) + "\n");
+  const Result<Exit> printed = print(strip_controls(prefix + rerun.verdict) + "\n");
   return printed && !rerun.is_same ? Result<Exit>(Exit::failure) : printed;
 }
 
@@ -99,7 +99,7 @@ class Replayer {
     if (!own) return std::unexpected(own.error());
     const CheckedReceipt& checked = **own;
     if (checked.receipt().find("clock_ns")) {
-      tell_of_segment(session_, checked.task(), /*or_last=*/true);
+      print_segment_note(session_, checked.task(), /*or_last=*/true);
     }
     Result<std::optional<RunSegment>> after = std::nullopt;
     if (receipt_wants_next(checked.receipt())) after = find_next_segment(session_, checked.task());
@@ -134,7 +134,7 @@ class Replayer {
       if (rerun) {
         if (auto exit = print_verdict(name + ": ", *rerun); !exit || !rerun->is_same) return exit;
       } else if (rerun.error().code == Code::conflict) {
-        std::cerr << "vcp: " << harmless(name) << ": " << rerun.error().message << '\n';
+        std::cerr << "vcp: " << strip_controls(name) << ": " << rerun.error().message << '\n';
         ++skipped;
       } else {
         return std::unexpected(rerun.error());
@@ -171,7 +171,7 @@ class Replayer {
     // The replay itself verifies this task, so its own assurance level does not matter.
     const log::ReceiptReport& report = (*checked)->report;
     if (report.links > 0 || report.weakest.level == log::Assurance::unknown) {
-      tell_assurance(report, policy_);
+      print_assurance(report, policy_);
     }
     return checked;
   }
@@ -187,7 +187,7 @@ class Replayer {
         !receipt.find("previous") || text_at(receipt, "previous.task_id") == own.task();
     if (follows && receipt_wants_next(own.receipt())) return next;
     return fail(Code::corrupt,
-                harmless("task " + after->task_id + " does not continue " + own.task()));
+                strip_controls("task " + after->task_id + " does not continue " + own.task()));
   }
 
   /// Reruns a task, and compares its final state with the start of the following segment, `after`.
@@ -203,7 +203,7 @@ class Replayer {
       const auto given = list_given_files(session_, after->task_id);
       std::cerr << "vcp: the next segment has no receipt, so its clock "
                 << (given ? "is" : "and its state are") << " not compared\n";
-      if (given && *given != files_handed_on(*rerun)) flaw = kOtherState;
+      if (given && *given != next_segment_files(*rerun)) flaw = kOtherState;
     }
     if (!flaw.empty()) return Rerun{.verdict = flaw};
     return rerun;

@@ -115,8 +115,8 @@ Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_
   auto engine = wasm::Engine::create();
   if (!engine) return std::unexpected(engine.error());
   if (engine->name() != replay.engine) {
-    std::cerr << "vcp: it ran on " << harmless(replay.engine) << ", this is " << engine->name()
-              << ": gas is not compared\n";
+    std::cerr << "vcp: it ran on " << strip_controls(replay.engine) << ", this is "
+              << engine->name() << ": gas is not compared\n";
     replay.gas_used.reset();
   }
   auto modules =

@@ -80,7 +80,7 @@ Result<std::vector<log::VerifierKey>> read_log_keys(Session& session, const std:
   if (!text) return std::unexpected(text.error());
   if (!quiet) {
     std::cerr << "vcp: no --key given: trusting the key that the server names\n"
-              << harmless_lines(*text);
+              << escape_controls(*text);
   }
   return log::parse_verifier_keys(*text);
 }
@@ -186,9 +186,9 @@ Result<std::string> fetch_receipt(Session& session, const std::string& task,
                                   const TrustArguments& arguments, const log::TrustPolicy& policy) {
   std::string evidence;
   const Result<> cosigned = await_witnesses(arguments, [&]() -> Result<std::string> {
-    auto answer = session.get(receipt_target(task) + "?witnessed=true");
-    if (!answer) return std::unexpected(std::move(answer.error()));
-    evidence = std::move(*answer);
+    auto response = session.get(receipt_target(task) + "?witnessed=true");
+    if (!response) return std::unexpected(std::move(response.error()));
+    evidence = std::move(*response);
     if (policy.witnesses.empty()) return std::string();
     const auto checkpoint = checkpoint_in(evidence);
     if (!checkpoint) return std::unexpected(checkpoint.error());
@@ -218,10 +218,10 @@ log::FetchReceipt links_among(std::map<std::string, std::string> receipts) {
 }
 
 log::Expectation expect_task(const std::string& task) {
-  return {.asked = R"({"task_id":)" + json::quote(spelled_task_id(task)) + "}"};
+  return {.asked = R"({"task_id":)" + json::quote(canonical_task_id(task)) + "}"};
 }
 
-std::string spelled_task_id(const std::string& typed) {
+std::string canonical_task_id(const std::string& typed) {
   const std::optional<TaskId> id = TaskId::parse(typed);
   return id ? id->to_string() : typed;
 }
@@ -240,11 +240,11 @@ Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
   if (failed_in(report.error(), "witnesses")) {
     message += name_missing_witnesses(checkpoint_in(evidence).value_or(""), policy);
   }
-  message = harmless(std::move(message));
+  message = strip_controls(std::move(message));
   return report;
 }
 
-void tell_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy) {
+void print_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy) {
   if (!policy.witnesses.empty()) {
     std::cerr << "cosigned by " << report.cosigners << " of "
               << log::count_witnesses(policy.witnesses) << " witnesses\n";
@@ -254,8 +254,8 @@ void tell_assurance(const log::ReceiptReport& report, const log::TrustPolicy& po
   }
   const log::WeakestLink& weakest = report.weakest;
   std::cerr << "weakest link: " << log::to_string(weakest.level) << ", task "
-            << harmless(weakest.task_id) << (weakest.reason.empty() ? "" : ": ") << weakest.reason
-            << '\n';
+            << strip_controls(weakest.task_id) << (weakest.reason.empty() ? "" : ": ")
+            << weakest.reason << '\n';
 }
 
 }  // namespace vcp::cli

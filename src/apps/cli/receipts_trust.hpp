@@ -62,7 +62,7 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
 [[nodiscard]] log::Expectation expect_task(const std::string& task);
 
 /// Returns the id in lower case, as it appears in receipts.
-[[nodiscard]] std::string spelled_task_id(const std::string& typed);
+[[nodiscard]] std::string canonical_task_id(const std::string& typed);
 
 /// Returns whether `error` comes from the named step of the receipt check.
 [[nodiscard]] bool failed_in(const Error& error, std::string_view step);
@@ -74,6 +74,6 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
                                                            const log::FetchReceipt& fetch);
 
 /// Prints the number of cosigning witnesses and the weakest link to standard error.
-void tell_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy);
+void print_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy);
 
 }  // namespace vcp::cli

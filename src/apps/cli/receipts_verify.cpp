@@ -107,18 +107,18 @@ std::vector<std::string> find_uncompared(const ExpectationArguments& given,
 }
 
 /// Checks a verified receipt against the flags that the shared receipt check does not cover.
-Result<> check_demands(const VerifyReceiptArguments& arguments, const json::Value& receipt,
-                       const SavedChain& chain, log::ReceiptReport& report) {
+Result<> check_requirements(const VerifyReceiptArguments& arguments, const json::Value& receipt,
+                            const SavedChain& chain, log::ReceiptReport& report) {
   const ExpectationArguments& given = arguments.expectation;
   bool lacks_start = false;
   if (given.segments) {
     const RunLength run = measure_run(receipt, chain);
-    const bool goes_on = receipt_wants_next(receipt);
+    const bool wants_next = receipt_wants_next(receipt);
     lacks_start = !run.is_whole;
-    if (goes_on || lacks_start || run.segments > *given.segments) {
+    if (wants_next || lacks_start || run.segments > *given.segments) {
       std::erase(report.compared, "segments");
     }
-    if (goes_on) {
+    if (wants_next) {
       return fail(Code::invalid,
                   "segments: this segment asked for another one (exit code 75), so it is not the "
                   "run's result; `vcp receipts get` with the run's set id gives that");
@@ -163,7 +163,7 @@ Result<Exit> explain_failed_check(Error error, const ExpectationArguments& given
   return std::unexpected(std::move(error));
 }
 
-void tell_names(std::string_view heading, const std::vector<std::string>& names) {
+void print_names(std::string_view heading, const std::vector<std::string>& names) {
   if (names.empty()) return;
   std::cerr << heading;
   for (const std::string& name : names) std::cerr << (name == names.front() ? ": " : ", ") << name;
@@ -194,11 +194,11 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
   const std::string passed = arguments.json ? verified.receipt
                                             : "leaf " + std::to_string(verified.leaf_index) +
                                                   " of the log: " + verified.digest.to_string();
-  const Result<> met = check_demands(arguments, receipt, chain, *report);
+  const Result<> met = check_requirements(arguments, receipt, chain, *report);
   Result<Exit> exit = met ? print(passed + "\n") : std::unexpected(met.error());
-  tell_names("matches", report->compared);
-  tell_names("not compared", report->not_compared);
-  tell_assurance(*report, *policy);
+  print_names("matches", report->compared);
+  print_names("not compared", report->not_compared);
+  print_assurance(*report, *policy);
   return exit;
 }
 

@@ -43,8 +43,9 @@ Result<std::string> read_generator(const LocalCircuit& circuit) {
 }
 
 /// Uploads the files of a registered circuit. `known` is the server's JSON for the circuit.
-Result<> give_circuit_files(Session& session, const LocalCircuit& circuit, const json::Value& known,
-                            const std::string& generator, std::string_view signals) {
+Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
+                              const json::Value& known, const std::string& generator,
+                              std::string_view signals) {
   const std::string route = "/circuits/" + client::percent_encode(text_at(known, "circuit_id"));
   const std::string known_generator = text_at(known, "witness_generator.sha256");
   const CircuitUpload key{
@@ -93,12 +94,12 @@ Result<std::string> register_circuit(Session& session, const LocalCircuit& circu
                                      std::string_view signals) {
   const auto generator = read_generator(circuit);
   if (!generator) return std::unexpected(generator.error());
-  const auto answer = session.post("/circuits", circuit.key, "application/json");
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.post("/circuits", circuit.key, "application/json");
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto known = read(document, *answer);
+  const auto known = read(document, *response);
   if (!known) return std::unexpected(known.error());
-  const Result<> given = give_circuit_files(session, circuit, *known, *generator, signals);
+  const Result<> given = upload_circuit_files(session, circuit, *known, *generator, signals);
   if (!given) return std::unexpected(given.error());
   return text_at(*known, "circuit_id");
 }

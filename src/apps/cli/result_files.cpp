@@ -17,7 +17,7 @@ namespace vcp::cli {
 namespace {
 
 /// The timeout allows for the server reading each chunk before sending it.
-constexpr std::chrono::minutes kDownloadPatience{5};
+constexpr std::chrono::minutes kDownloadTimeout{5};
 
 Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
   std::vector<ListedFile> files;
@@ -34,9 +34,9 @@ Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
 }
 
 /// Extracts a tar archive as it is received. `files` lists the expected files in archive order.
-class Unpacking {
+class TarExtractor {
  public:
-  Unpacking(std::vector<ListedFile> files, ResultFolder& folder, std::string prefix)
+  TarExtractor(std::vector<ListedFile> files, ResultFolder& folder, std::string prefix)
       : files_(std::move(files)), folder_(folder), prefix_(std::move(prefix)) {}
 
   Result<> take(std::string_view part) {
@@ -131,14 +131,14 @@ Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& fo
   auto files = listed_in(task);
   if (!files) return std::unexpected(files.error());
   if (files->empty()) return {};
-  Unpacking unpacking(std::move(*files), folder, prefix);
+  TarExtractor extractor(std::move(*files), folder, prefix);
   const std::string target =
       "/tasks/" + client::percent_encode(text_at(task, "task_id")) + "/files.tar";
   const Result<> received = session.download(
-      target, [&unpacking](std::string_view part) { return unpacking.take(part); },
-      kDownloadPatience, std::numeric_limits<std::uint64_t>::max());
+      target, [&extractor](std::string_view part) { return extractor.take(part); },
+      kDownloadTimeout, std::numeric_limits<std::uint64_t>::max());
   if (!received) return received;
-  return unpacking.done() ? Result<>()
+  return extractor.done() ? Result<>()
                           : fail(Code::io, "the download ended before all files were received");
 }
 

@@ -40,9 +40,9 @@ std::string result_record_line(const std::string& path, const Digest& content) {
 
 std::string_view result_path_flaw(std::string_view path) {
   const std::size_t slash = path.find('/');
-  if (slash == 0 || slash == std::string_view::npos) return path_flaw(path);
-  const std::string_view flaw = path_flaw(path.substr(0, slash));
-  return flaw.empty() ? path_flaw(path.substr(slash + 1)) : flaw;
+  if (slash == 0 || slash == std::string_view::npos) return path_problem(path);
+  const std::string_view flaw = path_problem(path.substr(0, slash));
+  return flaw.empty() ? path_problem(path.substr(slash + 1)) : flaw;
 }
 
 }  // namespace vcp::cli

@@ -30,7 +30,7 @@ struct ResultRecord {
 /// Returns the line for one file, with its line break.
 [[nodiscard]] std::string result_record_line(const std::string& path, const Digest& content);
 
-/// Returns why a result cannot have this path, or "" if it can. Unlike path_flaw(), allows a
+/// Returns why a result cannot have this path, or "" if it can. Unlike path_problem(), allows a
 /// maximum-length path to be prefixed with the folder of a set's task.
 [[nodiscard]] std::string_view result_path_flaw(std::string_view path);
 

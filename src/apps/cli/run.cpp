@@ -96,7 +96,7 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
   if (!input) return std::unexpected(input.error());
   const auto files = map_files(arguments.files);
   if (!files) return std::unexpected(files.error());
-  if (const Result<> fine = leave_room_for_out(*files); !fine) {
+  if (const Result<> fine = check_no_files_in_out(*files); !fine) {
     return usage_error(fine.error().message);
   }
 

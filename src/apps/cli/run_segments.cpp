@@ -57,10 +57,10 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
 }
 
 Result<std::optional<RunSegment>> find_next_segment(Session& session, const std::string& task) {
-  const auto answer = session.get("/tasks/" + client::percent_encode(task));
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.get("/tasks/" + client::percent_encode(task));
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto object = read(document, *answer);
+  const auto object = read(document, *response);
   if (!object) return std::unexpected(object.error());
   // The task's `next_segment` may have failed and been retried under another id.
   const auto segments = list_segments(session, text_at(*object, "set_id"));
@@ -75,26 +75,26 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
   if (last.is_completed() && !last.wants_next) return {};
   const std::string state = last.is_completed() ? "was not continued" : "is " + last.status;
   return fail(Code::conflict,
-              harmless("the run has no result: segment " + std::to_string(segments.size()) +
-                       ", task " + last.task_id + ", " + state));
+              strip_controls("the run has no result: segment " + std::to_string(segments.size()) +
+                             ", task " + last.task_id + ", " + state));
 }
 
-void tell_of_segment(Session& session, const std::string& task, bool or_last) {
-  const auto answer = session.get("/tasks/" + client::percent_encode(task));
-  if (!answer) return;
+void print_segment_note(Session& session, const std::string& task, bool or_last) {
+  const auto response = session.get("/tasks/" + client::percent_encode(task));
+  if (!response) return;
   json::Document document;
-  const auto object = read(document, *answer);
+  const auto object = read(document, *response);
   if (!object || !object->find("segments")) return;
   const std::uint64_t index = integer_at(*object, "set_index");
-  const bool goes_on = task_wants_next(*object);
-  if (!goes_on && (!or_last || index == 0)) return;
+  const bool continues = task_wants_next(*object);
+  if (!continues && (!or_last || index == 0)) return;
   std::string text = "vcp: this is only segment " + std::to_string(index + 1) + " of the run " +
                      text_at(*object, "set_id");
-  if (goes_on) {
+  if (continues) {
     const std::string next = text_at(*object, "next_segment");
     text += next.empty() ? ", which was not continued" : ", which continues in task " + next;
   }
-  std::cerr << harmless(text)
+  std::cerr << strip_controls(text)
             << "\nvcp: `vcp tasks wait` gives a run's result, and `vcp receipts get` and `replay` "
                "take the run's id\n";
 }

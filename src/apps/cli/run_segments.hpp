@@ -40,6 +40,6 @@ struct RunSegment {
 
 /// Prints a note to standard error if the task is a segment that did not end its run. With
 /// `or_last`, also prints it for the last of several segments.
-void tell_of_segment(Session& session, const std::string& task, bool or_last = false);
+void print_segment_note(Session& session, const std::string& task, bool or_last = false);
 
 }  // namespace vcp::cli

@@ -70,7 +70,7 @@ Result<GivenSalt> read_salt_file(const std::string& path, const circuit::ProvedF
   const auto text = read_text_file(path, kMaxSaltFileBytes);
   if (!text) return std::unexpected(text.error());
   GivenSalt given{
-      .source = "the salt in " + path, .salt = std::string(without_blanks(*text)), .file = path};
+      .source = "the salt in " + path, .salt = std::string(trim_whitespace(*text)), .file = path};
   if (!given.salt.starts_with('{')) return given;
   json::Document document;
   const auto object = document.parse(*text);
@@ -106,7 +106,7 @@ std::string find_as_commitment(const fs::path& folder, const std::string& number
   return {};
 }
 
-Result<> check_is_no_commitment(const GivenSalt& given, const zk::Fr& salt) {
+Result<> check_not_a_commitment(const GivenSalt& given, const zk::Fr& salt) {
   const fs::path folder = fs::path(given.file).parent_path();
   std::string found = find_as_commitment(folder, salt.to_decimal());
   if (found.empty() && !folder.empty()) found = find_as_commitment({}, salt.to_decimal());
@@ -149,7 +149,7 @@ Result<zk::Fr> check_salt(const GivenSalt& given, const circuit::ProvedFunction&
     return fail(Code::invalid,
                 "the commitment in " + given.file + " does not match these private arguments");
   }
-  if (const Result<> secret = check_is_no_commitment(given, *salt); !secret) {
+  if (const Result<> secret = check_not_a_commitment(given, *salt); !secret) {
     return std::unexpected(secret.error());
   }
   if (hides_other_arguments(given, function, call)) {
@@ -161,7 +161,7 @@ Result<zk::Fr> check_salt(const GivenSalt& given, const circuit::ProvedFunction&
   return salt;
 }
 
-void warn_of_weak_salt(std::string_view inputs) {
+void warn_if_weak_salt(std::string_view inputs) {
   std::string converted;
   json::Document document;
   const auto signals = document.parse(as_utf8(inputs, converted));

@@ -51,6 +51,6 @@ struct GivenSalt {
                                         const circuit::Call& call);
 
 /// Warns if `inputs` are the input signals of a compiled function and have a guessable salt.
-void warn_of_weak_salt(std::string_view inputs);
+void warn_if_weak_salt(std::string_view inputs);
 
 }  // namespace vcp::cli

@@ -26,9 +26,9 @@ constexpr std::size_t kMaxSecretBytes = std::size_t{64} << 20;
 
 /// Locks the folder that contains a file, so that concurrent commands take turns writing a few
 /// small files there. Does nothing on a file system that cannot lock folders.
-class FolderTurn {
+class FolderLock {
  public:
-  explicit FolderTurn(const fs::path& file)
+  explicit FolderLock(const fs::path& file)
       : descriptor_(::open(file.has_parent_path() ? file.parent_path().c_str() : ".",
                            O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
     // A script may hold this lock itself while it runs vcp, so the wait has a limit.
@@ -39,11 +39,11 @@ class FolderTurn {
       ::usleep(kPauseMicroseconds);
     }
   }
-  ~FolderTurn() {
+  ~FolderLock() {
     if (descriptor_ >= 0) ::close(descriptor_);
   }
-  FolderTurn(const FolderTurn&) = delete;
-  FolderTurn& operator=(const FolderTurn&) = delete;
+  FolderLock(const FolderLock&) = delete;
+  FolderLock& operator=(const FolderLock&) = delete;
 
  private:
   int descriptor_;
@@ -102,7 +102,7 @@ Result<> write_secret(const std::string& path, std::string_view bytes) {
 }
 
 Result<std::string> keep_copy(const std::string& path) {
-  const FolderTurn turn(path);
+  const FolderLock lock(path);
   const std::string ending = fs::path(path).extension().string();
   const std::string stem = path.substr(0, path.size() - ending.size());
   std::string kept = find_free_stem(stem, {{.ending = ending, .bytes = {}}}) + ending;
@@ -114,7 +114,7 @@ Result<std::string> keep_copy(const std::string& path) {
 
 Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
                             const std::vector<FileContent>& others) {
-  const FolderTurn turn(stem);
+  const FolderLock lock(stem);
   std::vector<FileContent> files{secret};
   files.insert(files.end(), others.begin(), others.end());
   std::vector<std::string> salted;

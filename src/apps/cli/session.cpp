@@ -7,8 +7,8 @@
 
 namespace vcp::cli {
 
-void outlast_silence(Session& session, std::string why) {
-  session.outlast_silence([why = std::move(why)](const Error* error) {
+void wait_when_unreachable(Session& session, std::string why) {
+  session.wait_when_unreachable([why = std::move(why)](const Error* error) {
     if (error == nullptr) {
       std::cerr << "vcp: the coordinator is back\n";
       return;

@@ -11,6 +11,6 @@ using client::Session;
 
 /// Makes the session wait for an unreachable coordinator instead of failing. Each outage is
 /// reported once on standard error, followed by `why`, which says what continues in the meantime.
-void outlast_silence(Session& session, std::string why);
+void wait_when_unreachable(Session& session, std::string why);
 
 }  // namespace vcp::cli

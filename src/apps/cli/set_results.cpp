@@ -29,7 +29,7 @@ constexpr std::size_t kMaxFileName = 100;
 constexpr mode_t kFileMode = 0666;
 
 /// The extension for a task's standard output if the task also has a folder of output files.
-constexpr std::string_view kOutputEnding = ".stdout";
+constexpr std::string_view kOutputExtension = ".stdout";
 
 /// Returns a task's output, or nullopt if the task did not complete.
 Result<std::optional<std::string>> output_of(const json::Value& task) {
@@ -41,7 +41,7 @@ Result<std::optional<std::string>> output_of(const json::Value& task) {
 
 /// Ends text with a newline, so that the next task's output starts on a new line. Returns binary
 /// output unchanged.
-std::string among_others(std::string output) {
+std::string with_final_newline(std::string output) {
   const bool open = !output.empty() && !output.ends_with('\n');
   if (open && is_utf8(output)) output += '\n';
   return output;
@@ -143,10 +143,10 @@ std::string file_name(const json::Value& task, std::size_t digits) {
 
 /// Returns how many digits the last index of a set has.
 Result<std::size_t> index_digits(Session& session, const std::string& set) {
-  const auto answer = session.get("/sets/" + client::percent_encode(set));
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.get("/sets/" + client::percent_encode(set));
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto object = read(document, *answer);
+  const auto object = read(document, *response);
   if (!object) return std::unexpected(object.error());
   return std::to_string(std::max<std::uint64_t>(integer_at(*object, "tasks"), 1) - 1).size();
 }
@@ -165,7 +165,7 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
     if (!keeps_files(task)) return folder.write_file(name, **output);
     const Result<> fetched = fetch_files(session, task, folder, name + "/");
     if (!fetched || (*output)->empty()) return fetched;
-    return folder.write_file(name.append(kOutputEnding), **output);
+    return folder.write_file(name.append(kOutputExtension), **output);
   };
   Result<> written = for_each_task(session, set, "", write);
   if (!written) return written;
@@ -216,11 +216,11 @@ Result<> for_each_task(Session& session, const std::string& set, const std::stri
       "/sets/" + client::percent_encode(set) + "/tasks?limit=" + std::to_string(kPage);
   if (!status.empty()) target += "&status=" + client::percent_encode(status);
   for (std::string cursor;;) {
-    const auto answer =
+    const auto response =
         session.get(cursor.empty() ? target : target + "&cursor=" + client::percent_encode(cursor));
-    if (!answer) return std::unexpected(answer.error());
+    if (!response) return std::unexpected(response.error());
     json::Document document;
-    const auto page = read(document, *answer);
+    const auto page = read(document, *response);
     if (!page) return std::unexpected(page.error());
     const auto items = page->find("items");
     if (!items) return fail(Code::malformed, "the server's response is not a list");
@@ -248,7 +248,7 @@ Result<> collect(Session& session, const std::string& set, const SetTarget& targ
     return for_each_task(session, set, "completed", [](const json::Value& task) -> Result<> {
       auto output = output_of(task);
       if (!output) return std::unexpected(output.error());
-      const auto printed = print(among_others(std::move(*output).value_or("")));
+      const auto printed = print(with_final_newline(std::move(*output).value_or("")));
       return printed ? Result<>() : std::unexpected(printed.error());
     });
   }

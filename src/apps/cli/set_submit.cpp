@@ -47,7 +47,7 @@ constexpr std::size_t kMaxBatch = 1'000;
 constexpr std::size_t kMaxBatchBytes = std::size_t{8} << 20;
 
 /// The delay before retrying when the server has no room for more tasks.
-constexpr std::chrono::seconds kPause{2};
+constexpr std::chrono::seconds kRetryDelay{2};
 
 struct SweepArguments {
   std::string file;
@@ -121,7 +121,7 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
                   arguments.file + ": " + name +
                       " is an empty list, so there are no parameters to run the program with");
     }
-    warn_of_odd_numbers(name, values);
+    warn_about_odd_numbers(name, values);
     std::vector<std::vector<std::string>> rows;
     for (std::string& value : values) rows.push_back({std::move(value)});
     if (const Result<> added = all.add({name}, std::move(rows)); !added) {
@@ -137,9 +137,9 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
 }
 
 /// Reads the inputs of many tasks. Uploads each large file once, and caches the last small one.
-class Inputs {
+class InputCache {
  public:
-  explicit Inputs(Session& session) : session_(session) {}
+  explicit InputCache(Session& session) : session_(session) {}
 
   Result<Input> read(const std::string& path) {
     if (path.empty()) return Input();
@@ -158,10 +158,10 @@ class Inputs {
 
  private:
   Result<Input> upload(const std::string& path, const std::string& bytes) {
-    const auto answer = session_.post("/blobs", bytes, "application/octet-stream");
-    if (!answer) return std::unexpected(answer.error());
+    const auto response = session_.post("/blobs", bytes, "application/octet-stream");
+    if (!response) return std::unexpected(response.error());
     json::Document document;
-    const auto blob = cli::read(document, *answer);
+    const auto blob = cli::read(document, *response);
     if (!blob) return std::unexpected(blob.error());
     std::string id = text_at(*blob, "blob_id");
     blobs_.emplace(path, id);
@@ -175,17 +175,17 @@ class Inputs {
 };
 
 /// The result of submitting a batch: how many tasks were accepted, and why the next was rejected.
-struct Taken {
+struct BatchResult {
   std::uint32_t tasks = 0;
   std::string refusal = {};
-  bool for_now = false;  ///< whether the rejection is temporary
+  bool is_temporary = false;  ///< whether the rejection is temporary
 };
 
-Result<Taken> submit_batch(Session& session, const std::string& lines) {
-  const auto answer = session.post("/tasks/batch", lines, "application/x-ndjson");
-  if (!answer) return std::unexpected(answer.error());
-  Taken taken;
-  for (std::string_view rest = *answer; !rest.empty();) {
+Result<BatchResult> submit_batch(Session& session, const std::string& lines) {
+  const auto response = session.post("/tasks/batch", lines, "application/x-ndjson");
+  if (!response) return std::unexpected(response.error());
+  BatchResult taken;
+  for (std::string_view rest = *response; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size() - 1);
     json::Document document;
     const auto outcome = read(document, rest.substr(0, end));
@@ -194,7 +194,7 @@ Result<Taken> submit_batch(Session& session, const std::string& lines) {
     if (const auto problem = outcome->find("problem")) {
       const std::string status = text_at(*problem, "status");
       taken.refusal = text_at(*problem, "detail");
-      taken.for_now = status == "429" || status == "503";
+      taken.is_temporary = status == "429" || status == "503";
       return taken;
     }
     ++taken.tasks;
@@ -203,10 +203,10 @@ Result<Taken> submit_batch(Session& session, const std::string& lines) {
 }
 
 /// Submits the tasks of a sweep as one set.
-class Run {
+class SweepSubmitter {
  public:
-  Run(Session& session, const SweepArguments& arguments, SweepPaths& paths, const Combinations& all,
-      std::uint32_t count)
+  SweepSubmitter(Session& session, const SweepArguments& arguments, SweepPaths& paths,
+                 const Combinations& all, std::uint32_t count)
       : session_(session),
         arguments_(arguments),
         paths_(paths),
@@ -216,8 +216,8 @@ class Run {
 
   /// Checks that every task can be built, before any is submitted.
   [[nodiscard]] Result<> check() {
-    Replicates replicates;
-    Roundings roundings(arguments_.pattern, all_.at(0));
+    ReplicateCheck replicates;
+    RoundingCheck roundings(arguments_.pattern, all_.at(0));
     bool lacks_input = false;
     for (std::uint32_t index = 0; index < count_; ++index) {
       const auto task = task_at(index);
@@ -255,7 +255,7 @@ class Run {
     const auto found = read(document, *module);
     if (!found) return std::unexpected(found.error());
     module_id_ = text_at(*found, "module_id");
-    if (!has_twins_) warn_of_shared_seed(arguments_.pattern, *found, count_, arguments_.count);
+    if (!has_twins_) warn_about_shared_seed(arguments_.pattern, *found, count_, arguments_.count);
     const auto files = map_files(arguments_.pattern.files, [this](const std::string& path) {
       return paths_.find("file", path);
     });
@@ -271,7 +271,7 @@ class Run {
     if (Result<> created = create(); !created) return std::unexpected(created.error());
     Progress progress;
     for (std::uint32_t next = 0;;) {
-      if (interruption.has_come()) {
+      if (interruption.signal_received()) {
         const Error end = give_up({.code = Code::io, .message = "interrupted"}).error();
         std::cerr << "vcp: " << end.message << '\n';
         return std::unexpected(end);
@@ -279,12 +279,12 @@ class Run {
       if (next == count_) return set_;
       progress.show("submitting", static_cast<double>(next) / count_, "");
       const auto taken = submit_from(next);
-      if (!taken || (!taken->refusal.empty() && !taken->for_now)) {
+      if (!taken || (!taken->refusal.empty() && !taken->is_temporary)) {
         return give_up(taken ? refused(next + taken->tasks, taken->refusal).error()
                              : taken.error());
       }
       next += taken->tasks;
-      if (taken->for_now) std::this_thread::sleep_for(kPause);
+      if (taken->is_temporary) std::this_thread::sleep_for(kRetryDelay);
     }
   }
 
@@ -315,7 +315,7 @@ class Run {
   }
 
   [[nodiscard]] std::unexpected<Error> refused(std::uint32_t index, const std::string& why) const {
-    return fail(Code::invalid, harmless(describe(all_.at(index), index)) + ": " + why);
+    return fail(Code::invalid, strip_controls(describe(all_.at(index), index)) + ": " + why);
   }
 
   Result<> create() {
@@ -324,16 +324,16 @@ class Run {
     writer.begin_object().member("name", arguments_.pattern.name).member("tasks", count_);
     if (!arguments_.on_failure.empty()) writer.member("on_failure", arguments_.on_failure);
     writer.end_object();
-    const auto answer = session_.post("/sets", body, "application/json");
-    if (!answer) return std::unexpected(answer.error());
+    const auto response = session_.post("/sets", body, "application/json");
+    if (!response) return std::unexpected(response.error());
     json::Document document;
-    const auto set = read(document, *answer);
+    const auto set = read(document, *response);
     if (!set) return std::unexpected(set.error());
     set_ = text_at(*set, "set_id");
     return {};
   }
 
-  Result<Taken> submit_from(std::uint32_t first) {
+  Result<BatchResult> submit_from(std::uint32_t first) {
     std::string lines;
     for (std::uint32_t index = first; index < count_; ++index) {
       if (index - first == kMaxBatch || lines.size() > kMaxBatchBytes) break;
@@ -360,7 +360,7 @@ class Run {
   SweepPaths& paths_;
   const Combinations& all_;
   const std::uint32_t count_;
-  Inputs inputs_;
+  InputCache inputs_;
   std::set<std::string> sources_;
   bool has_twins_ = false;
   std::vector<SentFile> files_;
@@ -404,7 +404,7 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
       return std::unexpected(made.error());
     }
   }
-  Run run(session, arguments, paths, *all, *count);
+  SweepSubmitter run(session, arguments, paths, *all, *count);
   if (const Result<> good = run.check(); !good) return std::unexpected(good.error());
   const auto set = run.submit();
   if (!set) return std::unexpected(set.error());

@@ -27,7 +27,7 @@ using std::chrono::seconds;
 constexpr seconds kSetWait{10};
 
 /// The maximum number of failed tasks to list.
-constexpr std::size_t kNamedFailures = 10;
+constexpr std::size_t kMaxListedFailures = 10;
 
 double number_at(const json::Value& set, std::string_view name) {
   const auto value = set.find(name);
@@ -45,8 +45,8 @@ std::string time_left(const json::Value& set) {
 }
 
 /// Describes a set's progress. Without a terminal every change adds a line, so it uses 10 % steps.
-std::string state_of_set(const json::Value& set, double done, bool watched) {
-  if (!watched) return std::to_string(std::lround(std::floor(done * 10) * 10)) + " % done";
+std::string state_of_set(const json::Value& set, double done, bool interactive) {
+  if (!interactive) return std::to_string(std::lround(std::floor(done * 10) * 10)) + " % done";
   std::string text = text_at(set, "completed") + " of " + text_at(set, "tasks") + " tasks";
   if (number_at(set, "failed") > 0) text += ", " + text_at(set, "failed") + " failed";
   if (const std::string left = time_left(set); !left.empty()) text += ", " + left;
@@ -64,41 +64,41 @@ std::string ask_for_obstacle(Session& session, const std::string& set) {
   const auto items = page->find("items");
   if (!items || items->size() == 0) return {};
   const std::string task = text_at((*items->begin()).value, "task_id");
-  const auto answer = session.get("/tasks/" + client::percent_encode(task) + "/explain");
-  if (!answer) return {};
+  const auto response = session.get("/tasks/" + client::percent_encode(task) + "/explain");
+  if (!response) return {};
   json::Document document;
-  const auto explanation = read(document, *answer);
+  const auto explanation = read(document, *response);
   if (!explanation || text_at(*explanation, "waiting_for") != "eligible_nodes") return {};
   return reason_of(*explanation);
 }
 
 /// Fetches the last line of a task's log. Returns "" if there is none, or on an error.
 std::string fetch_last_line(Session& session, const std::string& task) {
-  const auto answer = session.get("/tasks/" + task);
-  if (!answer) return {};
+  const auto response = session.get("/tasks/" + task);
+  if (!response) return {};
   json::Document document;
-  const auto object = read(document, *answer);
+  const auto object = read(document, *response);
   return object ? last_log_line(*object) : std::string();
 }
 
 /// Prints the first failed tasks and a summary of the set to standard error.
-Result<> tell_failures(Session& session, const std::string& id, const json::Value& set) {
+Result<> print_failures(Session& session, const std::string& id, const json::Value& set) {
   std::size_t named = 0;
   const auto name = [&](const json::Value& task) -> Result<> {
-    if (++named > kNamedFailures) return fail(Code::conflict, "");  // Stops the iteration.
+    if (++named > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
     const std::string parameters = parameters_of(task);
     std::cerr << "vcp: task " << text_at(task, "set_index");
-    if (!parameters.empty()) std::cerr << " (" << harmless(parameters) << ')';
+    if (!parameters.empty()) std::cerr << " (" << strip_controls(parameters) << ')';
     std::cerr << " failed: " << text_at(task, "failure.reason") << ": "
-              << harmless(text_at(task, "failure.detail"));
+              << strip_controls(text_at(task, "failure.detail"));
     const std::string words = fetch_last_line(session, text_at(task, "task_id"));
-    if (!words.empty()) std::cerr << ": " << harmless(words);
+    if (!words.empty()) std::cerr << ": " << strip_controls(words);
     std::cerr << '\n';
     return {};
   };
-  if (const Result<> told = for_each_task(session, id, "failed", name);
-      !told && named <= kNamedFailures) {
-    return told;
+  if (const Result<> printed = for_each_task(session, id, "failed", name);
+      !printed && named <= kMaxListedFailures) {
+    return printed;
   }
   std::cerr << "vcp: set " << id << ' ' << text_at(set, "status") << ": "
             << text_at(set, "completed") << " of " << text_at(set, "tasks") << " tasks completed, "
@@ -110,25 +110,25 @@ Result<> tell_failures(Session& session, const std::string& id, const json::Valu
 }  // namespace
 
 Result<Exit> wait_for_set(Session& session, const std::string& id) {
-  const std::string farewell = "vcp: set " + id + " continues; see `vcp sets show " + id +
-                               "`, or cancel it with `vcp sets cancel " + id + "`";
-  std::string answer;
+  const std::string detach_hint = "vcp: set " + id + " continues; see `vcp sets show " + id +
+                                  "`, or cancel it with `vcp sets cancel " + id + "`";
+  std::string response;
   {
-    const AtSignal tell([text = "\n" + farewell + "\n"] {
+    const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
       (void)!::write(STDERR_FILENO, text.data(), text.size());
     });
     Progress progress;
-    const seconds wait = progress.visible() ? kWatchedWait : kSetWait;
-    outlast_silence(session, "set " + id + " continues, and vcp keeps waiting for it");
+    const seconds wait = progress.visible() ? kInteractiveWait : kSetWait;
+    wait_when_unreachable(session, "set " + id + " continues, and vcp keeps waiting for it");
     double done_before = 0;
     while (true) {
       auto got = session.get(
           "/sets/" + client::percent_encode(id) + "?wait=" + std::to_string(wait.count()),
           wait + kWaitMargin);
-      if (!got) return fail(got.error().code, got.error().message + "\n" + farewell);
-      answer = *std::move(got);
+      if (!got) return fail(got.error().code, got.error().message + "\n" + detach_hint);
+      response = *std::move(got);
       json::Document document;
-      const auto set = read(document, answer);
+      const auto set = read(document, response);
       if (!set) return std::unexpected(set.error());
       const std::string status = text_at(*set, "status");
       if (status != "running") break;
@@ -144,11 +144,11 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
     }
   }
   json::Document document;
-  const auto set = read(document, answer);
+  const auto set = read(document, response);
   if (!set) return std::unexpected(set.error());
   if (text_at(*set, "status") == "completed") return Exit::success;
-  if (const Result<> told = tell_failures(session, id, *set); !told) {
-    return std::unexpected(told.error());
+  if (const Result<> printed = print_failures(session, id, *set); !printed) {
+    return std::unexpected(printed.error());
   }
   return Exit::failure;
 }

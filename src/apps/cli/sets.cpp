@@ -93,7 +93,7 @@ void add_sets(CLI::App& app, Commands& commands) {
   CLI::App* output_app = add_verb("output", "Write the outputs of a set, in order");
   declare(*output_app, arguments->target);
   commands.push_back({output_app, [arguments](Session& s) {
-                        return quietly(collect(s, arguments->id, arguments->target));
+                        return to_exit(collect(s, arguments->id, arguments->target));
                       }});
 
   CLI::App* tasks_app = add_verb("tasks", "List the tasks of a set, in order");

@@ -80,7 +80,7 @@ Result<Exit> export_key(const SetupArguments& arguments) {
   if (!file) return std::unexpected(file.error());
   const auto key = zk::export_key(file->bytes());
   if (!key) return std::unexpected(key.error());
-  return quietly(write_file(arguments.out, *key, 0666));
+  return to_exit(write_file(arguments.out, *key, 0666));
 }
 
 Result<Exit> run_set_up(const SetupArguments& arguments) {

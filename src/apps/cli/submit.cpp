@@ -70,10 +70,10 @@ Result<Program> find_program(Session& session, const Submission& submission) {
   if (Digest::parse(module) && !takes_standard_input(submission)) {
     return Program{.module_id = module};
   }
-  const auto answer = find_module(session, module);
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = find_module(session, module);
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto found = read(document, *answer);
+  const auto found = read(document, *response);
   if (!found) return std::unexpected(found.error());
   return Program{.module_id = text_at(*found, "module_id"), .can_read = can_read(*found)};
 }
@@ -85,10 +85,10 @@ Result<Input> read_input(Session& session, const Submission& submission, const P
       implied ? read_standard_input(kMaxInputBytes) : read_file(submission.input, kMaxInputBytes);
   if (!bytes) return std::unexpected(std::move(bytes.error()));
   if (bytes->size() <= kMaxInlineInputBytes) return Input{.bytes = std::move(*bytes)};
-  auto answer = session.post("/blobs", *bytes, "application/octet-stream");
-  if (!answer) return std::unexpected(std::move(answer.error()));
+  auto response = session.post("/blobs", *bytes, "application/octet-stream");
+  if (!response) return std::unexpected(std::move(response.error()));
   json::Document document;
-  auto blob = read(document, *answer);
+  auto blob = read(document, *response);
   if (!blob) return std::unexpected(std::move(blob.error()));
   return Input{.blob_id = text_at(*blob, "blob_id")};
 }
@@ -140,16 +140,16 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   if (const Result<> added = add_script(arguments.submission, *files); !added) {
     return std::unexpected(added.error());
   }
-  const Result<> fine = arguments.submission.out_mb ? leave_room_for_out(*files) : Result<>();
+  const Result<> fine = arguments.submission.out_mb ? check_no_files_in_out(*files) : Result<>();
   if (!fine) return usage_error(fine.error().message);
   const auto sent = send_files(session, *files);
   if (!sent) return std::unexpected(sent.error());
 
   // Submit without waiting, so that the task's id is known from the start.
   const std::string body = submission_body(arguments.submission, program->module_id, *input, *sent);
-  const auto answer = session.post("/tasks", body, "application/json");
-  if (!answer || arguments.no_wait) return print_member(answer, "task_id", arguments.json);
-  return deliver(session, *answer, arguments.json, arguments.out,
+  const auto response = session.post("/tasks", body, "application/json");
+  if (!response || arguments.no_wait) return print_member(response, "task_id", arguments.json);
+  return deliver(session, *response, arguments.json, arguments.out,
                  sources_of(*files, arguments.submission.input));
 }
 

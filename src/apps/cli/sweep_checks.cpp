@@ -33,7 +33,7 @@ std::string flag_named(std::string name) {
 }
 
 /// Warns about placeholders in the settings that are the same for all tasks.
-void warn_of_fixed_settings(const CLI::App& app, const Parameters& parameters) {
+void warn_about_fixed_settings(const CLI::App& app, const Parameters& parameters) {
   constexpr std::array<const char*, 8> kFixed{"program", "file", "out",   "csv",
                                               "name",    "tag",  "label", "region"};
   for (const std::string setting : kFixed) {
@@ -61,8 +61,8 @@ bool is_command_line(std::string_view argument, bool is_only, const Parameters& 
          first_word.ends_with(".js");
 }
 
-void warn_of_arguments(const std::vector<std::string>& argv, const Parameters& parameters) {
-  warn_of_odd_numbers("argv", argv);
+void warn_about_arguments(const std::vector<std::string>& argv, const Parameters& parameters) {
+  warn_about_odd_numbers("argv", argv);
   for (const std::string& argument : argv) {
     if (!is_command_line(argument, argv.size() == 1, parameters)) continue;
     print_warning("argv: '" + argument +
@@ -97,8 +97,8 @@ Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
     used.insert(found.names.begin(), found.names.end());
     for (const std::string& warning : found.warnings) print_warning(warning);
   }
-  warn_of_fixed_settings(app, parameters);
-  warn_of_arguments(pattern.argv, parameters);
+  warn_about_fixed_settings(app, parameters);
+  warn_about_arguments(pattern.argv, parameters);
   Result<> checked;
   std::vector<std::string> unused;
   for (const auto& [name, value] : parameters) {
@@ -122,7 +122,7 @@ Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
   return checked;
 }
 
-void warn_of_odd_numbers(const std::string& name, const std::vector<std::string>& values) {
+void warn_about_odd_numbers(const std::string& name, const std::vector<std::string>& values) {
   const auto odd = std::ranges::find_if(values, has_typographic_minus);
   if (odd == values.end()) return;
   print_warning(name + ": '" + *odd +
@@ -152,7 +152,7 @@ Result<> check_not_an_input(const std::string& table, const std::set<std::string
   return {};
 }
 
-Roundings::Roundings(const Submission& pattern, const Parameters& parameters) {
+RoundingCheck::RoundingCheck(const Submission& pattern, const Parameters& parameters) {
   for (const std::string& text : templates_of(pattern)) {
     const Placeholders found = find_placeholders(text, parameters);
     for (const auto& [name, placeholder] : found.formatted)
@@ -160,7 +160,7 @@ Roundings::Roundings(const Submission& pattern, const Parameters& parameters) {
   }
 }
 
-void Roundings::add(const Parameters& parameters, std::uint32_t index) {
+void RoundingCheck::add(const Parameters& parameters, std::uint32_t index) {
   for (auto& [placeholder, format] : by_placeholder_) {
     if (format.warned) continue;
     const Result<std::string> value = fill_in("{" + format.name + "}", parameters, index);
@@ -174,7 +174,7 @@ void Roundings::add(const Parameters& parameters, std::uint32_t index) {
   }
 }
 
-void Replicates::add(const Submission& task, std::uint32_t index) {
+void ReplicateCheck::add(const Submission& task, std::uint32_t index) {
   // Without a seed or reuse, each task gets different random numbers.
   if (twins_ || (!task.seed && !task.reuse)) return;
   std::string given = std::to_string(task.seed.value_or(0));
@@ -183,7 +183,7 @@ void Replicates::add(const Submission& task, std::uint32_t index) {
   if (!is_new) twins_.emplace(first->second, index);
 }
 
-bool Replicates::warn(const Combinations& all) const {
+bool ReplicateCheck::warn(const Combinations& all) const {
   if (!twins_) return false;
   const auto [first, second] = *twins_;
   print_warning(describe(all.at(first), first) + " and " + describe(all.at(second), second) +
@@ -193,8 +193,8 @@ bool Replicates::warn(const Combinations& all) const {
   return true;
 }
 
-void warn_of_shared_seed(const Submission& pattern, const json::Value& module, std::uint32_t tasks,
-                         std::uint64_t runs) {
+void warn_about_shared_seed(const Submission& pattern, const json::Value& module,
+                            std::uint32_t tasks, std::uint64_t runs) {
   if (!pattern.reuse || pattern.seed || tasks == 1 || runs > 1) return;
   const auto imports = module.find("imports");
   const bool draws = !imports || std::ranges::any_of(*imports, [](const json::Item& import) {

@@ -27,7 +27,7 @@ namespace vcp::cli {
                                            const Parameters& parameters);
 
 /// Warns about values in `[parameters]` that look like numbers but that programs cannot parse.
-void warn_of_odd_numbers(const std::string& name, const std::vector<std::string>& values);
+void warn_about_odd_numbers(const std::string& name, const std::vector<std::string>& values);
 
 /// Fails with `invalid` if a value contains control characters, which the coordinator rejects.
 [[nodiscard]] Result<> check_values(const Parameters& parameters);
@@ -38,9 +38,9 @@ void warn_of_odd_numbers(const std::string& name, const std::vector<std::string>
                                           const std::set<std::string>& inputs);
 
 /// Warns, once per placeholder, if its format rounds different values to the same text.
-class Roundings {
+class RoundingCheck {
  public:
-  Roundings(const Submission& pattern, const Parameters& parameters);
+  RoundingCheck(const Submission& pattern, const Parameters& parameters);
 
   void add(const Parameters& parameters, std::uint32_t index);
 
@@ -55,7 +55,7 @@ class Roundings {
 };
 
 /// Looks for tasks that are given the same data and the same random numbers.
-class Replicates {
+class ReplicateCheck {
  public:
   void add(const Submission& task, std::uint32_t index);
 
@@ -69,7 +69,7 @@ class Replicates {
 
 /// Warns if `reuse` gives all tasks the same seed, and the module can draw random numbers. `runs`
 /// is the number of tasks for each combination.
-void warn_of_shared_seed(const Submission& pattern, const json::Value& module, std::uint32_t tasks,
-                         std::uint64_t runs);
+void warn_about_shared_seed(const Submission& pattern, const json::Value& module,
+                            std::uint32_t tasks, std::uint64_t runs);
 
 }  // namespace vcp::cli

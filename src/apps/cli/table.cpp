@@ -11,7 +11,7 @@
 namespace vcp::cli {
 
 void Table::add(std::vector<std::string> cells) {
-  for (std::string& cell : cells) cell = harmless(std::move(cell));
+  for (std::string& cell : cells) cell = strip_controls(std::move(cell));
   rows_.push_back(std::move(cells));
 }
 

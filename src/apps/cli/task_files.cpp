@@ -17,32 +17,32 @@ namespace {
 /// Larger files are uploaded once as blobs, however many tasks use them.
 constexpr std::size_t kMaxInlineBytes = std::size_t{64} << 10;
 
-std::unexpected<Error> wrong(const fs::path& path, std::string_view why) {
+std::unexpected<Error> file_error(const fs::path& path, std::string_view why) {
   return fail(Code::invalid, "--file: " + path.string() + " " + std::string(why));
 }
 
 /// Normalises a path, removing dot components and a trailing slash where possible.
-fs::path tidy(const fs::path& path) {
+fs::path normalize(const fs::path& path) {
   const fs::path normal = path.lexically_normal();
   return normal.has_filename() ? normal : normal.parent_path();
 }
 
 /// Returns the path that the program sees for a file given without `NAME=`.
 fs::path default_name(const fs::path& source) {
-  fs::path named = tidy(source);
+  fs::path named = normalize(source);
   if (named.empty()) return named;
   const bool inside = named.is_relative() && *named.begin() != "..";
-  return inside ? named : tidy(fs::absolute(source)).filename();
+  return inside ? named : normalize(fs::absolute(source)).filename();
 }
 
 /// A path as the program sees it, and the corresponding local path.
-struct Named {
+struct PathMapping {
   std::string path;
   fs::path source;
 };
 
 /// Splits `NAME=PATH`, unless the whole argument is the name of an existing file.
-Named split(const std::string& argument, const FindPath& find) {
+PathMapping split(const std::string& argument, const FindPath& find) {
   const std::size_t equals = argument.find('=');
   const fs::path whole = find(argument);
   std::error_code ignored;
@@ -53,12 +53,12 @@ Named split(const std::string& argument, const FindPath& find) {
   return {.path = argument.substr(0, equals), .source = find(argument.substr(equals + 1))};
 }
 
-Result<> add(Named file, std::vector<LocalFile>& files) {
+Result<> add(PathMapping file, std::vector<LocalFile>& files) {
   if (!fs::is_regular_file(file.source))
-    return wrong(file.source, "is neither a file nor a folder");
-  if (const std::string_view flaw = path_flaw(file.path); !flaw.empty()) {
-    return wrong(file.source,
-                 "would be '" + file.path + "' in the program, which " + std::string(flaw));
+    return file_error(file.source, "is neither a file nor a folder");
+  if (const std::string_view flaw = path_problem(file.path); !flaw.empty()) {
+    return file_error(file.source,
+                      "would be '" + file.path + "' in the program, which " + std::string(flaw));
   }
   if (files.size() == kMaxTaskFiles) {
     return fail(Code::invalid, "--file: there are more than " + std::to_string(kMaxTaskFiles) +
@@ -72,15 +72,16 @@ Result<> add(Named file, std::vector<LocalFile>& files) {
 
 /// Adds the files under a folder. A link to a folder may lead anywhere, so it is only accepted if
 /// the user named it in `all`.
-Result<> add_folder(const Named& folder, std::span<const Named> all,
+Result<> add_folder(const PathMapping& folder, std::span<const PathMapping> all,
                     std::vector<LocalFile>& files) {
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(folder.source)) {
     const fs::path below = entry.path().lexically_relative(folder.source);
     const std::string path = (fs::path(folder.path) / below).string();
     if (entry.is_directory()) {
-      if (!entry.is_symlink() || std::ranges::find(all, path, &Named::path) != all.end()) continue;
-      return wrong(entry.path(), "is a link to a folder: to send that too, add --file " + path +
-                                     "=" + entry.path().string());
+      if (!entry.is_symlink() || std::ranges::find(all, path, &PathMapping::path) != all.end())
+        continue;
+      return file_error(entry.path(), "is a link to a folder: to send that too, add --file " +
+                                          path + "=" + entry.path().string());
     }
     if (below.filename() == kResultRecordName) continue;
     Result<> added = add({.path = path, .source = entry.path()}, files);
@@ -94,8 +95,8 @@ Result<std::string> upload_blob(Session& session, std::string_view bytes) {
   // deleted as orphaned before the submission arrives.
   std::string id = sha256(bytes).to_string();
   if (session.get("/blobs/" + id + "?renew=true")) return id;
-  const auto answer = session.post("/blobs", bytes, "application/octet-stream");
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.post("/blobs", bytes, "application/octet-stream");
+  if (!response) return std::unexpected(response.error());
   return id;
 }
 
@@ -111,12 +112,12 @@ void declare_files(CLI::App& app, std::vector<std::string>& files) {
 
 Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& arguments,
                                          const FindPath& find) try {
-  std::vector<Named> all;
+  std::vector<PathMapping> all;
   all.reserve(arguments.size());
   for (const std::string& argument : arguments) all.push_back(split(argument, find));
   std::vector<LocalFile> files;
-  for (const Named& named : all) {
-    if (!fs::exists(named.source)) return wrong(named.source, "does not exist");
+  for (const PathMapping& named : all) {
+    if (!fs::exists(named.source)) return file_error(named.source, "does not exist");
     Result<> added =
         fs::is_directory(named.source) ? add_folder(named, all, files) : add(named, files);
     if (!added) return std::unexpected(std::move(added.error()));
@@ -124,7 +125,7 @@ Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& argumen
   std::ranges::sort(files, {}, &LocalFile::path);
   const auto twice = std::ranges::adjacent_find(files, {}, &LocalFile::path);
   if (twice != files.end())
-    return wrong(twice->source, "is not the only file named '" + twice->path + "'");
+    return file_error(twice->source, "is not the only file named '" + twice->path + "'");
   return files;
 } catch (const fs::filesystem_error& error) {
   return fail(Code::io, "--file: " + error.path1().string() + ": " + error.code().message());
@@ -162,7 +163,7 @@ Result<std::vector<SentFile>> send_files(Session& session, std::span<const Local
   return sent;
 }
 
-Result<> leave_room_for_out(std::span<const LocalFile> files) {
+Result<> check_no_files_in_out(std::span<const LocalFile> files) {
   const auto in_the_way = std::ranges::find_if(files, [](const LocalFile& file) {
     return file.path == "out" || file.path.starts_with("out/");
   });

@@ -55,6 +55,6 @@ inline constexpr std::size_t kMaxInlineFilesBytes = std::size_t{8} << 20;
                                                        std::size_t room = kMaxInlineFilesBytes);
 
 /// Fails with `invalid` if a file's path conflicts with /out, where the program writes.
-[[nodiscard]] Result<> leave_room_for_out(std::span<const LocalFile> files);
+[[nodiscard]] Result<> check_no_files_in_out(std::span<const LocalFile> files);
 
 }  // namespace vcp::cli

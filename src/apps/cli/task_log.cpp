@@ -24,9 +24,9 @@ namespace {
 using std::chrono::seconds;
 
 /// The read timeout of the event stream. The server sends something at least every 15 seconds.
-constexpr seconds kLongestPause{60};
-constexpr seconds kBeforeNextTry{1};
-constexpr std::chrono::hours kFollowed{24};
+constexpr seconds kStreamTimeout{60};
+constexpr seconds kReconnectDelay{1};
+constexpr std::chrono::hours kFollowDuration{24};
 
 constexpr std::string_view kEndIsMissing = "[... the rest of the log is missing ...]";
 
@@ -89,7 +89,7 @@ Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
   std::string id;
   const auto take = [&](std::string_view part) -> Result<> {
     unread += part;
-    bool has_news = false;
+    bool has_update = false;
     for (std::size_t end = 0; (end = unread.find('\n')) != std::string::npos;) {
       const std::string line = unread.substr(0, end);
       unread.erase(0, end + 1);
@@ -97,13 +97,13 @@ Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
       if (!line.starts_with(kData)) continue;
       if (const Result<> read = read_event(line.substr(kData.size())); !read) return read;
       if (!id.empty()) position_ = id;
-      has_news = true;
+      has_update = true;
     }
-    return has_news ? show(with_gaps_shown(log_, truncated_)) : Result<>();
+    return has_update ? show(with_gaps_shown(log_, truncated_)) : Result<>();
   };
   const std::string target =
       target_ + "for=" + std::to_string(at_most.count()) + "&from=" + position_;
-  const auto followed = session_.download(target, take, kLongestPause);
+  const auto followed = session_.download(target, take, kStreamTimeout);
   if (!followed) return std::unexpected(followed.error());
   return ended_;
 }
@@ -137,7 +137,7 @@ std::string PrintedLog::next(std::string_view log) {
   }
   const std::string_view more = log.substr(printed_.size());
   printed_ += more;
-  return is_terminal_ ? harmless_lines(more) : std::string(more);
+  return is_terminal_ ? escape_controls(more) : std::string(more);
 }
 
 Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
@@ -159,12 +159,12 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
     shown = print(printed.next(text));
     return shown ? Result<>() : std::unexpected(shown.error());
   };
-  outlast_silence(session, "vcp keeps following the log");
+  wait_when_unreachable(session, "vcp keeps following the log");
   while (true) {
-    const auto ended = log.follow(kFollowed, show);
+    const auto ended = log.follow(kFollowDuration, show);
     if (!shown || (ended && *ended)) return shown;
-    if (!ended && !client::may_pass(ended.error().code)) return std::unexpected(ended.error());
-    std::this_thread::sleep_for(kBeforeNextTry);
+    if (!ended && !client::is_transient(ended.error().code)) return std::unexpected(ended.error());
+    std::this_thread::sleep_for(kReconnectDelay);
   }
 }
 

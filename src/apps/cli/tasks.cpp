@@ -61,10 +61,10 @@ Result<Exit> list(Session& session, const TaskArguments& arguments) {
 }
 
 Result<Exit> explain(Session& session, const TaskArguments& arguments) {
-  auto answer = session.get(path_of(arguments) + "/explain");
-  if (!answer || arguments.json) return print_object(answer, arguments.json);
+  auto response = session.get(path_of(arguments) + "/explain");
+  if (!response || arguments.json) return print_object(response, arguments.json);
   json::Document document;
-  auto object = read(document, *answer);
+  auto object = read(document, *response);
   if (!object) return std::unexpected(std::move(object.error()));
   std::string text = describe(*object, "constraints").render();
   if (auto constraints = object->find("constraints")) {
@@ -85,7 +85,7 @@ Result<Exit> wait(Session& session, const TaskArguments& arguments) {
 
 Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) {
   Result<Exit> saved = save(session, path_of(arguments) + "/output", arguments.file);
-  if (saved) tell_of_segment(session, arguments.id);
+  if (saved) print_segment_note(session, arguments.id);
   return saved;
 }
 
@@ -98,15 +98,15 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
                          return {text_at(file, "path"), text_at(file, "size")};
                        }});
   }
-  const auto answer = session.get(path_of(arguments));
-  if (!answer) return std::unexpected(answer.error());
+  const auto response = session.get(path_of(arguments));
+  if (!response) return std::unexpected(response.error());
   json::Document document;
-  const auto task = read(document, *answer);
+  const auto task = read(document, *response);
   if (!task) return std::unexpected(task.error());
   ResultFolder folder(arguments.file);
   const Result<> fetched = fetch_files(session, *task, folder);
   // Keep earlier results, so that the files of several tasks can be collected in one folder.
-  return quietly(fetched ? folder.finish(EarlierResults::keep) : fetched);
+  return to_exit(fetched ? folder.finish(EarlierResults::keep) : fetched);
 }
 
 }  // namespace
@@ -129,8 +129,8 @@ void add_tasks(CLI::App& app, Commands& commands) {
                         return print_object(s.get(path_of(*arguments)), arguments->json);
                       }});
   commands.push_back({add_json_verb("cancel", "Cancel a task"), [arguments](Session& s) {
-                        auto answer = s.post(path_of(*arguments) + "/cancel", {}, {});
-                        return print_object(answer, arguments->json);
+                        auto response = s.post(path_of(*arguments) + "/cancel", {}, {});
+                        return print_object(response, arguments->json);
                       }});
   commands.push_back({add_json_verb("explain", "Show what a task is waiting for"),
                       [arguments](Session& s) { return explain(s, *arguments); }});
@@ -160,7 +160,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
   declare_list(*files_app, arguments->list);
   commands.push_back({files_app, [arguments](Session& s) {
                         Result<Exit> exit = files(s, *arguments);
-                        if (exit) tell_of_segment(s, arguments->id);
+                        if (exit) print_segment_note(s, arguments->id);
                         return exit;
                       }});
 

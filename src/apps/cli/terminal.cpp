@@ -93,14 +93,14 @@ std::string cut(std::string_view text, std::size_t width) {
   return std::string(text.substr(0, end)).append(kEllipsis);
 }
 
-std::string harmless(std::string text) {
+std::string strip_controls(std::string text) {
   auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7f; };
   std::ranges::replace_if(text, is_control, ' ');
   return text;
 }
 
 // Carriage returns become newlines, so that each update of a progress bar gets its own line.
-std::string harmless_lines(std::string_view text) {
+std::string escape_controls(std::string_view text) {
   std::string shown;
   while (true) {
     const std::size_t end = text.find_first_of("\n\r\t");

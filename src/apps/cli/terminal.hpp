@@ -36,9 +36,9 @@ inline constexpr std::string_view kPlain = "\x1b[0m";
 [[nodiscard]] std::string cut(std::string_view text, std::size_t width);
 
 /// Replaces control characters with spaces, so that untrusted text cannot control the terminal.
-[[nodiscard]] std::string harmless(std::string text);
+[[nodiscard]] std::string strip_controls(std::string text);
 
 /// Escapes the control characters in untrusted text, except for tabs and line breaks.
-[[nodiscard]] std::string harmless_lines(std::string_view text);
+[[nodiscard]] std::string escape_controls(std::string_view text);
 
 }  // namespace vcp::cli

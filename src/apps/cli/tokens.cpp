@@ -96,7 +96,7 @@ void add_tokens(CLI::App& app, Commands& commands) {
       ->type_name("TOKEN")
       ->required();
   commands.push_back({revoke_app, [arguments](Session& s) {
-                        return quietly(
+                        return to_exit(
                             s.remove("/tokens/" + client::percent_encode(arguments->id)));
                       }});
 

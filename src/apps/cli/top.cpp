@@ -18,10 +18,10 @@ constexpr std::size_t kMaxNodes = 1000;
 constexpr std::chrono::seconds kTopRefresh{2};
 
 Result<std::string> picture(Session& session) {
-  auto answer = session.get("/cluster/stats");
-  if (!answer) return answer;
+  auto response = session.get("/cluster/stats");
+  if (!response) return response;
   json::Document document;
-  auto stats = read(document, *answer);
+  auto stats = read(document, *response);
   if (!stats) return std::unexpected(std::move(stats.error()));
   auto nodes = session.list("/nodes", kMaxNodes);
   if (!nodes) return std::unexpected(std::move(nodes.error()));
@@ -36,10 +36,10 @@ Result<std::string> picture(Session& session) {
 
 /// Refreshes the overview until the user presses q. Keeps running through a temporary outage.
 Result<Exit> watch(Session& session) {
-  Keys keys;
+  KeyReader keys;
   for (bool first = true;; first = false) {
     auto text = picture(session);
-    if (!text && (first || !client::may_pass(text.error().code))) {
+    if (!text && (first || !client::is_transient(text.error().code))) {
       return std::unexpected(std::move(text.error()));
     }
     const std::string seen = text ? *text : text.error().message + "\n";

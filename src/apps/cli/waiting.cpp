@@ -42,11 +42,11 @@ std::string stage_of(const json::Value& task) {
   stage += " segment " + std::to_string(index->as_uint64().value_or(0) + 1);
   stage += " of " + text_at(task, "segments");
   const std::string progress = text_at(task, "run_progress");
-  return progress.empty() ? stage : stage + ", " + harmless(progress);
+  return progress.empty() ? stage : stage + ", " + strip_controls(progress);
 }
 
 /// Asks what a task is waiting for. Without a terminal, returns "" for a task that is just running.
-std::string ask_for_reason(Session& session, const std::string& id, bool watched) {
+std::string ask_for_reason(Session& session, const std::string& id, bool interactive) {
   const auto answer = session.get("/tasks/" + id + "/explain");
   if (!answer) return {};
   json::Document document;
@@ -54,7 +54,7 @@ std::string ask_for_reason(Session& session, const std::string& id, bool watched
   if (!explanation) return {};
   const bool runs =
       text_at(*explanation, "waiting_for") == "result" && !explanation->find("preparing");
-  return watched || !runs ? reason_of(*explanation) : std::string();
+  return interactive || !runs ? reason_of(*explanation) : std::string();
 }
 
 /// Prints the new complete lines of a log above the progress line.
@@ -66,7 +66,7 @@ void show_lines(PrintedLog& printed, std::string_view log) {
 }
 
 /// Returns the hint for a task that continues after vcp stops waiting. For a run, it names the set.
-std::string goes_on(const TaskState& task) {
+std::string detach_hint_for(const TaskState& task) {
   const std::string kind = task.run.empty() ? "task" : "set";
   const std::string& id = task.run.empty() ? task.id : task.run;
   return "vcp: " + kind + " " + id + " continues; see `vcp " + kind + "s show " + id +
@@ -110,30 +110,31 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
   auto state = state_of(task);
   if (!state) return std::unexpected(std::move(state.error()));
   if (state->ended()) return task;
-  const std::string farewell = goes_on(*state);
-  const AtSignal tell(
-      [text = "\n" + farewell + "\n"] { (void)!::write(STDERR_FILENO, text.data(), text.size()); });
+  const std::string detach_hint = detach_hint_for(*state);
+  const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
+    (void)!::write(STDERR_FILENO, text.data(), text.size());
+  });
   Progress progress;
   progress.show(state->stage, state->done, {});
-  outlast_silence(session,
-                  "task " + state->id + " continues, and vcp keeps waiting for its result");
+  wait_when_unreachable(session,
+                        "task " + state->id + " continues, and vcp keeps waiting for its result");
   TaskLog log(session, state->id);
   bool follows = printed != nullptr && progress.visible();
   while (true) {
-    seconds wait = progress.visible() ? kWatchedWait : kTaskWait;
+    seconds wait = progress.visible() ? kInteractiveWait : kTaskWait;
     if (follows) {
       const auto followed =
-          log.follow(kWatchedWait, [printed](const std::string& text) -> Result<> {
+          log.follow(kInteractiveWait, [printed](const std::string& text) -> Result<> {
             show_lines(*printed, text);
             return {};
           });
       if (followed) wait = seconds(0);
       // Older servers cannot stream a log before the task has ended.
-      if (!followed) follows = client::may_pass(followed.error().code);
+      if (!followed) follows = client::is_transient(followed.error().code);
     }
     auto answer = session.get("/tasks/" + state->id + "?wait=" + std::to_string(wait.count()),
                               wait + kWaitMargin);
-    if (!answer) return fail(answer.error().code, answer.error().message + "\n" + farewell);
+    if (!answer) return fail(answer.error().code, answer.error().message + "\n" + detach_hint);
     task = *std::move(answer);
     state = state_of(task);
     if (!state) return std::unexpected(std::move(state.error()));

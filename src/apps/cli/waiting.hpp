@@ -12,7 +12,7 @@
 namespace vcp::cli {
 
 /// How long each long poll waits for a task or set to end while progress is shown on a terminal.
-inline constexpr std::chrono::seconds kWatchedWait{1};
+inline constexpr std::chrono::seconds kInteractiveWait{1};
 
 /// The time added to a long poll's wait to get its request timeout.
 inline constexpr std::chrono::seconds kWaitMargin{30};

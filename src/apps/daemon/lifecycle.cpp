@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                          asio::wait_traits<std::chrono::steady_clock>, Executor>;
 
-constexpr std::chrono::milliseconds kBetweenLooksAtLead{50};
+constexpr std::chrono::milliseconds kLeadershipCheckInterval{50};
 
 /// After losing leadership, drain quickly so that clients retry at the new leader.
 constexpr std::chrono::milliseconds kDrainWithoutLead{500};
@@ -75,7 +75,7 @@ Result<> make_data_dir(const fs::path& directory) {
   return {};
 }
 
-http::Authenticator trusting(http::Authenticator authenticate) {
+http::Authenticator allow_anonymous_admin(http::Authenticator authenticate) {
   return [authenticate = std::move(authenticate)](
              const std::optional<Digest>& token) -> std::optional<http::Principal> {
     if (token) return authenticate(token);
@@ -89,14 +89,15 @@ std::size_t Lifecycle::connections() const {
   return server ? server->connections() : 0;
 }
 
-Result<End> Lifecycle::serve(const Serving& serving) {
+Result<StopReason> Lifecycle::serve(const ServeContext& serving) {
   const std::stop_callback on_signal(supervisor_.stop_token(), [this] { stop_.set(); });
-  Result<End> outcome;
-  asio::co_spawn(io_, live(serving), [&](const std::exception_ptr& thrown, Result<End> ended) {
-    rethrow(thrown);
-    outcome = std::move(ended);
-    io_.stop();
-  });
+  Result<StopReason> outcome;
+  asio::co_spawn(io_, serve_until_stopped(serving),
+                 [&](const std::exception_ptr& thrown, Result<StopReason> ended) {
+                   rethrow(thrown);
+                   outcome = std::move(ended);
+                   io_.stop();
+                 });
   {
     std::vector<std::jthread> threads;
     for (std::uint32_t i = 1; i < serving.io_threads; ++i) {
@@ -107,8 +108,8 @@ Result<End> Lifecycle::serve(const Serving& serving) {
   return outcome;
 }
 
-Async<Result<End>> Lifecycle::live(const Serving& serving) {
-  if (supervisor_.is_stopping()) co_return End::told_to_stop;
+Async<Result<StopReason>> Lifecycle::serve_until_stopped(const ServeContext& serving) {
+  if (supervisor_.is_stopping()) co_return StopReason::requested;
   server_ = &serving.server;
   const Result<> secured = co_await ensure_admin_token(serving.admin_token_file);
   if (!secured) co_return std::unexpected(secured.error());
@@ -117,7 +118,7 @@ Async<Result<End>> Lifecycle::live(const Serving& serving) {
   co_return co_await drain(serving);
 }
 
-void Lifecycle::start(const Serving& serving) {
+void Lifecycle::start(const ServeContext& serving) {
   std::function<std::string()> status = [this, &serving] {
     return alarm_summary(serving.witnesses) + failure_summary(coordinator_) +
            summary(coordinator_.statistics());
@@ -138,7 +139,7 @@ void Lifecycle::start(const Serving& serving) {
 
 /// Commits fail once leadership is lost, which ends the waits here. If the store hangs after
 /// SIGTERM instead, the supervisor ends the process.
-Async<Result<End>> Lifecycle::drain(const Serving& serving) {
+Async<Result<StopReason>> Lifecycle::drain(const ServeContext& serving) {
   draining_ = true;
   if (supervisor_.is_stopping()) {
     spdlog::info("stopping: no new requests");
@@ -154,14 +155,14 @@ Async<Result<End>> Lifecycle::drain(const Serving& serving) {
   co_await serving.server.drain(timeout);
   co_await local_agent_ended_.wait();
   const Result<> durable = co_await coordinator_.durable_now();
-  if (!supervisor_.is_stopping()) co_return End::leads_no_more;
+  if (!supervisor_.is_stopping()) co_return StopReason::lost_leadership;
   spdlog::info("stopped");
   // A shared store has already logged any outage, and the next leader has all acknowledged commits.
-  if (serving.lead) co_return End::told_to_stop;
+  if (serving.lead) co_return StopReason::requested;
   // Failed commits are rolled back, so `durable` alone would not show an earlier failure.
   if (const auto failure = coordinator_.failure()) co_return std::unexpected(*failure);
   if (!durable) co_return std::unexpected(durable.error());
-  co_return End::told_to_stop;
+  co_return StopReason::requested;
 }
 
 Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
@@ -179,10 +180,10 @@ Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
   co_return replace_file(file, *secret);
 }
 
-Async<void> Lifecycle::watch_lead(const store::SharedStore::Lead& lead) {
+Async<void> Lifecycle::watch_lead(const store::SharedStore::Leadership& lead) {
   Timer timer(io_.get_executor());
   while (lead.holds()) {
-    timer.expires_after(kBetweenLooksAtLead);
+    timer.expires_after(kLeadershipCheckInterval);
     co_await timer.async_wait(use_async);
   }
   spdlog::warn("this coordinator does not lead any more");

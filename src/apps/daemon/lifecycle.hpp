@@ -32,20 +32,20 @@ inline constexpr std::chrono::milliseconds kLeaderGrace{7'000};
 [[nodiscard]] Result<> make_data_dir(const std::filesystem::path& directory);
 
 /// Wraps `authenticate` so that requests without a token are treated as an administrator's.
-[[nodiscard]] http::Authenticator trusting(http::Authenticator authenticate);
+[[nodiscard]] http::Authenticator allow_anonymous_admin(http::Authenticator authenticate);
 
-struct Serving {
+struct ServeContext {
   http::Server& server;
   agent::Agent* local_agent;  ///< null if there is no local node
   const Witnesses& witnesses;
   std::filesystem::path admin_token_file;
   std::uint32_t io_threads;
   std::chrono::milliseconds drain_timeout;
-  const store::SharedStore::Lead* lead = nullptr;  ///< null unless the store is shared
+  const store::SharedStore::Leadership* lead = nullptr;  ///< null unless the store is shared
 };
 
 /// The reason why the coordinator stopped serving.
-enum class End : std::uint8_t { told_to_stop, leads_no_more };
+enum class StopReason : std::uint8_t { requested, lost_leadership };
 
 /// Runs a coordinator that has loaded its mesh, from the first request to the end of the drain.
 class Lifecycle {
@@ -55,17 +55,17 @@ class Lifecycle {
 
   /// Runs the io_context and serves until SIGTERM or SIGINT arrives or this coordinator loses
   /// leadership. Then drains.
-  [[nodiscard]] Result<End> serve(const Serving& serving);
+  [[nodiscard]] Result<StopReason> serve(const ServeContext& serving);
 
   [[nodiscard]] bool draining() const { return draining_; }
   [[nodiscard]] std::size_t connections() const;
 
  private:
-  Async<Result<End>> live(const Serving& serving);
+  Async<Result<StopReason>> serve_until_stopped(const ServeContext& serving);
   Async<Result<>> ensure_admin_token(const std::filesystem::path& file);
-  void start(const Serving& serving);
-  Async<Result<End>> drain(const Serving& serving);
-  Async<void> watch_lead(const store::SharedStore::Lead& lead);
+  void start(const ServeContext& serving);
+  Async<Result<StopReason>> drain(const ServeContext& serving);
+  Async<void> watch_lead(const store::SharedStore::Leadership& lead);
   Async<void> run_local_agent(agent::Agent& agent);
 
   asio::io_context& io_;

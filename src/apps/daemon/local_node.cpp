@@ -23,7 +23,7 @@ agent::Settlement to_settlement(const Result<TaskPtr>& settled) {
 }
 
 /// Reads the files of a report on the thread pool.
-class FilesOfReport final : public coordinator::Incoming {
+class FilesOfReport final : public coordinator::IncomingBytes {
  public:
   FilesOfReport(Coordinator& coordinator, const ByteSource& files)
       : coordinator_(coordinator), files_(files) {}
@@ -54,16 +54,17 @@ class FilesOfReport final : public coordinator::Incoming {
 Async<Result<std::string>> LocalLink::register_node(const agent::Registration& registration) {
   Coordinator::Command<bool> command =
       [node = coordinator::to_registration(registration, "default"),
-       leaving = registration.leaving](Coordinator::Writer& writer) mutable -> Result<bool> {
-    const bool again = writer.core.find_node(node.id) != nullptr;
-    auto registered = writer.core.register_node(writer.now, std::move(node), again);
+       leaving =
+           registration.leaving](Coordinator::Transaction& transaction) mutable -> Result<bool> {
+    const bool again = transaction.scheduler.find_node(node.id) != nullptr;
+    auto registered = transaction.scheduler.register_node(transaction.now, std::move(node), again);
     if (registered && leaving) {
-      registered = writer.core.set_offline(writer.now, (*registered)->id());
+      registered = transaction.scheduler.set_offline(transaction.now, (*registered)->id());
     }
     if (!registered) return std::unexpected(registered.error());
     // Only this process may act as this node, so revoke any token that was issued for its name.
-    const auto token = writer.views.tokens.find_for_node((*registered)->id());
-    if (token) writer.erase_token(token->id);
+    const auto token = transaction.views.tokens.find_for_node((*registered)->id());
+    if (token) transaction.erase_token(token->id);
     return true;
   };
   const auto registered = co_await coordinator_.apply(std::move(command));
@@ -72,7 +73,7 @@ Async<Result<std::string>> LocalLink::register_node(const agent::Registration& r
 }
 
 Async<Result<agent::HeartbeatReply>> LocalLink::heartbeat(const agent::Heartbeat& beat) {
-  co_return co_await coordinator::take_heartbeat(coordinator_, node_, beat);
+  co_return co_await coordinator::handle_heartbeat(coordinator_, node_, beat);
 }
 
 Async<Result<std::vector<agent::Lease>>> LocalLink::lease(std::uint32_t max,
@@ -101,11 +102,11 @@ Async<Result<std::vector<agent::Settlement>>> LocalLink::report(
   }
 
   const Prepared* const all = &prepared;
-  Coordinator::Command<Settled> command = [all](Coordinator::Writer& writer) {
+  Coordinator::Command<Settled> command = [all](Coordinator::Transaction& transaction) {
     Settled settled;
     for (const auto& each : *all) {
       if (each) {
-        settled.push_back(writer.report(each->report));
+        settled.push_back(transaction.report(each->report));
       } else {
         settled.emplace_back(std::unexpected(each.error()));
       }

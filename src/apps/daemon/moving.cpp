@@ -28,13 +28,13 @@ using store::SharedStore;
 constexpr std::string_view kMoveReplica = "replica.move";
 
 /// The shared database, with leadership held and an up-to-date replica of its records.
-struct Opened {
+struct OpenDatabase {
   std::unique_ptr<SharedStore> shared;
-  std::unique_ptr<SharedStore::Lead> lead;  // must be destroyed first
+  std::unique_ptr<SharedStore::Leadership> lead;  // must be destroyed first
 };
 
-Result<Opened> open_database(const fs::path& data_dir, const std::string& database,
-                             Random& random) {
+Result<OpenDatabase> open_database(const fs::path& data_dir, const std::string& database,
+                                   Random& random) {
   const fs::path replica = data_dir / kMoveReplica;
   if (const Result<> removed = remove_path(replica); !removed) {
     return std::unexpected(removed.error());
@@ -47,7 +47,7 @@ Result<Opened> open_database(const fs::path& data_dir, const std::string& databa
   spdlog::info("waiting until no coordinator is leading; if this takes long, stop all of them");
   auto lead = (*shared)->stand_by("nowhere: the mesh is being moved", {});
   if (!lead) return std::unexpected(lead.error());
-  return Opened{.shared = std::move(*shared), .lead = std::move(*lead)};
+  return OpenDatabase{.shared = std::move(*shared), .lead = std::move(*lead)};
 }
 
 /// Returns the digests of all content that the records refer to.
@@ -112,7 +112,7 @@ Result<> retire_replica(const DataDirectory& directory) {
   return rename_durably(directory.replica() / "records", place_for_replica(directory, *target));
 }
 
-Result<> set_place(DataDirectory& directory, Place place) {
+Result<> set_place(DataDirectory& directory, StoreLocation place) {
   return directory.set_label({.mesh = directory.mesh(), .place = place});
 }
 
@@ -124,27 +124,27 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
   const auto files = store::ContentStore::open(directory.content(), random);
   if (!files) return std::unexpected(files.error());
   {
-    const Result<Opened> to = open_database(data_dir, database, random);
+    const Result<OpenDatabase> to = open_database(data_dir, database, random);
     if (!to) return std::unexpected(to.error());
     const Result<std::uint64_t> last = store::last_commit(to->lead->records());
     if (!last) return std::unexpected(last.error());
     if (*last > 0) return database_is_taken();
-    Result<> done = to->lead->set_whole(false);
+    Result<> done = to->lead->set_complete(false);
     if (done) done = send_contents(original, *files, to->lead->contents());
     if (done) done = store::copy_records(original, to->lead->records());
     if (done) done = to->lead->set_note(to_text(note));
     // Release the mesh before the database takes over, so that only one copy is ever usable.
     if (done) done = retire_replica(directory);
-    if (done) done = set_place(directory, Place::database);
-    if (done) done = to->lead->set_whole(true);
+    if (done) done = set_place(directory, StoreLocation::database);
+    if (done) done = to->lead->set_complete(true);
     if (!done) return std::unexpected(done.error());
   }
-  const Result<Opened> copy = open_database(data_dir, database, random);
+  const Result<OpenDatabase> copy = open_database(data_dir, database, random);
   if (!copy) return std::unexpected(copy.error());
   Result<Digest> same = compare(original, copy->lead->records());
   if (same) return same;
-  Result<> undone = copy->lead->set_whole(false);
-  if (undone) undone = set_place(directory, Place::directory);
+  Result<> undone = copy->lead->set_complete(false);
+  if (undone) undone = set_place(directory, StoreLocation::directory);
   if (!undone) spdlog::error("the move could not be undone: {}", undone.error().message);
   return same;
 }
@@ -152,7 +152,7 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
 Result<Digest> claim_and_copy_in(MeshGuard& guard, const std::string& database) {
   DataDirectory& directory = guard.directory();
   if (directory.is_moving_in()) {
-    const Result<> taken_back = set_place(directory, Place::directory);
+    const Result<> taken_back = set_place(directory, StoreLocation::directory);
     if (!taken_back) return std::unexpected(taken_back.error());
   }
   const auto original = guard.open_local();
@@ -190,12 +190,13 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   const fs::path& data_dir = directory.path;
   const fs::path unfinished = directory.new_store();
   // The label must not mark an earlier run's copy as complete while it is being rewritten.
-  Result<> removed = directory.is_moving_out() ? set_place(directory, Place::database) : Result<>();
+  Result<> removed =
+      directory.is_moving_out() ? set_place(directory, StoreLocation::database) : Result<>();
   if (removed) removed = remove_path(unfinished);
   if (!removed) {
     return std::unexpected(removed.error());
   }
-  const Result<Opened> from = open_database(data_dir, database, random);
+  const Result<OpenDatabase> from = open_database(data_dir, database, random);
   if (!from) return std::unexpected(from.error());
   const store::Backend& original = from->lead->records();
   const auto files =
@@ -221,8 +222,8 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   if (!same) return same;
   // Disable the database before the new store appears, so that only one copy is ever usable.
   Result<> done = retire_store(directory);
-  if (done) done = set_place(directory, Place::directory);
-  if (done) done = from->lead->set_whole(false);
+  if (done) done = set_place(directory, StoreLocation::directory);
+  if (done) done = from->lead->set_complete(false);
   if (!done) return std::unexpected(done.error());
   return same;
 }
@@ -247,7 +248,7 @@ Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
   }
   const auto summary = SharedStore::inspect(database);
   if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_whole) return no_whole_mesh(directory);
+  if (!summary->is_complete) return incomplete_mesh(directory);
   const bool has_arrived =
       directory.is_moving_in() && parse_shared_note(summary->note).mesh == directory.mesh();
   if (!has_arrived && !summary->is_empty) return database_is_taken();
@@ -264,11 +265,11 @@ Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
   }
   const auto summary = SharedStore::inspect(database);
   if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_whole && directory.is_moving_out()) {
+  if (!summary->is_complete && directory.is_moving_out()) {
     return rename_if(clean_up(directory, digest_of_store(directory.new_store())),
                      directory.new_store(), directory.store());
   }
-  if (!summary->is_whole) return no_whole_mesh(directory);
+  if (!summary->is_complete) return incomplete_mesh(directory);
   if (summary->is_empty) return fail(Code::not_found, "there is no mesh in the database");
   const SharedNote note = parse_shared_note(summary->note);
   Result<> fits = check_database(directory, note, false);

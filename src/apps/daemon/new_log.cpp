@@ -19,7 +19,7 @@ using VerifierKeys = std::vector<log::VerifierKey>;
 constexpr std::chrono::milliseconds kNewLogPollInterval{500};
 
 Result<VerifierKeys> claim_log(MeshGuard& guard, store::Backend& records,
-                               store::SharedStore::Lead* lead) {
+                               store::SharedStore::Leadership* lead) {
   const auto keys = guard.claim(records, lead);
   if (!keys) return std::unexpected(keys.error());
   return verifiers_of(*keys);

@@ -20,7 +20,7 @@ constexpr std::chrono::seconds kInterval{1};
 constexpr std::size_t kNamed = 5;
 constexpr coordinator::EventFilter kNodesOnly{.owner = {}, .tasks = false, .rounds = false};
 
-std::string_view words_for(mesh::NodeStatus status) {
+std::string_view status_text(mesh::NodeStatus status) {
   switch (status) {
     case mesh::NodeStatus::online:
       return "online";
@@ -36,7 +36,7 @@ std::string_view words_for(mesh::NodeStatus status) {
 
 std::string line_for(mesh::NodeStatus status, const std::vector<std::string_view>& nodes) {
   std::string line = nodes.size() == 1 ? "node is " : std::to_string(nodes.size()) + " nodes are ";
-  line += words_for(status);
+  line += status_text(status);
   for (std::size_t i = 0; i < nodes.size() && i < kNamed; ++i) {
     line += i == 0 ? ": " : ", ";
     line += nodes[i];

@@ -16,7 +16,7 @@
 namespace vcp::daemon {
 namespace {
 
-std::string whereabouts(const store::SharedStore& store) {
+std::string standby_status(const store::SharedStore& store) {
   const std::string leader = store.leader();
   std::string text = leader.empty() ? "this coordinator stands by, and has found no leader yet"
                                     : "this coordinator stands by for " + leader;
@@ -52,16 +52,16 @@ std::string lead_metrics(bool leads, std::uint64_t position) {
          std::to_string(position) + "\n";
 }
 
-Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(store::SharedStore& store,
-                                                           http::ServerOptions& options,
-                                                           std::string url,
-                                                           Supervisor& supervisor) {
+Result<std::unique_ptr<store::SharedStore::Leadership>> stand_by(store::SharedStore& store,
+                                                                 http::ServerOptions& options,
+                                                                 std::string url,
+                                                                 Supervisor& supervisor) {
   if (supervisor.is_stopping()) return nullptr;
   asio::io_context io(1);
   http::ServerOptions standing_by = options;
   standing_by.unavailable = [&store](std::string_view path) -> std::optional<std::string> {
     if (path == "/healthz" || path == "/metrics") return std::nullopt;
-    return whereabouts(store);
+    return standby_status(store);
   };
   const auto nobody = [](const std::optional<Digest>&) { return std::optional<http::Principal>(); };
   auto server = http::Server::listen(io, std::move(standing_by), routes(store), nobody);
@@ -72,10 +72,10 @@ Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(store::SharedStore& s
   }
   if (url.empty()) url = listens;
 
-  std::function<std::string()> status = [&store] { return whereabouts(store); };
+  std::function<std::string()> status = [&store] { return standby_status(store); };
   supervisor.report_ready(status());
   asio::co_spawn(io, supervisor.feed_watchdog(std::move(status)), asio::detached);
-  Result<std::unique_ptr<store::SharedStore::Lead>> lead;
+  Result<std::unique_ptr<store::SharedStore::Leadership>> lead;
   std::jthread election([&] {
     lead = store.stand_by(url, supervisor.stop_token());
     io.stop();

@@ -16,7 +16,7 @@ namespace vcp::daemon {
 /// Meanwhile, serves /healthz and /metrics, and responds to all other requests with the leader's
 /// URL. `url` is this coordinator's public URL; if it is empty, the listen address is used. The
 /// port that was bound is written to `options`, so that it stays the same after the election.
-[[nodiscard]] Result<std::unique_ptr<store::SharedStore::Lead>> stand_by(
+[[nodiscard]] Result<std::unique_ptr<store::SharedStore::Leadership>> stand_by(
     store::SharedStore& store, http::ServerOptions& options, std::string url,
     Supervisor& supervisor);
 

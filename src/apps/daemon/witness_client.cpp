@@ -90,18 +90,18 @@ Result<std::unique_ptr<WitnessClient>> WitnessClient::open(const WitnessAddress&
   return opened;
 }
 
-Result<WitnessClient::Answer> WitnessClient::add_checkpoint(const Request& request,
-                                                            const std::stop_token& stop) {
+Result<WitnessClient::Response> WitnessClient::add_checkpoint(const Request& request,
+                                                              const std::stop_token& stop) {
   const Result<client::Response> response = post(add_checkpoint_body(request), stop);
   if (!response) return std::unexpected(response.error());
   if (response->status == 200) {
     Result<std::string> line = log::extract_cosignature(request.checkpoint, response->body, key_);
     if (!line) return std::unexpected(line.error());
-    return Answer{.cosignature = std::move(*line)};
+    return Response{.cosignature = std::move(*line)};
   }
   if (response->status == 409) {
     const std::optional<std::uint64_t> size = parse_witness_size(response->body);
-    if (size && *size != request.old_size) return Answer{.old_size = size};
+    if (size && *size != request.old_size) return Response{.old_size = size};
   }
   return witness_refusal(request, *response);
 }

@@ -37,7 +37,7 @@ class WitnessClient {
   };
 
   /// Either a cosignature, or the size to retry with.
-  struct Answer {
+  struct Response {
     std::string cosignature = {};  ///< a verified signature line
     std::optional<std::uint64_t> old_size = {};
   };
@@ -48,7 +48,8 @@ class WitnessClient {
 
   /// Asks the witness to cosign a checkpoint. Fails with `conflict` only if the witness has
   /// cosigned a different tree of `old_size` leaves. Fails promptly once a stop is requested.
-  [[nodiscard]] Result<Answer> add_checkpoint(const Request& request, const std::stop_token& stop);
+  [[nodiscard]] Result<Response> add_checkpoint(const Request& request,
+                                                const std::stop_token& stop);
 
  private:
   WitnessClient(log::WitnessKey key, std::chrono::milliseconds timeout);

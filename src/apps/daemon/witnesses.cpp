@@ -94,17 +94,17 @@ void Witnesses::run(std::size_t index, const std::stop_token& stop) {
   SystemRandom random;
   client::Backoff backoff(random, interval_, interval_ * kLongestBackoffIntervals);
   while (const std::shared_ptr<Entry> entry = wait_for_checkpoint(index, stop)) {
-    Result<WitnessClient::Answer> answer = send(index, *entry, stop);
+    Result<WitnessClient::Response> response = send(index, *entry, stop);
     if (stop.stop_requested() || !leads_()) continue;
 
     std::unique_lock lock(mutex_);
-    if (answer && !answer->old_size) {
-      record_cosignature(index, entry, std::move(answer->cosignature));
+    if (response && !response->old_size) {
+      record_cosignature(index, entry, std::move(response->cosignature));
       backoff.reset();
       continue;
     }
     const Result<> corrected =
-        answer ? record_old_size(index, *answer->old_size) : std::unexpected(answer.error());
+        response ? record_old_size(index, *response->old_size) : std::unexpected(response.error());
     if (corrected) continue;
     record_failure(index, corrected.error());
     sleep_.wait_for(lock, stop, backoff.next(), [] { return false; });
@@ -130,8 +130,8 @@ std::shared_ptr<Witnesses::Entry> Witnesses::wait_for_checkpoint(std::size_t ind
   return nullptr;
 }
 
-Result<WitnessClient::Answer> Witnesses::send(std::size_t index, const Entry& entry,
-                                              const std::stop_token& stop) {
+Result<WitnessClient::Response> Witnesses::send(std::size_t index, const Entry& entry,
+                                                const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   const std::uint64_t old_size = checkpoints_.old_size(index);
   lock.unlock();

@@ -74,8 +74,8 @@ class Witnesses {
   void run(std::size_t index, const std::stop_token& stop);
   [[nodiscard]] std::shared_ptr<Entry> wait_for_checkpoint(std::size_t index,
                                                            const std::stop_token& stop);
-  [[nodiscard]] Result<WitnessClient::Answer> send(std::size_t index, const Entry& entry,
-                                                   const std::stop_token& stop);
+  [[nodiscard]] Result<WitnessClient::Response> send(std::size_t index, const Entry& entry,
+                                                     const std::stop_token& stop);
   [[nodiscard]] Result<> record_old_size(std::size_t index, std::uint64_t size);
   void record_cosignature(std::size_t index, const std::shared_ptr<Entry>& entry, std::string line);
   void record_failure(std::size_t index, const Error& error);

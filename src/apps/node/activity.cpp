@@ -32,33 +32,33 @@ void write_run(json::Writer& writer, const Run& run) {
   writer.end_object();
 }
 
-std::string text(const json::Value& object, std::string_view name) {
+std::string text_member(const json::Value& object, std::string_view name) {
   const auto member = object.find(name);
   return member ? member->as_string().value_or("") : "";
 }
 
-std::uint64_t number(const json::Value& object, std::string_view name) {
+std::uint64_t number_member(const json::Value& object, std::string_view name) {
   const auto member = object.find(name);
   return member ? member->as_uint64().value_or(0) : 0;
 }
 
-Time time(const json::Value& object, std::string_view name) {
-  return parse_rfc3339(text(object, name)).value_or(Time{});
+Time time_member(const json::Value& object, std::string_view name) {
+  return parse_rfc3339(text_member(object, name)).value_or(Time{});
 }
 
 Cost read_cost(const json::Value& object) {
-  return {.tasks = number(object, "tasks"),
-          .time = std::chrono::milliseconds(number(object, "time_ms")),
-          .gas = number(object, "gas"),
-          .last = time(object, "last_at")};
+  return {.tasks = number_member(object, "tasks"),
+          .time = std::chrono::milliseconds(number_member(object, "time_ms")),
+          .gas = number_member(object, "gas"),
+          .last = time_member(object, "last_at")};
 }
 
 Run read_run(const json::Value& object) {
-  return {.task_id = text(object, "task_id"),
-          .owner = text(object, "owner"),
-          .module_id = text(object, "module_id"),
-          .began = time(object, "began_at"),
-          .status = text(object, "status"),
+  return {.task_id = text_member(object, "task_id"),
+          .owner = text_member(object, "owner"),
+          .module_id = text_member(object, "module_id"),
+          .began = time_member(object, "began_at"),
+          .status = text_member(object, "status"),
           .cost = read_cost(object)};
 }
 
@@ -118,13 +118,13 @@ Result<Activity> Activity::parse(std::string_view json) {
   const auto running = object->find("running");
   const auto latest = object->find("latest");
   if (!owners || !running || !latest) return fail(Code::malformed, "not a node activity record");
-  Activity activity{.node_id = text(*object, "node_id"),
-                    .coordinator = text(*object, "coordinator"),
-                    .state = text(*object, "state"),
-                    .failure = text(*object, "failure"),
-                    .since = time(*object, "since")};
+  Activity activity{.node_id = text_member(*object, "node_id"),
+                    .coordinator = text_member(*object, "coordinator"),
+                    .state = text_member(*object, "state"),
+                    .failure = text_member(*object, "failure"),
+                    .since = time_member(*object, "since")};
   for (const json::Item& item : *owners) {
-    activity.owners.emplace(text(item.value, "owner"), read_cost(item.value));
+    activity.owners.emplace(text_member(item.value, "owner"), read_cost(item.value));
   }
   for (const json::Item& item : *running) {
     activity.running.emplace(activity.running.size(), read_run(item.value));

@@ -26,13 +26,13 @@ namespace {
 constexpr const char* kMachineFile = "machine";
 
 /// Returns the contents of that file. The machine id is confidential, so only its hash is stored.
-std::string mark_of(const std::string& machine_id) {
+std::string hash_of_machine_id(const std::string& machine_id) {
   return sha256("vcp-node " + machine_id).hex();
 }
 
 std::string machine_id() { return first_line("/etc/machine-id").value_or(""); }
 
-Result<fs::path> usual_parent() {
+Result<fs::path> default_parent() {
   const char* state = std::getenv("XDG_STATE_HOME");
   const char* home = std::getenv("HOME");
   if (state != nullptr && *state == '/') return fs::path(state) / "vcp-node";
@@ -42,13 +42,13 @@ Result<fs::path> usual_parent() {
 
 /// Returns the candidate directories for this machine's node: first the ones that it used before,
 /// then the one named after the host.
-std::vector<fs::path> own_dirs(const fs::path& parent, const std::string& host,
-                               const std::string& machine) {
+std::vector<fs::path> machine_dirs(const fs::path& parent, const std::string& host,
+                                   const std::string& machine) {
   std::vector<fs::path> found;
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(parent, ignored)) {
     const auto mark = first_line(entry.path() / kMachineFile);
-    if (mark && *mark == mark_of(machine)) found.push_back(entry.path());
+    if (mark && *mark == hash_of_machine_id(machine)) found.push_back(entry.path());
   }
   std::ranges::sort(found);
   if (std::ranges::find(found, parent / host) == found.end()) found.push_back(parent / host);
@@ -72,13 +72,13 @@ std::string default_node_id() {
 }
 
 Result<fs::path> default_data_dir(const std::string& node_id) {
-  auto parent = usual_parent();
+  auto parent = default_parent();
   if (!parent) return parent;
   if (!node_id.empty()) return *parent / node_id;
-  return own_dirs(*parent, default_node_id(), machine_id()).front();
+  return machine_dirs(*parent, default_node_id(), machine_id()).front();
 }
 
-Result<> take_data_dir(const fs::path& directory) {
+Result<> lock_data_dir(const fs::path& directory) {
   std::error_code ec;
   bool is_new = fs::create_directories(directory, ec);
   if (!ec && is_new) fs::permissions(directory, fs::perms::owner_all, ec);
@@ -95,7 +95,7 @@ Result<> take_data_dir(const fs::path& directory) {
   return {};
 }
 
-bool is_taken(const fs::path& directory) {
+bool is_locked(const fs::path& directory) {
   const int lock = open((directory / "lock").c_str(), O_RDONLY | O_CLOEXEC);
   if (lock < 0) return false;
   const bool taken = flock(lock, LOCK_SH | LOCK_NB) != 0;
@@ -103,26 +103,27 @@ bool is_taken(const fs::path& directory) {
   return taken;
 }
 
-Result<fs::path> take_own_dir(const fs::path& parent, const std::string& host,
-                              const std::string& machine_id) {
+Result<fs::path> lock_machine_dir(const fs::path& parent, const std::string& host,
+                                  const std::string& machine_id) {
   Result<> taken;
-  for (const fs::path& directory : own_dirs(parent, host, machine_id)) {
-    taken = take_data_dir(directory);
-    if (taken) taken = replace_file(directory / kMachineFile, mark_of(machine_id) + "\n");
+  for (const fs::path& directory : machine_dirs(parent, host, machine_id)) {
+    taken = lock_data_dir(directory);
+    if (taken)
+      taken = replace_file(directory / kMachineFile, hash_of_machine_id(machine_id) + "\n");
     if (taken) return directory;
     if (taken.error().code != Code::conflict) break;
   }
   return std::unexpected(taken.error());
 }
 
-Result<fs::path> take_dir_of(const std::string& data_dir, const std::string& node_id) {
+Result<fs::path> lock_node_dir(const std::string& data_dir, const std::string& node_id) {
   if (data_dir.empty() && node_id.empty()) {
-    const auto parent = usual_parent();
-    return parent ? take_own_dir(*parent, default_node_id(), machine_id()) : parent;
+    const auto parent = default_parent();
+    return parent ? lock_machine_dir(*parent, default_node_id(), machine_id()) : parent;
   }
   auto directory = data_dir.empty() ? default_data_dir(node_id) : Result<fs::path>(data_dir);
   if (!directory) return directory;
-  if (const Result<> taken = take_data_dir(*directory); !taken) {
+  if (const Result<> taken = lock_data_dir(*directory); !taken) {
     return std::unexpected(taken.error());
   }
   return directory;

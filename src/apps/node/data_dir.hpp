@@ -21,19 +21,19 @@ namespace vcp::node {
 
 /// Creates the directory and locks it until this process exits. Fails with `conflict` if another
 /// process holds the lock.
-[[nodiscard]] Result<> take_data_dir(const std::filesystem::path& directory);
+[[nodiscard]] Result<> lock_data_dir(const std::filesystem::path& directory);
 
 /// Returns true if a process has locked the directory.
-[[nodiscard]] bool is_taken(const std::filesystem::path& directory);
+[[nodiscard]] bool is_locked(const std::filesystem::path& directory);
 
 /// Locks the directory in `parent` that belongs to the machine with this `machine_id`. If the id is
 /// empty, as in containers, any unlocked directory of a machine without an id may be used.
-[[nodiscard]] Result<std::filesystem::path> take_own_dir(const std::filesystem::path& parent,
-                                                         const std::string& host,
-                                                         const std::string& machine_id);
+[[nodiscard]] Result<std::filesystem::path> lock_machine_dir(const std::filesystem::path& parent,
+                                                             const std::string& host,
+                                                             const std::string& machine_id);
 
 /// Locks and returns the data directory for these settings, either of which may be empty.
-[[nodiscard]] Result<std::filesystem::path> take_dir_of(const std::string& data_dir,
-                                                        const std::string& node_id);
+[[nodiscard]] Result<std::filesystem::path> lock_node_dir(const std::string& data_dir,
+                                                          const std::string& node_id);
 
 }  // namespace vcp::node

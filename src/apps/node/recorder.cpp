@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 constexpr auto kSaveInterval = 2s;
 
 /// The maximum number of runs per minute that are logged individually.
-constexpr std::size_t kLinesAMinute = 20;
+constexpr std::size_t kMaxLinesPerMinute = 20;
 
 std::string describe(const Cost& cost) {
   return fmt::format("{:.3f} s, {:.3g} gas", std::chrono::duration<double>(cost.time).count(),
@@ -56,7 +56,7 @@ void Recorder::close() {
   writer_.request_stop();
   writer_.join();
   set_state("has stopped");
-  log_rest();
+  log_summary();
   save();
 }
 
@@ -119,7 +119,7 @@ void Recorder::end(std::uint64_t number, const agent::Report& report) {
 }
 
 void Recorder::log(const Run& run) {
-  if (lines_ == kLinesAMinute) {
+  if (lines_ == kMaxLinesPerMinute) {
     rest_.add(run.cost);
     return;
   }
@@ -129,7 +129,7 @@ void Recorder::log(const Run& run) {
 }
 
 /// Logs one summary line for the past minute's runs that were not logged individually.
-void Recorder::log_rest() {
+void Recorder::log_summary() {
   const std::lock_guard lock(mutex_);
   lines_ = 0;
   const Cost rest = std::exchange(rest_, {});
@@ -146,7 +146,7 @@ void Recorder::write(const std::stop_token& stop) {
     }
     if (const auto now = std::chrono::steady_clock::now(); now >= minute_began + 1min) {
       minute_began = now;
-      log_rest();
+      log_summary();
     }
     save();
   }

@@ -41,7 +41,7 @@ class Recorder {
   std::uint64_t begin(const agent::Lease& lease);
   void end(std::uint64_t run, const agent::Report& report);
   void log(const Run& run);
-  void log_rest();
+  void log_summary();
   void write(const std::stop_token& stop);
   void save();
 

@@ -18,7 +18,7 @@ namespace {
 
 /// Periodically reports the node's state to the recorder and to systemd. This also feeds systemd's
 /// watchdog, which shows that the event loop is running.
-Async<void> keep_informed(const agent::Agent& agent, Recorder& recorder) {
+Async<void> report_status_loop(const agent::Agent& agent, Recorder& recorder) {
   using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                            asio::wait_traits<std::chrono::steady_clock>, Executor>;
   auto executor = co_await asio::this_coro::executor;
@@ -74,7 +74,7 @@ Result<> serve(asio::io_context& io, agent::Agent& agent, Recorder& recorder) {
     if (thrown) std::rethrow_exception(thrown);
   };
   asio::co_spawn(io, log_hangups(), rethrow);
-  asio::co_spawn(io, keep_informed(agent, recorder), rethrow);
+  asio::co_spawn(io, report_status_loop(agent, recorder), rethrow);
   Result<> result;
   asio::co_spawn(io, agent.run(), [&](std::exception_ptr thrown, Result<> value) {
     if (thrown) std::rethrow_exception(thrown);

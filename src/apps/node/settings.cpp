@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
-constexpr std::uint64_t kLeastMemoryMb = 64;
+constexpr std::uint64_t kMinMemoryMb = 64;
 constexpr std::uint32_t kMaxSlots = 4096;
 
 /// Enough to keep the threads busy with short tasks, even if the coordinator is halfway around the
@@ -75,7 +75,7 @@ void declare(CLI::App& app, Settings& settings) {
       ->capture_default_str();
   app.add_option("--memory-mb", settings.memory_mb,
                  "total memory for running tasks (default: half of the machine's memory)")
-      ->check(CLI::Range(kLeastMemoryMb, std::uint64_t{10'000'000}));
+      ->check(CLI::Range(kMinMemoryMb, std::uint64_t{10'000'000}));
   app.add_option("--cpu-percent", settings.cpu_percent,
                  "limit on average CPU usage, as a percentage of all cores")
       ->check(CLI::Range(1.0, 100.0))
@@ -165,7 +165,7 @@ Result<agent::AgentOptions> to_options(const Settings& settings, const agent::Ma
     options.rest = std::max(threads / given_cores - 1, 0.0);
   }
   options.memory_mb = settings.memory_mb != 0 ? settings.memory_mb
-                                              : std::max(machine.memory_mb() / 2, kLeastMemoryMb);
+                                              : std::max(machine.memory_mb() / 2, kMinMemoryMb);
   options.cache_bytes = settings.disk_mb * kMiB / 2;  // the other half is for compiled modules
   options.heartbeat_interval = std::chrono::seconds(settings.heartbeat_sec);
   options.grace = std::chrono::seconds(settings.grace_sec);

@@ -131,7 +131,7 @@ Result<> print_status(const Settings& settings, bool as_json, std::ostream& out)
   const std::string json{std::istreambuf_iterator<char>(stream), {}};
   auto activity = Activity::parse(json);
   if (!activity) return fail(Code::corrupt, file.string() + ": " + activity.error().message);
-  if (!is_taken(*directory)) {  // the node may have been killed
+  if (!is_locked(*directory)) {  // the node may have been killed
     activity->state = "has stopped";
     activity->running.clear();
   }

@@ -93,7 +93,7 @@ bool is_mount_point(int parent, const char* name) {
 }
 
 /// Returns true if every symbolic link in `path` is owned by root. `links` counts the links.
-bool has_only_links_of_root(int parent, const fs::path& path, int& links) {
+bool has_only_root_owned_links(int parent, const fs::path& path, int& links) {
   fs::path way;
   for (const fs::path& name : path) {
     way /= name;
@@ -103,7 +103,7 @@ bool has_only_links_of_root(int parent, const fs::path& path, int& links) {
     if (status->st_uid != 0 || ++links > kMaxLinks) return false;
     std::array<char, PATH_MAX + 1> target{};
     if (::readlinkat(parent, way.c_str(), target.data(), PATH_MAX) < 0) return false;
-    if (!has_only_links_of_root(parent, way.parent_path() / target.data(), links)) return false;
+    if (!has_only_root_owned_links(parent, way.parent_path() / target.data(), links)) return false;
   }
   return true;
 }
@@ -114,7 +114,7 @@ bool is_provided_by_root(int parent, const char* name) {
   const std::optional<Status> own = status_of(parent, name, AT_SYMLINK_NOFOLLOW);
   if (!target || !own || !S_ISREG(target->st_mode)) return false;
   int links = 0;
-  return S_ISLNK(own->st_mode) ? has_only_links_of_root(parent, name, links)
+  return S_ISLNK(own->st_mode) ? has_only_root_owned_links(parent, name, links)
                                : is_mount_point(parent, name);
 }
 
@@ -341,7 +341,7 @@ void join_groups_of(const Status& owner) {
 
 /// Regains the capability to read any file. Containers usually lack that capability, so this falls
 /// back to the one for reading and writing any file.
-Result<> regain_reading() {
+Result<> regain_read_capability() {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
   std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
   if (::syscall(SYS_capget, &header, sets.data()) == 0) {
@@ -399,7 +399,7 @@ Result<> enter_as_owner(DIR* directory, const fs::path& path, const Status& owne
   join_groups_of(owner);
   VCP_CHECK(set_file_system_ids(owner.st_uid, owner.st_gid));
   const Result<> usable = check.run(directory, path, owner, needed);
-  return usable ? regain_reading() : usable;
+  return usable ? regain_read_capability() : usable;
 }
 
 }  // namespace

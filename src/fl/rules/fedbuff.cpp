@@ -37,7 +37,7 @@ RuleType fedbuff() {
   return {.info = {.name = "fedbuff",
                    .parameters = {{.name = "buffer_size", .interval = {1, 1e6}, .integer = true},
                                   {.name = "eta", .interval = {0, 1e6, true}}},
-                   .takes_stale_updates = true,
+                   .accepts_stale_updates = true,
                    .allows_privacy = false},
           .defaults =
               [](const Strategy&, std::uint64_t min_clients) {

@@ -23,7 +23,7 @@ using Resolved = Result<std::vector<Endpoint>>;
 
 /// The delay after starting an attempt before the next address is tried in parallel.
 constexpr std::chrono::milliseconds kHeadStart{200};
-constexpr std::chrono::seconds kLongestConnect{10};
+constexpr std::chrono::seconds kConnectTimeout{10};
 constexpr int kConnectPollMs = 10;
 
 std::string connect_failure(const Endpoint& endpoint, std::string_view cause) {
@@ -81,14 +81,14 @@ class ConnectRace {
     for (const std::future<Resolved>& lookup : lookups_) lookup.wait_until(until);
   }
 
-  Result<LibpqConnection> run(const Patience& patience) {
+  Result<LibpqConnection> run(const WaitPolicy& wait_policy) {
     const SteadyClock::time_point begun = SteadyClock::now();
     while (!lookups_.empty() || !untried_.empty() || !attempts_.empty()) {
       collect_addresses();
       if (!untried_.empty() && SteadyClock::now() >= next_start_) start_next();
       if (LibpqConnection connected = advance()) return connected;
       const SteadyClock::duration waited = SteadyClock::now() - begun;
-      if (waited >= kLongestConnect || !patience(waited)) break;
+      if (waited >= kConnectTimeout || !wait_policy(waited)) break;
     }
     for (const Attempt& attempt : attempts_) {
       failures_ += connect_failure(attempt.endpoint, "no answer in time");
@@ -170,8 +170,8 @@ class ConnectRace {
 }  // namespace
 
 Result<LibpqConnection> connect_to_primary(const DatabaseUrl& url, Endpoint& last,
-                                           const Patience& patience) {
-  return ConnectRace(url, last).run(patience);
+                                           const WaitPolicy& wait_policy) {
+  return ConnectRace(url, last).run(wait_policy);
 }
 
 }  // namespace vcp::store

@@ -14,7 +14,7 @@ namespace vcp::store {
 
 /// A callback invoked periodically while the database is not responding, with the time waited so
 /// far. Returns true to keep waiting.
-using Patience = std::function<bool(std::chrono::steady_clock::duration silence)>;
+using WaitPolicy = std::function<bool(std::chrono::steady_clock::duration silence)>;
 
 struct FinishConnection {
   void operator()(PGconn* connection) const { PQfinish(connection); }
@@ -25,6 +25,6 @@ using LibpqConnection = std::unique_ptr<PGconn, FinishConnection>;
 /// this overlaps the attempts (as in RFC 8305), so a dead address costs little time. Tries `last`
 /// first if the URL still resolves to it, and sets `last` to the server that it connected to.
 [[nodiscard]] Result<LibpqConnection> connect_to_primary(const DatabaseUrl& url, Endpoint& last,
-                                                         const Patience& patience);
+                                                         const WaitPolicy& wait_policy);
 
 }  // namespace vcp::store

@@ -17,7 +17,7 @@
 namespace vcp::store {
 namespace {
 
-constexpr int kAskPatienceMs = 50;
+constexpr int kPollIntervalMs = 50;
 constexpr int kBinary = 1;
 
 // Sets every parameter that this code relies on, overriding the server, the database, the role, the
@@ -97,20 +97,21 @@ std::string_view Connection::Rows::bytes(int row, int column) const {
           static_cast<std::size_t>(PQgetlength(result_.get(), row, column))};
 }
 
-Connection::Connection(LibpqConnection connection, Patience patience)
-    : connection_(std::move(connection)), patience_(std::move(patience)) {}
+Connection::Connection(LibpqConnection connection, WaitPolicy wait_policy)
+    : connection_(std::move(connection)), wait_policy_(std::move(wait_policy)) {}
 
-Result<Connection> Connection::open(const std::string& url, Patience patience) {
+Result<Connection> Connection::open(const std::string& url, WaitPolicy wait_policy) {
   Endpoint last;
-  return open(url, std::move(patience), last);
+  return open(url, std::move(wait_policy), last);
 }
 
-Result<Connection> Connection::open(const std::string& url, Patience patience, Endpoint& last) {
+Result<Connection> Connection::open(const std::string& url, WaitPolicy wait_policy,
+                                    Endpoint& last) {
   const Result<DatabaseUrl> parsed = DatabaseUrl::parse(url);
   if (!parsed) return std::unexpected(parsed.error());
-  Result<LibpqConnection> connected = connect_to_primary(*parsed, last, patience);
+  Result<LibpqConnection> connected = connect_to_primary(*parsed, last, wait_policy);
   if (!connected) return std::unexpected(connected.error());
-  Connection made(std::move(*connected), std::move(patience));
+  Connection made(std::move(*connected), std::move(wait_policy));
   if (const Result<> ready = made.set_up(); !ready) return std::unexpected(ready.error());
   return made;
 }
@@ -151,7 +152,7 @@ Result<> Connection::for_each(const char* statement, Values values,
   if (PQsetSingleRowMode(connection_.get()) != 1) return failure();
   while (true) {
     // A steady stream of rows never triggers a wait, so check for a stop request here too.
-    if (!patience_({})) return database_error("the query was abandoned");
+    if (!wait_policy_({})) return database_error("the query was abandoned");
     const Result<PGresult*> result = next_result();
     if (!result) return std::unexpected(result.error());
     if (*result == nullptr) return {};
@@ -203,10 +204,10 @@ Result<> Connection::wait(short events) {
   pollfd socket{.fd = PQsocket(connection_.get()), .events = events, .revents = 0};
   const auto since = std::chrono::steady_clock::now();
   while (true) {
-    const int ready = ::poll(&socket, 1, kAskPatienceMs);
+    const int ready = ::poll(&socket, 1, kPollIntervalMs);
     if (ready > 0) return {};
     if (ready < 0 && errno != EINTR) return database_error(std::generic_category().message(errno));
-    if (!patience_(std::chrono::steady_clock::now() - since))
+    if (!wait_policy_(std::chrono::steady_clock::now() - since))
       return database_error("no answer in time");
   }
 }

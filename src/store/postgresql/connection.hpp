@@ -56,11 +56,11 @@ class Connection {
 
   /// Connects and sets the session parameters. Fails with `invalid` if the URL cannot be parsed.
   /// For `last`, see `connect_to_primary`.
-  [[nodiscard]] static Result<Connection> open(const std::string& url, Patience patience);
-  [[nodiscard]] static Result<Connection> open(const std::string& url, Patience patience,
+  [[nodiscard]] static Result<Connection> open(const std::string& url, WaitPolicy wait_policy);
+  [[nodiscard]] static Result<Connection> open(const std::string& url, WaitPolicy wait_policy,
                                                Endpoint& last);
 
-  void set_patience(Patience patience) { patience_ = std::move(patience); }
+  void set_wait_policy(WaitPolicy wait_policy) { wait_policy_ = std::move(wait_policy); }
 
   /// Runs one statement.
   [[nodiscard]] Result<Rows> run(const char* statement, Values values = {});
@@ -81,7 +81,7 @@ class Connection {
   [[nodiscard]] bool warned() const { return *warned_; }
 
  private:
-  Connection(LibpqConnection connection, Patience patience);
+  Connection(LibpqConnection connection, WaitPolicy wait_policy);
 
   [[nodiscard]] Result<> send(const char* statement, Values values);
   [[nodiscard]] Result<> set_up();
@@ -92,7 +92,7 @@ class Connection {
 
   std::unique_ptr<bool> warned_ = std::make_unique<bool>(false);  // libpq needs a stable address
   LibpqConnection connection_;
-  Patience patience_;
+  WaitPolicy wait_policy_;
 };
 
 }  // namespace vcp::store

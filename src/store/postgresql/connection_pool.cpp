@@ -3,24 +3,24 @@
 
 namespace vcp::store {
 
-Result<Connection> ConnectionPool::take(Patience patience) {
-  if (std::optional<Connection> idle = take_idle(patience)) return std::move(*idle);
+Result<Connection> ConnectionPool::take(WaitPolicy wait_policy) {
+  if (std::optional<Connection> idle = take_idle(wait_policy)) return std::move(*idle);
   std::unique_lock lock(mutex_);
   Endpoint endpoint = last_;
   lock.unlock();
-  Result<Connection> opened = Connection::open(url_, std::move(patience), endpoint);
+  Result<Connection> opened = Connection::open(url_, std::move(wait_policy), endpoint);
   lock.lock();
   cannot_connect_ = !opened;
   if (opened) last_ = std::move(endpoint);
   return opened;
 }
 
-std::optional<Connection> ConnectionPool::take_idle(Patience patience) {
+std::optional<Connection> ConnectionPool::take_idle(WaitPolicy wait_policy) {
   const std::lock_guard lock(mutex_);
   if (idle_.empty()) return std::nullopt;
   Connection connection = std::move(idle_.back());
   idle_.pop_back();
-  connection.set_patience(std::move(patience));
+  connection.set_wait_policy(std::move(wait_policy));
   return connection;
 }
 
@@ -34,8 +34,9 @@ void ConnectionPool::close_idle() {
   idle_.clear();
 }
 
-Result<> ConnectionPool::use(Patience patience, const std::function<Result<>(Connection&)>& work) {
-  Result<Connection> connection = take(std::move(patience));
+Result<> ConnectionPool::use(WaitPolicy wait_policy,
+                             const std::function<Result<>(Connection&)>& work) {
+  Result<Connection> connection = take(std::move(wait_policy));
   if (!connection) return std::unexpected(connection.error());
   Result<> done = work(*connection);
   if (done) {

@@ -19,8 +19,8 @@ class ConnectionPool {
   explicit ConnectionPool(std::string url) : url_(std::move(url)) {}
 
   /// Returns the most recently used idle connection, or opens a new one.
-  [[nodiscard]] Result<Connection> take(Patience patience);
-  [[nodiscard]] std::optional<Connection> take_idle(Patience patience);
+  [[nodiscard]] Result<Connection> take(WaitPolicy wait_policy);
+  [[nodiscard]] std::optional<Connection> take_idle(WaitPolicy wait_policy);
 
   /// Returns a connection to the pool. It must be healthy and not inside a transaction.
   void give_back(Connection connection);
@@ -29,7 +29,8 @@ class ConnectionPool {
   void close_idle();
 
   /// Runs `work` with a connection. On failure, closes it, which aborts its transaction.
-  [[nodiscard]] Result<> use(Patience patience, const std::function<Result<>(Connection&)>& work);
+  [[nodiscard]] Result<> use(WaitPolicy wait_policy,
+                             const std::function<Result<>(Connection&)>& work);
 
   /// Returns whether the last attempt to open a connection failed.
   [[nodiscard]] bool cannot_connect() const { return cannot_connect_; }

@@ -26,7 +26,8 @@ Result<> for_each_record(const Backend& records, Visit visit) {
     Result<> visited;
     const Result<> scanned = records.scan(
         table, "", "", Order::ascending, [&](std::string_view key, std::string_view value) {
-          if (!is_of_copy(table, key)) visited = visit(table, key, as_copied(table, key, value));
+          if (!is_replica_metadata(table, key))
+            visited = visit(table, key, as_copied(table, key, value));
           return visited.has_value();
         });
     if (!scanned) return scanned;

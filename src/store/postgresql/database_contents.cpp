@@ -11,7 +11,7 @@ namespace vcp::store {
 namespace {
 
 /// The time limit for a round of removals, whose thread must also probe for the end of outages.
-constexpr std::chrono::seconds kLongestRoundOfRemovals{1};
+constexpr std::chrono::seconds kRemovalRoundLimit{1};
 
 }  // namespace
 
@@ -73,7 +73,7 @@ Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
 
 Result<> DatabaseContents::remove(const Digest& digest) {
   const Claim claim(*this, digest);
-  if (!leadership_.holds()) return lead_lost();
+  if (!lease_.holds()) return leadership_lost();
   if (log_.has_failed()) {
     return fail(Code::unavailable, "a commit with an unknown outcome may refer to it");
   }
@@ -81,9 +81,9 @@ Result<> DatabaseContents::remove(const Digest& digest) {
   Result<> erased;
   if (!health_.error(Work::removal)) {
     erased =
-        pool_.use(patience(), [&](Connection& connection) { return erase(connection, digest); });
+        pool_.use(wait_policy(), [&](Connection& connection) { return erase(connection, digest); });
     if (erased) return {};
-    if (!leadership_.holds()) return lead_lost();
+    if (!lease_.holds()) return leadership_lost();
   }
   const std::lock_guard lock(mutex_);
   leftovers_.insert(digest);
@@ -91,12 +91,12 @@ Result<> DatabaseContents::remove(const Digest& digest) {
   return {};
 }
 
-void DatabaseContents::remove_leftovers(const Patience& keeps_waiting) {
+void DatabaseContents::remove_leftovers(const WaitPolicy& keeps_waiting) {
   if (untried_.empty()) {
     const std::lock_guard lock(mutex_);
     untried_.assign(leftovers_.begin(), leftovers_.end());
   }
-  const auto until = std::chrono::steady_clock::now() + kLongestRoundOfRemovals;
+  const auto until = std::chrono::steady_clock::now() + kRemovalRoundLimit;
   while (!untried_.empty() && keeps_waiting({}) && std::chrono::steady_clock::now() < until) {
     const Digest digest = untried_.back();
     untried_.pop_back();
@@ -127,12 +127,12 @@ Result<> DatabaseContents::for_each(const std::function<void(const Digest&)>& vi
   });
 }
 
-Patience DatabaseContents::patience() const {
+WaitPolicy DatabaseContents::wait_policy() const {
   return [this](auto silence) { return retrier_.keeps_waiting(silence); };
 }
 
 Result<> DatabaseContents::run(Work work, const std::function<Result<>(Connection&)>& attempt) {
-  return retrier_.run(work, [&] { return pool_.use(patience(), attempt); });
+  return retrier_.run(work, [&] { return pool_.use(wait_policy(), attempt); });
 }
 
 /// Commits even if the content exists, since the standby may not have confirmed it yet. Piece sizes
@@ -171,11 +171,11 @@ Result<> DatabaseContents::erase(Connection& connection, const Digest& digest) {
 /// Commits the transaction only if this coordinator's term is still current, and locks the term.
 Result<> DatabaseContents::commit_as_leader(Connection& connection) {
   const auto leads =
-      connection.run("select from vcp_mesh where term = $1 for key share", {leadership_.term()});
+      connection.run("select from vcp_mesh where term = $1 for key share", {lease_.term()});
   if (!leads) return std::unexpected(leads.error());
   if (leads->count() == 1) return connection.commit("commit");
-  leadership_.lose();
-  return lead_lost();
+  lease_.lose();
+  return leadership_lost();
 }
 
 bool DatabaseContents::is_leftover(const Digest& digest) {

@@ -23,14 +23,9 @@ namespace vcp::store {
 /// transaction, so partial content is never visible.
 class DatabaseContents final : public ContentOrigin {
  public:
-  DatabaseContents(ConnectionPool& pool, Pacer& pacer, Leadership& leadership, Retrier& retrier,
+  DatabaseContents(ConnectionPool& pool, Pacer& pacer, LeaderLease& lease, Retrier& retrier,
                    Health& health, const SharedLog& log)
-      : pool_(pool),
-        pacer_(pacer),
-        leadership_(leadership),
-        retrier_(retrier),
-        health_(health),
-        log_(log) {}
+      : pool_(pool), pacer_(pacer), lease_(lease), retrier_(retrier), health_(health), log_(log) {}
 
   [[nodiscard]] Result<> put(const Digest& digest, const File& file) override;
   [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
@@ -43,12 +38,12 @@ class DatabaseContents final : public ContentOrigin {
 
   /// Retries the deletions that `remove` could not complete, for about a second or until one fails.
   /// The next call resumes with the next digest. Only one thread may call this at a time.
-  void remove_leftovers(const Patience& keeps_waiting);
+  void remove_leftovers(const WaitPolicy& keeps_waiting);
 
  private:
   class Claim;
 
-  [[nodiscard]] Patience patience() const;
+  [[nodiscard]] WaitPolicy wait_policy() const;
   [[nodiscard]] Result<> run(Work work, const std::function<Result<>(Connection&)>& attempt);
   [[nodiscard]] Result<> insert(Connection& connection, const Digest& digest, const File& file);
   [[nodiscard]] Result<> erase(Connection& connection, const Digest& digest);
@@ -57,7 +52,7 @@ class DatabaseContents final : public ContentOrigin {
 
   ConnectionPool& pool_;
   Pacer& pacer_;
-  Leadership& leadership_;
+  LeaderLease& lease_;
   Retrier& retrier_;
   Health& health_;
   const SharedLog& log_;

@@ -31,7 +31,7 @@ constexpr std::array kErrorClasses = {
 
 /// Checks the message too, because quotas and file size limits have no dedicated SQLSTATE, and
 /// libpq reports none for a failed connection.
-bool means_no_room(std::string_view message, std::string_view sqlstate) {
+bool is_out_of_space(std::string_view message, std::string_view sqlstate) {
   return sqlstate == "53100" || message.contains("could not extend file") ||
          message.contains("No space left on device");
 }
@@ -55,7 +55,7 @@ std::unexpected<Error> database_error(std::string_view message, std::string_view
     if (known != kErrorClasses.end()) text += "; " + std::string(known->advice);
     text += ')';
   }
-  return fail(means_no_room(message, sqlstate) ? Code::no_space : Code::unavailable,
+  return fail(is_out_of_space(message, sqlstate) ? Code::no_space : Code::unavailable,
               std::move(text));
 }
 
@@ -77,7 +77,7 @@ std::unexpected<Error> standby_did_not_confirm() {
   return database_error("its synchronous standby did not confirm a write");
 }
 
-std::unexpected<Error> lead_lost() {
+std::unexpected<Error> leadership_lost() {
   return fail(Code::unavailable, "this coordinator does not lead any more");
 }
 

@@ -23,6 +23,6 @@ namespace vcp::store {
 [[nodiscard]] std::unexpected<Error> standby_did_not_confirm();
 
 /// Returns the error for any operation attempted after leadership was lost.
-[[nodiscard]] std::unexpected<Error> lead_lost();
+[[nodiscard]] std::unexpected<Error> leadership_lost();
 
 }  // namespace vcp::store

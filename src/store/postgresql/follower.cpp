@@ -18,7 +18,7 @@ Follower::Follower(SharedTables& tables, const BootClock& clock, Random& random,
       url_(std::move(url)),
       check_(std::move(check)) {}
 
-Result<bool> Follower::look(bool may_lead) {
+Result<bool> Follower::poll(bool may_lead) {
   Result<Leader> leader = tables_.leader();
   if (!leader) return std::unexpected(leader.error());
   const BootClock::time_point now = clock_.now();
@@ -30,7 +30,7 @@ Result<bool> Follower::look(bool may_lead) {
   const Result<std::uint64_t> own = replica_.own_term();
   if (!own) return std::unexpected(own.error());
   const bool is_vacant = last_.url.empty() || (last_.term != 0 && *own == last_.term);
-  if (!is_vacant && clock_.now() < *since_ + kSilenceBeforeTakeOver) return false;
+  if (!is_vacant && clock_.now() < *since_ + kTakeoverTimeout) return false;
   return take_over();
 }
 
@@ -45,7 +45,7 @@ Result<> Follower::follow() {
         [this](Position covered) {
           // The log is truncated only up to the snapshot, so any later missing row was lost.
           const bool has_lost_rows = replica_.position().number >= covered.number;
-          return has_lost_rows ? replica_.set_aside() : replica_.begin_anew();
+          return has_lost_rows ? replica_.set_aside() : replica_.clear();
         },
         [this](std::string_view bytes) -> Result<> {
           const Result<Batch> batch = Batch::decode(std::string(bytes));

@@ -26,7 +26,7 @@ class Follower {
 
   /// Applies new log rows and takes over if possible. Call every `kFollowInterval`. Returns true if
   /// this coordinator is now the leader, with every acknowledged commit in its replica.
-  [[nodiscard]] Result<bool> look(bool may_lead = true);
+  [[nodiscard]] Result<bool> poll(bool may_lead = true);
 
   /// After a takeover, these return the new term and the time at which it was requested.
   [[nodiscard]] std::uint64_t term() const { return last_.term; }
@@ -47,6 +47,6 @@ class Follower {
   BootClock::time_point asked_;
 };
 
-inline constexpr BootClock::duration kBetweenLooks{200};
+inline constexpr BootClock::duration kFollowInterval{200};
 
 }  // namespace vcp::store

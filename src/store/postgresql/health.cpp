@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, kKindsOfWork> kWorkNames = {
 constexpr std::array kWrites = {Work::commit, Work::lead, Work::upload, Work::download};
 
 /// Limits the log lines per outage, because messages may differ in some detail each time.
-constexpr std::size_t kMostReasonsLogged = 6;
+constexpr std::size_t kMaxReasonsLogged = 6;
 
 }  // namespace
 
@@ -34,9 +34,9 @@ void Health::note(Work work, const Error& error, bool is_lasting) {
   Error reason = for_clients(error);
   const bool begins = !state.error && !has_write_error();
   const bool is_new = std::ranges::find(logged_, reason.message) == logged_.end();
-  if (begins || (is_new && logged_.size() < kMostReasonsLogged)) {
+  if (begins || (is_new && logged_.size() < kMaxReasonsLogged)) {
     spdlog::warn("cannot {}: {}", kWorkNames[std::to_underlying(work)], error.message);
-    if (is_new && logged_.size() < kMostReasonsLogged) logged_.push_back(reason.message);
+    if (is_new && logged_.size() < kMaxReasonsLogged) logged_.push_back(reason.message);
   }
   state.is_lasting = is_lasting || state.error.has_value();
   if (error.code == Code::no_space) ++state.no_space_failures;

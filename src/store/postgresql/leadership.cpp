@@ -5,7 +5,7 @@
 
 namespace vcp::store {
 
-bool Leadership::holds() const {
+bool LeaderLease::holds() const {
   BootClock::time_point until = until_;
   while (clock_.now() >= until) {
     // The caller may now shut down permanently, so a late renewal must not revive the lease.
@@ -14,7 +14,7 @@ bool Leadership::holds() const {
   return true;
 }
 
-Result<> Leadership::renew(SharedTables& tables) {
+Result<> LeaderLease::renew(SharedTables& tables) {
   BootClock::time_point until = until_;
   const BootClock::time_point sent = clock_.now();
   const Result<SharedTables::Outcome> renewed = tables.renew(term_);
@@ -24,12 +24,12 @@ Result<> Leadership::renew(SharedTables& tables) {
   if (*renewed == SharedTables::Outcome::refused) {
     lose();
   } else if (until != BootClock::time_point::min()) {
-    until_.compare_exchange_strong(until, sent + kRightLasts);
+    until_.compare_exchange_strong(until, sent + kLeaseDuration);
   }
   return {};
 }
 
-void Leadership::resign(SharedTables& tables) {
+void LeaderLease::resign(SharedTables& tables) {
   if (!holds()) return;
   lose();
   (void)tables.resign(term_);  // on failure, the followers wait for the timeout instead

@@ -10,20 +10,20 @@
 namespace vcp::store {
 
 /// The duration of a leader's lease, counted from when it sent its last confirmed renewal.
-inline constexpr BootClock::duration kRightLasts{4'000};
+inline constexpr BootClock::duration kLeaseDuration{4'000};
 
 /// A follower takes over after seeing no renewal for this long. A renewal is sent before it can be
 /// seen, so the lease has expired by then. The extra time allows for clock drift.
-inline constexpr BootClock::duration kSilenceBeforeTakeOver{4'400};
+inline constexpr BootClock::duration kTakeoverTimeout{4'400};
 
-inline constexpr BootClock::duration kBetweenRenewals{500};
+inline constexpr BootClock::duration kRenewalInterval{500};
 
 /// The right to lead during one term. It stays valid as long as the database confirms its renewals.
-class Leadership {
+class LeaderLease {
  public:
   /// `begun` is the time at which the statement that started `term` was sent to the database.
-  Leadership(const BootClock& clock, std::uint64_t term, BootClock::time_point begun)
-      : clock_(clock), term_(term), until_(begun + kRightLasts) {}
+  LeaderLease(const BootClock& clock, std::uint64_t term, BootClock::time_point begun)
+      : clock_(clock), term_(term), until_(begun + kLeaseDuration) {}
 
   /// Returns true while no other coordinator can lead. Once false, stays false.
   /// Thread-safe.

@@ -34,8 +34,8 @@ std::optional<Error> SharedStore::outage() const { VCP_UNREACHABLE("no SharedSto
 
 std::string SharedStore::leader() const { VCP_UNREACHABLE("no SharedStore exists"); }
 
-Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::string&,
-                                                                 const std::stop_token&) {
+Result<std::unique_ptr<SharedStore::Leadership>> SharedStore::stand_by(const std::string&,
+                                                                       const std::stop_token&) {
   VCP_UNREACHABLE("no SharedStore exists");
 }
 

@@ -14,7 +14,7 @@ namespace {
 /// The total delay that the steps of all writers may add to a renewal.
 constexpr std::chrono::duration<double> kTargetDelay{0.2};
 
-constexpr std::size_t kMostGrowth = 4;
+constexpr std::size_t kMaxGrowthFactor = 4;
 
 /// Deletions use a fixed step size, because one cheap step says nothing about the cost of the next.
 constexpr std::size_t kDeletionStepBytes = 128 << 10;
@@ -37,7 +37,7 @@ std::size_t next_step_bytes(std::size_t size, std::size_t stored,
       kTargetDelay / std::max<std::chrono::duration<double>>(delay, std::chrono::milliseconds(1));
   const auto carried = static_cast<std::size_t>(static_cast<double>(stored) * factor);
   // Adding a constant evens out the shares of writers that began at different times.
-  return std::min(std::min(carried, kMostGrowth * size) + kFirstStepBytes / writers,
+  return std::min(std::min(carried, kMaxGrowthFactor * size) + kFirstStepBytes / writers,
                   kPieceBytes / writers);
 }
 

@@ -33,15 +33,15 @@ constexpr const char* kEndOldWriters =
     " ('vcp_log'::regclass, 'vcp_snapshot'::regclass, 'vcp_content'::regclass))";
 
 /// The network speed is measured again after this time.
-constexpr std::chrono::seconds kStepIsValidFor{2};
+constexpr std::chrono::seconds kStepSizeLifetime{2};
 
 }  // namespace
 
-PostgresTables::PostgresTables(ConnectionPool& pool, Patience patience, Pacer* pacer)
+PostgresTables::PostgresTables(ConnectionPool& pool, WaitPolicy wait_policy, Pacer* pacer)
     : pool_(pool),
-      patience_(std::move(patience)),
+      wait_policy_(std::move(wait_policy)),
       pacer_(pacer),
-      connection_(pool.take_idle(patience_)) {}
+      connection_(pool.take_idle(wait_policy_)) {}
 
 void PostgresTables::release() {
   if (connection_) pool_.give_back(std::move(*connection_));
@@ -134,7 +134,7 @@ Result<> PostgresTables::write_parts(Position row, std::string_view batch) {
   Result<> sent =
       use([&](Connection& connection) { return insert_parts(connection, pace, row, batch); });
   step_bytes_ = sent ? pace.step_bytes() : 0;
-  step_expires_ = std::chrono::steady_clock::now() + kStepIsValidFor;
+  step_expires_ = std::chrono::steady_clock::now() + kStepSizeLifetime;
   return sent;
 }
 
@@ -206,7 +206,7 @@ Result<SharedTables::Outcome> PostgresTables::change(const char* statement,
 
 Result<> PostgresTables::use(const std::function<Result<>(Connection&)>& work) {
   if (!connection_) {
-    Result<Connection> taken = pool_.take(patience_);
+    Result<Connection> taken = pool_.take(wait_policy_);
     if (!taken) return std::unexpected(taken.error());
     connection_.emplace(std::move(*taken));
   }

@@ -17,7 +17,7 @@ namespace vcp::store {
 class PostgresTables final : public SharedTables {
  public:
   /// Without a pacer, each batch is written in a single statement, however large it is.
-  PostgresTables(ConnectionPool& pool, Patience patience, Pacer* pacer = nullptr);
+  PostgresTables(ConnectionPool& pool, WaitPolicy wait_policy, Pacer* pacer = nullptr);
   ~PostgresTables() override { release(); }
   PostgresTables(const PostgresTables&) = delete;
   PostgresTables& operator=(const PostgresTables&) = delete;
@@ -50,7 +50,7 @@ class PostgresTables final : public SharedTables {
   [[nodiscard]] Result<Outcome> end_transaction(bool is_written);
 
   ConnectionPool& pool_;
-  const Patience patience_;
+  const WaitPolicy wait_policy_;
   Pacer* const pacer_;
   std::optional<Connection> connection_;
   std::size_t step_bytes_ = 0;  // the step size reached by the last multi-part batch

@@ -9,27 +9,27 @@ namespace vcp::store {
 namespace {
 
 /// Leaves time for another attempt on a new connection before the lease ends.
-constexpr BootClock::duration kLongestSilenceOfRenewal = kRightLasts / 2;
+constexpr BootClock::duration kRenewalTimeout = kLeaseDuration / 2;
 
 }  // namespace
 
-Renewals::Renewals(ConnectionPool& pool, Leadership& leadership, Health& health)
-    : leadership_(leadership),
+Renewals::Renewals(ConnectionPool& pool, LeaderLease& lease, Health& health)
+    : lease_(lease),
       health_(health),
-      tables_(pool, [](auto silence) { return silence < kLongestSilenceOfRenewal; }),
+      tables_(pool, [](auto silence) { return silence < kRenewalTimeout; }),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 Renewals::~Renewals() {
   thread_ = {};
-  leadership_.resign(tables_);
+  lease_.resign(tables_);
 }
 
 Result<> Renewals::flush() {
   std::unique_lock lock(mutex_);
   const std::uint64_t next = wanted_ = sent_ + 1;
   changed_.notify_all();
-  while (!changed_.wait_for(lock, kBetweenAttempts, [&] { return confirmed_ >= next; })) {
-    if (!leadership_.holds()) return lead_lost();
+  while (!changed_.wait_for(lock, kRetryInterval, [&] { return confirmed_ >= next; })) {
+    if (!lease_.holds()) return leadership_lost();
   }
   return {};
 }
@@ -41,32 +41,32 @@ Renewals::Duration Renewals::round_trip() const {
 
 void Renewals::run(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
-  while (leadership_.holds() && !stop.stop_requested()) {
+  while (lease_.holds() && !stop.stop_requested()) {
     ++sent_;
     lock.unlock();
     const auto begun = std::chrono::steady_clock::now();
     const bool is_confirmed = renew();
     lock.lock();
     if (!is_confirmed) {
-      changed_.wait_for(lock, stop, kBetweenAttempts, [] { return false; });
+      changed_.wait_for(lock, stop, kRetryInterval, [] { return false; });
       continue;
     }
     confirmed_ = sent_;
     round_trip_ = std::min(round_trip_, std::chrono::steady_clock::now() - begun);
     changed_.notify_all();
-    changed_.wait_until(lock, stop, begun + kBetweenRenewals, [this] { return wanted_ > sent_; });
+    changed_.wait_until(lock, stop, begun + kRenewalInterval, [this] { return wanted_ > sent_; });
   }
-  if (!stop.stop_requested()) leadership_.lose();
+  if (!stop.stop_requested()) lease_.lose();
 }
 
 bool Renewals::renew() {
-  const Result<> renewed = leadership_.renew(tables_);
+  const Result<> renewed = lease_.renew(tables_);
   if (!renewed) {
     health_.failed(Work::lead, renewed.error());
     return false;
   }
   health_.succeeded(Work::lead);
-  return leadership_.holds();
+  return lease_.holds();
 }
 
 }  // namespace vcp::store

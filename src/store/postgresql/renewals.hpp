@@ -20,7 +20,7 @@ class Renewals {
  public:
   using Duration = std::chrono::steady_clock::duration;
 
-  Renewals(ConnectionPool& pool, Leadership& leadership, Health& health);
+  Renewals(ConnectionPool& pool, LeaderLease& lease, Health& health);
   ~Renewals();
   Renewals(const Renewals&) = delete;
   Renewals& operator=(const Renewals&) = delete;
@@ -37,7 +37,7 @@ class Renewals {
   void run(const std::stop_token& stop);
   [[nodiscard]] bool renew();
 
-  Leadership& leadership_;
+  LeaderLease& lease_;
   Health& health_;
   PostgresTables tables_;
 
@@ -46,7 +46,7 @@ class Renewals {
   std::uint64_t sent_ = 0;  // this and the next two are renewal sequence numbers
   std::uint64_t wanted_ = 0;
   std::uint64_t confirmed_ = 0;
-  Duration round_trip_ = kRightLasts;
+  Duration round_trip_ = kLeaseDuration;
   std::jthread thread_;  // declared last, because it uses the other members
 };
 

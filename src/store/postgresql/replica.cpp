@@ -29,8 +29,8 @@ std::string encode(Position position) {
 
 }  // namespace
 
-bool is_of_copy(Table table, std::string_view key) {
-  return table == Table::meta && (key == kPositionKey || is_of_store(key));
+bool is_replica_metadata(Table table, std::string_view key) {
+  return table == Table::meta && (key == kPositionKey || is_store_metadata(key));
 }
 
 // --- Replica
@@ -56,7 +56,7 @@ Result<> Replica::apply(const Batch& batch, Position position) {
   return applied;
 }
 
-Result<> Replica::begin_anew() {
+Result<> Replica::clear() {
   records_.reset();
   return reopen_after(remove_records());
 }
@@ -89,7 +89,7 @@ Result<std::unique_ptr<Replica>> RocksReplica::open(std::filesystem::path direct
   Result<> opened = replica->Replica::open();
   if (!opened && opened.error().code == Code::corrupt) {
     spdlog::warn("rebuilding the local copy of the database: {}", opened.error().message);
-    opened = replica->begin_anew();
+    opened = replica->clear();
   }
   if (!opened) return std::unexpected(opened.error());
   return replica;

@@ -31,7 +31,7 @@ class Replica {
   [[nodiscard]] Result<> apply(const Batch& batch, Position position);
 
   /// Deletes all records.
-  [[nodiscard]] Result<> begin_anew();
+  [[nodiscard]] Result<> clear();
 
   /// Empties the replica like `clear`, but preserves the old records elsewhere if so configured.
   [[nodiscard]] Result<> set_aside();
@@ -84,6 +84,6 @@ class RocksReplica final : public Replica {
 };
 
 /// Returns true if the key holds the replica's own metadata rather than a record of the mesh.
-[[nodiscard]] bool is_of_copy(Table table, std::string_view key);
+[[nodiscard]] bool is_replica_metadata(Table table, std::string_view key);
 
 }  // namespace vcp::store

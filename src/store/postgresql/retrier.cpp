@@ -9,13 +9,13 @@
 namespace vcp::store {
 namespace {
 
-constexpr BootClock::duration kLongestPause{1'000};
-constexpr BootClock::duration kLongestSilenceWhenOverdue{1'000};
+constexpr BootClock::duration kMaxRetryDelay{1'000};
+constexpr BootClock::duration kShutdownSilenceTimeout{1'000};
 
 }  // namespace
 
 Result<> Retrier::run(Work work, const std::function<Result<>()>& attempt) {
-  if (!leadership_.holds()) return lead_lost();
+  if (!lease_.holds()) return leadership_lost();
   State& state = states_[std::to_underlying(work)];
   const std::optional<Error> known = health_.error(work);
   if (known && clock_.now() < state.refused_until.load()) return std::unexpected(*known);
@@ -30,18 +30,18 @@ Result<> Retrier::run(Work work, const std::function<Result<>()>& attempt) {
 }
 
 Result<> Retrier::retry(Work work, const std::function<Result<>()>& attempt, Error error) {
-  const BootClock::time_point until = clock_.now() + kRetryFor;
-  BootClock::duration pause = kBetweenAttempts;
+  const BootClock::time_point until = clock_.now() + kRetryPeriod;
+  BootClock::duration pause = kRetryInterval;
   // A full disk will not be fixed within seconds, and each attempt would fill it further.
-  while (error.code != Code::no_space && leadership_.holds() && !is_overdue() &&
+  while (error.code != Code::no_space && lease_.holds() && !is_overdue() &&
          clock_.now() + pause < until) {
     health_.failed(work, error);
     // Sleep in slices, so that waiting requests fail promptly if leadership is lost.
-    for (auto slices = pause / kBetweenAttempts; slices > 0 && leadership_.holds(); --slices) {
-      clock_.sleep(kBetweenAttempts);
+    for (auto slices = pause / kRetryInterval; slices > 0 && lease_.holds(); --slices) {
+      clock_.sleep(kRetryInterval);
     }
-    pause = std::min(2 * pause, kLongestPause);
-    if (!leadership_.holds()) break;
+    pause = std::min(2 * pause, kMaxRetryDelay);
+    if (!lease_.holds()) break;
     Result<> done = attempt_once(work, attempt);
     if (done) health_.succeeded(work);
     if (done) return done;
@@ -62,7 +62,7 @@ Result<> Retrier::attempt_once(Work work, const std::function<Result<>()>& attem
   Result<> done = attempt();
   if (!done) {
     const BootClock::time_point now = clock_.now();
-    states_[std::to_underlying(work)].refused_until = now + std::min(now - begun, kLongestSilence);
+    states_[std::to_underlying(work)].refused_until = now + std::min(now - begun, kSilenceTimeout);
   }
   return done;
 }
@@ -73,8 +73,7 @@ std::optional<Error> Retrier::given_up(Work work) const {
 }
 
 bool Retrier::keeps_waiting(std::chrono::steady_clock::duration silence) const {
-  return leadership_.holds() &&
-         silence < (is_overdue() ? kLongestSilenceWhenOverdue : kLongestSilence);
+  return lease_.holds() && silence < (is_overdue() ? kShutdownSilenceTimeout : kSilenceTimeout);
 }
 
 void Retrier::prepare_to_stop() {

@@ -18,18 +18,18 @@ namespace vcp::store {
 class Retrier {
  public:
   /// A connection that is silent for this long is replaced: a firewall may have dropped it.
-  static constexpr BootClock::duration kLongestSilence{5'000};
+  static constexpr BootClock::duration kSilenceTimeout{5'000};
 
   /// No retry starts later than this after the first failure. Together with the silence timeout, it
   /// is longer than an abandoned transaction can hold its locks.
-  static constexpr BootClock::duration kRetryFor{8'000};
+  static constexpr BootClock::duration kRetryPeriod{8'000};
 
   /// The time after a stop is announced at which timeouts are shortened. It expires before the
   /// server closes its connections, so that pending requests still get a 503 response.
   static constexpr BootClock::duration kStopGrace{5'000};
 
-  Retrier(const BootClock& clock, const Leadership& leadership, Health& health)
-      : clock_(clock), leadership_(leadership), health_(health) {}
+  Retrier(const BootClock& clock, const LeaderLease& lease, Health& health)
+      : clock_(clock), lease_(lease), health_(health) {}
 
   /// Calls `attempt` until it succeeds or retrying is pointless, and reports the outcome to Health.
   /// Work that is already failing gets at most one attempt. Errors are worded for clients.
@@ -58,7 +58,7 @@ class Retrier {
   [[nodiscard]] Result<> attempt_once(Work work, const std::function<Result<>()>& attempt);
 
   const BootClock& clock_;
-  const Leadership& leadership_;
+  const LeaderLease& lease_;
   Health& health_;
   std::array<State, kKindsOfWork> states_;
   std::atomic<BootClock::time_point> stop_at_ = BootClock::time_point::max();

@@ -71,7 +71,7 @@ Result<> prepare_schema(Connection& connection) {
 }
 
 Result<> check_schema(std::uint64_t schema) {
-  if (schema == kNotWhole) {
+  if (schema == kIncompleteSchema) {
     return fail(Code::conflict,
                 "the mesh was moved out of the database, or is still being moved in");
   }

@@ -14,7 +14,7 @@ namespace vcp::store {
 inline constexpr std::uint64_t kSchema = kFormat;
 
 /// Stored instead of the version while a mesh is being moved in, and after it has been moved out.
-inline constexpr std::uint64_t kNotWhole = 0;
+inline constexpr std::uint64_t kIncompleteSchema = 0;
 
 /// The message for a partial restore: pg_restore fills tables one by one and adds keys last.
 inline constexpr std::string_view kBeingRestored =

@@ -8,17 +8,17 @@
 
 namespace vcp::store {
 
-SharedLog::SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica,
-                     Leadership& leadership, std::function<void(std::size_t)> committed)
+SharedLog::SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica, LeaderLease& lease,
+                     std::function<void(std::size_t)> committed)
     : tables_(tables),
       retrier_(retrier),
       replica_(replica),
-      leadership_(leadership),
+      lease_(lease),
       committed_(std::move(committed)) {}
 
 Result<> SharedLog::commit(const Batch& batch) {
   if (failure_) return std::unexpected(*failure_);
-  const Position next{.number = replica_.position().number + 1, .term = leadership_.term()};
+  const Position next{.number = replica_.position().number + 1, .term = lease_.term()};
   Result<> done = append(next, batch.encoded());
   if (done) {
     done = replica_.apply(batch, next);
@@ -27,7 +27,7 @@ Result<> SharedLog::commit(const Batch& batch) {
       return done;
     }
     spdlog::error("cannot write this coordinator's copy of the records: {}", done.error().message);
-    leadership_.lose();  // another coordinator may be able to write
+    lease_.lose();  // another coordinator may be able to write
   }
   failure_ = done.error();
   has_failed_ = true;
@@ -44,14 +44,14 @@ Result<> SharedLog::append(Position row, std::string_view batch) {
     if (!outcome) return std::unexpected(outcome.error());
     if (*outcome == Outcome::unconfirmed) return standby_did_not_confirm();
     if (*outcome == Outcome::confirmed) return {};
-    leadership_.lose();
-    return lead_lost();
+    lease_.lose();
+    return leadership_lost();
   });
 }
 
 std::optional<Error> SharedLog::outage() const {
   std::optional<Error> outage = retrier_.health().outage();
-  if (!outage && !leadership_.holds()) return lead_lost().error();
+  if (!outage && !lease_.holds()) return leadership_lost().error();
   return outage;
 }
 

@@ -21,7 +21,7 @@ namespace vcp::store {
 class SharedLog final : public Backend {
  public:
   /// `replica` must contain every row of the log. `committed` is called with each new row's size.
-  SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica, Leadership& leadership,
+  SharedLog(SharedTables& tables, Retrier& retrier, Replica& replica, LeaderLease& lease,
             std::function<void(std::size_t)> committed);
 
   /// After a failure, whether the batch is in the log is unknown until the next term. After a
@@ -48,7 +48,7 @@ class SharedLog final : public Backend {
   SharedTables& tables_;
   Retrier& retrier_;
   Replica& replica_;
-  Leadership& leadership_;
+  LeaderLease& lease_;
   const std::function<void(std::size_t)> committed_;
   std::optional<Error> failure_;
   std::atomic<bool> has_failed_ = false;

@@ -18,15 +18,15 @@ namespace vcp::store {
 namespace {
 
 /// A request is abandoned and retried if the database is silent for this long.
-constexpr std::chrono::seconds kLongestSilence{10};
+constexpr std::chrono::seconds kSilenceTimeout{10};
 
 /// Gives other coordinators a chance to take over, and prevents a tight loop of terms that fail
 /// immediately.
 constexpr std::chrono::seconds kPauseAfterFailedTerm{1};
 
-Patience until_stopped(std::stop_token stop) {
+WaitPolicy until_stopped(std::stop_token stop) {
   return [stop = std::move(stop)](auto silence) {
-    return !stop.stop_requested() && silence < kLongestSilence;
+    return !stop.stop_requested() && silence < kSilenceTimeout;
   };
 }
 
@@ -70,12 +70,12 @@ Result<SharedStore::Summary> SharedStore::inspect(const std::string& database,
       "select schema, note, (select coalesce(max(position), 0) from vcp_log) from vcp_mesh");
   if (!mesh) return std::unexpected(mesh.error());
   if (mesh->count() != 1) return fail(Code::unavailable, std::string(kBeingRestored));
-  const bool is_whole = mesh->number(0, 0) != kNotWhole;
-  if (const Result<> known = check_schema(mesh->number(0, 0)); is_whole && !known) {
+  const bool is_complete = mesh->number(0, 0) != kIncompleteSchema;
+  if (const Result<> known = check_schema(mesh->number(0, 0)); is_complete && !known) {
     return std::unexpected(known.error());
   }
   return Summary{.is_empty = mesh->number(0, 2) == 0,
-                 .is_whole = is_whole,
+                 .is_complete = is_complete,
                  .note = std::string(mesh->bytes(0, 1))};
 }
 
@@ -125,8 +125,8 @@ std::string SharedStore::leader() const {
   return leader_;
 }
 
-Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::string& url,
-                                                                 const std::stop_token& stop) {
+Result<std::unique_ptr<SharedStore::Leadership>> SharedStore::stand_by(
+    const std::string& url, const std::stop_token& stop) {
   PostgresTables tables(*pool_, until_stopped(stop));
   pool_->close_idle();
   Leader before;
@@ -142,7 +142,7 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
   if (health_->outage()) pause(kPauseAfterFailedTerm);
   while (!stop.stop_requested()) {
     const bool may_lead = !pool_->cannot_connect() && can_commit(tables, *health_, stop);
-    Result<bool> leads = follower.look(may_lead);
+    Result<bool> leads = follower.poll(may_lead);
     if (leads && !*leads && options_.caught_up) {
       if (const Result<> noted = options_.caught_up(); !noted)
         leads = std::unexpected(noted.error());
@@ -156,7 +156,7 @@ Result<std::unique_ptr<SharedStore::Lead>> SharedStore::stand_by(const std::stri
       if (Result<> noted = note_failure(leads.error()); !noted)
         return std::unexpected(noted.error());
     }
-    pause(kBetweenLooks);
+    pause(kFollowInterval);
   }
   return nullptr;
 }

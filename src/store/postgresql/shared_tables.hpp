@@ -15,7 +15,7 @@ namespace vcp::store {
 inline constexpr std::size_t kPieceBytes = 1 << 20;
 
 /// The initial delay before a failed database operation is retried.
-inline constexpr std::chrono::milliseconds kBetweenAttempts{100};
+inline constexpr std::chrono::milliseconds kRetryInterval{100};
 
 /// A row of the log: its number, and the term in which it was written.
 struct Position {

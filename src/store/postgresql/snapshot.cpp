@@ -76,7 +76,7 @@ Result<> send_table(const Backend& records, Table table, Pieces& pieces) {
   Result<> sent;
   const Result<> scanned = records.scan(table, "", "", Order::ascending,
                                         [&](std::string_view key, std::string_view value) {
-                                          if (!is_of_copy(table, key))
+                                          if (!is_replica_metadata(table, key))
                                             sent = pieces.add(table, key, value);
                                           return sent.has_value();
                                         });
@@ -105,7 +105,7 @@ Result<std::uint64_t> write_snapshot(Connection& connection, Pacer& pacer, const
                                      std::uint64_t from, std::uint64_t term) {
   const auto last = connection.run("select snapshot from vcp_mesh where term = $1", {term});
   if (!last) return std::unexpected(last.error());
-  if (last->count() == 0) return lead_lost();
+  if (last->count() == 0) return leadership_lost();
   // Keep the log back to the previous snapshot, for followers that are behind.
   Result<> done = cut_log(connection, pacer, last->number(0, 0));
   if (done) done = connection.execute("begin");
@@ -115,7 +115,7 @@ Result<std::uint64_t> write_snapshot(Connection& connection, Pacer& pacer, const
   const auto noted = connection.run(
       "update vcp_mesh set snapshot = $1 where term = $2 returning snapshot", {from, term});
   if (!noted) return std::unexpected(noted.error());
-  if (noted->count() == 0) return lead_lost();
+  if (noted->count() == 0) return leadership_lost();
   done = connection.commit("commit");
   if (!done) return std::unexpected(done.error());
   return bytes;

@@ -10,17 +10,17 @@
 namespace vcp::store {
 namespace {
 
-constexpr std::chrono::seconds kLongestSilenceOfSnapshot{10};
-constexpr std::chrono::seconds kBetweenSnapshots{5};
-constexpr unsigned kMostDoublingsOfPause = 6;
+constexpr std::chrono::seconds kSnapshotTimeout{10};
+constexpr std::chrono::seconds kSnapshotRetryDelay{5};
+constexpr unsigned kMaxBackoffDoublings = 6;
 
 }  // namespace
 
-Snapshots::Snapshots(ConnectionPool& pool, Pacer& pacer, const Leadership& leadership,
-                     Health& health, Replica& replica, std::uint64_t after_bytes)
+Snapshots::Snapshots(ConnectionPool& pool, Pacer& pacer, const LeaderLease& lease, Health& health,
+                     Replica& replica, std::uint64_t after_bytes)
     : pool_(pool),
       pacer_(pacer),
-      leadership_(leadership),
+      lease_(lease),
       health_(health),
       replica_(replica),
       after_bytes_(after_bytes),
@@ -33,14 +33,14 @@ void Snapshots::add_to_log(std::size_t bytes) {
 }
 
 void Snapshots::run(const std::stop_token& stop) {
-  const auto goes_on = [&] { return leadership_.holds() && !stop.stop_requested(); };
-  const Patience patience = [&](auto silence) {
-    return goes_on() && silence < kLongestSilenceOfSnapshot;
+  const auto should_continue = [&] { return lease_.holds() && !stop.stop_requested(); };
+  const WaitPolicy wait_policy = [&](auto silence) {
+    return should_continue() && silence < kSnapshotTimeout;
   };
   bool is_counted = false;
-  while (goes_on()) {
+  while (should_continue()) {
     if (is_counted && !(wait_until_due(stop) && back_off(stop))) return;
-    const Result<> done = pool_.use(patience, [&](Connection& connection) {
+    const Result<> done = pool_.use(wait_policy, [&](Connection& connection) {
       return is_counted ? write(connection) : count(connection);
     });
     if (done) {
@@ -49,10 +49,10 @@ void Snapshots::run(const std::stop_token& stop) {
         health_.succeeded(Work::snapshot);
       }
       is_counted = true;
-    } else if (goes_on()) {
+    } else if (should_continue()) {
       health_.gave_up(Work::snapshot, done.error());
       std::unique_lock lock(mutex_);
-      grown_.wait_for(lock, stop, kBetweenSnapshots, [] { return false; });
+      grown_.wait_for(lock, stop, kSnapshotRetryDelay, [] { return false; });
     }
   }
 }
@@ -68,7 +68,7 @@ bool Snapshots::wait_until_due(const std::stop_token& stop) {
 bool Snapshots::back_off(const std::stop_token& stop) {
   const unsigned failures = health_.no_space_failures(Work::snapshot);
   if (failures == 0) return true;
-  const auto pause = kBetweenSnapshots * (1U << std::min(failures - 1, kMostDoublingsOfPause));
+  const auto pause = kSnapshotRetryDelay * (1U << std::min(failures - 1, kMaxBackoffDoublings));
   std::unique_lock lock(mutex_);
   grown_.wait_for(lock, stop, pause, [] { return false; });
   return !stop.stop_requested();
@@ -91,8 +91,8 @@ Result<> Snapshots::write(Connection& connection) {
   std::unique_lock lock(mutex_);
   const std::uint64_t covered = log_bytes_;
   lock.unlock();
-  const Result<std::uint64_t> bytes = write_snapshot(connection, pacer_, replica_.records(),
-                                                     replica_.applied(), leadership_.term());
+  const Result<std::uint64_t> bytes =
+      write_snapshot(connection, pacer_, replica_.records(), replica_.applied(), lease_.term());
   if (!bytes) return std::unexpected(bytes.error());
   lock.lock();
   log_bytes_ -= covered;

@@ -20,7 +20,7 @@ namespace vcp::store {
 /// snapshot, and by at least `after_bytes`. Snapshots therefore cost no more than the log.
 class Snapshots {
  public:
-  Snapshots(ConnectionPool& pool, Pacer& pacer, const Leadership& leadership, Health& health,
+  Snapshots(ConnectionPool& pool, Pacer& pacer, const LeaderLease& lease, Health& health,
             Replica& replica, std::uint64_t after_bytes);
 
   /// Records that the log has grown by `bytes`. Thread-safe.
@@ -35,7 +35,7 @@ class Snapshots {
 
   ConnectionPool& pool_;
   Pacer& pacer_;
-  const Leadership& leadership_;
+  const LeaderLease& lease_;
   Health& health_;
   Replica& replica_;
   const std::uint64_t after_bytes_;

@@ -14,8 +14,8 @@
 namespace vcp::store {
 namespace {
 
-constexpr std::chrono::seconds kBetweenProbes{1};
-constexpr std::chrono::seconds kLongestWithoutNewConnections{20};
+constexpr std::chrono::seconds kProbeInterval{1};
+constexpr std::chrono::seconds kStepDownTimeout{20};
 
 }  // namespace
 
@@ -23,15 +23,15 @@ SharedStore::Term::Term(SharedStore& store, std::uint64_t term, BootClock::time_
     : clock_(*store.clock_),
       pool_(*store.pool_),
       health_(*store.health_),
-      leadership_(*store.clock_, term, begun),
-      retrier_(*store.clock_, leadership_, health_),
-      renewals_(pool_, leadership_, health_),
+      lease_(*store.clock_, term, begun),
+      retrier_(*store.clock_, lease_, health_),
+      renewals_(pool_, lease_, health_),
       pacer_([this] { return flush(); }),
-      committing_(pool_, patience(), &pacer_),
-      log_(committing_, retrier_, *store.replica_, leadership_,
+      committing_(pool_, wait_policy(), &pacer_),
+      log_(committing_, retrier_, *store.replica_, lease_,
            [this](std::size_t bytes) { snapshots_.add_to_log(bytes); }),
-      contents_(pool_, pacer_, leadership_, retrier_, health_, log_),
-      snapshots_(pool_, pacer_, leadership_, health_, *store.replica_,
+      contents_(pool_, pacer_, lease_, retrier_, health_, log_),
+      snapshots_(pool_, pacer_, lease_, health_, *store.replica_,
                  store.options_.snapshot_after_bytes),
       recovery_([this](const std::stop_token& stop) { recover_until_ended(stop); }) {}
 
@@ -39,22 +39,22 @@ Result<> SharedStore::Term::set_note(std::string_view note) {
   return set("update vcp_mesh set note = $1 where term = $2 returning term", note);
 }
 
-Result<> SharedStore::Term::set_whole(bool whole) {
+Result<> SharedStore::Term::set_complete(bool complete) {
   return set("update vcp_mesh set schema = $1 where term = $2 returning term",
-             whole ? kSchema : kNotWhole);
+             complete ? kSchema : kIncompleteSchema);
 }
 
 Result<> SharedStore::Term::set(const char* statement, const Connection::Value& value) {
   Result<> done = retrier_.run(Work::commit, [&] {
-    return pool_.use(patience(), [&](Connection& connection) -> Result<> {
-      const auto changed = connection.run(statement, {value, leadership_.term()});
+    return pool_.use(wait_policy(), [&](Connection& connection) -> Result<> {
+      const auto changed = connection.run(statement, {value, lease_.term()});
       if (!changed) return std::unexpected(changed.error());
       if (connection.warned()) return standby_did_not_confirm();
-      if (changed->count() == 0) return lead_lost();
+      if (changed->count() == 0) return leadership_lost();
       return {};
     });
   });
-  if (!done) leadership_.lose();
+  if (!done) lease_.lose();
   return done;
 }
 
@@ -66,7 +66,7 @@ Result<Renewals::Duration> SharedStore::Term::flush() {
   return renewals_.round_trip();
 }
 
-Patience SharedStore::Term::patience() const {
+WaitPolicy SharedStore::Term::wait_policy() const {
   return [this](auto silence) { return !is_ending_ && retrier_.keeps_waiting(silence); };
 }
 
@@ -75,28 +75,28 @@ Patience SharedStore::Term::patience() const {
 void SharedStore::Term::recover_until_ended(const std::stop_token& stop) {
   std::mutex mutex;
   std::condition_variable_any never;
-  while (leadership_.holds() && !stop.stop_requested()) {
+  while (lease_.holds() && !stop.stop_requested()) {
     recover(Work::commit);
     // After a failed commit, the in-memory state is ahead of the log. A new term reloads it.
     if (log_.has_failed() && !health_.error(Work::commit) && !retrier_.is_overdue()) {
-      leadership_.lose();
+      lease_.lose();
     }
     recover(Work::upload);
     recover(Work::download);
-    contents_.remove_leftovers(patience());
+    contents_.remove_leftovers(wait_policy());
     step_down_if_cut_off();
     std::unique_lock lock(mutex);
-    never.wait_for(lock, stop, kBetweenProbes, [] { return false; });
+    never.wait_for(lock, stop, kProbeInterval, [] { return false; });
   }
 }
 
 void SharedStore::Term::recover(Work work) {
   if (!retrier_.given_up(work) || is_ending_) return;
   const Result<> probed =
-      pool_.use(patience(), [work](Connection& connection) { return probe(connection, work); });
+      pool_.use(wait_policy(), [work](Connection& connection) { return probe(connection, work); });
   if (probed) {
     health_.succeeded(work);
-  } else if (leadership_.holds() && !is_ending_) {
+  } else if (lease_.holds() && !is_ending_) {
     health_.gave_up(work, probed.error());
   }
 }
@@ -108,9 +108,9 @@ void SharedStore::Term::step_down_if_cut_off() {
     cut_off_since_.reset();
   } else if (!cut_off_since_) {
     cut_off_since_ = clock_.now();
-  } else if (clock_.now() >= *cut_off_since_ + kLongestWithoutNewConnections) {
+  } else if (clock_.now() >= *cut_off_since_ + kStepDownTimeout) {
     spdlog::warn("giving up leadership because no new connection to the database can be opened");
-    leadership_.lose();
+    lease_.lose();
   }
 }
 

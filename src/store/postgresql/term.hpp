@@ -24,21 +24,21 @@
 namespace vcp::store {
 
 /// Owns everything that this coordinator needs while it leads, and probes for the end of outages.
-class SharedStore::Term final : public Lead {
+class SharedStore::Term final : public Leadership {
  public:
   Term(SharedStore& store, std::uint64_t term, BootClock::time_point begun);
   ~Term() override { is_ending_ = true; }
 
   [[nodiscard]] Backend& records() override { return log_; }
   [[nodiscard]] ContentOrigin& contents() override { return contents_; }
-  [[nodiscard]] bool holds() const override { return leadership_.holds(); }
+  [[nodiscard]] bool holds() const override { return lease_.holds(); }
   [[nodiscard]] Result<> set_note(std::string_view note) override;
-  [[nodiscard]] Result<> set_whole(bool whole) override;
+  [[nodiscard]] Result<> set_complete(bool complete) override;
 
  private:
   [[nodiscard]] Result<> set(const char* statement, const Connection::Value& value);
   [[nodiscard]] Result<Renewals::Duration> flush();
-  [[nodiscard]] Patience patience() const;
+  [[nodiscard]] WaitPolicy wait_policy() const;
   void recover_until_ended(const std::stop_token& stop);
   void recover(Work work);
   void step_down_if_cut_off();
@@ -47,7 +47,7 @@ class SharedStore::Term final : public Lead {
   ConnectionPool& pool_;
   Health& health_;
   std::atomic<bool> is_ending_ = false;
-  Leadership leadership_;
+  LeaderLease lease_;
   Retrier retrier_;
   Renewals renewals_;  // before other pool users, to get the follower's connection
   Pacer pacer_;

@@ -31,9 +31,9 @@ Result<VerifyingKey> read_arkworks_key(std::string_view bytes) {
 }
 
 Result<Proof> read_arkworks_proof(std::string_view bytes) {
-  constexpr std::size_t kInFull = 256;
-  PointReader in(
-      bytes, bytes.size() < kInFull ? PointFormat::arkworks_compressed : PointFormat::arkworks_raw);
+  constexpr std::size_t kUncompressedBytes = 256;
+  PointReader in(bytes, bytes.size() < kUncompressedBytes ? PointFormat::arkworks_compressed
+                                                          : PointFormat::arkworks_raw);
   const Proof proof{.a = in.g1("A"), .b = in.g2("B"), .c = in.g1("C")};
   if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
   return proof;

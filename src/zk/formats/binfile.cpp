@@ -66,9 +66,9 @@ std::string_view ByteReader::take(std::size_t size) {
   return taken;
 }
 
-bool ByteReader::expect(bool holds, std::string_view otherwise) {
+bool ByteReader::expect(bool holds, std::string_view message) {
   if (holds) return true;
-  if (error_.empty()) error_ = name_ + " " + std::string(otherwise);
+  if (error_.empty()) error_ = name_ + " " + std::string(message);
   rest_ = {};
   return false;
 }

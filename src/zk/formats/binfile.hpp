@@ -52,7 +52,7 @@ class ByteReader {
   [[nodiscard]] bool failed() const { return !error_.empty(); }
 
   /// Records `message` as the error unless `holds` is true. Returns `holds`.
-  bool expect(bool holds, std::string_view otherwise);
+  bool expect(bool holds, std::string_view message);
 
   /// Fails with `invalid` if an error was recorded or unread bytes remain.
   [[nodiscard]] Result<> finish() const;

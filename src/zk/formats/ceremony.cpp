@@ -22,18 +22,18 @@ Result<std::uint32_t> read_power(ByteReader in) {
 /// Reads the point at byte offset `at`. Records an error in `status` unless it already holds one.
 template <class Point>
 Point point_at(std::string_view points, std::size_t at, Point (*read)(ByteReader&),
-               std::uint32_t section, Result<>& so_far) {
+               std::uint32_t section, Result<>& status) {
   ByteReader in(points.substr(std::min(at, points.size())), "section " + std::to_string(section));
   const Point point = read(in);
   (void)in.take(in.remaining());
-  if (auto whole = in.finish(); so_far && !whole) so_far = std::move(whole);
+  if (auto whole = in.finish(); status && !whole) status = std::move(whole);
   return point;
 }
 
 /// Validates the optional parameters of a contribution: type 1 is a name, and types 2 and 3
 /// describe a beacon. Each may appear once, in this order, and all except type 2 have a length
 /// prefix.
-bool are_parameters(std::string_view bytes) {
+bool are_valid_parameters(std::string_view bytes) {
   unsigned last = 0;
   while (bytes.size() >= 2) {
     const unsigned kind = static_cast<unsigned char>(bytes[0]);
@@ -53,7 +53,7 @@ Contribution read_contribution(ByteReader& in) {
   contribution.spx = read_g2(in);
   contribution.transcript = in.take(kHashBytes);
   in.expect(in.u32() <= 1, "has a contribution of an unknown kind");
-  in.expect(are_parameters(in.take(in.u32())), "has a contribution with unknown parameters");
+  in.expect(are_valid_parameters(in.take(in.u32())), "has a contribution with unknown parameters");
   return contribution;
 }
 
@@ -72,22 +72,22 @@ Result<Ptau> read_ptau(std::string_view file) {
                 "the file is not prepared for phase 2: see snarkjs powersoftau prepare phase2");
   }
   const std::uint64_t n = std::uint64_t{1} << *power;
-  Result<> so_far;
+  Result<> status;
   const auto points = [&](std::uint32_t id, std::uint64_t count, std::size_t size) {
-    return view_points(*parsed, id, count, size, so_far);
+    return view_points(*parsed, id, count, size, status);
   };
   Ptau tau{};
   tau.power = *power;
   tau.powers = points(2, 2 * n - 1, kG1Bytes);
-  tau.tau = point_at(points(3, n, kG2Bytes), kG2Bytes, read_g2, 3, so_far);
-  tau.alpha = point_at(points(4, n, kG1Bytes), 0, read_g1, 4, so_far);
-  tau.beta = point_at(points(5, n, kG1Bytes), 0, read_g1, 5, so_far);
-  tau.beta2 = point_at(points(6, 1, kG2Bytes), 0, read_g2, 6, so_far);
+  tau.tau = point_at(points(3, n, kG2Bytes), kG2Bytes, read_g2, 3, status);
+  tau.alpha = point_at(points(4, n, kG1Bytes), 0, read_g1, 4, status);
+  tau.beta = point_at(points(5, n, kG1Bytes), 0, read_g1, 5, status);
+  tau.beta2 = point_at(points(6, 1, kG2Bytes), 0, read_g2, 6, status);
   tau.lagrange = points(12, 4 * n - 1, kG1Bytes);
   tau.lagrange2 = points(13, 2 * n - 1, kG2Bytes);
   tau.alpha_lagrange = points(14, 2 * n - 1, kG1Bytes);
   tau.beta_lagrange = points(15, 2 * n - 1, kG1Bytes);
-  if (!so_far) return std::unexpected(std::move(so_far.error()));
+  if (!status) return std::unexpected(std::move(status.error()));
   return tau;
 }
 

@@ -206,13 +206,13 @@ Result<Zkey> read_zkey(std::string_view file) {
   if (!coefficients) return std::unexpected(coefficients.error());
   key->coefficients = *coefficients;
 
-  Result<> so_far;
-  key->a = view_points(*parsed, 5, key->wires, kG1Bytes, so_far);
-  key->b1 = view_points(*parsed, 6, key->wires, kG1Bytes, so_far);
-  key->b2 = view_points(*parsed, 7, key->wires, kG2Bytes, so_far);
-  key->c = view_points(*parsed, 8, key->wires - key->public_signals - 1, kG1Bytes, so_far);
-  key->h = view_points(*parsed, 9, key->domain_size, kG1Bytes, so_far);
-  if (!so_far) return std::unexpected(std::move(so_far.error()));
+  Result<> status;
+  key->a = view_points(*parsed, 5, key->wires, kG1Bytes, status);
+  key->b1 = view_points(*parsed, 6, key->wires, kG1Bytes, status);
+  key->b2 = view_points(*parsed, 7, key->wires, kG2Bytes, status);
+  key->c = view_points(*parsed, 8, key->wires - key->public_signals - 1, kG1Bytes, status);
+  key->h = view_points(*parsed, 9, key->domain_size, kG1Bytes, status);
+  if (!status) return std::unexpected(std::move(status.error()));
   return key;
 }
 

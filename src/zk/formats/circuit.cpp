@@ -107,13 +107,13 @@ Result<Circuit> read_named(Members& body, Findings& findings,
   const std::string pointer = body.pointer(member);
   if (*format == Format::snarkjs) {
     const auto key = body.required(member);
-    body.refuse_others();
+    body.reject_unknown();
     if (!key) return std::unexpected(std::move(findings.shapes().error()));
     return read_snarkjs(*key, pointer, findings);
   }
   const bool is_program = member != "key";
   const auto value = is_program ? body.text(member) : body.bytes(member);
-  body.refuse_others();
+  body.reject_unknown();
   return is_program ? read_program(*format, value, pointer, findings, std::move(verifiers))
                     : read_binary(*format, value, pointer, findings);
 }

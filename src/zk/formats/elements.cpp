@@ -72,11 +72,11 @@ ByteReader open_section(const BinFile& file, std::uint32_t id) {
 }
 
 std::string_view view_points(const BinFile& file, std::uint32_t id, std::uint64_t count,
-                             std::size_t size, Result<>& so_far) {
+                             std::size_t size, Result<>& status) {
   ByteReader in = open_section(file, id);
   in.expect(in.remaining() == count * size, "has the wrong number of points");
   const std::string_view bytes = in.take(in.remaining());
-  if (auto whole = in.finish(); so_far && !whole) so_far = std::move(whole);
+  if (auto whole = in.finish(); status && !whole) status = std::move(whole);
   return bytes;
 }
 

@@ -37,6 +37,6 @@ G2 read_g2(ByteReader& in);
 /// Returns a section that must consist of `count` points of `size` bytes each. If it does not,
 /// records the error in `status`, unless that already holds one.
 [[nodiscard]] std::string_view view_points(const BinFile& file, std::uint32_t id,
-                                           std::uint64_t count, std::size_t size, Result<>& so_far);
+                                           std::uint64_t count, std::size_t size, Result<>& status);
 
 }  // namespace vcp::zk

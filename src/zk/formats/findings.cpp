@@ -52,11 +52,11 @@ std::optional<std::string> Members::text(std::string_view name) {
 }
 
 std::optional<std::string> Members::bytes(std::string_view name) {
-  constexpr std::size_t kLeastDigits = 64;
+  constexpr std::size_t kMinHexDigits = 64;
   const auto text = this->text(name);
   if (!text) return std::nullopt;
   const std::string_view digits = std::string_view(*text).substr(text->starts_with("0x") ? 2 : 0);
-  const bool is_hex = digits.size() < text->size() || digits.size() >= kLeastDigits;
+  const bool is_hex = digits.size() < text->size() || digits.size() >= kMinHexDigits;
   auto bytes = is_hex ? from_hex(digits) : std::nullopt;
   if (!bytes) bytes = from_base64(*text);
   if (!bytes) {
@@ -66,7 +66,7 @@ std::optional<std::string> Members::bytes(std::string_view name) {
   return bytes;
 }
 
-void Members::refuse_others() {
+void Members::reject_unknown() {
   if (!object_.is(Kind::object)) return;
   for (const json::Item& item : object_) {
     if (std::ranges::find(asked_, item.name) == asked_.end()) {

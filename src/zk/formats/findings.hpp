@@ -50,7 +50,7 @@ class Members {
   [[nodiscard]] std::optional<json::Value> optional(std::string_view name);
 
   /// Records an error for every member that has not been read.
-  void refuse_others();
+  void reject_unknown();
 
   [[nodiscard]] std::string pointer(std::string_view name) const;
 

@@ -19,7 +19,7 @@ using json::Value;
 /// tools print hexadecimal without 0x, the other decoding is kept to give a better error message.
 struct Output {
   std::string bytes;
-  std::optional<std::string> otherwise = {};
+  std::optional<std::string> alternative = {};
   const char* advice = "";
 };
 
@@ -32,7 +32,7 @@ std::optional<Output> read_output(Members& members, std::string_view name, Findi
   auto base64 = from_base64(*text);
   if (marked && hex) {
     return Output{.bytes = std::move(*hex),
-                  .otherwise = std::move(base64),
+                  .alternative = std::move(base64),
                   .advice =
                       "is base64 that looks like 0x and hexadecimal digits: write the bytes in "
                       "hexadecimal instead"};
@@ -55,9 +55,10 @@ Result<Presentation> read_zkvm(const ZkvmProgram& zkvm, Members& members, Findin
     return read_receipt(*zkvm.verifiers, zkvm.program, seal.value(), bytes);
   };
   Presentation presentation = present(known ? *known : output.value().bytes);
-  if (output && output->otherwise) {
-    presentation.otherwise = std::make_shared<Presentation::Otherwise>(Presentation::Otherwise{
-        present(*output->otherwise), {members.pointer(name), output->advice}});
+  if (output && output->alternative) {
+    presentation.alternative =
+        std::make_shared<Presentation::Alternative>(Presentation::Alternative{
+            present(*output->alternative), {members.pointer(name), output->advice}});
   }
   return presentation;
 }
@@ -97,8 +98,8 @@ bool is_flawed(const Presentation& presentation) { return !presentation.flaw.emp
 
 /// Adds advice to the outcome of an invalid receipt if it verifies under the other decoding.
 Outcome explain(const Presentation& presentation, Outcome outcome) {
-  if (outcome.valid || !presentation.otherwise) return outcome;
-  const auto& [other, advice] = *presentation.otherwise;
+  if (outcome.valid || !presentation.alternative) return outcome;
+  const auto& [other, advice] = *presentation.alternative;
   if (!verify(other).valid) return outcome;
   return {.valid = false, .reason = advice.pointer + ": " + advice.detail, .misread = advice};
 }

@@ -12,7 +12,7 @@ namespace {
 using json::Kind;
 using json::Value;
 
-constexpr const char* kNoDecimal = "must be a string of decimal digits";
+constexpr const char* kNotDecimal = "must be a string of decimal digits";
 
 /// Reads numbers and points from JSON, and records any problems in a Findings.
 class Reader {
@@ -41,7 +41,7 @@ class Reader {
   Number number(const Value& json, const std::string& pointer) {
     const auto text = json.as_string();
     if (!text) {
-      findings_.shape(pointer, kNoDecimal);
+      findings_.shape(pointer, kNotDecimal);
       return {};
     }
     const auto number = Number::from_decimal(*text);
@@ -175,7 +175,7 @@ std::optional<VerifyingKey> read_snarkjs_key(const Value& json, const std::strin
   key.ic = read_ic(members, reader, findings);
   expect_signal_count(members, findings, key.ic.size());
   static_cast<void>(members.optional(is_old ? "vk_alfabeta_12" : "vk_alphabeta_12"));
-  members.refuse_others();
+  members.reject_unknown();
   return findings.empty() ? std::optional(std::move(key)) : std::nullopt;
 }
 
@@ -189,7 +189,7 @@ Proof read_snarkjs_proof(const Value& json, const std::string& pointer, Findings
   proof.c = reader.g1(members, "pi_c");
   expect_groth16(members, reader, findings, false);
   expect_bn128(members, reader, findings);
-  members.refuse_others();
+  members.reject_unknown();
   return proof;
 }
 
@@ -212,7 +212,7 @@ std::vector<Fr> read_signals(const Value& json, const std::string& pointer, std:
     if (index <= count) {
       signals.push_back(reader.number<Fr>(item.value, at));
     } else if (!item.value.is(Kind::string)) {
-      findings.shape(at, kNoDecimal);
+      findings.shape(at, kNotDecimal);
     }
   }
   return signals;

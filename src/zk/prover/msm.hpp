@@ -67,7 +67,7 @@ class BucketSums {
   /// Adds a point to a bucket. Buckets must be filled in ascending order.
   void add(std::size_t bucket, const Packed<E>& point) {
     if (point.is_infinity()) return;
-    if (points_.size() == kPoints) settle();
+    if (points_.size() == kPoints) flush();
     if (runs_.empty() || runs_.back().bucket != bucket) runs_.push_back({bucket, 0});
     ++runs_.back().length;
     points_.push_back(point);
@@ -75,7 +75,7 @@ class BucketSums {
 
   /// Completes the sums. Call it after the last add().
   void finish() {
-    settle();
+    flush();
     for (std::size_t i = 0; i < runs_.size(); ++i) sums_[runs_[i].bucket] = points_[i];
   }
 
@@ -91,7 +91,7 @@ class BucketSums {
 
   /// Reduces each run to a single point. The last bucket may receive more points, so its sum is
   /// kept as the first point of the next batch.
-  void settle() {
+  void flush() {
     while (add_pairs()) {
     }
     std::erase_if(runs_, [](const Run& run) { return run.length == 0; });
@@ -210,7 +210,7 @@ class Msm {
   /// Returns, for each digit position, the sum of the points times that digit of their scalars.
   [[nodiscard]] SecretVector<Jacobian<E>> window_sums(const SignedDigits& digits,
                                                       unsigned threads) const {
-    const std::size_t parts = std::min(size_ / kSmallestPart + 1, parts_for(digits, threads));
+    const std::size_t parts = std::min(size_ / kMinPartSize + 1, parts_for(digits, threads));
     std::vector<Worker> workers;
     for (unsigned i = 0; i < threads; ++i) workers.emplace_back(digits.width(), size_ / parts + 1);
     SecretVector<Jacobian<E>> sums(digits.count() * parts);
@@ -224,7 +224,7 @@ class Msm {
   }
 
  private:
-  static constexpr std::size_t kSmallestPart = 4096;
+  static constexpr std::size_t kMinPartSize = 4096;
   static constexpr unsigned kMaxWidth = 16;
 
   struct Worker {
@@ -308,13 +308,13 @@ class Msm {
   }
 
   void fill(Worker& worker) const {
-    static constexpr std::size_t kAhead = 16;
+    static constexpr std::size_t kPrefetchDistance = 16;
     worker.buckets.clear();
     const std::size_t size = worker.ends.back();
     std::size_t at = 0;
     for (std::size_t bucket = 1; bucket < worker.ends.size(); ++bucket) {
       for (; at < worker.ends[bucket]; ++at) {
-        const std::uint32_t ahead = worker.order[std::min(at + kAhead, size - 1)];
+        const std::uint32_t ahead = worker.order[std::min(at + kPrefetchDistance, size - 1)];
         const char* next = points_.data() + std::size_t{ahead / 2} * sizeof(Packed<E>);
         __builtin_prefetch(next);
         __builtin_prefetch(next + sizeof(Packed<E>) - 1);

@@ -33,7 +33,7 @@ class Marker {
   Marker(const fs::path& directory, const Digest& digest)
       : directory_(directory), path_(directory / (digest.hex() + ".zkey-1")) {}
 
-  [[nodiscard]] bool is_there() const {
+  [[nodiscard]] bool exists() const {
     std::error_code error;
     return fs::is_regular_file(path_, error);
   }
@@ -109,7 +109,7 @@ Result<Prover> Prover::open(std::string_view zkey, std::shared_ptr<const void> o
     auto prover = make_key_prover(*key);
     const Digest digest = sha256(zkey);
     const Marker marker(checked, digest);
-    if (!marker.is_there()) {
+    if (!marker.exists()) {
       if (auto good = check_key(*key, *prover, threads, random); !good) {
         return std::unexpected(std::move(good.error()));
       }

@@ -38,7 +38,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
       return wrong(2, "does not contain the powers of a single tau");
     }
     for (const std::string_view points : {over_2n, over_n.in_g1}) {
-      if (!interpolate(points, powers, threads, random)) return wrong(12, kOther);
+      if (!interpolate(points, powers, threads, random)) return wrong(12, kInconsistent);
     }
     return check_multiples(tau, over_n, threads, random);
   }
@@ -114,7 +114,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
     std::string_view beta;
   };
 
-  static constexpr const char* kOther = "does not match the powers in section 2";
+  static constexpr const char* kInconsistent = "does not match the powers in section 2";
 
   static Result<> wrong(int section, const std::string& what) {
     return fail(Code::invalid, "section " + std::to_string(section) + " " + what);
@@ -153,9 +153,11 @@ class SetupArithmeticOn final : public SetupArithmetic {
     const G1 one = G1::generator();
     const G2 one2 = G2::generator();
     const G2 in_g2 = sum<E>(l.in_g2, k, threads);
-    if (!same_ratio(one, sum<F>(l.in_g1, k, threads), one2, in_g2)) return wrong(13, kOther);
-    if (!same_ratio(tau.alpha, sum<F>(l.alpha, k, threads), one2, in_g2)) return wrong(14, kOther);
-    if (!same_ratio(tau.beta, sum<F>(l.beta, k, threads), one2, in_g2)) return wrong(15, kOther);
+    if (!same_ratio(one, sum<F>(l.in_g1, k, threads), one2, in_g2)) return wrong(13, kInconsistent);
+    if (!same_ratio(tau.alpha, sum<F>(l.alpha, k, threads), one2, in_g2))
+      return wrong(14, kInconsistent);
+    if (!same_ratio(tau.beta, sum<F>(l.beta, k, threads), one2, in_g2))
+      return wrong(15, kInconsistent);
     return {};
   }
 

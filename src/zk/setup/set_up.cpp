@@ -16,7 +16,7 @@ namespace vcp::zk {
 namespace {
 
 constexpr std::size_t kMaxDomain = std::size_t{1} << 27;  // as in `Zkey`
-constexpr std::size_t kHashedAtOnce = std::size_t{1} << 14;
+constexpr std::size_t kHashChunkPoints = std::size_t{1} << 14;
 
 /// The order in which `snarkjs groth16 setup` writes the sections.
 constexpr std::array<std::uint32_t, 10> kSnarkjsSetupOrder = {1, 2, 4, 3, 9, 8, 5, 6, 7, 10};
@@ -55,7 +55,7 @@ std::size_t domain_for(const R1cs& circuit) {
 
 /// Returns the smallest `.ptau` power that supports a domain of size n. See `vanishing_powers`.
 std::uint32_t least_power(std::size_t n) {
-  return static_cast<std::uint32_t>(std::countr_zero(n <= kHashedAtOnce ? n : 2 * n));
+  return static_cast<std::uint32_t>(std::countr_zero(n <= kHashChunkPoints ? n : 2 * n));
 }
 
 /// Reads powers of tau for a domain of size n. Every error states the required size, so that users
@@ -70,7 +70,7 @@ Result<Ptau> read_powers_for(std::size_t n, std::string_view file) {
   if (tau->power >= least_power(n)) return tau;
   return fail(Code::invalid,
               needs + ", and these are for 2^" + std::to_string(tau->power) +
-                  (n > kHashedAtOnce ? " (a circuit this large needs twice its own size)" : ""));
+                  (n > kHashChunkPoints ? " (a circuit this large needs twice its own size)" : ""));
 }
 
 /// Adds a row to A for the constant one and for each public signal. This makes their polynomials
@@ -129,7 +129,7 @@ void add_array(Transcript& transcript, std::string_view points, Point (*read)(By
 /// constraints is one point short and snarkjs hashes whatever follows, so we require a larger file.
 std::string vanishing_powers(const SetupArithmetic& arithmetic, std::string_view powers,
                              std::size_t n) {
-  const std::size_t count = n <= kHashedAtOnce ? n - 1 : n;
+  const std::size_t count = n <= kHashChunkPoints ? n - 1 : n;
   VCP_CHECK(powers.size() >= (n + count) * kG1Bytes);
   return arithmetic.differences(powers.substr(n * kG1Bytes, count * kG1Bytes),
                                 powers.substr(0, count * kG1Bytes));

@@ -46,7 +46,7 @@ class SharingCoordinator {
   void resign() { lead_.reset(); }
 
   [[nodiscard]] SharedStore& store() { return *store_; }
-  [[nodiscard]] SharedStore::Lead& leads() { return *lead_; }
+  [[nodiscard]] SharedStore::Leadership& leads() { return *lead_; }
   [[nodiscard]] Backend& records() { return lead_->records(); }
 
   Result<> put(std::string_view key, std::string_view value) {
@@ -63,7 +63,7 @@ class SharingCoordinator {
   SystemRandom random_;
   SharedStore::Options options_;
   std::unique_ptr<SharedStore> store_;
-  std::unique_ptr<SharedStore::Lead> lead_;
+  std::unique_ptr<SharedStore::Leadership> lead_;
 };
 
 }  // namespace vcp::store

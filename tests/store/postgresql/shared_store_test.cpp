@@ -298,20 +298,20 @@ TEST_F(SharedStoreTest, ALateRenewalDoesNotReviveAnExpiredLease) {
     time_point time;
   } clock;
   const SharingCoordinator creates_tables(database_);
-  Leadership leadership(clock, 0, clock.time);
+  LeaderLease lease(clock, 0, clock.time);
   ConnectionPool pool(database_);
   // The lease expires while the renewal waits for the database.
   PostgresTables tables(pool, [&](auto) {
-    clock.time = BootClock::time_point(kRightLasts);
-    EXPECT_FALSE(leadership.holds());
+    clock.time = BootClock::time_point(kLeaseDuration);
+    EXPECT_FALSE(lease.holds());
     return true;
   });
   sql("create function slow() returns trigger language plpgsql as"
       " $$ begin perform pg_sleep(0.5); return null; end $$");
   sql("create trigger slow after update on vcp_mesh execute function slow()");
-  clock.time += kRightLasts / 2;
-  ASSERT_TRUE(leadership.renew(tables));
-  EXPECT_EQ(leadership.holds(), clock.time < BootClock::time_point(kRightLasts));
+  clock.time += kLeaseDuration / 2;
+  ASSERT_TRUE(lease.renew(tables));
+  EXPECT_EQ(lease.holds(), clock.time < BootClock::time_point(kLeaseDuration));
 }
 
 TEST(Replica, StaysOpenIfItCannotBeSetAside) {

@@ -90,16 +90,17 @@ const MeshId& DataDirectory::mesh() const {
 }
 
 bool DataDirectory::uses_database() const {
-  if (label.place == Place::database) return true;
+  if (label.place == StoreLocation::database) return true;
   return !has_store && (has_moved_store || (has_replica && !label.place));
 }
 
 bool DataDirectory::is_moving_in() const {
-  return label.place == Place::database && has_store && !store_mesh.empty() && store_mesh == mesh();
+  return label.place == StoreLocation::database && has_store && !store_mesh.empty() &&
+         store_mesh == mesh();
 }
 
 bool DataDirectory::is_moving_out() const {
-  return label.place == Place::directory && !has_store && has_unfinished_store;
+  return label.place == StoreLocation::directory && !has_store && has_unfinished_store;
 }
 
 bool DataDirectory::belongs_to_a_mesh() const {
@@ -115,9 +116,9 @@ Result<> DataDirectory::set_label(const Label& next) {
   return written;
 }
 
-Result<> DataDirectory::label_all(const MeshId& id, Place place) {
+Result<> DataDirectory::label_all(const MeshId& id, StoreLocation place) {
   Result<> done = set_label({.mesh = id, .place = place});
-  if (done && place == Place::directory) done = label_part(store(), id, store_mesh);
+  if (done && place == StoreLocation::directory) done = label_part(store(), id, store_mesh);
   if (done) done = label_part(content(), id, content_mesh);
   if (!done || key_file.keys.empty() || key_file.mesh == id) return done;
   // The key file may be a read-only secret, or a link to one. The comment is optional.

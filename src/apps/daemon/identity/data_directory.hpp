@@ -55,7 +55,7 @@ struct DataDirectory {
   [[nodiscard]] Result<> set_label(const Label& next);
 
   /// Labels every part with the mesh id.
-  [[nodiscard]] Result<> label_all(const MeshId& id, Place place);
+  [[nodiscard]] Result<> label_all(const MeshId& id, StoreLocation place);
 
   /// Rereads the key file, which the operator may have replaced.
   [[nodiscard]] Result<> read_keys();

@@ -20,7 +20,7 @@ constexpr std::string_view kInDatabase = "records in a database";
 constexpr std::size_t kMeshIdDigits = 32;
 
 /// Returns the non-empty lines, without any trailing whitespace that an editor may have left.
-std::vector<std::string_view> filled_lines(std::string_view text) {
+std::vector<std::string_view> nonempty_lines(std::string_view text) {
   std::vector<std::string_view> lines;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
@@ -66,7 +66,7 @@ MeshId mesh_id_from(const Digest& digest) { return digest.hex().substr(0, kMeshI
 std::string to_text(const Label& label) {
   std::string text = mesh_line(kMeshWord, label.mesh);
   if (label.place) {
-    text += *label.place == Place::database ? kInDatabase : kInDirectory;
+    text += *label.place == StoreLocation::database ? kInDatabase : kInDirectory;
     text += '\n';
   }
   return text;
@@ -74,11 +74,11 @@ std::string to_text(const Label& label) {
 
 Result<Label> parse_label(std::string_view text) {
   Label label;
-  for (const std::string_view line : filled_lines(text)) {
+  for (const std::string_view line : nonempty_lines(text)) {
     if (auto mesh = mesh_after(kMeshWord, line)) {
       label.mesh = std::move(*mesh);
     } else if (line == kInDirectory || line == kInDatabase) {
-      label.place = line == kInDatabase ? Place::database : Place::directory;
+      label.place = line == kInDatabase ? StoreLocation::database : StoreLocation::directory;
     } else {
       return fail(Code::malformed, "it is not a valid mesh label");
     }
@@ -88,7 +88,7 @@ Result<Label> parse_label(std::string_view text) {
 
 Result<KeyFile> parse_key_file(std::string_view text) {
   KeyFile file;
-  for (const std::string_view line : filled_lines(text)) {
+  for (const std::string_view line : nonempty_lines(text)) {
     if (auto mesh = mesh_after(kMeshComment, line)) {
       if (!file.mesh.empty() && file.mesh != *mesh) {
         return fail(Code::malformed, "it contains keys of two meshes");
@@ -118,7 +118,7 @@ std::string to_text(const SharedNote& note) {
 
 SharedNote parse_shared_note(std::string_view text) {
   SharedNote note;
-  for (const std::string_view line : filled_lines(text)) {
+  for (const std::string_view line : nonempty_lines(text)) {
     if (auto mesh = mesh_after(kMeshWord, line)) {
       note.mesh = std::move(*mesh);
     } else if (const auto commit = commit_in(line)) {
@@ -147,7 +147,7 @@ Result<Progress> parse_progress(std::string_view text) {
   auto checkpoint = log::parse_checkpoint(text);
   if (!checkpoint) return std::unexpected(std::move(checkpoint.error()));
   Progress progress{.checkpoint = std::move(*checkpoint)};
-  for (const std::string_view line : filled_lines(text)) {
+  for (const std::string_view line : nonempty_lines(text)) {
     progress.commit = commit_in(line).value_or(progress.commit);
     if (line.starts_with(kEndWord))
       progress.earlier_logs.emplace_back(line.substr(kEndWord.size()));

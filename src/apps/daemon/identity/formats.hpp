@@ -22,12 +22,12 @@ using MeshId = std::string;
 [[nodiscard]] MeshId mesh_id_from(const Digest& digest);
 
 /// The location of a mesh's records.
-enum class Place : std::uint8_t { directory, database };
+enum class StoreLocation : std::uint8_t { directory, database };
 
 /// The contents of the file `mesh` in the data directory, in `store/` and in `content/`.
 struct Label {
   MeshId mesh = {};
-  std::optional<Place> place = {};  ///< only in the data directory's own label
+  std::optional<StoreLocation> place = {};  ///< only in the data directory's own label
 
   friend bool operator==(const Label&, const Label&) = default;
 };

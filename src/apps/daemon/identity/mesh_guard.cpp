@@ -104,13 +104,13 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
                                                                    const std::stop_token& stop) {
   const auto summary = store::SharedStore::inspect(url, stop);
   if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_whole) return no_whole_mesh(directory_);
+  if (!summary->is_complete) return incomplete_mesh(directory_);
   note_ = parse_shared_note(summary->note);
   Result<> fits = check_database(directory_, note_, summary->is_empty);
   if (fits) fits = check_note_keys();
   // The label lets later starts distinguish a new replica from one written by release 0.2.0.
   if (fits && !directory_.belongs_to_a_mesh()) {
-    fits = directory_.set_label({.place = Place::database});
+    fits = directory_.set_label({.place = StoreLocation::database});
   }
   if (!fits) return std::unexpected(fits.error());
   if (directory_.has_store) {
@@ -237,8 +237,8 @@ Result<> MeshGuard::follow() {
   if (!stored) return std::unexpected(stored.error());
   if (Result<> fits = check_records(directory_, *stored, progress_.seen()); !fits) return fits;
   if (!stored->mesh.empty()) {
-    Result<> labelled = check_content(records, Place::database);
-    if (labelled) labelled = directory_.label_all(stored->mesh, Place::database);
+    Result<> labelled = check_content(records, StoreLocation::database);
+    if (labelled) labelled = directory_.label_all(stored->mesh, StoreLocation::database);
     if (!labelled) return labelled;
   }
   const std::string& name = stored->log_name.empty() ? note_.keys.front().name : stored->log_name;
@@ -260,8 +260,8 @@ Result<> MeshGuard::follow() {
 // --- Leading
 
 Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
-                                                     store::SharedStore::Lead* lead) {
-  const Place place = lead != nullptr ? Place::database : Place::directory;
+                                                     store::SharedStore::Leadership* lead) {
+  const StoreLocation place = lead != nullptr ? StoreLocation::database : StoreLocation::directory;
   followed_.reset();
   const Result<StoredMesh> stored = StoredMesh::read(records);
   if (!stored) return std::unexpected(stored.error());
@@ -359,11 +359,11 @@ Result<std::optional<Loss>> MeshGuard::compare(const store::Backend& records,
 }
 
 /// Content without a label belongs to the records if they refer to any of it.
-Result<> MeshGuard::check_content(const store::Backend& records, Place place) {
+Result<> MeshGuard::check_content(const store::Backend& records, StoreLocation place) {
   if (!directory_.content_mesh.empty()) return {};
   const Result<ContentMatch> match = match_content(directory_, records);
   if (!match) return std::unexpected(match.error());
-  if (place == Place::directory && match->has_references && !match->has_common) {
+  if (place == StoreLocation::directory && match->has_references && !match->has_common) {
     const std::unexpected<Error> wrong = wrong_content(directory_);
     // Release 0.2.0 could delete all content and keep running, and such a mesh must still open.
     const bool is_known_loss = !match->has_files && directory_.label.mesh.empty();
@@ -371,7 +371,7 @@ Result<> MeshGuard::check_content(const store::Backend& records, Place place) {
     spdlog::error("{} has none of the modules and files that the store refers to",
                   directory_.content().string());
   }
-  const bool has_unused_store = place == Place::database && directory_.has_store;
+  const bool has_unused_store = place == StoreLocation::database && directory_.has_store;
   if (is_set_aside_ || !match->has_files || (match->has_common && !has_unused_store)) return {};
   if (const auto kept = set_aside(); !kept) return std::unexpected(kept.error());
   return {};

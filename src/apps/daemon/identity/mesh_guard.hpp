@@ -47,7 +47,7 @@ class MeshGuard {
   /// without an identity gets one, and a mesh that has lost commits gets a new log. `lead` is null
   /// for a local store.
   [[nodiscard]] Result<std::vector<log::SignerKey>> claim(store::Backend& records,
-                                                          store::SharedStore::Lead* lead);
+                                                          store::SharedStore::Leadership* lead);
 
   [[nodiscard]] DataDirectory& directory() { return directory_; }
 
@@ -69,7 +69,7 @@ class MeshGuard {
   [[nodiscard]] Result<std::filesystem::path> set_replica_aside();
   [[nodiscard]] Result<std::filesystem::path> set_aside();
 
-  [[nodiscard]] Result<> check_content(const store::Backend& records, Place place);
+  [[nodiscard]] Result<> check_content(const store::Backend& records, StoreLocation place);
   [[nodiscard]] Result<std::string> name_log(const StoredMesh& stored);
   [[nodiscard]] Result<std::optional<Loss>> compare(const store::Backend& records,
                                                     const StoredMesh& stored,

@@ -37,7 +37,7 @@ bool has_a_key_of(const SharedNote& note, const DataDirectory& directory) {
 
 /// Release 0.2.0 ignored `store/` once `store` was set, so a working coordinator may have both.
 bool has_joined_before(const DataDirectory& directory, const SharedNote& note) {
-  if (directory.label.place) return directory.label.place == Place::database;
+  if (directory.label.place) return directory.label.place == StoreLocation::database;
   return directory.has_replica && has_a_key_of(note, directory);
 }
 
@@ -209,7 +209,7 @@ Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
   return check_log_name(directory, stored);
 }
 
-std::unexpected<Error> no_whole_mesh(const DataDirectory& directory) {
+std::unexpected<Error> incomplete_mesh(const DataDirectory& directory) {
   if (directory.is_moving_out()) return unfinished_move_out(directory);
   constexpr std::string_view kState =
       "the mesh was moved out of the database, or moving it in was interrupted";

@@ -30,7 +30,7 @@ namespace vcp::daemon {
                                      const std::optional<Progress>& seen);
 
 /// Returns the error for a database whose mesh was moved out, or only partly moved in.
-[[nodiscard]] std::unexpected<Error> no_whole_mesh(const DataDirectory& directory);
+[[nodiscard]] std::unexpected<Error> incomplete_mesh(const DataDirectory& directory);
 
 /// Returns the error for a local store that is behind the replica in the same directory.
 [[nodiscard]] std::unexpected<Error> stale_store(const DataDirectory& directory);
