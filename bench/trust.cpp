@@ -4,7 +4,7 @@
 // for the same seed:
 //
 //   trust_simulation [TASKS [SEED]]
-#include "trust.hpp"
+#include "replication/trust.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -15,13 +15,14 @@
 #include <span>
 #include <vector>
 
-#include "quorum.hpp"
+#include "replication/quorum.hpp"
 #include "vcp/base/random.hpp"
 
 namespace {
 
 using namespace vcp;
-using namespace vcp::mesh;
+using namespace vcp::model;
+using namespace vcp::scheduler;
 
 constexpr std::size_t kNodes = 200;
 constexpr PlanTerms kTerms{.recheck_cost = 2};

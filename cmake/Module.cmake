@@ -2,17 +2,36 @@
 # One CMake library a module. The public headers of a module are visible only to what links it,
 # so including a header of a module that is not linked does not compile.
 
-# vcp_module(NAME SOURCES file... [LINKS module...] [PUBLIC library...] [PRIVATE library...]
-#            [INSTALLS header...])
-# INSTALLS are headers for other projects, and so a public interface: docs/library.md.
+# vcp_sources(VARIABLE [INCLUDES regex] [EXCLUDES regex]): the .cpp files below the current folder.
+# The expressions are matched against paths that begin with "/" at that folder.
+function(vcp_sources variable)
+  cmake_parse_arguments(arg "" "INCLUDES;EXCLUDES" "" ${ARGN})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cpp)
+  list(TRANSFORM sources PREPEND /)
+  if(arg_INCLUDES)
+    list(FILTER sources INCLUDE REGEX "${arg_INCLUDES}")
+  endif()
+  if(arg_EXCLUDES)
+    list(FILTER sources EXCLUDE REGEX "${arg_EXCLUDES}")
+  endif()
+  list(TRANSFORM sources PREPEND "${CMAKE_CURRENT_SOURCE_DIR}")
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
+
+# vcp_module(NAME [INCLUDES regex] [EXCLUDES regex] [LINKS module...] [PUBLIC library...]
+#            [PRIVATE library...] [INSTALLS header...]): a library of the current folder's sources.
+# INSTALLS are headers for other projects, and so a public interface.
 function(vcp_module name)
-  cmake_parse_arguments(arg "" "" "SOURCES;LINKS;PUBLIC;PRIVATE;INSTALLS" ${ARGN})
+  cmake_parse_arguments(arg "" "INCLUDES;EXCLUDES" "LINKS;PUBLIC;PRIVATE;INSTALLS" ${ARGN})
   # Each module sees a directory that holds only its own public headers.
   set(view "${PROJECT_BINARY_DIR}/include/${name}")
   file(MAKE_DIRECTORY "${view}/vcp")
-  file(CREATE_LINK "${PROJECT_SOURCE_DIR}/include/vcp/${name}" "${view}/vcp/${name}" SYMBOLIC)
+  if(EXISTS "${PROJECT_SOURCE_DIR}/include/vcp/${name}")
+    file(CREATE_LINK "${PROJECT_SOURCE_DIR}/include/vcp/${name}" "${view}/vcp/${name}" SYMBOLIC)
+  endif()
 
-  add_library(vcp_${name} STATIC ${arg_SOURCES})
+  vcp_sources(sources INCLUDES "${arg_INCLUDES}" EXCLUDES "${arg_EXCLUDES}")
+  add_library(vcp_${name} STATIC ${sources})
   add_library(vcp::${name} ALIAS vcp_${name})
   target_include_directories(vcp_${name} PUBLIC "$<BUILD_INTERFACE:${view}>" PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
   target_compile_features(vcp_${name} INTERFACE cxx_std_23)
@@ -38,4 +57,15 @@ endfunction()
 # optimisation takes a third less time to compile.
 function(vcp_compile_quickly)
   set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release,RelWithDebInfo>:-O1>)
+endfunction()
+
+# vcp_program(NAME FOLDERS folder... LINKS library...): a program of main.cpp and the folders' sources.
+function(vcp_program name)
+  cmake_parse_arguments(arg "" "" "FOLDERS;LINKS" ${ARGN})
+  list(JOIN arg_FOLDERS "|" folders)
+  vcp_sources(sources INCLUDES "^/(main\\.cpp$|${folders})")
+  add_executable(${name} ${sources})
+  target_include_directories(${name} PRIVATE .)
+  target_link_libraries(${name} PRIVATE ${arg_LINKS})
+  vcp_compile_quickly(${name})
 endfunction()

@@ -23,7 +23,7 @@ endif()
 list(APPEND _pgo -O3 -Wno-stringop-overflow -Wno-stringop-overread)
 
 # Only the request path. The sandbox and the proof and model arithmetic are built as in `release`.
-foreach(module base protocol log mesh store coordinator http api client agent)
+foreach(module base model log scheduler store server http rest client node)
   target_compile_options(vcp_${module} PRIVATE ${_pgo})
   target_link_options(vcp_${module} INTERFACE "$<BUILD_INTERFACE:${_pgo}>")
   set_property(TARGET vcp_${module} PROPERTY COMPILE_WARNING_AS_ERROR OFF)

@@ -28,10 +28,15 @@ function(vcp_test_program name)
   endif()
 endfunction()
 
-# vcp_test(MODULE file...): the module's unit tests, which also see its private headers.
+# vcp_test(MODULE [file...]): the module's unit tests, which also see its private headers. Without
+# files, they are all sources below the current folder.
 function(vcp_test module)
-  vcp_test_program(${module} SOURCES ${ARGN} LINKS vcp::${module})
-  target_include_directories(test_${module} PRIVATE "${CMAKE_SOURCE_DIR}/src/${module}")
+  set(sources ${ARGN})
+  if(NOT sources)
+    vcp_sources(sources)
+  endif()
+  vcp_test_program(${module} SOURCES ${sources} LINKS vcp::${module})
+  target_include_directories(test_${module} PRIVATE "$<TARGET_PROPERTY:vcp_${module},SOURCE_DIR>")
 endfunction()
 
 # vcp_missing_test(NAME REASON): a failing entry in place of tests that could not be built, so that

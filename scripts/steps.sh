@@ -145,11 +145,11 @@ step_peers() {
   local peer
   for peer in snarkjs proofs setups arkworks gnark; do
     say "  $peer"
-    if [ $peer = gnark ] && ! has_go_for "$root/tests/zk/peers/gnark"; then
+    if [ $peer = gnark ] && ! has_go_for "$root/tests/lib/zk/peers/gnark"; then
       echo 'Skipped: gnark: no recent Go'
       continue
     fi
-    "$root/tests/zk/peers/run" "$root/build/release" "$peer" 20
+    "$root/tests/lib/zk/peers/run" "$root/build/release" "$peer" 20
   done
 }
 

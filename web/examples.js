@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A bash command for each route, to be pasted after `signIn`. Readers paste these on meshes and in
 // folders that are in use, so a command changes only what it has created, and downloads with `save`.
-// tests/api/test_docs_examples.py runs them all.
+// tests/e2e/web/test_docs_examples.py runs them all.
 
 /** @param {string} origin */
 export const signIn = (origin) => `URL=${origin}

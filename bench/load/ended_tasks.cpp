@@ -9,35 +9,35 @@
 #include <memory>
 #include <utility>
 
-#include "stored.hpp"
+#include "engine/recovery.hpp"
+#include "records/records.hpp"
 #include "vcp/base/random.hpp"
-#include "vcp/coordinator/records.hpp"
 #include "vcp/store/committer.hpp"
 #include "vcp/store/rocksdb.hpp"
 
 namespace {
 
 using namespace vcp;
-using coordinator::encode;
+using server::encode;
 using store::Table;
 
 constexpr std::uint64_t kTurn = 10'000;
 constexpr Time kLongAgo{Duration(1'700'000'000'000)};
 
-mesh::Task completed_task() {
-  auto spec = std::make_shared<mesh::TaskSpec>();
+model::Task completed_task() {
+  auto spec = std::make_shared<model::TaskSpec>();
   spec->owner = "default";
   spec->input = {.bytes = std::string(64, 'i'), .content = {}, .size = 64};
-  auto result = std::make_shared<mesh::TaskResult>();
+  auto result = std::make_shared<model::TaskResult>();
   result->output = {.bytes = std::string(64, 'o'), .content = {}, .size = 64};
-  mesh::Task task;
+  model::Task task;
   task.spec = std::move(spec);
-  task.status = mesh::TaskStatus::completed;
+  task.status = model::TaskStatus::completed;
   task.created_at = task.updated_at = kLongAgo;
   task.node_results.push_back({.lease = {.node = {"node-1"}, .granted_at = kLongAgo},
                                .detail = {},
                                .result = std::move(result),
-                               .judgement = mesh::Judgement::accepted});
+                               .judgement = model::Judgement::accepted});
   return task;
 }
 
@@ -47,16 +47,16 @@ Result<> fill(store::Backend& backend, std::uint64_t count) {
   SystemRandom system;
   BufferedRandom random(system);
   UuidSource ids(random);
-  mesh::Task task = completed_task();
+  model::Task task = completed_task();
   store::Committer committer(backend, {}, store::Committer::Writes::when_stepped);
   for (std::uint64_t made = 0; made < count;) {
     store::Batch batch;
     for (const std::uint64_t end = std::min(made + kTurn, count); made < end; ++made) {
       task.id = ids.next<TaskId>(kLongAgo);
       batch.put(Table::finished, task.id.view(), encode(task));
-      batch.put(Table::by_owner, coordinator::owned_key(task.spec->owner, task.id.view()), "");
+      batch.put(Table::by_owner, server::owned_key(task.spec->owner, task.id.view()), "");
     }
-    coordinator::put_ended(batch, {.completed = made});
+    server::put_ended(batch, {.completed = made});
     committer.commit(*last + (made + kTurn - 1) / kTurn, std::move(batch), [](const Result<>&) {});
     committer.step();
     if (const auto failure = committer.failure()) return std::unexpected(*failure);

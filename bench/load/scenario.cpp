@@ -11,7 +11,7 @@
 
 #include "batch.hpp"
 #include "driver.hpp"
-#include "vcp/base/encoding.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/client/blocking.hpp"
 
 namespace vcp::load {

@@ -13,8 +13,8 @@
 #include "report.hpp"
 #include "scenario.hpp"
 #include "target.hpp"
-#include "vcp/base/config.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/config/config.hpp"
 
 namespace {
 

@@ -11,11 +11,11 @@
 #include <thread>
 #include <vector>
 
-#include "vcp/mesh/node.hpp"
+#include "vcp/model/node.hpp"
 
 namespace {
 
-using vcp::mesh::Node;
+using vcp::model::Node;
 using Steady = std::chrono::steady_clock;
 
 Node make_node(std::size_t number) {
@@ -24,7 +24,7 @@ Node make_node(std::size_t number) {
   node.registration.owner = "owner-" + std::to_string(number % 100);
   node.registration.region = "region-" + std::to_string(number % 16);
   node.registration.labels = {{"zone", "z" + std::to_string(number % 4)}, {"disk", "ssd"}};
-  node.telemetry = vcp::mesh::Telemetry{.avg_latency_ms = 10, .cpu_usage_percent = 50};
+  node.telemetry = vcp::model::Telemetry{.avg_latency_ms = 10, .cpu_usage_percent = 50};
   return node;
 }
 

@@ -6,13 +6,14 @@
 #include <array>
 #include <memory>
 
-#include "ready.hpp"
-#include "vcp/mesh/core.hpp"
+#include "placement/ready.hpp"
+#include "vcp/scheduler/scheduler.hpp"
 
 namespace {
 
 using namespace vcp;
-using namespace vcp::mesh;
+using namespace vcp::model;
+using namespace vcp::scheduler;
 
 constexpr Time kStart{Duration(1'700'000'000'000)};
 

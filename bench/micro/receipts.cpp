@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include "receipts/receipt_log.hpp"
+#include "records/records.hpp"
 #include "vcp/base/random.hpp"
-#include "vcp/coordinator/receipt_log.hpp"
-#include "vcp/coordinator/records.hpp"
 #include "vcp/store/memory.hpp"
 #include "vcp/store/rocksdb.hpp"
 
-namespace vcp::coordinator {
+namespace vcp::server {
 namespace {
 
 constexpr std::size_t kTurn = 64;
@@ -28,27 +28,27 @@ ReceiptLog::Options options(Random& random) {
 }
 
 /// A task that one node has answered.
-mesh::Task completed_task() {
-  auto spec = std::make_shared<mesh::TaskSpec>();
+model::Task completed_task() {
+  auto spec = std::make_shared<model::TaskSpec>();
   spec->owner = "default";
   spec->input = {.bytes = std::string(64, 'i'), .content = {}, .size = 64};
-  auto result = std::make_shared<mesh::TaskResult>();
+  auto result = std::make_shared<model::TaskResult>();
   result->output = {.bytes = std::string(64, 'o'), .content = {}, .size = 64};
   result->gas_used = 1'234'567;
-  mesh::Task task;
+  model::Task task;
   task.spec = std::move(spec);
-  task.status = mesh::TaskStatus::completed;
+  task.status = model::TaskStatus::completed;
   task.node_results.push_back(
       {.lease = {.node = {"node-1"}, .epoch = Epoch{123'456}, .granted_at = {}},
-       .outcome = mesh::Outcome::ok,
+       .outcome = RunStatus::ok,
        .detail = {},
        .result = std::move(result),
-       .judgement = mesh::Judgement::accepted});
+       .judgement = model::Judgement::accepted});
   return task;
 }
 
 void BM_Render(benchmark::State& state) {
-  const mesh::Task task = completed_task();
+  const model::Task task = completed_task();
   const std::string salt(16, 's');
   for (auto _ : state) benchmark::DoNotOptimize(render_receipt(task, "engine", salt));
 }
@@ -59,7 +59,7 @@ void BM_Issue(benchmark::State& state) {
   SystemRandom random;
   store::MemoryBackend backend;
   ReceiptLog log(backend, random, options(random));
-  const mesh::Task task = completed_task();
+  const model::Task task = completed_task();
   for (auto _ : state) {
     store::Batch batch;
     for (std::size_t i = 0; i < kTurn; ++i) benchmark::DoNotOptimize(log.issue(batch, task));
@@ -85,7 +85,7 @@ void BM_Commit(benchmark::State& state) {
     SystemRandom random;
     const auto backend = store::open_rocksdb(directory).value();
     ReceiptLog log(*backend, random, options(random));
-    mesh::Task task = completed_task();
+    model::Task task = completed_task();
     for (auto _ : state) {
       store::Batch batch;
       for (std::size_t i = 0; i < kTurn; ++i) {
@@ -105,4 +105,4 @@ void BM_Commit(benchmark::State& state) {
 BENCHMARK(BM_Commit)->Arg(0)->Arg(1)->ArgName("receipts");
 
 }  // namespace
-}  // namespace vcp::coordinator
+}  // namespace vcp::server

@@ -3,12 +3,12 @@
 
 #include <vector>
 
-#include "adx.hpp"
-#include "pairing.hpp"
+#include "field/adx.hpp"
+#include "field/pairing.hpp"
+#include "groth16/verifier_on.hpp"
 #include "prover/msm.hpp"
 #include "prover/ntt.hpp"
 #include "vcp/zk/groth16.hpp"
-#include "verifier_on.hpp"
 
 // The arithmetic of BN254 and the verification of Groth16 on one thread. bench/peers sets the same
 // operations of other libraries beside it.

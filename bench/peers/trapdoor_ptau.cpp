@@ -8,8 +8,8 @@
 #include <fstream>
 #include <iostream>
 
+#include "field/group.hpp"
 #include "formats/ceremony.hpp"
-#include "group.hpp"
 #include "prover/ntt.hpp"
 #include "prover/packed.hpp"
 #include "vcp/base/random.hpp"

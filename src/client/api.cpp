@@ -8,9 +8,9 @@
 #include <span>
 
 #include "proxy.hpp"
-#include "vcp/base/encoding.hpp"
-#include "vcp/client/answer.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/client/backoff.hpp"
+#include "vcp/client/response.hpp"
 
 namespace vcp::client {
 

@@ -6,12 +6,12 @@
 #include <optional>
 #include <vector>
 
-#include "lookout.hpp"
 #include "multi.hpp"
 #include "proxy.hpp"
+#include "takeover_probe.hpp"
 #include "transfer.hpp"
 #include "trust.hpp"
-#include "vcp/client/answer.hpp"
+#include "vcp/client/response.hpp"
 
 namespace vcp::client {
 

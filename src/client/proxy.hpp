@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "vcp/base/config.hpp"
+#include "vcp/base/system/environment.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::client {

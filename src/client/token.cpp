@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "vcp/base/text.hpp"
+#include "vcp/base/text/text.hpp"
 
 namespace vcp::client {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "tls_advice.hpp"
-#include "vcp/client/answer.hpp"
+#include "vcp/client/response.hpp"
 
 namespace vcp::client {
 

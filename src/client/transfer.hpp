@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "connecting.hpp"
-#include "lookout.hpp"
+#include "connector.hpp"
 #include "multi.hpp"
 #include "proxy.hpp"
+#include "takeover_probe.hpp"
 #include "trust.hpp"
 #include "vcp/client/http.hpp"
 

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "vcp/base/text.hpp"
+#include "vcp/base/text/text.hpp"
 
 namespace vcp::client {
 

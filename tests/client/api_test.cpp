@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "client/scripted_server.hpp"
+#include "scripted_server.hpp"
 #include "vcp/client/blocking.hpp"
 
 namespace vcp::client {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/scripted_server.hpp"
+#include "scripted_server.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/blocking.hpp"
 #include "vcp/client/session.hpp"

@@ -7,7 +7,7 @@
 #include <array>
 #include <ctime>
 
-#include "client/scripted_server.hpp"
+#include "scripted_server.hpp"
 #include "vcp/client/blocking.hpp"
 
 namespace vcp::client {

@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <map>
 
-#include "client/scripted_server.hpp"
+#include "scripted_server.hpp"
 #include "vcp/client/blocking.hpp"
 #include "vcp/client/http.hpp"
 

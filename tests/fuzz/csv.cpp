@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Every row of a table that can be read has a cell for each column, and reads back the same once it
 // is written.
-#include "cli/csv.hpp"
+#include "sweep/csv.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/csv_values.hpp"
+#include "sweep/csv_values.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   auto csv = vcp::cli::read_csv({reinterpret_cast<const char*>(data), size});

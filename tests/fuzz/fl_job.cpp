@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "fl_terms.hpp"
+#include "training/routes/terms.hpp"
 
 namespace {
 
@@ -20,8 +20,8 @@ bool is_pointer(const FieldError& field) {
   return field.pointer.empty() || field.pointer.starts_with('/');
 }
 
-void check(const api::FlRequest& asked) {
-  const coordinator::FlTerms& terms = asked.terms;
+void check(const rest::FlRequest& asked) {
+  const server::FlTerms& terms = asked.terms;
   require(terms.rounds >= 1 && terms.rounds <= 100'000);
   require(terms.min_clients >= 1 && terms.min_clients <= terms.target_clients);
   require(terms.target_clients <= 10'000 && terms.target() >= 1 && terms.target() <= 10'000);
@@ -38,7 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   json::Document document;
   const auto body = document.parse({reinterpret_cast<const char*>(data), size});
   if (!body) return 0;
-  const auto asked = api::parse_fl_job(*body, {});
+  const auto asked = rest::parse_fl_job(*body, {});
   if (asked) {
     check(*asked);
   } else {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A body of lines that comes in parts of any size is cut as one that comes at once, and that as
 // splitting it at its newlines does.
-#include "ndjson.hpp"
+#include "rest/ndjson.hpp"
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
@@ -12,12 +12,12 @@
 #include <string_view>
 #include <vector>
 
-#include "api_unit/fake_exchange.hpp"
+#include "server/rest/fake_exchange.hpp"
 
 namespace {
 
 using namespace vcp;
-using namespace vcp::api;
+using namespace vcp::rest;
 
 constexpr std::size_t kMaxLine = 16;
 

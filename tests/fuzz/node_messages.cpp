@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
-#include "vcp/protocol/member_reader.hpp"
-#include "vcp/protocol/member_writer.hpp"
-#include "vcp/protocol/node.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+#include "vcp/model/protocol/node.hpp"
 
 namespace {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads any bytes as each kind of stored record: what is accepted is read again from what `encode`
 // makes of it.
-#include "vcp/coordinator/records.hpp"
+#include "records/records.hpp"
 
 #include <array>
 #include <cstdint>
@@ -9,11 +9,11 @@
 #include <string>
 #include <string_view>
 
-#include "vcp/coordinator/fl_records.hpp"
+#include "training/records.hpp"
 
 namespace {
 
-using namespace vcp::coordinator;
+using namespace vcp::server;
 
 template <auto decode>
 void read(std::string_view bytes) {

@@ -2,22 +2,22 @@
 # A seed that fails is printed; `sim --seed N` is that run again.
 add_executable(
   sim
-  database.cpp
-  disk.cpp
+  site/database.cpp
+  site/disk.cpp
   link.cpp
   machine.cpp
   program.cpp
   promises.cpp
   server.cpp
-  shared_site.cpp
-  sharer.cpp
+  site/shared_site.cpp
+  site/sharer.cpp
   sim.cpp
-  single_site.cpp
+  site/single_site.cpp
   submitter.cpp
   trust_promises.cpp
   world.cpp)
-target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/store" "${CMAKE_SOURCE_DIR}/tests")
-target_link_libraries(sim PRIVATE vcp::coordinator CLI11::CLI11 spdlog::spdlog)
+target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/store" "${CMAKE_SOURCE_DIR}/tests")
+target_link_libraries(sim PRIVATE vcp::server CLI11::CLI11 spdlog::spdlog)
 add_test(NAME sim.seeds COMMAND sim --seeds 200)
 add_test(NAME sim.replays COMMAND sim --seeds 10 --twice)
 set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})

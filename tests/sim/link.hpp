@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "database.hpp"
-#include "postgresql/boot_clock.hpp"
+#include "postgresql/election/boot_clock.hpp"
+#include "sim/site/database.hpp"
 #include "vcp/base/random.hpp"
 #include "worker.hpp"
 

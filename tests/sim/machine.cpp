@@ -8,12 +8,11 @@
 
 namespace vcp::sim {
 
-using coordinator::Coordinator;
-using mesh::LeaseRef;
-using mesh::NodePtr;
-using mesh::Offer;
-using mesh::Outcome;
-using mesh::TaskPtr;
+using model::NodePtr;
+using model::TaskPtr;
+using scheduler::LeaseRef;
+using scheduler::Offer;
+using server::Coordinator;
 using Transaction = Coordinator::Transaction;
 
 namespace {
@@ -22,12 +21,12 @@ constexpr Duration kPatience{5'000};
 constexpr Duration kPollWait{10'000};
 constexpr Duration kBeat{3'000};
 constexpr int kTries = 5;
-constexpr std::array kFailures{Outcome::trap, Outcome::out_of_gas, Outcome::out_of_memory,
-                               Outcome::output_too_large, Outcome::module_invalid};
+constexpr std::array kFailures{RunStatus::trap, RunStatus::out_of_gas, RunStatus::out_of_memory,
+                               RunStatus::output_too_large, RunStatus::module_invalid};
 
 }  // namespace
 
-Machine::Machine(const Stage& stage, mesh::Registration registration, Character character)
+Machine::Machine(const Stage& stage, model::Registration registration, Character character)
     : stage_(stage), registration_(std::move(registration)), character_(character) {}
 
 template <class... Args>
@@ -88,11 +87,11 @@ void Machine::beat() {
     if (run.told) leases.push_back({run.offer.task->id, epoch, stage_.random.uniform()});
   }
   const auto command = [id = id(), telemetry = measure(), leases](Coordinator& server) {
-    return server.apply<mesh::HeartbeatReply>([=](Transaction& transaction) {
+    return server.apply<scheduler::HeartbeatReply>([=](Transaction& transaction) {
       return transaction.scheduler.heartbeat(transaction.now, id, telemetry, leases);
     });
   };
-  using Reply = Result<mesh::HeartbeatReply>;
+  using Reply = Result<scheduler::HeartbeatReply>;
   const std::function<void(Reply)> then = [this](const Reply& reply) {
     if (!reply) {
       if (reply.error().code == Code::not_found && signed_up_) sign_up();
@@ -102,11 +101,11 @@ void Machine::beat() {
       if (!stage_.chance(character_.silent)) runs_.erase(cancelled.epoch);
     }
   };
-  stage_.network.call<mesh::HeartbeatReply>({.operation = command}, kPatience, mine(then));
+  stage_.network.call<scheduler::HeartbeatReply>({.operation = command}, kPatience, mine(then));
   later(kBeat, [this] { beat(); });
 }
 
-mesh::Telemetry Machine::measure() const {
+model::Telemetry Machine::measure() const {
   const bool hot = character_.overheats && stage_.chance(0.2);
   return {.avg_latency_ms = 1 + 50 * stage_.random.uniform(),
           .cpu_usage_percent = 100 * stage_.random.uniform(),
@@ -160,15 +159,15 @@ void Machine::finish(Epoch epoch) {
   tell(answer(run->second.offer), kTries);
 }
 
-mesh::Report Machine::answer(const Offer& offer) {
+scheduler::Report Machine::answer(const Offer& offer) {
   const auto run = character_.small_stack ? run_with_small_stack : run_program;
-  mesh::Report report = run(*offer.task, offer.lease.rank);
+  scheduler::Report report = run(*offer.task, offer.lease.rank);
   if (stage_.chance(character_.fails)) {
-    constexpr std::array kFaults{Outcome::node_error, Outcome::handed_back, Outcome::timeout};
+    constexpr std::array kFaults{RunStatus::node_error, RunStatus::handed_back, RunStatus::timeout};
     report = with_output(std::move(report), "");
     report.outcome = kFaults[stage_.random.below(kFaults.size())];
   } else if (stage_.chance(character_.how_often)) {
-    const mesh::Report honest = report;
+    const scheduler::Report honest = report;
     report = successful_run(*offer.task, offer.lease.rank);
     const std::string of_task = offer.task->spec->input.bytes + std::to_string(offer.lease.rank);
     switch (character_.lies) {
@@ -187,7 +186,7 @@ mesh::Report Machine::answer(const Offer& offer) {
         report = failed_with(honest, kFailures[stage_.random.below(kFailures.size())]);
         break;
       case Character::Lies::of_overflows:
-        report = failed_with(honest, Outcome::stack_overflow);
+        report = failed_with(honest, RunStatus::stack_overflow);
         break;
       case Character::Lies::of_exit_codes:
         report.result.exit_code = 9;
@@ -207,15 +206,15 @@ mesh::Report Machine::answer(const Offer& offer) {
 
 /// Tells results of leases that are other nodes', or nobody's.
 void Machine::forge(const Offer& offer) {
-  mesh::Report report = answer(offer);
-  report.outcome = Outcome::ok;
+  scheduler::Report report = answer(offer);
+  report.outcome = RunStatus::ok;
   const std::uint64_t epoch = std::to_underlying(offer.lease.epoch);
   report.epoch = Epoch{epoch + 3 - stage_.random.below(6)};
   if (report.epoch == offer.lease.epoch) report.rank = offer.lease.rank + 1;
   tell(report, 1);
 }
 
-void Machine::tell(const mesh::Report& report, int tries) {
+void Machine::tell(const scheduler::Report& report, int tries) {
   const Network::Request<TaskPtr> request{
       .operation =
           [report](Coordinator& server) {

@@ -48,7 +48,7 @@ struct Character {
 /// what was not answered. It can be switched off, and stopped for a while.
 class Machine {
  public:
-  Machine(const Stage& stage, mesh::Registration registration, Character character);
+  Machine(const Stage& stage, model::Registration registration, Character character);
 
   void switch_on();
   void switch_off();
@@ -60,7 +60,7 @@ class Machine {
 
  private:
   struct Run {
-    mesh::Offer offer;
+    scheduler::Offer offer;
     bool told = true;  ///< in heartbeats
   };
 
@@ -72,15 +72,15 @@ class Machine {
   void sign_up();
   void beat();
   void ask();
-  void begin(const mesh::Offer& offer);
+  void begin(const scheduler::Offer& offer);
   void finish(Epoch epoch);
-  void forge(const mesh::Offer& offer);
-  void tell(const mesh::Report& report, int tries);
-  [[nodiscard]] mesh::Report answer(const mesh::Offer& offer);
-  [[nodiscard]] mesh::Telemetry measure() const;
+  void forge(const scheduler::Offer& offer);
+  void tell(const scheduler::Report& report, int tries);
+  [[nodiscard]] scheduler::Report answer(const scheduler::Offer& offer);
+  [[nodiscard]] model::Telemetry measure() const;
 
   const Stage& stage_;
-  mesh::Registration registration_;
+  model::Registration registration_;
   Character character_;
   bool on_ = false;
   bool known_ = false;  ///< to the server, as far as this node can tell

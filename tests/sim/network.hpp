@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "schedule.hpp"
-#include "site.hpp"
+#include "sim/site/site.hpp"
 
 namespace vcp::sim {
 
@@ -28,7 +28,7 @@ class Network {
   /// Something to be done at the server, once for each time that the request arrives.
   template <class T>
   struct Request {
-    std::function<Async<Result<T>>(coordinator::Coordinator&)> operation;
+    std::function<Async<Result<T>>(server::Coordinator&)> operation;
     std::function<void()> arrives = [] {};
     std::function<void(const Result<T>&)> answered = [](const Result<T>&) {};  ///< at the server
   };

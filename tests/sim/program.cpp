@@ -5,25 +5,25 @@ namespace vcp::sim {
 namespace {
 
 /// Programs that are run in segments want up to four, and count them in a file.
-void end_segment(const mesh::TaskSpec& spec, mesh::Report& report) {
-  const mesh::TaskFile* before = spec.files ? spec.files->find("state/count") : nullptr;
+void end_segment(const model::TaskSpec& spec, scheduler::Report& report) {
+  const model::TaskFile* before = spec.files ? spec.files->find("state/count") : nullptr;
   const std::uint64_t count = (before ? before->size : 0) + 1;
   const bool goes_on = count <= sha256(spec.input.bytes).bytes[1] % 4U;
-  if (goes_on && spec.may_continue()) report.result.exit_code = mesh::kNextSegment;
-  mesh::WrittenFiles written;
+  if (goes_on && spec.may_continue()) report.result.exit_code = model::kNextSegment;
+  model::WrittenFiles written;
   const std::string text(count, 'x');
   written.files.list.push_back(
       {.path = "count", .content = 0, .offset = 0, .size = count, .sha256 = sha256(text)});
   written.files.contents.push_back({.bytes = text, .content = {}, .size = count});
   written.sha256 = written.files.sha256();
   report.result.written = std::move(written);
-  report.result.segment = mesh::Segment{.clock_ns = spec.segment->clock_ns + count};
+  report.result.segment = model::Segment{.clock_ns = spec.segment->clock_ns + count};
 }
 
 }  // namespace
 
-mesh::Report successful_run(const mesh::Task& task, std::uint32_t rank) {
-  mesh::Report report;
+scheduler::Report successful_run(const model::Task& task, std::uint32_t rank) {
+  scheduler::Report report;
   report.task = task.id;
   report.rank = rank;
   if (task.spec->segments) end_segment(*task.spec, report);
@@ -31,39 +31,39 @@ mesh::Report successful_run(const mesh::Task& task, std::uint32_t rank) {
                      "truth of " + task.spec->input.bytes + "/" + std::to_string(rank));
 }
 
-mesh::Report run_program(const mesh::Task& task, std::uint32_t rank) {
-  mesh::Report report = successful_run(task, rank);
+scheduler::Report run_program(const model::Task& task, std::uint32_t rank) {
+  scheduler::Report report = successful_run(task, rank);
   // Few programs fail, and then each of their ranks does.
   switch (sha256(task.spec->input.bytes).bytes[0] % 16) {
     case 0:
-      return failed_with(report, mesh::Outcome::trap);
+      return failed_with(report, RunStatus::trap);
     case 1:
-      report.outcome = mesh::Outcome::exit_code;
+      report.outcome = RunStatus::exit_code;
       report.result.exit_code = 1;
       return report;
     case 2:
-      return failed_with(report, mesh::Outcome::stack_overflow);
+      return failed_with(report, RunStatus::stack_overflow);
     default:
       return report;
   }
 }
 
-bool is_deep(const mesh::Task& task) { return sha256(task.spec->input.bytes).bytes[0] % 16 == 3; }
+bool is_deep(const model::Task& task) { return sha256(task.spec->input.bytes).bytes[0] % 16 == 3; }
 
-mesh::Report run_with_small_stack(const mesh::Task& task, std::uint32_t rank) {
-  const mesh::Report run = run_program(task, rank);
-  return is_deep(task) ? failed_with(run, mesh::Outcome::stack_overflow) : run;
+scheduler::Report run_with_small_stack(const model::Task& task, std::uint32_t rank) {
+  const scheduler::Report run = run_program(task, rank);
+  return is_deep(task) ? failed_with(run, RunStatus::stack_overflow) : run;
 }
 
-mesh::Report failed_with(const mesh::Report& run, mesh::Outcome outcome) {
-  mesh::Report report;
+scheduler::Report failed_with(const scheduler::Report& run, RunStatus outcome) {
+  scheduler::Report report;
   report.task = run.task;
   report.rank = run.rank;
   report.outcome = outcome;
   return with_output(std::move(report), "");
 }
 
-mesh::Report with_output(mesh::Report report, std::string output) {
+scheduler::Report with_output(scheduler::Report report, std::string output) {
   report.result.output_sha256 = sha256(output);
   report.result.output.size = output.size();
   report.result.output.bytes = std::move(output);

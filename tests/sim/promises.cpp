@@ -3,20 +3,20 @@
 
 #include <algorithm>
 
+#include "records/records.hpp"
 #include "trust_promises.hpp"
-#include "vcp/coordinator/records.hpp"
 #include "vcp/log/tree.hpp"
 
 namespace vcp::sim {
 
-using coordinator::decode_task;
-using mesh::Lease;
-using mesh::Node;
-using mesh::NodeResult;
-using mesh::Task;
-using mesh::TaskPtr;
-using mesh::TaskStatus;
-using mesh::VerificationMode;
+using model::Lease;
+using model::Node;
+using model::NodeResult;
+using model::Task;
+using model::TaskPtr;
+using model::TaskStatus;
+using model::VerificationMode;
+using server::decode_task;
 using store::Table;
 
 namespace {
@@ -43,7 +43,7 @@ bool has_answer(const Task& task, Epoch epoch) {
 }
 
 bool has_attempt(const Task& task, Epoch epoch) {
-  return std::ranges::find(task.failures, epoch, &mesh::Attempt::epoch) != task.failures.end();
+  return std::ranges::find(task.failures, epoch, &model::Attempt::epoch) != task.failures.end();
 }
 
 /// Calls `visit` for every task in a table.
@@ -60,7 +60,7 @@ void for_each_task(const store::Backend& disk, Table table,
 }  // namespace
 
 std::string Promises::word(const Task& task) {
-  const mesh::TaskSpec& spec = *task.spec;
+  const model::TaskSpec& spec = *task.spec;
   return "task " + *spec.name + " of " + std::to_string(spec.requirements.min_nodes) + " nodes, " +
          std::string(to_string(task.verification().mode)) + ", " +
          std::string(to_string(task.status)) + ", " + std::to_string(task.leases.size()) +
@@ -76,7 +76,7 @@ void Promises::note(std::uint64_t fact) {
 
 // --- Recovery
 
-void Promises::started(coordinator::Coordinator& coordinator, const store::Backend& stored) {
+void Promises::started(server::Coordinator& coordinator, const store::Backend& stored) {
   coordinator_ = &coordinator;
   disk_ = &stored;
   saw_failure_ = false;
@@ -122,7 +122,7 @@ Promises::Snapshot Promises::take() const {
     const auto page = coordinator_->views().tasks.list({.status = status}, std::nullopt, kAll);
     for (const TaskPtr& task : page->tasks) snapshot.tasks.emplace(task->id, task);
   }
-  for (const mesh::NodePtr& node : coordinator_->views().nodes.all()) {
+  for (const model::NodePtr& node : coordinator_->views().nodes.all()) {
     snapshot.nodes.emplace(node->id(), node);
   }
   return snapshot;
@@ -146,7 +146,7 @@ Promises::End Promises::end_of(const Task& task) {
 
 // --- After each step
 
-void Promises::look(const coordinator::Coordinator& coordinator, bool disk_failed) {
+void Promises::look(const server::Coordinator& coordinator, bool disk_failed) {
   if (&coordinator != coordinator_) return;
   now_ = take();
   check_counts();
@@ -178,13 +178,13 @@ void Promises::look(const coordinator::Coordinator& coordinator, bool disk_faile
 }
 
 void Promises::check_counts() {
-  mesh::Counts counted;
+  scheduler::Counts counted;
   for (const auto& [id, task] : now_.tasks) {
     counted.pending += task->status == TaskStatus::pending ? 1 : 0;
     counted.running += task->status == TaskStatus::running ? 1 : 0;
     counted.verifying += task->status == TaskStatus::verifying ? 1 : 0;
   }
-  const mesh::Counts told = coordinator_->statistics().active;
+  const scheduler::Counts told = coordinator_->statistics().active;
   require(told.pending == counted.pending && told.running == counted.running &&
               told.verifying == counted.verifying && told.all_nodes() == now_.nodes.size(),
           "the statistics do not agree with the records");
@@ -265,7 +265,7 @@ void Promises::check_step(const Task* before, const Task& task) {
                 lease->trusted >= node_result.lease.trusted,
             task, " took an answer of a stale ", node_result.lease.epoch);
   }
-  for (const mesh::Attempt& attempt : task.failures) {
+  for (const model::Attempt& attempt : task.failures) {
     const Epoch epoch = attempt.epoch;
     if (has_attempt(old, epoch)) continue;
     require(find_lease(old, epoch) != nullptr || has_answer(old, epoch), task,
@@ -291,8 +291,8 @@ void Promises::check_grant(const Task& task, const Lease& lease) {
   const auto refuses = [](const Node& each) { return each.draining || each.offline; };
   require(!refuses(*node->second) || !refuses(*old->second), "a lease for node ", lease.node,
           ", which takes none");
-  const mesh::Constraints& wanted = *task.spec->requirements.constraints;
-  const mesh::Registration& has = node->second->registration;
+  const model::Constraints& wanted = *task.spec->requirements.constraints;
+  const model::Registration& has = node->second->registration;
   require(wanted.regions.empty() ||
               std::ranges::find(wanted.regions, has.region) != wanted.regions.end(),
           task, " was placed in another region");
@@ -380,15 +380,15 @@ void Promises::check_published() {
 
 /// Every set counts the tasks that stand in its places.
 void Promises::check_sets() {
-  std::map<mesh::SetId, mesh::Set> counted;
+  std::map<model::SetId, model::Set> counted;
   const auto count = [&](std::string_view key, std::string_view bytes) {
     TaskId id;
     std::ranges::copy(bytes, id.bytes.begin());
     const TaskPtr task = stored(id);
-    require(task && task->spec->set && coordinator::place_key(*task->spec->set) == key,
+    require(task && task->spec->set && server::place_key(*task->spec->set) == key,
             "a place of a set has another task");
     if (!task || !task->spec->set) return false;
-    mesh::Set& set = counted[task->spec->set->set];
+    model::Set& set = counted[task->spec->set->set];
     ++set.submitted;
     ++(task->status == TaskStatus::completed ? set.completed
        : task->status == TaskStatus::failed  ? set.failed
@@ -397,10 +397,10 @@ void Promises::check_sets() {
   };
   static_cast<void>(disk_->scan(Table::set_tasks, "", "", store::Order::ascending, count));
   const auto compare = [&](std::string_view, std::string_view bytes) {
-    const auto set = coordinator::decode_set(bytes);
+    const auto set = server::decode_set(bytes);
     require(set.has_value(), "a set cannot be read");
     if (!set) return false;
-    const mesh::Set& found = counted[set->id];
+    const model::Set& found = counted[set->id];
     require(set->submitted == found.submitted && set->completed == found.completed &&
                 set->failed == found.failed && set->cancelled == found.cancelled,
             "a set has counted ", set->submitted, " tasks, and has ", found.submitted);
@@ -412,23 +412,23 @@ void Promises::check_sets() {
 /// Each segment of a run begins with what the one before it left.
 void Promises::check_segment(const Task& task) {
   if (!task.spec->segments) return;
-  const mesh::TaskFile* state = task.spec->files ? task.spec->files->find("state/count") : nullptr;
+  const model::TaskFile* state = task.spec->files ? task.spec->files->find("state/count") : nullptr;
   require((state ? state->size : 0) == task.spec->set->index, task, " begins with another state");
   if (!task.wants_next()) return;
-  const mesh::SetPtr run = coordinator_->views().sets.find(task.spec->set->set);
+  const model::SetPtr run = coordinator_->views().sets.find(task.spec->set->set);
   require(task.next || (run && !run->given_up.empty()), task, " has no next segment");
   if (!task.next) return;
   const TaskPtr next = stored(*task.next);
   require(next && next->spec->set->index == task.spec->set->index + 1, task,
           " is continued by another task");
-  const mesh::Link link{.task = task.id, .receipt = *task.receipt};
+  const model::Link link{.task = task.id, .receipt = *task.receipt};
   require(next && next->spec->lineage->previous == link, task, " is not named by its next segment");
 }
 
 void Promises::check_records() {
   check_log();
   check_sets();
-  coordinator::EndedCounts counted;
+  server::EndedCounts counted;
   std::map<std::string, int> keys;
   std::map<TaskId, TaskStatus> finished;
   for_each_task(*disk_, Table::finished, [&](const Task& task) {
@@ -446,16 +446,16 @@ void Promises::check_records() {
   for (const auto& [id, key] : acknowledged_) {
     require(finished.contains(id) && keys[key] == 1, "an acknowledged task never ended");
   }
-  const coordinator::EndedCounts told = coordinator_->statistics().ended;
+  const server::EndedCounts told = coordinator_->statistics().ended;
   require(told.completed == counted.completed && told.failed == counted.failed &&
               told.cancelled == counted.cancelled,
           "the numbers of ended tasks do not agree with the records");
 
   std::map<TaskId, int> ends;
   const auto count_ends = [&](std::string_view, std::string_view bytes) {
-    const auto events = coordinator::decode_events(bytes);
-    for (const coordinator::Event& event : *events) {
-      const auto* task = std::get_if<coordinator::Event::OfTask>(&event.subject);
+    const auto events = server::decode_events(bytes);
+    for (const server::Event& event : *events) {
+      const auto* task = std::get_if<server::Event::OfTask>(&event.subject);
       if (task == nullptr || !is_final(task->status)) continue;
       ++ends[task->task];
       require(finished[task->task] == task->status, "an event tells of another end");
@@ -476,7 +476,7 @@ void Promises::submitted(const TaskId& id, const std::string& key) {
   require(fresh || at->second == key, "two submissions were given one task");
 }
 
-void Promises::reused(const Task& task, const coordinator::Transaction& transaction) {
+void Promises::reused(const Task& task, const server::Transaction& transaction) {
   const auto original = transaction.views.tasks.find(task.reused->task);
   const auto broken = broken_reuse(task, original.value_or(nullptr), transaction.scheduler);
   if (broken) require(false, task, ": ", *broken);
@@ -501,8 +501,8 @@ void Promises::showed(const Task& task) {
   require(fresh || at->second == end_of(task), task, " ended twice");
 }
 
-void Promises::offered(const std::vector<mesh::Offer>& offers) {
-  for (const mesh::Offer& offer : offers) {
+void Promises::offered(const std::vector<scheduler::Offer>& offers) {
+  for (const scheduler::Offer& offer : offers) {
     require(offered_.insert(offer.lease.epoch).second, offer.lease.epoch, " was given twice");
     const TaskPtr on_disk = stored(offer.task->id);
     require(on_disk && on_disk->started >= offer.task->started,
@@ -510,12 +510,12 @@ void Promises::offered(const std::vector<mesh::Offer>& offers) {
   }
 }
 
-void Promises::took_report(const mesh::Report& report) {
+void Promises::took_report(const scheduler::Report& report) {
   const TaskPtr on_disk = stored(report.task);
   require(on_disk && find_lease(*on_disk, report.epoch) == nullptr,
           "a report was acknowledged before it was durable");
   // What a gang answered goes when it is placed again.
-  if (!on_disk || is_gang(*on_disk) || report.outcome == mesh::Outcome::handed_back) return;
+  if (!on_disk || is_gang(*on_disk) || report.outcome == RunStatus::handed_back) return;
   require(has_answer(*on_disk, report.epoch) || has_attempt(*on_disk, report.epoch), *on_disk,
           " took a report of a stale ", report.epoch);
 }
@@ -526,8 +526,8 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   const auto found = now_.nodes.find(id);
   if (found == now_.nodes.end()) return false;
   const Node& node = *found->second;
-  if (!accepts_work(node) || !has_room(node, *task.spec) ||
-      !meets(node, task.spec->requirements.constraints))
+  if (!scheduler::accepts_work(node) || !scheduler::has_room(node, *task.spec) ||
+      !scheduler::meets(node, task.spec->requirements.constraints))
     return false;
   const bool compared = task.verification().mode == VerificationMode::quorum;
   for (const NodeResult& node_result : task.node_results) {
@@ -535,7 +535,7 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
     if (compared || !node_result.is_viable()) return false;
   }
   const bool failed_it =
-      std::ranges::find(task.failures, id, &mesh::Attempt::node) != task.failures.end();
+      std::ranges::find(task.failures, id, &model::Attempt::node) != task.failures.end();
   const bool verified = task.spec->verification.mode != VerificationMode::none;
   if (failed_it && verified && task.failures.size() > task.spec->max_retries) return false;
   if (schedule_.now() > task.not_before + settings_.prefer_other_node) return true;
@@ -555,8 +555,8 @@ bool Promises::backs_off(const Task& task) const {
 }
 
 bool Promises::waits_for_others(const Task& task) const {
-  return std::ranges::any_of(task.spec->after->work, [this](const mesh::WorkId& id) {
-    const mesh::SetPtr set = coordinator_->views().sets.find({id.bytes});
+  return std::ranges::any_of(task.spec->after->work, [this](const model::WorkId& id) {
+    const model::SetPtr set = coordinator_->views().sets.find({id.bytes});
     return set ? !set->has_ended() : now_.tasks.contains({id.bytes});
   });
 }
@@ -568,7 +568,7 @@ bool Promises::waits_needlessly(const Task& task) const {
   if (running_.at(owner) >= settings_.owners.at(owner).max_running) return false;
   const auto ready = std::ranges::count_if(
       asking_, [&](const auto& entry) { return entry.second > 0 && could_run(task, entry.first); });
-  const mesh::Verification& asked = task.verification();
+  const model::Verification& asked = task.verification();
   const std::uint32_t replicas =
       is_gang(task) && asked.mode == VerificationMode::quorum ? asked.agree : 1;
   return ready >= static_cast<std::ptrdiff_t>(task.spec->requirements.min_nodes) * replicas;

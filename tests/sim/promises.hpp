@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/coordinator.hpp"
 #include "schedule.hpp"
-#include "vcp/coordinator/coordinator.hpp"
 #include "vcp/log/merkle.hpp"
 #include "vcp/store/backend.hpp"
 
@@ -22,7 +22,7 @@ namespace vcp::sim {
 /// what it answers at the moment that it does, and by what the disk has after a crash.
 class Promises {
  public:
-  Promises(const Schedule& schedule, const mesh::Settings& settings)
+  Promises(const Schedule& schedule, const scheduler::Settings& settings)
       : schedule_(schedule), settings_(settings) {}
 
   /// The first promise that was broken, if one was.
@@ -35,11 +35,11 @@ class Promises {
   }
 
   /// The server was started on what is in `stored`, and has done nothing yet.
-  void started(coordinator::Coordinator& coordinator, const store::Backend& stored);
+  void started(server::Coordinator& coordinator, const store::Backend& stored);
 
   /// Its readers may see something new. Once its disk has failed, only what that has. Nothing is
   /// expected of any server but the last that was started.
-  void look(const coordinator::Coordinator& coordinator, bool disk_failed = false);
+  void look(const server::Coordinator& coordinator, bool disk_failed = false);
 
   /// A commit may take as long as this.
   void allow_commits(Duration slowest) { slowest_commit_ = slowest; }
@@ -47,11 +47,11 @@ class Promises {
   // --- What it answers.
 
   void submitted(const TaskId& id, const std::string& key);
-  void reused(const mesh::Task& task, const coordinator::Transaction& transaction);
+  void reused(const model::Task& task, const server::Transaction& transaction);
   void refused_by_quota(const std::string& owner);
-  void showed(const mesh::Task& task);
-  void offered(const std::vector<mesh::Offer>& offers);
-  void took_report(const mesh::Report& report);
+  void showed(const model::Task& task);
+  void offered(const std::vector<scheduler::Offer>& offers);
+  void took_report(const scheduler::Report& report);
 
   // --- Who asks it for leases.
 
@@ -76,13 +76,13 @@ class Promises {
 
  private:
   struct Snapshot {
-    std::map<TaskId, mesh::TaskPtr> tasks;  ///< those that have not ended
-    std::map<NodeId, mesh::NodePtr> nodes;
+    std::map<TaskId, model::TaskPtr> tasks;  ///< those that have not ended
+    std::map<NodeId, model::NodePtr> nodes;
   };
 
   /// How a task came to its end, once anybody was told.
   struct End {
-    mesh::TaskStatus status;
+    model::TaskStatus status;
     std::optional<Digest> output;
 
     friend bool operator==(const End&, const End&) = default;
@@ -96,40 +96,40 @@ class Promises {
   [[nodiscard]] static std::string word(Epoch epoch) {
     return "epoch " + std::to_string(std::to_underlying(epoch));
   }
-  [[nodiscard]] static std::string word(const mesh::Task& task);
+  [[nodiscard]] static std::string word(const model::Task& task);
 
   [[nodiscard]] Snapshot take() const;
-  [[nodiscard]] mesh::TaskPtr stored(const TaskId& id) const;
-  [[nodiscard]] static End end_of(const mesh::Task& task);
+  [[nodiscard]] model::TaskPtr stored(const TaskId& id) const;
+  [[nodiscard]] static End end_of(const model::Task& task);
 
   void check_against_disk();
   void check_counts();
   void check_nodes();
   void check_quotas();
-  void check_task(const mesh::Task& task);
-  void check_gang(const mesh::Task& task);
-  void check_step(const mesh::Task* before, const mesh::Task& task);
-  void check_grant(const mesh::Task& task, const mesh::Lease& lease);
-  void check_end(const mesh::Task& task);
-  void check_accepted(const mesh::Task& task, std::uint32_t rank);
+  void check_task(const model::Task& task);
+  void check_gang(const model::Task& task);
+  void check_step(const model::Task* before, const model::Task& task);
+  void check_grant(const model::Task& task, const model::Lease& lease);
+  void check_end(const model::Task& task);
+  void check_accepted(const model::Task& task, std::uint32_t rank);
   [[nodiscard]] std::vector<Digest> stored_leaves() const;
   void check_log();
   void check_published();
   void check_sets();
-  void check_segment(const mesh::Task& task);
+  void check_segment(const model::Task& task);
   void check_waiting();
-  [[nodiscard]] bool could_run(const mesh::Task& task, const NodeId& id) const;
-  [[nodiscard]] bool told_by_another_clock(const mesh::Task& task) const;
-  [[nodiscard]] bool backs_off(const mesh::Task& task) const;
-  [[nodiscard]] bool waits_for_others(const mesh::Task& task) const;
-  [[nodiscard]] bool waits_needlessly(const mesh::Task& task) const;
+  [[nodiscard]] bool could_run(const model::Task& task, const NodeId& id) const;
+  [[nodiscard]] bool told_by_another_clock(const model::Task& task) const;
+  [[nodiscard]] bool backs_off(const model::Task& task) const;
+  [[nodiscard]] bool waits_for_others(const model::Task& task) const;
+  [[nodiscard]] bool waits_needlessly(const model::Task& task) const;
   void check_shares();
   void note(std::uint64_t fact);
 
   const Schedule& schedule_;
   const store::Backend* disk_ = nullptr;
-  const mesh::Settings& settings_;
-  coordinator::Coordinator* coordinator_ = nullptr;
+  const scheduler::Settings& settings_;
+  server::Coordinator* coordinator_ = nullptr;
   Duration slowest_commit_;
   std::optional<std::string> broken_;
   bool saw_failure_ = false;  ///< of the disk

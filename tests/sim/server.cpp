@@ -4,7 +4,7 @@
 namespace vcp::sim {
 
 Server::Server(Schedule& schedule, Random& random, store::ContentStore& files,
-               coordinator::Options options, std::function<void()> watch,
+               server::Options options, std::function<void()> watch,
                std::function<void()> committed)
     : schedule_(schedule),
       random_(random),
@@ -15,8 +15,7 @@ Server::Server(Schedule& schedule, Random& random, store::ContentStore& files,
 
 Result<> Server::boot(store::Backend& store) {
   io_ = std::make_unique<asio::io_context>();
-  auto opened =
-      coordinator::Coordinator::open(*io_, store, files_, schedule_, random_, options_, {});
+  auto opened = server::Coordinator::open(*io_, store, files_, schedule_, random_, options_, {});
   if (!opened) return std::unexpected(opened.error());
   coordinator_ = std::move(*opened);
   commit_planned_ = work_planned_ = false;

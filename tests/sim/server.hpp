@@ -9,8 +9,8 @@
 #include <optional>
 #include <utility>
 
+#include "engine/coordinator.hpp"
 #include "schedule.hpp"
-#include "vcp/coordinator/coordinator.hpp"
 
 namespace vcp::sim {
 
@@ -20,15 +20,14 @@ class Server {
  public:
   /// `watch` is called whenever readers may see something new, `committed` after each commit and
   /// before anybody hears of it.
-  Server(Schedule& schedule, Random& random, store::ContentStore& files,
-         coordinator::Options options, std::function<void()> watch,
-         std::function<void()> committed);
+  Server(Schedule& schedule, Random& random, store::ContentStore& files, server::Options options,
+         std::function<void()> watch, std::function<void()> committed);
   ~Server() { kill(); }
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
   [[nodiscard]] bool is_up() const { return coordinator_ != nullptr; }
-  [[nodiscard]] coordinator::Coordinator& coordinator() { return *coordinator_; }
+  [[nodiscard]] server::Coordinator& coordinator() { return *coordinator_; }
 
   /// From now on `commit` is given to this, and `done` called once it has returned.
   void commit_by(
@@ -74,7 +73,7 @@ class Server {
   Schedule& schedule_;
   Random& random_;
   store::ContentStore& files_;
-  const coordinator::Options options_;
+  const server::Options options_;
   const std::function<void()> watch_;
   const std::function<void()> committed_;
   std::function<void(std::function<void()>, std::function<void()>)> run_commit_ =
@@ -84,7 +83,7 @@ class Server {
       };
 
   std::unique_ptr<asio::io_context> io_;
-  std::unique_ptr<coordinator::Coordinator> coordinator_;
+  std::unique_ptr<server::Coordinator> coordinator_;
   std::uint64_t life_ = 0;
   Time stopped_until_;
   bool commit_planned_ = false;

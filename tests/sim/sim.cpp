@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <string>
 
-#include "store/directory.hpp"
+#include "lib/store/directory.hpp"
 #include "world.hpp"
 
 namespace {

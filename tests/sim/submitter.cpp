@@ -5,12 +5,12 @@
 
 namespace vcp::sim {
 
-using coordinator::Coordinator;
-using coordinator::Created;
-using mesh::Strategy;
-using mesh::TaskPtr;
-using mesh::TaskSpec;
-using mesh::VerificationMode;
+using model::Strategy;
+using model::TaskPtr;
+using model::TaskSpec;
+using model::VerificationMode;
+using server::Coordinator;
+using server::Created;
 using Transaction = Coordinator::Transaction;
 
 namespace {
@@ -22,7 +22,7 @@ constexpr std::uint32_t kTasksPerSet = 4;
 constexpr std::size_t kRemembered = 6;
 
 Async<Result<Created>> create(Coordinator& server, const TaskSpec& spec, Promises& promises) {
-  const coordinator::IdempotencyKey idempotency_key{
+  const server::IdempotencyKey idempotency_key{
       .owner = spec.owner, .scope = {}, .key = *spec.name, .request = sha256(*spec.name)};
   Coordinator::Creation creation{
       .idempotency_key = idempotency_key,
@@ -31,8 +31,7 @@ Async<Result<Created>> create(Coordinator& server, const TaskSpec& spec, Promise
         if (!task) return std::unexpected(task.error());
         if ((*task)->reused) promises.reused(**task, transaction);
         const std::string id = (*task)->id.to_string();
-        return
-            [id] { return coordinator::StoredResponse{.status = 201, .body = "", .subject = id}; };
+        return [id] { return server::StoredResponse{.status = 201, .body = "", .subject = id}; };
       }};
   return server.create(std::move(creation));
 }
@@ -77,7 +76,7 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.requirements.min_nodes = 2 + static_cast<std::uint32_t>(random.below(2));
   }
   if (stage_.chance(tastes_.picky)) {
-    mesh::Constraints wanted{.require_gpu = random.below(2) == 0};
+    model::Constraints wanted{.require_gpu = random.below(2) == 0};
     if (random.below(2) == 0) wanted.regions = {random.below(2) == 0 ? "eu" : "us"};
     spec.requirements.constraints = std::move(wanted);
   }
@@ -94,11 +93,11 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.verification.mode = VerificationMode::recheck;
     spec.verification.probability = random.below(2) == 0 ? 1 : 0.5;
   }
-  if (set_ && stage_.chance(tastes_.sets)) spec.set = mesh::SetPosition{.set = *set_};
+  if (set_ && stage_.chance(tastes_.sets)) spec.set = model::SetPosition{.set = *set_};
   if (!spec.reuse && !earlier_.empty() && stage_.chance(tastes_.successors)) {
-    spec.after = mesh::After{
-        .work = {earlier_[random.below(earlier_.size())]},
-        .on_failure = random.below(2) == 0 ? mesh::AfterFailure::cancel : mesh::AfterFailure::run};
+    spec.after = model::After{.work = {earlier_[random.below(earlier_.size())]},
+                              .on_failure = random.below(2) == 0 ? model::AfterFailure::cancel
+                                                                 : model::AfterFailure::run};
   }
   if (tastes_.runs > 0 && !spec.reuse && !spec.set && spec.requirements.min_nodes == 1 &&
       stage_.chance(tastes_.runs)) {
@@ -171,36 +170,37 @@ void Submitter::cancel(const TaskId& id) {
 void Submitter::begin_set() {
   if (set_) cancel_set(*set_);
   set_.reset();
-  mesh::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet};
-  if (stage_.random.below(2) == 0) spec.on_failure = mesh::OnFailure::cancel;
-  const Network::Request<mesh::SetPtr> request{.operation = [spec](Coordinator& server) {
-    return server.apply<mesh::SetPtr>([spec](Transaction& transaction) -> Result<mesh::SetPtr> {
+  model::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet};
+  if (stage_.random.below(2) == 0) spec.on_failure = model::OnFailure::cancel;
+  const Network::Request<model::SetPtr> request{.operation = [spec](Coordinator& server) {
+    return server.apply<model::SetPtr>([spec](Transaction& transaction) -> Result<model::SetPtr> {
       return transaction.scheduler.create_set(transaction.now, spec);
     });
   }};
-  stage_.network.call<mesh::SetPtr>(request, kMaxSilence, [this](const Result<mesh::SetPtr>& set) {
-    if (!set) return;
-    remember({(*set)->id.bytes});
-    if (stopped_ || set_) return cancel_set((*set)->id);
-    set_ = (*set)->id;
-  });
+  stage_.network.call<model::SetPtr>(request, kMaxSilence,
+                                     [this](const Result<model::SetPtr>& set) {
+                                       if (!set) return;
+                                       remember({(*set)->id.bytes});
+                                       if (stopped_ || set_) return cancel_set((*set)->id);
+                                       set_ = (*set)->id;
+                                     });
 }
 
 /// Until there is an answer.
-void Submitter::cancel_set(const mesh::SetId& id) {
-  const Network::Request<mesh::SetPtr> request{.operation = [id](Coordinator& server) {
-    return server.apply<mesh::SetPtr>([id](Transaction& transaction) {
+void Submitter::cancel_set(const model::SetId& id) {
+  const Network::Request<model::SetPtr> request{.operation = [id](Coordinator& server) {
+    return server.apply<model::SetPtr>([id](Transaction& transaction) {
       return transaction.scheduler.cancel_set(transaction.now, id);
     });
   }};
-  stage_.network.call<mesh::SetPtr>(
-      request, kMaxSilence, [this, id](const Result<mesh::SetPtr>& cancelled) {
+  stage_.network.call<model::SetPtr>(
+      request, kMaxSilence, [this, id](const Result<model::SetPtr>& cancelled) {
         if (cancelled || cancelled.error().code == Code::conflict) return;
         stage_.schedule.after(Duration(500), [this, id] { cancel_set(id); });
       });
 }
 
-void Submitter::remember(const mesh::WorkId& id) {
+void Submitter::remember(const model::WorkId& id) {
   earlier_.push_back(id);
   if (earlier_.size() > kRemembered) earlier_.pop_front();
 }

@@ -38,20 +38,20 @@ class Submitter {
 
  private:
   void go_on();
-  [[nodiscard]] mesh::TaskSpec make_spec(std::string key) const;
-  void submit(const mesh::TaskSpec& spec, int tries);
+  [[nodiscard]] model::TaskSpec make_spec(std::string key) const;
+  void submit(const model::TaskSpec& spec, int tries);
   void wait_for(const TaskId& id);
   void cancel(const TaskId& id);
   void begin_set();
-  void cancel_set(const mesh::SetId& id);
-  void remember(const mesh::WorkId& id);
+  void cancel_set(const model::SetId& id);
+  void remember(const model::WorkId& id);
 
   const Stage& stage_;
   const std::string owner_;
   const Tastes tastes_;
   std::uint64_t made_ = 0;
-  std::optional<mesh::SetId> set_;
-  std::deque<mesh::WorkId> earlier_;  ///< the newest tasks and sets that were acknowledged
+  std::optional<model::SetId> set_;
+  std::deque<model::WorkId> earlier_;  ///< the newest tasks and sets that were acknowledged
   bool stopped_ = false;
 };
 

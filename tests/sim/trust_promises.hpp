@@ -5,19 +5,19 @@
 #include <set>
 #include <string>
 
-#include "vcp/mesh/core.hpp"
+#include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::sim {
 
 /// Returns which promise of docs/trust.md an ended task breaks, if any. Compares the results with
 /// the ground truth, without using the coordinator's comparison functions.
-[[nodiscard]] std::optional<std::string> broken_trust(const mesh::Task& task,
+[[nodiscard]] std::optional<std::string> broken_trust(const model::Task& task,
                                                       const std::set<NodeId>& liars);
 
 /// Performs the same check for a task that is reusing the result of `original`. `original` is null
 /// if it cannot be read.
-[[nodiscard]] std::optional<std::string> broken_reuse(const mesh::Task& task,
-                                                      const mesh::TaskPtr& original,
-                                                      const mesh::Scheduler& scheduler);
+[[nodiscard]] std::optional<std::string> broken_reuse(const model::Task& task,
+                                                      const model::TaskPtr& original,
+                                                      const scheduler::Scheduler& scheduler);
 
 }  // namespace vcp::sim

@@ -2,7 +2,7 @@
 #include "world.hpp"
 
 #include "program.hpp"
-#include "vcp/protocol/node.hpp"
+#include "vcp/model/protocol/node.hpp"
 
 namespace vcp::sim {
 namespace {
@@ -48,8 +48,8 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   return made;
 }
 
-mesh::Settings make_settings(bool fair) {
-  mesh::Settings settings;
+scheduler::Settings make_settings(bool fair) {
+  scheduler::Settings settings;
   settings.lease_ttl = Duration(8'000);
   settings.heartbeat_interval = Duration(3'000);
   settings.max_retry_backoff = Duration(4'000);
@@ -62,16 +62,16 @@ mesh::Settings make_settings(bool fair) {
   return settings;
 }
 
-coordinator::Options make_options(const mesh::Settings& settings, Random& random) {
-  coordinator::Options options;
+server::Options make_options(const scheduler::Settings& settings, Random& random) {
+  server::Options options;
   options.receipts.keys = {log::SignerKey::generate("log.example", random).value()};
   options.mesh = settings;
   options.keep_ended_in_memory = 10;  // most of those that ended are read from the disk
   options.stepped = true;
   const auto run = random.below(2) == 0 ? run_with_small_stack : run_program;
-  options.rerun = [run](const mesh::Task& task, std::uint32_t rank,
-                        const std::stop_token& /*stop*/) -> Result<mesh::Report> {
-    mesh::Report report = run(task, rank);
+  options.rerun = [run](const model::Task& task, std::uint32_t rank,
+                        const std::stop_token& /*stop*/) -> Result<scheduler::Report> {
+    scheduler::Report report = run(task, rank);
     report.result.execution_time_ms = 100;
     return report;
   };
@@ -142,7 +142,7 @@ class World {
   // --- The machines'
 
   void add_machine(std::size_t number) {
-    mesh::Registration node;
+    model::Registration node;
     node.id.value = "n" + std::to_string(number);
     node.owner = number % 2 == 0 ? "even" : "odd";
     node.features = all_features();
@@ -180,7 +180,7 @@ class World {
   /// Nodes that can run anything, and do.
   void add_saviours() {
     for (std::size_t i = 0; i < kSaviours; ++i) {
-      mesh::Registration node;
+      model::Registration node;
       node.id.value = "saviour" + std::to_string(i);
       node.owner = "saviour" + std::to_string(i);
       node.features = all_features();
@@ -221,22 +221,22 @@ class World {
       case 1:
         return machine.freeze(stage_.up_to(20'000));
       case 2:
-        return administer([id = machine.id()](coordinator::Coordinator::Transaction& transaction) {
+        return administer([id = machine.id()](server::Coordinator::Transaction& transaction) {
           return transaction.scheduler.remove_node(transaction.now, id);
         });
       default:
         return administer([id = machine.id(), draining = random_.below(3) == 0](
-                              coordinator::Coordinator::Transaction& transaction) -> Result<> {
+                              server::Coordinator::Transaction& transaction) -> Result<> {
           const auto done = transaction.scheduler.set_draining(transaction.now, id, draining);
           return done ? Result<>{} : std::unexpected(done.error());
         });
     }
   }
 
-  void administer(std::function<Result<>(coordinator::Coordinator::Transaction&)> command) {
-    const auto operation = [command](coordinator::Coordinator& server) {
+  void administer(std::function<Result<>(server::Coordinator::Transaction&)> command) {
+    const auto operation = [command](server::Coordinator& server) {
       return server.apply<int>(
-          [command](coordinator::Coordinator::Transaction& transaction) -> Result<int> {
+          [command](server::Coordinator::Transaction& transaction) -> Result<int> {
             const Result<> done = command(transaction);
             return done ? Result<int>(0) : std::unexpected(done.error());
           });
@@ -280,7 +280,7 @@ class World {
   SeededRandom server_chance_;
   BufferedRandom random_;
   const Scenario scenario_;
-  const mesh::Settings settings_;
+  const scheduler::Settings settings_;
   Schedule schedule_;
   const Time started_ = schedule_.steady();
   Promises promises_;

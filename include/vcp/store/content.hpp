@@ -10,10 +10,10 @@
 #include <string>
 #include <string_view>
 
-#include "vcp/base/file.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/file.hpp"
 
 namespace vcp::store {
 

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+namespace vcp {
+
+/// How the run of a task on a node ended.
+enum class RunStatus : std::uint8_t {
+  ok,
+  exit_code,
+  trap,
+  stack_overflow,
+  timeout,
+  out_of_gas,
+  out_of_memory,
+  output_too_large,
+  module_invalid,
+  node_error,   ///< The run failed because of the node, not the program.
+  node_lost,    ///< The lease expired without a heartbeat or a result.
+  handed_back,  ///< The node returned the lease unfinished.
+  cancelled,
+  no_agreement,   ///< Too few of the allowed replicas agreed on a result.
+  refuted,        ///< The coordinator reran the task and got a different result.
+  proof_invalid,  ///< The proof is invalid, or proves a different statement.
+};
+
+[[nodiscard]] std::span<const std::string_view> names_of(RunStatus);
+
+[[nodiscard]] std::string_view to_string(RunStatus outcome);
+
+[[nodiscard]] std::optional<RunStatus> parse_run_status(std::string_view text);
+
+/// Returns whether any other node would get the same outcome, which makes a retry pointless.
+[[nodiscard]] bool is_deterministic(RunStatus outcome);
+
+}  // namespace vcp

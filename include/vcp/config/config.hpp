@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <iosfwd>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/result.hpp"
+#include "vcp/base/system/environment.hpp"
+
+namespace CLI {
+class App;
+}
+
+// A program declares its settings once, as CLI11 options with long names, checks and defaults:
+//
+//   CLI::App app{"The coordinator"};
+//   app.set_version_flag("--version", "1.0");
+//   app.add_option("--config", config.file, "TOML file");
+//   app.add_option("--lease-ttl-ms", config.lease_ttl_ms, "...")->check(CLI::Range(1000, 600000));
+//
+// The same declaration also lets each setting be read from the environment and the TOML file.
+namespace vcp {
+
+/// The program's next step after parsing its settings.
+enum class Outcome : std::uint8_t {
+  run,
+  exit,  ///< help or the version was requested and has been printed; exit with status 0
+};
+
+/// Sets each option of `app` from the first source below that provides it. Options that no source
+/// provides keep their values.
+///
+/// 1. The flag: `--lease-ttl-ms 5000` or `--lease-ttl-ms=5000`. `--region=` gives an empty value.
+/// 2. The environment: `VCP_LEASE_TTL_MS=5000`. An empty variable counts as unset. Trailing white
+///    space and surrounding quotes, which env files often leave in, are removed. Multiple values
+///    are separated by commas.
+/// 3. The TOML file named by `--config` or `VCP_CONFIG`, if the program declares that option:
+///    `lease_ttl_ms = 5000`. A prefix may be written as a table: `--tls-certificate` is either
+///    `tls_certificate = "..."` or `certificate = "..."` under `[tls]`. Multiple values are written
+///    as an array. Unknown keys are errors.
+///
+/// Only the options of `app` itself are settings, not those of its subcommands. Any source can
+/// satisfy `required()`, which is enforced only if no subcommand is given. `needs()` and
+/// `excludes()` apply to flags only. App callbacks run before the environment and the file are
+/// read, so check `parsed()` afterwards instead of using them.
+///
+/// Fails with `invalid`, or for the file also with `io`, `too_large` or `malformed`. The message
+/// names the source: the flag, the variable, or `vcpd.toml:12: lease_ttl_ms`. The caller should
+/// print it and exit with status 2. Failing to write the help or version is also an error.
+[[nodiscard]] Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
+                                             const Environment& environment, std::ostream& out);
+
+/// The keys and values of a TOML table that accepts arbitrary keys, in file order.
+using FreeTable = std::vector<std::pair<std::string, std::vector<std::string>>>;
+
+/// Reads a TOML file and sets the options of `app` that no flag has set, as parse_settings() does
+/// for `--config`. Returns the table named by `free`, whose keys are not treated as options.
+[[nodiscard]] Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
+                                                   std::string_view free);
+
+/// Formats the options that parse_settings() has set, for logging: `lease_ttl_ms=5000
+/// listen=0.0.0.0:8443`. Multiple values are separated by commas.
+[[nodiscard]] std::string describe_settings(CLI::App& app);
+
+}  // namespace vcp

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "vcp/base/ids.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/model/protocol/node.hpp"
+
+namespace vcp::model {
+
+enum class NodeType : std::uint8_t { compute, gateway, storage, validator, any };
+
+/// If several statuses apply, offline takes precedence over draining, and draining over safe mode.
+enum class NodeStatus : std::uint8_t { online, safe_mode, draining, offline };
+
+[[nodiscard]] std::span<const std::string_view> names_of(NodeType);
+[[nodiscard]] std::span<const std::string_view> names_of(NodeStatus);
+
+[[nodiscard]] std::string_view to_string(NodeType type);
+[[nodiscard]] std::optional<NodeType> parse_node_type(std::string_view text);
+[[nodiscard]] std::string_view to_string(NodeStatus status);
+[[nodiscard]] std::optional<NodeStatus> parse_node_status(std::string_view text);
+
+using protocol::Capabilities;
+using protocol::Telemetry;
+
+/// Thresholds for safe mode. A node enters it when it exceeds the temperature or latency limit, or
+/// reaches the error limit. Distant nodes are harmless, so the default latency limit only catches
+/// connections that are practically unusable.
+struct SafetyPolicy {
+  double max_temperature_c = 85;
+  double max_latency_ms = 5'000;
+  std::uint32_t max_consecutive_errors = 25;
+  bool has_explicit_latency = false;  ///< The node's owner set `max_latency_ms`.
+
+  /// Returns the effective latency limit. Ignores the old default of 100 ms, which release 0.1.0
+  /// wrote into its records.
+  [[nodiscard]] double latency_bound_ms() const;
+
+  friend bool operator==(const SafetyPolicy&, const SafetyPolicy&) = default;
+};
+
+using Labels = std::map<std::string, std::string, std::less<>>;
+
+/// The properties that a node declares when it registers.
+struct Registration {
+  NodeId id;
+  std::string owner;
+  std::string region;
+  NodeType type = NodeType::any;
+  Capabilities capabilities;
+  std::uint32_t slots = 1;    ///< How many leases the node may hold.
+  std::uint32_t threads = 1;  ///< How many of its leases run concurrently.
+  Labels labels;
+  SafetyPolicy safety_policy;
+  std::string engine;                       ///< See wasm::Engine::name. Empty if not declared.
+  std::optional<TokenId> joined_with = {};  ///< The join token used at first registration.
+  std::vector<std::string> features = {};   ///< Supported lease features; none in release 0.1.0.
+
+  friend bool operator==(const Registration&, const Registration&) = default;
+};
+
+/// The coordinator's record of a node. Published records are immutable; a change creates a new
+/// record.
+struct Node {
+  Registration registration;
+  Time registered_at;
+  Time last_seen;
+  Time redeclared_at = {};  ///< When its labels, region, type or GPU availability last changed.
+  std::optional<Telemetry> telemetry;  ///< From the last heartbeat.
+
+  bool offline = false;      ///< The node shut down or missed too many heartbeats.
+  bool draining = false;     ///< An administrator has stopped new work for the node.
+  bool safe_mode = false;    ///< Its circuit breaker tripped; it only gets a trial task.
+  bool trial = false;        ///< In safe mode: the next task is the trial.
+  bool in_cooldown = false;  ///< Suspended for handing back too often or wasting a recheck.
+
+  std::uint32_t leases = 0;
+  std::uint64_t reserved_mb = 0;  ///< Sum of the memory that its leases may use.
+  std::uint64_t largest_mb = 0;   ///< Memory of its largest lease since it was last idle.
+  std::uint32_t consecutive_errors = 0;
+  std::uint64_t completed = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t disputed = 0;
+  std::uint32_t valid_in_a_row = 0;  ///< Confirmed results since the last wrong one.
+
+  std::uint64_t commit = 0;  ///< The commit that wrote this record.
+
+  [[nodiscard]] const NodeId& id() const { return registration.id; }
+  [[nodiscard]] NodeStatus status() const;
+  [[nodiscard]] std::uint32_t slots_free() const;
+
+  /// Returns the node's peak memory use if it gets another lease of `memory_mb`. Leases that are
+  /// waiting for a thread use no memory.
+  [[nodiscard]] std::uint64_t memory_with(std::uint64_t memory_mb) const;
+
+  /// Returns the measured bandwidth, or the registered bandwidth if there is no measurement.
+  [[nodiscard]] double bandwidth_mbps() const;
+
+  /// Returns the success rate minus 0.05 per dispute (at most 0.3 in total), clamped to [0, 1].
+  /// Returns 0.5 for a node without a history.
+  [[nodiscard]] double reputation() const;
+
+  /// Returns 0.4 bandwidth + 0.3 latency + 0.2 compute + 0.1 reputation, scaled to [0, 100].
+  [[nodiscard]] double health_score() const;
+};
+
+using NodePtr = std::shared_ptr<const Node>;
+
+}  // namespace vcp::model

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/boxed.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/ids.hpp"
+#include "vcp/base/run_status.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/model/task_spec.hpp"
+
+namespace vcp::model {
+
+enum class TaskStatus : std::uint8_t { pending, running, verifying, completed, failed, cancelled };
+
+[[nodiscard]] std::span<const std::string_view> names_of(TaskStatus);
+
+[[nodiscard]] std::string_view to_string(TaskStatus status);
+[[nodiscard]] std::optional<TaskStatus> parse_task_status(std::string_view text);
+
+/// Returns whether a task with this status has ended.
+[[nodiscard]] constexpr bool is_final(TaskStatus status) { return status >= TaskStatus::completed; }
+
+/// Returns whether the run hit a limit that different engines reach at different points. Stack
+/// frame sizes and gas costs are specific to each engine.
+[[nodiscard]] constexpr bool depends_on_engine(RunStatus outcome) {
+  return outcome == RunStatus::stack_overflow || outcome == RunStatus::out_of_gas;
+}
+
+/// The right of one node to run one rank of a task, fenced by its epoch. The deadline changes with
+/// every renewal, so the scheduler keeps it outside the record.
+struct Lease {
+  NodeId node;
+  Epoch epoch{};
+  std::uint32_t rank = 0;
+  Time granted_at;
+  bool trusted = false;  ///< In an adaptive quorum: its result may be accepted unconfirmed.
+
+  friend bool operator==(const Lease&, const Lease&) = default;
+};
+
+/// A lease that ended without a usable result.
+struct Attempt {
+  NodeId node;
+  Epoch epoch{};
+  RunStatus outcome = RunStatus::node_lost;
+  std::string detail;
+
+  friend bool operator==(const Attempt&, const Attempt&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Attempt> auto& r) {
+  visit(r.node, {.name = "node_id"});
+  visit(r.epoch, {.name = "epoch"});
+  visit(r.outcome, {.name = "reason",
+                    .help = "`ok` if the run succeeded but no other node agreed with its result."});
+  visit(r.detail, {.name = "detail"});
+}
+
+/// A proof as received from a node.
+struct Evidence {
+  Digest id;         ///< The SHA-256 of the document.
+  Payload document;  ///< JSON (RFC 8785): circuit_id, proof and, except for a zkVM, public_signals.
+
+  friend bool operator==(const Evidence&, const Evidence&) = default;
+};
+
+/// The files that a program wrote under /out.
+struct WrittenFiles {
+  TaskFiles files;
+  Digest sha256;  ///< Caches files.sha256(), which is compared often.
+
+  friend bool operator==(const WrittenFiles&, const WrittenFiles&) = default;
+};
+
+/// The output and resource usage of a run.
+struct TaskResult {
+  Payload output;
+  Digest output_sha256;
+  std::string log;
+  bool log_truncated = false;
+  std::int32_t exit_code = 0;
+  std::uint64_t gas_used = 0;
+  std::uint64_t execution_time_ms = 0;
+  std::optional<Evidence> proof = {};
+  BoxedOptional<WrittenFiles> written = {};  ///< Set if the task keeps files, even zero files.
+  BoxedOptional<Segment> segment = {};       ///< For a segment: the position where it ended.
+  BoxedOptional<protocol::LogCut> log_cut = {};
+
+  /// Returns whether both runs have the same output, files, exit code and segment clock.
+  [[nodiscard]] bool matches(const TaskResult& other) const;
+
+  /// Returns the result's payloads that are held in the content store.
+  [[nodiscard]] std::vector<const Payload*> payloads() const;
+
+  friend bool operator==(const TaskResult&, const TaskResult&) = default;
+};
+
+/// The coordinator's assessment of a node's result.
+enum class Judgement : std::uint8_t {
+  open,
+  accepted,
+  disputed,      ///< The result is wrong and counts against its node.
+  inconclusive,  ///< The result was not confirmed, but an honest node could have produced it.
+};
+
+[[nodiscard]] std::span<const std::string_view> names_of(Judgement);
+[[nodiscard]] std::string_view to_string(Judgement judgement);
+
+/// A node's result for a run that ended with a deterministic outcome.
+struct NodeResult {
+  Lease lease;
+  RunStatus outcome = RunStatus::ok;
+  std::string detail;
+  std::shared_ptr<const TaskResult> result;
+  Judgement judgement = Judgement::open;
+
+  /// Returns whether the result has been accepted or still can be.
+  [[nodiscard]] bool is_viable() const { return judgement <= Judgement::accepted; }
+
+  friend bool operator==(const NodeResult& a, const NodeResult& b) {
+    return a.lease == b.lease && a.outcome == b.outcome && a.detail == b.detail &&
+           a.judgement == b.judgement && *a.result == *b.result;
+  }
+};
+
+/// The outcome of the coordinator's own run of a rank. The result holds hashes but no content.
+struct CoordinatorRun {
+  std::uint32_t rank = 0;
+  RunStatus outcome = RunStatus::ok;
+  std::shared_ptr<const TaskResult> result;
+
+  friend bool operator==(const CoordinatorRun& a, const CoordinatorRun& b) {
+    return a.rank == b.rank && a.outcome == b.outcome && *a.result == *b.result;
+  }
+};
+
+/// Identifies the earlier task whose results a task reused instead of running.
+struct Reused {
+  TaskId task;
+  Digest receipt;
+  std::string engine;                      ///< The engine that the earlier task ran on.
+  std::optional<std::uint64_t> seed = {};  ///< See TaskSpec::randomness().
+
+  friend bool operator==(const Reused&, const Reused&) = default;
+};
+
+/// The coordinator's record of a task. Published records are immutable; a change creates a new
+/// record.
+struct Task {
+  TaskId id;
+  std::shared_ptr<const TaskSpec> spec;
+  TaskStatus status = TaskStatus::pending;
+  std::uint32_t started = 0;  ///< Total number of leases granted.
+  Time created_at;
+  Time updated_at;
+  Time not_before;                       ///< The end of the retry back-off.
+  std::vector<Lease> leases;             ///< Live leases only.
+  std::vector<NodeResult> node_results;  ///< Includes rejected results.
+  std::vector<Attempt> failures;
+  BoxedOptional<Plan> plan;                     ///< For `automatic`: chosen with the first node.
+  bool recheck = false;                         ///< The coordinator must rerun the task.
+  bool rechecked = false;                       ///< The coordinator's run confirmed the result.
+  bool recounted = false;                       ///< The gas count comes from that run.
+  std::optional<RunStatus> reason;              ///< Why the task failed.
+  std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang's ranks.
+  std::string detail;
+  /// The log and resource usage of the last run that wrote a log but produced no result.
+  std::shared_ptr<const TaskResult> aborted_run;
+  BoxedOptional<Digest> receipt;                 ///< SHA-256 of the receipt, once completed.
+  BoxedOptional<NodeId> handed_back_by;          ///< Temporarily avoided. Not durable.
+  BoxedOptional<std::vector<Attempt>> refusals;  ///< From nodes that can never run the task.
+  BoxedOptional<Reused> reused;
+  BoxedOptional<TaskId> next;      ///< The next segment, which inherits this one's files.
+  std::optional<double> progress;  ///< Progress of the current run, from 0 to 1. Not durable.
+  /// Kept until the task ends, so that no node can make the coordinator run a rank twice.
+  BoxedDefault<std::vector<CoordinatorRun>> coordinator_runs;
+
+  std::uint64_t commit = 0;  ///< The commit that wrote this record.
+
+  /// Returns the effective verification: the plan's if there is a plan, otherwise the spec's.
+  [[nodiscard]] const Verification& verification() const {
+    return plan ? plan->verification : spec->verification;
+  }
+
+  /// Returns the accepted result for a rank, or null.
+  [[nodiscard]] const NodeResult* accepted(std::uint32_t rank) const;
+
+  /// Returns the accepted result for a rank, otherwise one that awaits verification, or null.
+  [[nodiscard]] const NodeResult* accepted_or_open(std::uint32_t rank) const;
+
+  /// Returns the coordinator's own run of a rank, or null.
+  [[nodiscard]] const CoordinatorRun* coordinator_run(std::uint32_t rank) const;
+
+  /// Returns the accepted result, or the combined result of a gang. Returns null if there is none.
+  [[nodiscard]] const TaskResult* result() const;
+
+  /// Returns the file that the task wrote at `path` under /out, or null.
+  [[nodiscard]] const TaskFile* written_file(std::string_view path) const;
+
+  /// Returns the result, or `aborted_run` if the task failed without a result. May return null.
+  [[nodiscard]] const TaskResult* last_run() const;
+
+  /// Returns whether the task is a segment that asked to be continued.
+  [[nodiscard]] bool wants_next() const;
+
+  /// Returns the proof of the accepted result, or null.
+  [[nodiscard]] const Evidence* evidence() const;
+};
+
+using TaskPtr = std::shared_ptr<const Task>;
+
+}  // namespace vcp::model

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+#include <stop_token>
+#include <string_view>
+#include <vector>
+
+#include "vcp/node/lease.hpp"
+#include "vcp/wasm/invocation.hpp"
+
+namespace vcp::node {
+
+/// A view of bytes that remains valid as long as `owner` is alive.
+struct SharedBytes {
+  std::string_view bytes = {};
+  std::shared_ptr<const void> owner = {};
+};
+
+/// A task to run. All references and views in it remain valid until the run returns.
+struct Job {
+  const Lease& lease;
+  std::string_view module;  ///< the binary whose SHA-256 is lease.module_id
+  std::string_view input;
+  std::string_view witness_generator = {};  ///< named by lease.proof
+  SharedBytes proving_key = {};
+  std::span<const wasm::Directory> directories = {};  ///< directories the module may read
+  std::vector<wasm::InputFile> files = {};            ///< see files_of
+  std::stop_token stop;  ///< a stop request must end the run promptly, as `cancelled`
+  /// Called when the node starts and finishes preparing the task, for example
+  /// by compiling its module. This time does not count towards the time limit.
+  std::function<void(bool preparing)> on_preparing = [](bool) {};
+  /// Called with the first bytes of standard error as the program writes them. May be null.
+  std::function<void(std::string_view)> on_log = {};
+};
+
+/// Returns the lease's input files as views into `contents`. Files that extend past the end of
+/// their content are truncated.
+[[nodiscard]] std::vector<wasm::InputFile> files_of(const Lease& lease,
+                                                    std::span<const std::string_view> contents);
+
+/// Runs a task within its limits and reports how it ended. The agent fills in task_id,
+/// epoch and rank. Called concurrently from several threads. Exceptions become a `node_error`.
+using Execute = std::function<Report(const Job&)>;
+
+}  // namespace vcp::node

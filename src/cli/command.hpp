@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "session.hpp"
+#include "vcp/wasm/compiler.hpp"
+
+namespace vcp::cli {
+
+/// The outcome of a command, used as the program's exit code.
+enum class Exit : int { success = 0, failure = 1, usage = 2 };
+
+/// A runnable subcommand: its argument parser and the function that runs it.
+struct Command {
+  CLI::App* app;
+  std::function<Result<Exit>(Session&)> run;
+};
+
+using Commands = std::vector<Command>;
+
+/// Prints an argument error that CLI11 cannot detect, and returns Exit::usage.
+[[nodiscard]] Exit usage_error(std::string_view message);
+
+// Each function declares its subcommands in `app` and adds their handlers to `commands`.
+void add_submit(CLI::App& app, Commands& commands);
+void add_tasks(CLI::App& app, Commands& commands);
+void add_nodes(CLI::App& app, Commands& commands);
+void add_modules(CLI::App& app, Commands& commands);
+void add_circuits(CLI::App& app, Commands& commands);
+void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
+void add_receipts(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
+void add_fl(CLI::App& app, Commands& commands);
+void add_tokens(CLI::App& app, Commands& commands);
+void add_top(CLI::App& app, Commands& commands);
+void add_backup(CLI::App& app, Commands& commands);
+
+}  // namespace vcp::cli

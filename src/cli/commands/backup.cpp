@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <iostream>
+#include <limits>
+#include <memory>
+
+#include "command.hpp"
+#include "files/output_file.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/tar.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// The timeout is long because the server reads its whole copy before it sends the first byte.
+constexpr std::chrono::hours kBackupTimeout{2};
+
+/// Streams an archive to a file, holding back the last bytes because they may be the seal.
+class SealedFile {
+ public:
+  explicit SealedFile(const std::string& path) : file_(path, 0600) {}
+
+  Result<> write(std::string_view part) {
+    held_back_ += part;
+    if (held_back_.size() <= tar::kSealBytes) return {};
+    const std::size_t writable = held_back_.size() - tar::kSealBytes;
+    const std::string_view before = std::string_view(held_back_).substr(0, writable);
+    hash_.update(before);
+    if (const Result<> written = file_.write(before); !written) return written;
+    held_back_.erase(0, writable);
+    return {};
+  }
+
+  /// Verifies the seal and returns the server's remark from it. Fails if the archive is incomplete.
+  Result<std::string> finish() {
+    auto remark = tar::open_seal(held_back_, hash_.finish());
+    if (!remark) return fail(Code::io, "the backup is incomplete: the server's log says why");
+    Result<> written = file_.write(held_back_);
+    if (written) written = file_.finish();
+    if (!written) return std::unexpected(written.error());
+    return std::move(*remark);
+  }
+
+ private:
+  OutputFile file_;
+  Sha256 hash_;
+  std::string held_back_;
+};
+
+Result<Exit> back_up(Session& session, const std::string& path) {
+  SealedFile file(path);
+  const auto sink = [&file](std::string_view part) { return file.write(part); };
+  const Result<> received =
+      session.download("/backup", sink, kBackupTimeout, std::numeric_limits<std::uint64_t>::max());
+  if (!received) return std::unexpected(received.error());
+  const Result<std::string> remark = file.finish();
+  if (!remark) return std::unexpected(remark.error());
+  if (!remark->empty()) std::cerr << "vcp: " << *remark << '\n';
+  return Exit::success;
+}
+
+}  // namespace
+
+void add_backup(CLI::App& app, Commands& commands) {
+  CLI::App* backup = app.add_subcommand("backup", "Back up the server while it runs");
+  const auto path = std::make_shared<std::string>();
+  backup->add_option("FILE", *path, "the tar archive to write, or - for standard output")
+      ->required();
+  commands.push_back({backup, [path](Session& session) { return back_up(session, *path); }});
+}
+
+}  // namespace vcp::cli

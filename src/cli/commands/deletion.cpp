@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "deletion.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "output/print.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// Deleting a million tasks takes several minutes.
+constexpr std::chrono::hours kDeletionTimeout{1};
+
+/// The arguments of an `rm` subcommand: either one id, or options that select many items.
+struct Removal {
+  std::string noun;  ///< "task", "set" or "blob"
+  CLI::App* verb = nullptr;
+  CLI::Option* one = nullptr;
+  std::string id;
+  std::string age;
+  std::string owner;
+  bool json = false;
+
+  [[nodiscard]] bool has(const char* option) const { return verb->count(option) > 0; }
+  [[nodiscard]] std::string path() const { return "/" + noun + "s"; }
+};
+
+/// Reads a number with a unit, such as "30d".
+std::optional<Duration> parse_age(std::string_view text) {
+  using namespace std::chrono_literals;
+  static const std::map<char, Duration> kUnits{{'s', 1s}, {'m', 1min}, {'h', 1h}, {'d', 24h}};
+  constexpr std::size_t kMaxDigits = 9;
+  const std::size_t digits = text.find_first_not_of("0123456789");
+  if (digits == 0 || digits > kMaxDigits || digits + 1 != text.size()) return std::nullopt;
+  const auto unit = kUnits.find(text.back());
+  if (unit == kUnits.end()) return std::nullopt;
+  return std::stoi(std::string(text)) * unit->second;
+}
+
+std::shared_ptr<Removal> declare_removal(CLI::App& group, const std::string& noun,
+                                         const std::string& help, const std::string& age_help) {
+  auto removal = std::make_shared<Removal>();
+  removal->noun = noun;
+  removal->verb = group.add_subcommand("rm", help);
+  CLI::App& verb = *removal->verb;
+  std::string type = noun;
+  for (char& c : type) c = static_cast<char>(c - 'a' + 'A');
+  removal->one = verb.add_option("id", removal->id, "the " + noun)->type_name(type);
+  verb.add_option("--older-than", removal->age, age_help + ", such as 12h or 30d")
+      ->type_name("AGE")
+      ->check([](const std::string& text) {
+        return parse_age(text) ? "" : "must be a whole number followed by s, m, h or d";
+      })
+      ->excludes(removal->one);
+  CLI::Option* const owner =
+      verb.add_option("--owner", removal->owner, "for administrators: delete this owner's data");
+  if (noun != "blob") owner->excludes(removal->one);  // Only blob ids can be ambiguous.
+  verb.add_flag("--json", removal->json, "print JSON")->excludes(removal->one);
+  return removal;
+}
+
+/// Adds the values of an option to a query. Keeps empty values, so that the server rejects them
+/// instead of deleting more than was intended.
+void add_filter(std::string& query, const Removal& removal, const std::string& name) {
+  const CLI::Option* const option = removal.verb->get_option_no_throw("--" + name);
+  if (option == nullptr) return;
+  for (const std::string& value : option->results()) {
+    query += "&" + name + "=" + client::percent_encode(value);
+  }
+}
+
+void add_age(std::string& query, const Removal& removal, const std::string& name) {
+  const auto age = parse_age(removal.age);
+  if (!age) return;
+  const Time before = std::max(SystemClock().now() - *age, Time());
+  query += "&" + name + "=" + client::percent_encode(to_rfc3339(before));
+}
+
+std::string counted(std::uint64_t count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
+
+/// Summarises the response to a bulk deletion.
+Result<std::string> summarize_deletion(const std::string& response, const std::string& noun) {
+  json::Document document;
+  const auto counts = read(document, response);
+  if (!counts) return std::unexpected(counts.error());
+  std::string text = "Deleted " + counted(integer_at(*counts, "deleted"), noun);
+  if (counts->find("bytes")) text += " with " + counted(integer_at(*counts, "bytes"), "byte");
+  text += ".\n";
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kReasons{{
+      {"unfinished", "not ended yet"},
+      {"in_sets", "part of a set, which `vcp sets rm` deletes"},
+      {"needed", "needed by unfinished tasks"},
+  }};
+  for (const auto& [member, reason] : kReasons) {
+    const std::uint64_t kept = integer_at(*counts, member);
+    if (kept > 0) text.append("Kept " + counted(kept, noun) + ": ").append(reason).append(".\n");
+  }
+  return text;
+}
+
+Result<Exit> remove_many(Session& session, const Removal& removal, std::string query) {
+  add_filter(query, removal, "owner");
+  const auto response = session.post(removal.path() + "/delete?" + query, {}, {}, kDeletionTimeout);
+  if (!response || removal.json) return print_object(response, true);
+  const auto summary = summarize_deletion(*response, removal.noun);
+  if (!summary) return std::unexpected(summary.error());
+  return print(*summary);
+}
+
+Result<Exit> remove_one(Session& session, const Removal& removal, const std::string& query = {}) {
+  std::string target = removal.path() + "/" + client::percent_encode(removal.id) + query;
+  return to_exit(session.remove(std::move(target), kDeletionTimeout));
+}
+
+/// Deletes one blob. Always names the owner, because an administrator could otherwise delete
+/// another owner's blob with the same id.
+Result<Exit> remove_blob(Session& session, const Removal& removal) {
+  std::string owner = removal.owner;
+  if (!removal.has("--owner")) {
+    const auto response = session.get("/whoami");
+    if (!response) return std::unexpected(response.error());
+    json::Document document;
+    const auto who = read(document, *response);
+    if (!who) return std::unexpected(who.error());
+    owner = text_at(*who, "owner");
+  }
+  return remove_one(session, removal, "?owner=" + client::percent_encode(owner));
+}
+
+/// Returns how many blobs `vcp blobs rm --WHICH` would delete. Prints a hint with their size if
+/// there are more than `known`.
+std::uint64_t print_blob_hint(Session& session, const Removal& removal, const std::string& which,
+                              std::string_view subject, std::uint64_t known) {
+  std::string target = "/blobs/delete?dry_run=true&which=" + which;
+  add_filter(target, removal, "owner");
+  const auto response = session.post(target, {}, {});
+  if (!response) return 0;  // The deletion itself has succeeded.
+  json::Document document;
+  const auto counts = read(document, *response);
+  const std::uint64_t blobs = counts ? integer_at(*counts, "deleted") : 0;
+  if (blobs <= known) return blobs;
+  std::cerr << "vcp: " << subject << " take " << counted(integer_at(*counts, "bytes"), "byte")
+            << " in " << counted(blobs, "blob") << "; to free that space, run `vcp blobs rm --"
+            << which << (removal.owner.empty() ? "" : " --owner " + removal.owner) << "`\n";
+  return blobs;
+}
+
+/// Prints hints about blobs that could be deleted too. Deleting a task keeps its blobs, because the
+/// owner may want them for other tasks. Blobs from before an upgrade or from a rejected submission
+/// are unused but not orphaned.
+void print_orphan_hints(Session& session, const Removal& removal) {
+  const std::uint64_t orphaned =
+      print_blob_hint(session, removal, "orphaned", "files of deleted tasks still", 0);
+  print_blob_hint(session, removal, "unused", "all unused uploads", orphaned);
+}
+
+/// Rejects options of `list`, such as `--limit`, which the parent command also accepts. Ignoring
+/// them would delete more than was intended.
+std::optional<Exit> refuse_list_options(const Removal& removal) {
+  for (const CLI::Option* option : removal.verb->get_parent()->get_options()) {
+    if (option->count() == 0) continue;
+    return usage_error(option->get_name() + " is parsed as an option of list here, not of rm");
+  }
+  return std::nullopt;
+}
+
+Result<Exit> remove_work(Session& session, const Removal& removal) {
+  if (const auto refused = refuse_list_options(removal)) return *refused;
+  std::string filters;
+  for (const char* name : {"status", "name", "tag"}) add_filter(filters, removal, name);
+  add_age(filters, removal, "ended_before");
+  const bool one = removal.has("id");
+  if (!one && filters.empty() && !removal.has("--all")) {
+    return usage_error("name a " + removal.noun + ", give a filter such as --older-than, or --all");
+  }
+  Result<Exit> exit =
+      one ? remove_one(session, removal) : remove_many(session, removal, "all=true" + filters);
+  if (exit) print_orphan_hints(session, removal);
+  return exit;
+}
+
+Result<Exit> remove_blobs(Session& session, const Removal& removal) {
+  if (const auto refused = refuse_list_options(removal)) return *refused;
+  if (removal.has("id")) return remove_blob(session, removal);
+  if (!removal.has("--orphaned") && !removal.has("--unused")) {
+    return usage_error("name a blob, or give --orphaned or --unused");
+  }
+  std::string query = removal.has("--unused") ? "which=unused" : "which=orphaned";
+  add_age(query, removal, "used_before");
+  return remove_many(session, removal, std::move(query));
+}
+
+/// Declares a flag that selects what to delete. It takes no value, so `--all=false` is an error.
+CLI::Option* add_selector(const Removal& removal, const std::string& name,
+                          const std::string& help) {
+  return removal.verb->add_flag(name, help)->disable_flag_override()->excludes(removal.one);
+}
+
+std::shared_ptr<Removal> add_work_rm(CLI::App& group, Commands& commands, const std::string& noun,
+                                     const std::string& help) {
+  auto removal =
+      declare_removal(group, noun, help, "delete those that ended at least this long ago");
+  add_selector(*removal, "--all", "delete all that have ended");
+  removal->verb->add_option("--name", "delete those with this name")
+      ->type_name("TEXT")
+      ->excludes(removal->one);
+  commands.push_back({removal->verb, [removal](Session& s) { return remove_work(s, *removal); }});
+  return removal;
+}
+
+}  // namespace
+
+void add_tasks_rm(CLI::App& tasks, Commands& commands) {
+  const auto removal =
+      add_work_rm(tasks, commands, "task", "Delete ended tasks with their results and receipts");
+  removal->verb->add_option("--status", "delete tasks that ended in this state")
+      ->type_name("TEXT")
+      ->check(CLI::IsMember({"completed", "failed", "cancelled"}))
+      ->excludes(removal->one);
+  removal->verb->add_option("--tag", "delete tasks with this tag, as K=V; can be repeated")
+      ->type_name("TEXT")
+      ->take_all()
+      ->excludes(removal->one);
+}
+
+void add_sets_rm(CLI::App& sets, Commands& commands) {
+  add_work_rm(sets, commands, "set", "Delete ended sets with all of their tasks");
+}
+
+void add_blobs_rm(CLI::App& blobs, Commands& commands) {
+  const auto removal =
+      declare_removal(blobs, "blob", "Delete blobs",
+                      "delete only blobs last uploaded or used at least this long ago");
+  CLI::Option* const orphaned =
+      add_selector(*removal, "--orphaned", "delete blobs whose tasks have all been deleted");
+  add_selector(*removal, "--unused",
+               "delete orphaned blobs, and blobs that no task has used since their upload")
+      ->excludes(orphaned);
+  commands.push_back({removal->verb, [removal](Session& s) { return remove_blobs(s, *removal); }});
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <thread>
+
+#include "command.hpp"
+#include "files/files.hpp"
+#include "output/curve.hpp"
+#include "output/print.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxJobBytes = 1 << 20;
+constexpr std::size_t kMaxModelBytes = std::size_t{4} << 30;
+constexpr std::size_t kCurveHeight = 10;
+constexpr std::chrono::seconds kJobRefresh{1};
+
+struct FlArguments {
+  std::string id;
+  std::string file;
+  std::string model;
+  std::string state;
+  std::string metric;
+  std::uint64_t round = 0;
+  ListArguments list;
+  bool json = false;
+};
+
+std::string job_path(std::string_view id) { return "/fl/jobs/" + client::percent_encode(id); }
+
+// --- create
+
+/// Warns up front if the privacy budget does not cover all rounds, since a job can run for weeks.
+void warn_if_budget_short(const json::Value& job) {
+  const std::string affordable = text_at(job, "affordable_rounds");
+  const std::string rounds = text_at(job, "rounds");
+  if (affordable.empty() || affordable == rounds) return;
+  std::cerr << "vcp: the privacy budget is spent after " << affordable << " of " << rounds
+            << " rounds: the job will end there. Leave out noise_multiplier to have it chosen so "
+               "that all rounds fit\n";
+}
+
+/// Uploads a new job's initial model. On failure, deletes the job or else names it in the error, so
+/// that a retry does not leave an orphaned job behind.
+Result<std::string> start(Session& session, const std::string& id, const std::string& model) {
+  auto started = session.put(job_path(id) + "/model", model, "application/vnd.safetensors");
+  if (started) return started;
+  if (!session.remove(job_path(id))) {
+    started.error().message += "; the job " + id + " is left without a model";
+  }
+  return started;
+}
+
+Result<Exit> create(Session& session, const FlArguments& arguments) {
+  const auto body = read_json_file(arguments.file, kMaxJobBytes);
+  if (!body) return std::unexpected(body.error());
+  std::string model;
+  if (!arguments.model.empty()) {
+    auto bytes = read_file(arguments.model, kMaxModelBytes);
+    if (!bytes) return std::unexpected(bytes.error());
+    model = std::move(*bytes);
+  }
+  auto job = session.post("/fl/jobs", *body, "application/json");
+  if (!job) return std::unexpected(job.error());
+  json::Document document;
+  const auto made = read(document, *job);
+  if (!made) return std::unexpected(made.error());
+  const std::string id = text_at(*made, "job_id");
+  if (!arguments.model.empty()) {
+    auto started = start(session, id, model);
+    if (!started) return std::unexpected(started.error());
+    warn_if_budget_short(*made);
+    return print_member(started, "job_id", arguments.json);
+  }
+  warn_if_budget_short(*made);
+  return print_member(job, "job_id", arguments.json);
+}
+
+// --- watch
+
+/// The state that `vcp fl watch` displays while a job runs.
+struct TrainingView {
+  std::string state;
+  std::string reason;             ///< why the job is paused, or ended before its last round
+  std::string line;               ///< the status line
+  std::uint64_t closed = 0;       ///< the number of closed rounds fetched so far
+  std::string metric;             ///< the metric to plot; empty until a round reports one
+  std::vector<double> values;     ///< the metric's value in each round
+  std::vector<std::string> news;  ///< one line per closed round that is not yet printed
+};
+
+void add_round(const json::Value& round, TrainingView& training) {
+  std::string line =
+      "round " + text_at(round, "round") + ": " + text_at(round, "client_count") + " clients";
+  if (const auto metrics = round.find("metrics")) {
+    for (const auto& [name, value] : *metrics) {
+      line.append("  ").append(name).append(" ").append(value.source());
+      if (training.metric.empty()) training.metric = name;
+      if (training.metric == name) training.values.push_back(value.as_double().value_or(0));
+    }
+  }
+  const std::string epsilon = text_at(round, "epsilon_spent");
+  if (!epsilon.empty()) line += "  epsilon " + epsilon;
+  training.news.push_back(std::move(line));
+}
+
+/// Fetches the job's state and the rounds that have closed since the last call.
+Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& training) {
+  auto response = session.get(job_path(arguments.id));
+  if (!response) return std::unexpected(response.error());
+  json::Document document;
+  const auto job = read(document, *response);
+  if (!job) return std::unexpected(job.error());
+  const std::string state = text_at(*job, "state");
+  const std::uint64_t open = integer_at(*job, "round");
+  training.line = text_at(*job, "name") + ": " + state + ", " +
+                  std::to_string(std::max<std::uint64_t>(open, 1) - 1) + " of " +
+                  text_at(*job, "rounds") + " rounds done, " + text_at(*job, "cohort.accepted") +
+                  " of " + text_at(*job, "cohort.target_clients") + " updates";
+  training.reason = text_at(*job, "reason");
+  if (!training.reason.empty()) training.line += "\n" + training.reason;
+  while (training.closed + 1 < open) {
+    auto text =
+        session.get(job_path(arguments.id) + "/rounds/" + std::to_string(training.closed + 1));
+    if (!text) return std::unexpected(text.error());
+    json::Document parsed;
+    const auto round = read(parsed, *text);
+    if (!round) return std::unexpected(round.error());
+    add_round(*round, training);
+    ++training.closed;
+  }
+  training.state = state;
+  return {};
+}
+
+std::string picture(const TrainingView& training) {
+  std::string text = training.line + "\n\n";
+  if (training.values.empty()) return text;
+  return text + training.metric + "\n" + curve(training.values, terminal_width(), kCurveHeight);
+}
+
+/// Returns the text to print after a poll: a full screen on a terminal, or else a line per round.
+std::string news(const TrainingView& training, bool on_terminal) {
+  if (on_terminal) return screen(picture(training), {});
+  std::string text;
+  for (const std::string& line : training.news) text += line + "\n";
+  return text;
+}
+
+/// Follows a job until it completes or pauses. Shows a chart on a terminal, or a line per round.
+Result<Exit> watch(Session& session, const FlArguments& arguments) {
+  const bool on_terminal = isatty(STDOUT_FILENO) != 0;
+  TrainingView training;
+  training.metric = arguments.metric;
+  wait_when_unreachable(session,
+                        "job " + arguments.id + " continues, and vcp is waiting to reconnect");
+  while (true) {
+    if (const auto polled = poll_job(session, arguments, training); !polled) {
+      return std::unexpected(polled.error());
+    }
+    if (const auto printed = print(news(training, on_terminal)); !printed) return printed;
+    if (training.state == "completed" || training.state == "paused") break;
+    training.news.clear();
+    std::this_thread::sleep_for(kJobRefresh);
+  }
+  const auto printed = print(on_terminal ? "" : training.line + "\n");
+  if (!printed) return printed;
+  const bool did_all = training.state == "completed" && training.reason.empty();
+  return did_all ? Exit::success : Exit::failure;
+}
+
+// --- model
+
+Result<Exit> save_model(Session& session, const FlArguments& arguments) {
+  std::string target = job_path(arguments.id) + "/model";
+  if (arguments.round > 0) target += "?round=" + std::to_string(arguments.round);
+  return save(session, std::move(target), arguments.file);
+}
+
+// --- list
+
+Columns job_columns() {
+  const Time now = SystemClock().now();
+  return {
+      .header = {"JOB", "NAME", "STATE", "ROUND", "OF", "STRATEGY", "UPDATES", "EPSILON", "AGE"},
+      .row = [now](const json::Value& job) -> std::vector<std::string> {
+        return {text_at(job, "job_id"),
+                text_at(job, "name"),
+                text_at(job, "state"),
+                text_at(job, "round"),
+                text_at(job, "rounds"),
+                text_at(job, "strategy.name"),
+                text_at(job, "cohort.accepted"),
+                rounded_at(job, "epsilon_spent"),
+                age(text_at(job, "created_at"), now)};
+      }};
+}
+
+Result<Exit> list(Session& session, const FlArguments& arguments) {
+  std::string target = "/fl/jobs";
+  if (!arguments.state.empty()) target += "?state=" + client::percent_encode(arguments.state);
+  return print_list(session, target, arguments.list, job_columns());
+}
+
+}  // namespace
+
+void add_fl(CLI::App& app, Commands& commands) {
+  CLI::App* fl = app.add_subcommand("fl", "Train models with federated learning");
+  auto arguments = std::make_shared<FlArguments>();
+  auto add_verb = [fl, arguments](const char* name, const char* help) {
+    CLI::App* verb = fl->add_subcommand(name, help);
+    verb->add_option("id", arguments->id, "the job")->type_name("JOB")->required();
+    return verb;
+  };
+
+  CLI::App* create_app = fl->add_subcommand("create", "Create a job and print its id");
+  create_app
+      ->add_option("FILE", arguments->file,
+                   "JSON file with a request body for POST /fl/jobs, or - for standard input")
+      ->required();
+  create_app->add_option("--model", arguments->model,
+                         "file with the initial model, which starts the job");
+  create_app->add_flag("--json", arguments->json, "print JSON");
+  commands.push_back({create_app, [arguments](Session& s) { return create(s, *arguments); }});
+
+  CLI::App* status_app = add_verb("status", "Show a job");
+  status_app->add_flag("--json", arguments->json, "print JSON");
+  commands.push_back({status_app, [arguments](Session& s) {
+                        return print_object(s.get(job_path(arguments->id)), arguments->json);
+                      }});
+
+  CLI::App* watch_app =
+      add_verb("watch", "Follow a job until it ends; exits with 1 if it pauses or ends early");
+  watch_app->add_option("--metric", arguments->metric, "which of the clients' metrics to plot");
+  commands.push_back({watch_app, [arguments](Session& s) { return watch(s, *arguments); }});
+
+  CLI::App* model_app = add_verb("model", "Download a job's global model");
+  model_app->add_option("--round", arguments->round,
+                        "download the model that this round starts from (default: the latest)");
+  model_app
+      ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
+      ->type_name("FILE");
+  commands.push_back({model_app, [arguments](Session& s) { return save_model(s, *arguments); }});
+
+  auto declare_filter = [arguments](CLI::App& verb) {
+    verb.add_option("--state", arguments->state, "only jobs in this state")
+        ->check(CLI::IsMember({"waiting", "running", "paused", "completed"}));
+    declare_list(verb, arguments->list);
+  };
+  add_list(*fl, "List jobs, newest first", commands, declare_filter,
+           [arguments](Session& s) { return list(s, *arguments); });
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "modules.hpp"
+
+#include <filesystem>
+#include <memory>
+
+#include "command.hpp"
+#include "files/files.hpp"
+#include "ids.hpp"
+#include "output/print.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+struct ModuleArguments {
+  std::string id;
+  std::string file;
+  std::string name;
+  bool replace = false;
+  ListArguments list;
+  bool json = false;
+};
+
+std::string path_of(const ModuleArguments& arguments) {
+  return "/modules/" + client::percent_encode(arguments.id);
+}
+
+Result<std::string> upload(Session& session, const std::string& path,
+                           const std::string& query = "") {
+  auto bytes = read_file(path, kMaxModuleBytes);
+  if (!bytes) return bytes;
+  bool is_binary = bytes->starts_with(std::string_view("\0asm", 4));
+  return session.post("/modules" + query, *bytes, is_binary ? "application/wasm" : "text/wat");
+}
+
+Result<std::string> add(Session& session, const ModuleArguments& arguments) {
+  std::string query;
+  if (!arguments.name.empty()) query = "?name=" + client::percent_encode(arguments.name);
+  if (arguments.replace) query += "&replace=true";
+  return upload(session, arguments.file, query);
+}
+
+Columns module_columns() {
+  Time now = SystemClock().now();
+  return {.header = {"MODULE", "ABI", "SIZE", "AGE", "NAME"},
+          .row = [now](const json::Value& module) -> std::vector<std::string> {
+            return {text_at(module, "module_id"), text_at(module, "abi"), text_at(module, "size"),
+                    age(text_at(module, "created_at"), now), text_at(module, "name")};
+          }};
+}
+
+}  // namespace
+
+Result<std::string> find_module(Session& session, const std::string& module) {
+  if (Digest::parse(module)) return session.get("/modules/" + module);
+  std::error_code ignored;
+  if (std::filesystem::is_regular_file(module, ignored)) return upload(session, module);
+  auto named = session.get("/modules/" + client::percent_encode(module));
+  if (named || named.error().code != Code::not_found) return named;
+  const std::size_t prefix = module.starts_with("sha256:") ? 7 : 0;
+  const bool is_hash = module.find_first_not_of("0123456789abcdef", prefix) == std::string::npos;
+  if (!is_hash) {
+    return fail(Code::not_found, "there is neither a file nor a module called '" + module + "'");
+  }
+  const auto id = find_id(session, *id_kind("MODULE"), module);
+  return id ? session.get("/modules/" + *id) : id;
+}
+
+void add_modules(CLI::App& app, Commands& commands) {
+  CLI::App* modules = app.add_subcommand("modules", "Upload, list and remove modules");
+  auto arguments = std::make_shared<ModuleArguments>();
+
+  CLI::App* add_app = modules->add_subcommand("add", "Upload a module and print its id");
+  add_app->add_option("file", arguments->file, "WebAssembly file, binary or text")->required();
+  auto* name =
+      add_app->add_option("--name", arguments->name, "a name to submit tasks with, such as python");
+  add_app
+      ->add_flag("--replace", arguments->replace,
+                 "take the name even if another module already has it")
+      ->needs(name);
+  add_app->add_flag("--json", arguments->json, "print JSON");
+  commands.push_back({add_app, [arguments](Session& s) {
+                        return print_member(add(s, *arguments), "module_id", arguments->json);
+                      }});
+
+  CLI::App* show_app = modules->add_subcommand("show", "Show a module");
+  show_app->add_option("id", arguments->id, "the module, or its file")
+      ->type_name("MODULE")
+      ->required();
+  show_app->add_flag("--json", arguments->json, "print JSON");
+  commands.push_back({show_app, [arguments](Session& s) {
+                        return print_object(s.get(path_of(*arguments)), arguments->json);
+                      }});
+
+  CLI::App* remove_app = modules->add_subcommand("rm", "Remove a module that no task needs");
+  remove_app->add_option("id", arguments->id, "the module, or its file")
+      ->type_name("MODULE")
+      ->required();
+  commands.push_back(
+      {remove_app, [arguments](Session& s) { return to_exit(s.remove(path_of(*arguments))); }});
+
+  add_list(
+      *modules, "List modules", commands,
+      [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
+      [arguments](Session& s) {
+        return print_list(s, "/modules", arguments->list, module_columns());
+      });
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "output/print.hpp"
+
+namespace vcp::cli {
+
+/// Returns the columns of the node table. Ages are relative to the time of the call.
+[[nodiscard]] Columns node_columns();
+
+}  // namespace vcp::cli

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sets.hpp"
+
+#include <chrono>
+#include <memory>
+
+#include "deletion.hpp"
+#include "output/print.hpp"
+#include "sweep/set_results.hpp"
+#include "sweep/set_submit.hpp"
+#include "sweep/set_waiting.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// Retrying a set of a million tasks takes several minutes.
+constexpr std::chrono::hours kRetryTimeout{1};
+
+struct SetArguments {
+  std::string id;
+  std::string status;
+  SetTarget target;
+  ListArguments list;
+  bool json = false;
+};
+
+std::string path_of(const SetArguments& arguments) {
+  return "/sets/" + client::percent_encode(arguments.id);
+}
+
+Columns set_columns() {
+  Time now = SystemClock().now();
+  return {.header = {"SET", "STATUS", "TASKS", "COMPLETED", "FAILED", "AGE", "NAME"},
+          .row = [now](const json::Value& set) -> std::vector<std::string> {
+            return {text_at(set, "set_id"), text_at(set, "status"),
+                    text_at(set, "tasks"),  text_at(set, "completed"),
+                    text_at(set, "failed"), age(text_at(set, "created_at"), now),
+                    text_at(set, "name")};
+          }};
+}
+
+Columns set_task_columns() {
+  return {.header = {"INDEX", "TASK", "STATUS", "PARAMETERS", "FAILURE"},
+          .row = [](const json::Value& task) -> std::vector<std::string> {
+            return {text_at(task, "set_index"), text_at(task, "task_id"), text_at(task, "status"),
+                    parameters_of(task), text_at(task, "failure.reason")};
+          }};
+}
+
+Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
+  std::string target = path_of(arguments) + "/tasks";
+  if (!arguments.status.empty()) target += "?status=" + client::percent_encode(arguments.status);
+  return print_list(session, target, arguments.list, set_task_columns());
+}
+
+}  // namespace
+
+void add_sets(CLI::App& app, Commands& commands) {
+  CLI::App* sets =
+      app.add_subcommand("sets", "Submit, follow, retry, cancel and delete sets of tasks");
+  auto arguments = std::make_shared<SetArguments>();
+  auto add_verb = [sets, arguments](const char* name, const char* help) {
+    CLI::App* verb = sets->add_subcommand(name, help);
+    verb->add_option("id", arguments->id, "the set")->type_name("SET")->required();
+    return verb;
+  };
+  auto add_json_verb = [add_verb, arguments](const char* name, const char* help) {
+    CLI::App* verb = add_verb(name, help);
+    verb->add_flag("--json", arguments->json, "print JSON");
+    return verb;
+  };
+  add_set_submit(*sets, commands);
+  commands.push_back({add_json_verb("show", "Show a set"), [arguments](Session& s) {
+                        return print_object(s.get(path_of(*arguments)), arguments->json);
+                      }});
+  commands.push_back(
+      {add_json_verb("cancel", "Cancel all tasks of a set"), [arguments](Session& s) {
+         return print_object(s.post(path_of(*arguments) + "/cancel", {}, {}), arguments->json);
+       }});
+  commands.push_back({add_json_verb("retry", "Run the failed and cancelled tasks of a set again"),
+                      [arguments](Session& s) {
+                        return print_object(
+                            s.post(path_of(*arguments) + "/retry", {}, {}, kRetryTimeout),
+                            arguments->json);
+                      }});
+  commands.push_back({add_verb("wait", "Wait until a set has ended"),
+                      [arguments](Session& s) { return wait_for_set(s, arguments->id); }});
+
+  CLI::App* output_app = add_verb("output", "Write the outputs of a set, in order");
+  declare(*output_app, arguments->target);
+  commands.push_back({output_app, [arguments](Session& s) {
+                        return to_exit(collect(s, arguments->id, arguments->target));
+                      }});
+
+  CLI::App* tasks_app = add_verb("tasks", "List the tasks of a set, in order");
+  tasks_app->add_option("--status", arguments->status, "only tasks in this state")
+      ->check(
+          CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
+  declare_list(*tasks_app, arguments->list);
+  commands.push_back({tasks_app, [arguments](Session& s) { return list_tasks(s, *arguments); }});
+
+  add_sets_rm(*sets, commands);
+
+  add_list(
+      *sets, "List sets, newest first", commands,
+      [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
+      [arguments](Session& s) { return print_list(s, "/sets", arguments->list, set_columns()); });
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <memory>
+
+#include "command.hpp"
+#include "deletion.hpp"
+#include "files/result_files.hpp"
+#include "output/print.hpp"
+#include "submit/delivery.hpp"
+#include "submit/run_segments.hpp"
+#include "submit/task_log.hpp"
+#include "submit/waiting.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+struct TaskArguments {
+  std::string id;
+  std::string status;
+  std::string name;
+  std::vector<std::string> tags;
+  std::string file;
+  ListArguments list;
+  bool json = false;
+  bool follow = false;
+};
+
+std::string path_of(const TaskArguments& arguments) {
+  return "/tasks/" + client::percent_encode(arguments.id);
+}
+
+Columns task_columns() {
+  Time now = SystemClock().now();
+  return {.header = {"TASK", "STATUS", "MODULE", "OWNER", "AGE", "TRIES", "FAILURE", "NAME"},
+          .row = [now](const json::Value& task) -> std::vector<std::string> {
+            return {text_at(task, "task_id"),
+                    text_at(task, "status"),
+                    short_hash(text_at(task, "module_id")),
+                    text_at(task, "owner"),
+                    age(text_at(task, "created_at"), now),
+                    text_at(task, "attempts"),
+                    text_at(task, "failure.reason"),
+                    text_at(task, "name")};
+          }};
+}
+
+Result<Exit> list(Session& session, const TaskArguments& arguments) {
+  std::string target = "/tasks";
+  const auto filter = [&target](std::string_view name, const std::string& value) {
+    if (value.empty()) return;
+    target.append(target.contains('?') ? "&" : "?").append(name);
+    target += "=" + client::percent_encode(value);
+  };
+  filter("status", arguments.status);
+  filter("name", arguments.name);
+  for (const std::string& tag : arguments.tags) filter("tag", tag);
+  return print_list(session, target, arguments.list, task_columns());
+}
+
+Result<Exit> explain(Session& session, const TaskArguments& arguments) {
+  auto response = session.get(path_of(arguments) + "/explain");
+  if (!response || arguments.json) return print_object(response, arguments.json);
+  json::Document document;
+  auto object = read(document, *response);
+  if (!object) return std::unexpected(std::move(object.error()));
+  std::string text = describe(*object, "constraints").render();
+  if (auto constraints = object->find("constraints")) {
+    Table table({"CONSTRAINT", "NODES REMOVED"});
+    for (const auto& [name, constraint] : *constraints) {
+      table.add({text_at(constraint, "constraint"), text_at(constraint, "nodes_removed")});
+    }
+    text += "\n" + table.render();
+  }
+  return print(text);
+}
+
+Result<Exit> wait(Session& session, const TaskArguments& arguments) {
+  auto task = session.get(path_of(arguments));
+  if (!task) return std::unexpected(task.error());
+  return deliver(session, std::move(*task), arguments.json, arguments.file);
+}
+
+Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) {
+  Result<Exit> saved = save(session, path_of(arguments) + "/output", arguments.file);
+  if (saved) print_segment_note(session, arguments.id);
+  return saved;
+}
+
+/// Downloads a task's files into a folder, or only lists them if no folder is given.
+Result<Exit> files(Session& session, const TaskArguments& arguments) {
+  if (arguments.file.empty()) {
+    return print_list(session, path_of(arguments) + "/files", arguments.list,
+                      {.header = {"FILE", "BYTES"},
+                       .row = [](const json::Value& file) -> std::vector<std::string> {
+                         return {text_at(file, "path"), text_at(file, "size")};
+                       }});
+  }
+  const auto response = session.get(path_of(arguments));
+  if (!response) return std::unexpected(response.error());
+  json::Document document;
+  const auto task = read(document, *response);
+  if (!task) return std::unexpected(task.error());
+  ResultFolder folder(arguments.file);
+  const Result<> fetched = fetch_files(session, *task, folder);
+  // Keep earlier results, so that the files of several tasks can be collected in one folder.
+  return to_exit(fetched ? folder.finish(EarlierResults::keep) : fetched);
+}
+
+}  // namespace
+
+void add_tasks(CLI::App& app, Commands& commands) {
+  CLI::App* tasks = app.add_subcommand("tasks", "List, show, cancel and delete tasks");
+  auto arguments = std::make_shared<TaskArguments>();
+  auto add_verb = [tasks, arguments](const char* name, const char* help) {
+    CLI::App* verb = tasks->add_subcommand(name, help);
+    verb->add_option("id", arguments->id, "the task")->type_name("TASK")->required();
+    return verb;
+  };
+  auto add_json_verb = [add_verb, arguments](const char* name, const char* help) {
+    CLI::App* verb = add_verb(name, help);
+    verb->add_flag("--json", arguments->json, "print JSON");
+    return verb;
+  };
+
+  commands.push_back({add_json_verb("show", "Show a task"), [arguments](Session& s) {
+                        return print_object(s.get(path_of(*arguments)), arguments->json);
+                      }});
+  commands.push_back({add_json_verb("cancel", "Cancel a task"), [arguments](Session& s) {
+                        auto response = s.post(path_of(*arguments) + "/cancel", {}, {});
+                        return print_object(response, arguments->json);
+                      }});
+  commands.push_back({add_json_verb("explain", "Show what a task is waiting for"),
+                      [arguments](Session& s) { return explain(s, *arguments); }});
+
+  CLI::App* wait_app = add_json_verb("wait", "Wait until a task has ended, and write its output");
+  wait_app
+      ->add_option("--out", arguments->file, "folder for the files that the task writes under /out")
+      ->type_name("FOLDER");
+  commands.push_back({wait_app, [arguments](Session& s) { return wait(s, *arguments); }});
+
+  CLI::App* log_app = add_verb("log", "Print what a task wrote to standard error");
+  log_app->add_flag("-f,--follow", arguments->follow, "keep printing until the task has ended");
+  commands.push_back({log_app, [arguments](Session& s) {
+                        return print_log(s, arguments->id, arguments->follow);
+                      }});
+
+  CLI::App* output_app = add_verb("output", "Write a task's output");
+  output_app
+      ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
+      ->type_name("FILE");
+  commands.push_back(
+      {output_app, [arguments](Session& s) { return save_task_output(s, *arguments); }});
+
+  CLI::App* files_app = add_verb("files", "List or download the files that a task wrote");
+  files_app->add_option("-o,--out", arguments->file, "download the files to this folder")
+      ->type_name("FOLDER");
+  declare_list(*files_app, arguments->list);
+  commands.push_back({files_app, [arguments](Session& s) {
+                        Result<Exit> exit = files(s, *arguments);
+                        if (exit) print_segment_note(s, arguments->id);
+                        return exit;
+                      }});
+
+  add_tasks_rm(*tasks, commands);
+
+  CLI::App* dead_app =
+      tasks->add_subcommand("dead", "List tasks that failed and will not be retried");
+  declare_list(*dead_app, arguments->list);
+  commands.push_back({dead_app, [arguments](Session& s) {
+                        return print_list(s, "/tasks/dead", arguments->list, task_columns());
+                      }});
+
+  auto declare_filter = [arguments](CLI::App& verb) {
+    verb.add_option("--status", arguments->status, "only tasks in this state")
+        ->check(
+            CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
+    verb.add_option("--name", arguments->name, "only tasks with this name");
+    verb.add_option("--tag", arguments->tags, "only tasks with this tag, as K=V; can be repeated")
+        ->allow_extra_args(false);
+    declare_list(verb, arguments->list);
+  };
+  add_list(*tasks, "List tasks, newest first", commands, declare_filter,
+           [arguments](Session& s) { return list(s, *arguments); });
+}
+
+}  // namespace vcp::cli

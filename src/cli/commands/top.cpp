@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <unistd.h>
+
+#include <chrono>
+#include <memory>
+
+#include "command.hpp"
+#include "node_columns.hpp"
+#include "proofs/key_reader.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxNodes = 1000;
+constexpr std::chrono::seconds kTopRefresh{2};
+
+Result<std::string> picture(Session& session) {
+  auto response = session.get("/cluster/stats");
+  if (!response) return response;
+  json::Document document;
+  auto stats = read(document, *response);
+  if (!stats) return std::unexpected(std::move(stats.error()));
+  auto nodes = session.list("/nodes", kMaxNodes);
+  if (!nodes) return std::unexpected(std::move(nodes.error()));
+  auto table = table_of(*nodes, node_columns());
+  if (!table) return table;
+  return "nodes: " + text_at(*stats, "healthy_nodes") + " healthy of " +
+         text_at(*stats, "total_nodes") + "   tasks: " + text_at(*stats, "pending_tasks") +
+         " pending, " + text_at(*stats, "running_tasks") + " running, " +
+         text_at(*stats, "completed_tasks") + " completed, " + text_at(*stats, "failed_tasks") +
+         " failed\n\n" + *table;
+}
+
+/// Refreshes the overview until the user presses q. Keeps running through a temporary outage.
+Result<Exit> watch(Session& session) {
+  KeyReader keys;
+  for (bool first = true;; first = false) {
+    auto text = picture(session);
+    if (!text && (first || !client::is_transient(text.error().code))) {
+      return std::unexpected(std::move(text.error()));
+    }
+    const std::string seen = text ? *text : text.error().message + "\n";
+    if (auto shown = print(screen(seen, "q: quit")); !shown) return shown;
+    if (keys.next(kTopRefresh) == 'q') return Exit::success;
+  }
+}
+
+Result<Exit> print_once(Session& session) {
+  auto text = picture(session);
+  if (!text) return std::unexpected(std::move(text.error()));
+  return print(*text);
+}
+
+}  // namespace
+
+void add_top(CLI::App& app, Commands& commands) {
+  CLI::App* top = app.add_subcommand("top", "Show a live overview of the mesh; q quits");
+  auto json = std::make_shared<bool>(false);
+  top->add_flag("--json", *json, "print the statistics as JSON, once");
+  commands.push_back({top, [json](Session& s) {
+                        if (*json) return print_object(s.get("/cluster/stats"), true);
+                        return isatty(STDOUT_FILENO) != 0 ? watch(s) : print_once(s);
+                      }});
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "result_files.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/file_list.hpp"
+#include "vcp/base/tar.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// The timeout allows for the server reading each chunk before sending it.
+constexpr std::chrono::minutes kDownloadTimeout{5};
+
+Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
+  std::vector<ListedFile> files;
+  const auto list = task.find("result")->find("files");
+  if (!list) return files;
+  for (const json::Item& item : *list) {
+    const auto size = item.value.find("size");
+    const auto hash = Digest::parse(text_at(item.value, "sha256"));
+    const auto bytes = size ? size->as_uint64() : std::nullopt;
+    if (!bytes || !hash) return fail(Code::malformed, "the server's list of files is damaged");
+    files.push_back({.path = text_at(item.value, "path"), .size = *bytes, .sha256 = *hash});
+  }
+  return files;
+}
+
+/// Extracts a tar archive as it is received. `files` lists the expected files in archive order.
+class TarExtractor {
+ public:
+  TarExtractor(std::vector<ListedFile> files, ResultFolder& folder, std::string prefix)
+      : files_(std::move(files)), folder_(folder), prefix_(std::move(prefix)) {}
+
+  Result<> take(std::string_view part) {
+    while (!part.empty() && !done()) {
+      const Result<> taken = in_file_ ? take_content(part) : take_header(part);
+      if (!taken) return taken;
+    }
+    return {};
+  }
+
+  [[nodiscard]] bool done() const { return next_ == files_.size(); }
+
+ private:
+  /// Consumes the previous file's padding and the next file's header.
+  Result<> take_header(std::string_view& part) {
+    const std::uint64_t skipped = std::min<std::uint64_t>(to_skip_, part.size());
+    part.remove_prefix(skipped);
+    to_skip_ -= skipped;
+    const std::string_view more = part.substr(0, tar::kBlockBytes - header_.size());
+    part.remove_prefix(more.size());
+    header_ += more;
+    if (header_.size() < tar::kBlockBytes) return {};
+    const auto entry = tar::read_header(std::exchange(header_, {}));
+    if (!entry || (entry->is_file && entry->size != files_[next_].size)) {
+      return fail(Code::malformed, "the server's archive does not have the files of its list");
+    }
+    if (entry->is_file) return begin_file();
+    to_skip_ = entry->size + tar::padding(entry->size);
+    return {};
+  }
+
+  Result<> begin_file() {
+    const ListedFile& file = files_[next_];
+    if (Result<> begun = folder_.begin_file(prefix_ + file.path); !begun) return begun;
+    in_file_ = true;
+    return file.size == 0 ? end_file() : Result<>();
+  }
+
+  Result<> take_content(std::string_view& part) {
+    const ListedFile& file = files_[next_];
+    const std::string_view bytes = part.substr(0, file.size - written_);
+    part.remove_prefix(bytes.size());
+    written_ += bytes.size();
+    const Result<> written = folder_.write(bytes);
+    return written && written_ == file.size ? end_file() : written;
+  }
+
+  Result<> end_file() {
+    const ListedFile& file = files_[next_++];
+    to_skip_ = tar::padding(std::exchange(written_, 0));
+    in_file_ = false;
+    return folder_.end_file(file.sha256);
+  }
+
+  std::vector<ListedFile> files_;
+  ResultFolder& folder_;
+  std::string prefix_;
+  std::size_t next_ = 0;       // index of the current file
+  std::uint64_t to_skip_ = 0;  // bytes to skip before the next header
+  std::string header_;         // the part of the header received so far
+  std::uint64_t written_ = 0;  // bytes of the current file written so far
+  bool in_file_ = false;       // whether file content is being received
+};
+
+Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFolder& folder) {
+  constexpr std::uint64_t kCopiedBytes = std::uint64_t{1} << 20;
+  if (Result<> begun = folder.begin_file(files.path(index)); !begun) return begun;
+  std::string part(std::min(kCopiedBytes, files.size(index)), '\0');
+  for (std::uint64_t offset = 0; offset < files.size(index);) {
+    const auto count = files.read(index, offset, part);
+    if (!count) return std::unexpected(count.error());
+    if (Result<> written = folder.write({part.data(), *count}); !written) return written;
+    offset += *count;
+  }
+  return folder.end_file();
+}
+
+}  // namespace
+
+bool keeps_files(const json::Value& task) {
+  const auto result = task.find("result");
+  return result && result->is(json::Kind::object) && result->find("files_sha256");
+}
+
+Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& folder,
+                     const std::string& prefix) {
+  if (!keeps_files(task)) {
+    return fail(Code::invalid, "task " + text_at(task, "task_id") + " has no files: it is " +
+                                   text_at(task, "status") +
+                                   ", and files are kept only with --out-mb or --out");
+  }
+  auto files = listed_in(task);
+  if (!files) return std::unexpected(files.error());
+  if (files->empty()) return {};
+  TarExtractor extractor(std::move(*files), folder, prefix);
+  const std::string target =
+      "/tasks/" + client::percent_encode(text_at(task, "task_id")) + "/files.tar";
+  const Result<> received = session.download(
+      target, [&extractor](std::string_view part) { return extractor.take(part); },
+      kDownloadTimeout, std::numeric_limits<std::uint64_t>::max());
+  if (!received) return received;
+  return extractor.done() ? Result<>()
+                          : fail(Code::io, "the download ended before all files were received");
+}
+
+Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder) {
+  for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
+    if (Result<> copied = copy_output(*outcome.files, i, folder); !copied) return copied;
+  }
+  const bool worked = outcome.status == wasm::Status::ok;
+  return folder.finish(worked ? EarlierResults::remove : EarlierResults::keep);
+}
+
+}  // namespace vcp::cli

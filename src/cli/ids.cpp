@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "ids.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "files/files.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/ids.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::string_view kHash = "sha256:";
+
+/// The number of list entries that are searched for a prefix. Later entries are ignored.
+constexpr std::size_t kMaxSearchedIds = 10'000;
+
+constexpr std::size_t kMaxListedMatches = 5;
+
+std::string_view without_prefix(std::string_view id) {
+  if (id.starts_with(kHash)) id.remove_prefix(kHash.size());
+  return id;
+}
+
+bool is_full_id(Session& session, const IdKind& kind, const std::string& typed) {
+  if (kind.type == "NODE") {  // Node ids are names, and one may be a prefix of another.
+    return session.get("/nodes/" + client::percent_encode(typed)).has_value();
+  }
+  return TaskId::parse(typed) || Digest::parse(typed);
+}
+
+/// Returns the id of the module in a file, which is the hash of its binary form.
+Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProgram& compiler) {
+  auto bytes = read_file(path, kMaxModuleBytes);
+  if (bytes && !bytes->starts_with(std::string_view("\0asm", 4))) {
+    bytes = wasm::Compiler(compiler).wat_to_wasm(*bytes);
+  }
+  if (!bytes) return std::unexpected(bytes.error());
+  return sha256(*bytes).to_string();
+}
+
+/// Returns the id of the module with this name, or nullopt if there is none.
+std::optional<std::string> id_of_name(Session& session, const std::string& name) {
+  const auto module = session.get("/modules/" + client::percent_encode(name));
+  if (!module) return std::nullopt;
+  json::Document document;
+  const auto found = read(document, *module);
+  return found ? std::optional(text_at(*found, "module_id")) : std::nullopt;
+}
+
+/// Returns all ids with this prefix among the first kMaxSearchedIds entries of the list.
+Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
+                                        std::string_view id_prefix) {
+  std::string list(kind.list);
+  if (kind.type == "TASK") {
+    const auto span = creation_time_range(id_prefix);
+    if (!span) return std::vector<std::string>();
+    list += "?created_after=" + client::percent_encode(to_rfc3339(span->from)) +
+            "&created_before=" + client::percent_encode(to_rfc3339(span->until));
+  }
+  const auto items = session.list(list, kMaxSearchedIds);
+  if (!items) return std::unexpected(items.error());
+  std::vector<std::string> found;
+  for (const std::string& item : *items) {
+    json::Document document;
+    const auto object = read(document, item);
+    if (!object) return std::unexpected(object.error());
+    std::string id = text_at(*object, kind.member);
+    if (without_prefix(id).starts_with(without_prefix(id_prefix))) found.push_back(std::move(id));
+  }
+  return found;
+}
+
+std::string name_of(const IdKind& kind) {
+  std::string name(kind.type);
+  std::ranges::transform(name, name.begin(), [](char c) { return static_cast<char>(c + 32); });
+  return name;
+}
+
+Result<std::string> resolve_id(Session& session, const IdKind& kind, const std::string& typed,
+                               const wasm::CompilerProgram& compiler) {
+  if (typed.empty()) return fail(Code::invalid, "the id of the " + name_of(kind) + " is empty");
+  if (is_full_id(session, kind, typed)) return typed;
+  std::error_code ignored;
+  if (kind.type == "MODULE" && std::filesystem::is_regular_file(typed, ignored)) {
+    return id_of_file(typed, compiler);
+  }
+  if (kind.type == "MODULE") {
+    if (auto id = id_of_name(session, typed)) return std::move(*id);
+  }
+  return find_id(session, kind, typed);
+}
+
+}  // namespace
+
+Result<std::string> find_id(Session& session, const IdKind& kind, const std::string& typed) {
+  auto found = search(session, kind, typed);
+  if (!found) return std::unexpected(found.error());
+  if (found->empty()) {
+    return fail(Code::not_found, "there is no " + name_of(kind) + " '" + typed + "'");
+  }
+  if (found->size() == 1) return std::move(found->front());
+  std::string message = std::to_string(found->size()) + " ids begin with '" + typed + "':";
+  for (std::size_t i = 0; i < std::min(found->size(), kMaxListedMatches); ++i)
+    message += "\n  " + (*found)[i];
+  if (found->size() > kMaxListedMatches) message += "\n  ...";
+  return fail(Code::invalid, std::move(message));
+}
+
+Result<> complete_ids(Session& session, CLI::App& verb, const wasm::CompilerProgram& compiler) {
+  for (CLI::Option* const option : verb.get_options()) {
+    const IdKind* const kind = id_kind(option->get_type_name());
+    if (kind == nullptr || option->count() == 0) continue;
+    const std::string typed = option->results().front();
+    auto id = resolve_id(session, *kind, typed, compiler);
+    if (!id) return std::unexpected(std::move(id.error()));
+    if (*id == typed) continue;
+    option->clear();
+    option->add_result(*std::move(id));
+    option->run_callback();
+  }
+  return {};
+}
+
+}  // namespace vcp::cli

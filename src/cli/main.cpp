@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+// vcp: the command-line client of a coordinator.
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+#include <utility>
+
+#include "command.hpp"
+#include "commands/blobs.hpp"
+#include "commands/completion.hpp"
+#include "commands/sets.hpp"
+#include "commands/usage.hpp"
+#include "ids.hpp"
+#include "session.hpp"
+#include "submit/run.hpp"
+#include "vcp/base/system/output.hpp"
+#include "vcp/base/version.hpp"
+#include "vcp/client/token.hpp"
+#include "vcp/config/config.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "vcp/wasm/process_limits.hpp"
+
+namespace {
+
+using vcp::cli::Commands;
+using vcp::cli::Exit;
+
+/// Limits on shell completion: the number of ids fetched, and the time spent waiting for them.
+constexpr std::size_t kMaxCompletions = 100;
+constexpr unsigned kCompletionSeconds = 3;
+
+struct Settings {
+  std::string server = "http://127.0.0.1:8080";
+  std::string token_file;
+  std::string ca_file;
+};
+
+void declare(CLI::App& app, Settings& settings) {
+  app.set_version_flag("--version", "vcp " + std::string(vcp::kVersion));
+  app.add_option("--server", settings.server,
+                 "URL of the coordinator, or VCP_SERVER; separate several with commas")
+      ->capture_default_str();
+  app.add_option("--token-file", settings.token_file,
+                 "file with a bearer token; alternatively, set VCP_TOKEN to the token itself")
+      ->type_name("FILE");
+  app.add_option("--ca-file", settings.ca_file,
+                 "PEM file of certificate authorities to trust in addition to the system's")
+      ->type_name("FILE");
+  app.fallthrough();
+}
+
+void print(const vcp::Error& error) {
+  std::cerr << "vcp: " << vcp::wasm::with_limit_hint(error.message) << '\n';
+  if (error.code == vcp::Code::unauthenticated) {
+    std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n";
+  }
+  if (error.fields.size() < 2) return;  // The message already names a single field.
+  for (const auto& [pointer, detail] : error.fields) {
+    std::cerr << "  " << pointer << ": " << detail << '\n';
+  }
+}
+
+/// Opens a session with the token from `--token-file` or, without that flag, from the environment.
+vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& settings,
+                                                             int attempts) {
+  const char* const variable = std::getenv("VCP_TOKEN");
+  vcp::Result<std::string> token = vcp::client::find_token(variable == nullptr ? "" : variable);
+  if (!settings.token_file.empty()) token = vcp::client::read_token_file(settings.token_file);
+  if (!token) return std::unexpected(token.error());
+  return vcp::cli::Session::open({.server = settings.server,
+                                  .ca_file = settings.ca_file,
+                                  .token = *token,
+                                  .attempts = attempts});
+}
+
+/// Returns the help of the command named by `words`, stopping at the first unknown word.
+std::string help_of(const CLI::App& app, const std::vector<std::string>& words) {
+  const CLI::App* named = &app;
+  std::string before;
+  for (const std::string& word : words) {
+    const auto found = named->get_subcommands(
+        [&word](const CLI::App* candidate) { return candidate->check_name(word); });
+    if (found.empty()) break;
+    before += (before.empty() ? "" : " ") + named->get_name();
+    named = found.front();
+  }
+  return named->get_formatter()->make_help(
+      named, (before.empty() ? "" : before + " ") + named->get_name(), CLI::AppFormatMode::Normal);
+}
+
+vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Commands& commands,
+                      const vcp::wasm::CompilerProgram& compiler) {
+  auto command = std::ranges::find_if(
+      commands, [](const vcp::cli::Command& candidate) { return candidate.app->parsed(); });
+  if (command == commands.end()) {
+    std::cerr << app.help();  // Lists the subcommands of the last command that was parsed.
+    return Exit::usage;
+  }
+  auto session = open_session(settings, vcp::client::SessionOptions().attempts);
+  if (!session) return std::unexpected(session.error());
+  const auto completed = vcp::cli::complete_ids(**session, *command->app, compiler);
+  if (!completed) return std::unexpected(completed.error());
+  return command->run(**session);
+}
+
+/// Prints completions for a shell, one per line: the word, a tab and a description. Errors are
+/// ignored, because the user would not see them.
+void print_completions(CLI::App& app, const std::vector<std::string>& words,
+                       const Settings& settings) {
+  ::alarm(kCompletionSeconds);
+  const auto list = [&settings](const vcp::cli::IdKind& kind) {
+    std::vector<vcp::cli::Candidate> ids;
+    const auto session = open_session(settings, 1);
+    const auto items = session ? (*session)->list(std::string(kind.list), kMaxCompletions)
+                               : std::unexpected(session.error());
+    for (const std::string& item : items.value_or(std::vector<std::string>())) {
+      vcp::json::Document document;
+      const auto object = vcp::cli::read(document, item);
+      if (!object) continue;
+      ids.push_back(
+          {vcp::cli::text_at(*object, kind.member), vcp::cli::text_at(*object, kind.description)});
+    }
+    return ids;
+  };
+  for (const auto& candidate : vcp::cli::complete(app, words, list)) {
+    std::cout << candidate.word << '\t' << candidate.description << '\n';
+  }
+}
+
+}  // namespace
+
+vcp::cli::Exit vcp::cli::usage_error(std::string_view message) {
+  std::cerr << "vcp: " << message << '\n';
+  return Exit::usage;
+}
+
+int main(int argc, char** argv) {
+  const auto compiler = vcp::wasm::CompilerProgram::enter(argc, argv);
+  CLI::App app{"Submits tasks to a coordinator and manages its mesh.", "vcp"};
+  Settings settings;
+  declare(app, settings);
+  Commands commands;
+  vcp::cli::add_submit(app, commands);
+  vcp::cli::add_run(app, commands, compiler);
+  vcp::cli::add_sets(app, commands);
+  vcp::cli::add_tasks(app, commands);
+  vcp::cli::add_nodes(app, commands);
+  vcp::cli::add_modules(app, commands);
+  vcp::cli::add_blobs(app, commands);
+  vcp::cli::add_circuits(app, commands);
+  vcp::cli::add_proofs(app, commands, compiler);
+  vcp::cli::add_receipts(app, commands, compiler);
+  vcp::cli::add_fl(app, commands);
+  vcp::cli::add_tokens(app, commands);
+  vcp::cli::add_usage(app, commands);
+  vcp::cli::add_top(app, commands);
+  vcp::cli::add_backup(app, commands);
+  std::string shell;
+  CLI::App* script = app.add_subcommand("completion", "Print a completion script for a shell");
+  script->add_option("shell", shell, "the shell; for example: source <(vcp completion bash)")
+      ->check(CLI::IsMember({"bash", "zsh", "fish"}))
+      ->required();
+  std::vector<std::string> words;
+  CLI::App* completions = app.add_subcommand("complete", "Used by the completion scripts");
+  completions->group("")->add_option("--word,WORDS", words)->allow_extra_args(false);
+  CLI::App* help = app.add_subcommand("help", "Print the help of a command");
+  help->group("")->add_option("--word,WORDS", words)->allow_extra_args(false);
+
+  auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
+  if (!outcome) {
+    std::cerr << "vcp: " << outcome.error().message << '\n';
+    return std::to_underlying(Exit::usage);
+  }
+  if (outcome == vcp::Outcome::exit) return std::to_underlying(Exit::success);
+  vcp::Result<Exit> exit = Exit::success;
+  if (script->parsed()) {
+    std::cout << vcp::cli::completion_script(shell);
+  } else if (help->parsed()) {
+    std::cout << help_of(app, words);
+  } else if (completions->parsed()) {
+    print_completions(app, words, settings);
+  } else {
+    exit = run(app, settings, commands, compiler);
+  }
+  // A command has failed if its output could not be written.
+  if (const auto written = vcp::finish_output(std::cout); exit && !written) {
+    exit = std::unexpected(written.error());
+  }
+  if (!exit) {
+    print(exit.error());
+    return std::to_underlying(Exit::failure);
+  }
+  return std::to_underlying(*exit);
+}

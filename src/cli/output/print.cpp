@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "print.hpp"
+
+#include <iostream>
+
+#include "files/output_file.hpp"
+#include "vcp/base/system/output.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// Wraps items in the API's list format: `{"items": […], "next_cursor": null}`.
+std::string items_json(const std::vector<std::string>& items) {
+  std::string text;
+  json::Writer writer(text);
+  writer.begin_object().key("items").begin_array();
+  for (const std::string& item : items) writer.raw(item);
+  writer.end_array().member("next_cursor", nullptr).end_object();
+  return text;
+}
+
+}  // namespace
+
+Result<std::string> table_of(const std::vector<std::string>& items, const Columns& columns) {
+  Table table(columns.header);
+  for (const std::string& item : items) {
+    json::Document document;
+    auto object = read(document, item);
+    if (!object) return std::unexpected(std::move(object.error()));
+    table.add(columns.row(*object));
+  }
+  return table.render();
+}
+
+void declare_list(CLI::App& app, ListArguments& arguments) {
+  app.add_option("--limit", arguments.limit, "maximum number of entries to show")
+      ->check(CLI::Range(1, 1'000'000))
+      ->capture_default_str();
+  app.add_flag("--json", arguments.json, "print JSON");
+}
+
+void add_list(CLI::App& group, const std::string& help, Commands& commands,
+              const std::function<void(CLI::App&)>& declare,
+              const std::function<Result<Exit>(Session&)>& list) {
+  CLI::App* verb = group.add_subcommand("list", help);
+  for (CLI::App* app : {verb, &group}) {
+    declare(*app);
+    commands.push_back({app, list});
+  }
+}
+
+Result<Exit> print(std::string_view text) {
+  if (auto written = finish_output(std::cout); !written) return std::unexpected(written.error());
+  OutputFile output("-");  // Unlike a stream, this reports why a write failed.
+  return to_exit(output.write(text));
+}
+
+Result<Exit> save(Session& session, std::string target, const std::string& path) {
+  OutputFile file(path);
+  auto done = session.download(std::move(target),
+                               [&file](std::string_view part) { return file.write(part); });
+  if (done) done = file.finish();
+  return to_exit(std::move(done));
+}
+
+Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
+                        const Columns& columns) {
+  auto items = session.list(target, arguments.limit);
+  if (!items) return std::unexpected(std::move(items.error()));
+  if (arguments.json) return print(items_json(*items) + "\n");
+  auto table = table_of(*items, columns);
+  if (!table) return std::unexpected(std::move(table.error()));
+  return print(*table);
+}
+
+Result<Exit> print_object(const Result<std::string>& response, bool as_json) {
+  if (!response) return std::unexpected(response.error());
+  if (as_json) return print(*response + "\n");
+  json::Document document;
+  auto object = read(document, *response);
+  if (!object) return std::unexpected(std::move(object.error()));
+  return print(describe(*object, "output").render());  // The output is long and in base64.
+}
+
+Result<Exit> print_member(const Result<std::string>& response, std::string_view member,
+                          bool as_json) {
+  if (!response || as_json) return print_object(response, as_json);
+  json::Document document;
+  auto object = read(document, *response);
+  if (!object) return std::unexpected(std::move(object.error()));
+  const std::string text = text_at(*object, member);
+  auto printed = print(text + "\n");
+  // The resource has been created regardless, so the user needs its id.
+  if (!printed && member.ends_with("_id")) printed.error().message += "; its id is " + text;
+  return printed;
+}
+
+Result<Exit> to_exit(Result<> done) {
+  if (!done) return std::unexpected(std::move(done.error()));
+  return Exit::success;
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commitments.hpp"
+
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "file_kinds.hpp"
+#include "files/files.hpp"
+#include "files/secret_files.hpp"
+#include "output/print.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/base/text/text.hpp"
+#include "vcp/wasm2r1cs/opening.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxManifestBytes = std::size_t{64} << 20;
+
+struct CommitArguments {
+  std::string manifest;
+  std::string args;
+  std::string input;
+  std::string out;
+  SaltArguments salt;
+};
+
+/// Replaces null with 0 for public arguments. They are not part of the commitment, and the party
+/// that vouches for the private arguments may not know them.
+std::string fill_public_arguments(const wasm2r1cs::ProvedFunction& function,
+                                  const std::string& args) {
+  json::Document document;
+  const auto values = document.parse(args);
+  if (!values || !values->is(json::Kind::array)) return args;
+  std::string filled;
+  json::Writer writer(filled);
+  writer.begin_array();
+  std::size_t index = 0;
+  for (const json::Item& item : *values) {
+    const bool is_public = !function.is_private(index++);
+    writer.raw(is_public && item.value.is(json::Kind::null) ? "0" : item.value.source());
+  }
+  writer.end_array();
+  return filled;
+}
+
+/// Reads the call from the flags or, if they give none, from the salt file.
+Result<CallText> read_committed_call(const wasm2r1cs::ProvedFunction& function,
+                                     const CommitArguments& arguments,
+                                     const std::optional<GivenSalt>& salt) {
+  if (arguments.args.empty() && arguments.input.empty() && salt && salt->call) return *salt->call;
+  if (!function.takes_bytes) {
+    if (!arguments.input.empty() || arguments.args.empty()) {
+      return fail(Code::invalid, "the circuit's function takes numbers: give --args");
+    }
+    return CallText{.args = arguments.args};
+  }
+  if (arguments.input.empty()) {
+    return fail(Code::invalid, "the circuit's function takes bytes: give --input FILE");
+  }
+  const auto bytes = read_file(arguments.input, kMaxInlineInputBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  return CallText{.input = *bytes};
+}
+
+/// Saves the opening in the format of GET /tasks/{id}/opening.
+Result<> save_opening(const std::string& path, const std::string& commitment, const zk::Fr& salt,
+                      const std::string& args) {
+  std::string opening;
+  json::Writer writer(opening);
+  writer.begin_object().member("commitment", commitment).member("salt", salt.to_decimal());
+  writer.key("args").raw(args.empty() ? "[]" : args).end_object();
+  opening += '\n';
+  const std::string ending = std::filesystem::path(path).extension().string();
+  return write_keeping_salt(path.substr(0, path.size() - ending.size()),
+                            {.ending = ending, .bytes = opening});
+}
+
+Result<Exit> commit_to_arguments(const CommitArguments& arguments) {
+  if (arguments.out.empty() && !arguments.salt.are_given()) {
+    return usage_error("give --out FILE to keep a new salt, or --salt or --salt-file to use yours");
+  }
+  const auto manifest = read_manifest_file(arguments.manifest);
+  if (!manifest) return std::unexpected(manifest.error());
+  if (manifest->function.private_arguments.empty()) {
+    return fail(Code::invalid, "the circuit has no private arguments: compile it with --private");
+  }
+  const wasm2r1cs::ProvedFunction& function = manifest->function;
+  const auto given = read_given_salt(arguments.salt, function);
+  if (!given) return std::unexpected(given.error());
+  const auto text = read_committed_call(function, arguments, *given);
+  if (!text) return std::unexpected(text.error());
+  const auto call =
+      wasm2r1cs::Call::read(function, fill_public_arguments(function, text->args), text->input);
+  if (!call) return std::unexpected(call.error());
+  SystemRandom random;
+  const Result<zk::Fr> salt =
+      *given ? check_salt(**given, function, *call) : wasm2r1cs::random_salt(random);
+  if (!salt) return std::unexpected(salt.error());
+  const std::string commitment = call->commitment(*salt).value().to_decimal();
+  const Result<> saved = arguments.out.empty()
+                             ? Result<>()
+                             : save_opening(arguments.out, commitment, *salt, text->args);
+  if (!saved) return std::unexpected(saved.error());
+  return print(commitment + "\n");
+}
+
+FileArguments files_of_commit(const CommitArguments& arguments) {
+  return {.inputs = {{"MANIFEST", arguments.manifest, FileKind::manifest},
+                     {"--input", arguments.input, FileKind::unknown},
+                     {"--salt-file", arguments.salt.file.value_or(""), FileKind::unknown}},
+          .outputs = {{"--out", arguments.out, FileKind::salt}}};
+}
+
+}  // namespace
+
+CLI::Option* add_text(CLI::App& verb, const std::string& name, std::optional<std::string>& value,
+                      const std::string& help) {
+  return verb.add_option_function<std::string>(
+      name, [&value](const std::string& text) { value = text; }, help);
+}
+
+void declare_salt(CLI::App& verb, SaltArguments& arguments) {
+  CLI::Option* const number = add_text(
+      verb, "--salt", arguments.number,
+      "salt for the commitment to the private arguments, in decimal or in hex with 0x; other "
+      "users of this machine can see it, so prefer --salt-file");
+  add_text(verb, "--salt-file", arguments.file,
+           "file with the salt: just the number, or the JSON written by vcp proofs commit")
+      ->type_name("FILE")
+      ->excludes(number);
+}
+
+Result<Manifest> read_manifest_file(const std::string& path) {
+  auto text = read_json_file(path, kMaxManifestBytes);
+  if (!text) return std::unexpected(text.error());
+  auto function = wasm2r1cs::read_manifest(*text);
+  if (!function) return fail(Code::invalid, path + ": " + function.error().message);
+  return Manifest{.text = std::move(*text), .function = std::move(*function)};
+}
+
+Result<ExpectedCommitment> ExpectedCommitment::read(std::string_view number,
+                                                    const std::string& manifest_path) {
+  const auto commitment = wasm2r1cs::read_field_element(number);
+  if (!commitment) return fail(Code::invalid, "--commitment " + commitment.error().message);
+  const auto manifest = read_manifest_file(manifest_path);
+  if (!manifest) return std::unexpected(manifest.error());
+  const auto index = wasm2r1cs::commitment_signal(manifest->function);
+  if (!index) {
+    return fail(Code::invalid,
+                manifest_path + ": the circuit has no private arguments, and so no commitment");
+  }
+  ExpectedCommitment expected;
+  expected.commitment_ = commitment->to_decimal();
+  expected.index_ = *index;
+  expected.signals_ = manifest->function.public_signals();
+  return expected;
+}
+
+std::string ExpectedCommitment::find_flaw(std::string_view public_signals) const {
+  std::string converted;
+  json::Document document;
+  const auto signals = document.parse(as_utf8(public_signals, converted));
+  if (!signals || !signals->is(json::Kind::array) || signals->size() != signals_) {
+    return "the proof does not have the " + std::to_string(signals_) +
+           " public signals that the manifest lists";
+  }
+  auto signal = signals->begin();
+  for (std::size_t i = 0; i < index_; ++i) ++signal;
+  const std::string found = (*signal).value.as_string().value_or("");
+  return found == commitment_ ? "" : "the proof is for a different commitment, " + found;
+}
+
+void add_commit(CLI::App& proofs, Commands& commands) {
+  CLI::App* verb = proofs.add_subcommand(
+      "commit", "Print the commitment to a function's private arguments, without a server");
+  auto arguments = std::make_shared<CommitArguments>();
+  verb->add_option("MANIFEST", arguments->manifest, "NAME.json from vcp circuits compile")
+      ->required();
+  CLI::Option* const args =
+      verb->add_option("--args", arguments->args,
+                       "JSON array of the function's arguments; public ones may be null "
+                       "(default: those in --salt-file)")
+          ->type_name("JSON");
+  verb->add_option("--input", arguments->input,
+                   "input file for a function that takes bytes, or - for standard input")
+      ->type_name("FILE")
+      ->excludes(args);
+  declare_salt(*verb, arguments->salt);
+  verb->add_option(
+          "-o,--out", arguments->out,
+          "file for the commitment and its salt, readable only by you; a new salt is generated "
+          "unless you give one")
+      ->type_name("FILE");
+  commands.push_back({verb, [arguments](Session&) {
+                        return files_of_commit(*arguments).run([&arguments] {
+                          return commit_to_arguments(*arguments);
+                        });
+                      }});
+}
+
+}  // namespace vcp::cli

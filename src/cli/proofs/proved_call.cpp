@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "proved_call.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <iostream>
+#include <optional>
+#include <string_view>
+#include <system_error>
+#include <vector>
+
+#include "files/files.hpp"
+#include "files/secret_files.hpp"
+#include "output/print.hpp"
+#include "output/warning.hpp"
+#include "registration.hpp"
+#include "salts.hpp"
+#include "submit/waiting.hpp"
+#include "vcp/base/check.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/plain_text.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/model/protocol/node.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "vcp/wasm2r1cs/call.hpp"
+#include "vcp/zk/files.hpp"
+#include "vcp/zk/setup.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+using zk::Fr;
+
+/// Adds the member "salt" to the body of a submission, if there is a salt.
+std::string with_salt(std::string body, const std::optional<Fr>& salt) {
+  VCP_CHECK(body.ends_with('}'));
+  if (salt) body.insert(body.size() - 1, R"(,"salt":)" + json::quote(salt->to_decimal()));
+  return body;
+}
+
+/// Submits a task, and returns it once it has completed.
+Result<std::string> run_proved(Session& session, const std::string& body, const std::string& name) {
+  const auto made = session.post("/tasks", body, "application/json");
+  if (!made) return made;
+  auto ended = wait_for_end(session, *made);
+  if (!ended) return ended;
+  json::Document document;
+  const auto task = read(document, *ended);
+  if (!task) return std::unexpected(task.error());
+  if (text_at(*task, "status") == "completed") return ended;
+  std::string detail = text_at(*task, "failure.detail");
+  // A compiled generator never produces a witness that its circuit rejects, so the key is wrong.
+  if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
+  return fail(Code::invalid,
+              "task " + text_at(*task, "task_id") + " " + text_at(*task, "status") + ": " + detail);
+}
+
+/// Fetches the salt of the task's commitment. Returns zero if there are no private arguments.
+Result<Fr> fetch_salt(Session& session, const wasm2r1cs::ProvedFunction& function,
+                      const std::string& task_id) {
+  if (function.private_arguments.empty()) return Fr();
+  const auto opening = session.get("/tasks/" + task_id + "/opening");
+  if (!opening) return std::unexpected(opening.error());
+  json::Document document;
+  const auto members = read(document, *opening);
+  if (!members) return std::unexpected(members.error());
+  const auto salt = Fr::from_decimal(text_at(*members, "salt"));
+  if (!salt) return fail(Code::malformed, "the server's response has no salt");
+  return *salt;
+}
+
+/// Verifies the proof locally, without trusting the server, and checks its public signals.
+Result<> check_proof(const std::string& key, const json::Value& proof,
+                     const std::vector<Fr>& expected) {
+  const auto signals = proof.find("public_signals");
+  const auto points = proof.find("proof");
+  if (!signals || !points) return fail(Code::malformed, "the server's response has no proof");
+  auto verifiers = zk::ReceiptVerifiers::make();
+  if (!verifiers) return std::unexpected(std::move(verifiers.error()));
+  const auto outcome =
+      zk::verify_files({.key = key, .proof = points->source(), .statement = signals->source()},
+                       std::move(*verifiers));
+  if (!outcome) return std::unexpected(outcome.error());
+  if (!outcome->valid) return fail(Code::invalid, "the proof is invalid: " + outcome->reason);
+  std::vector<std::string> found;
+  for (const auto& item : *signals) found.push_back(item.value.as_string().value_or(""));
+  if (std::ranges::equal(found, expected, {}, {}, &Fr::to_decimal)) return {};
+  return fail(Code::invalid, "the proof is for different arguments or results");
+}
+
+Result<> save_files(const std::string& name, const std::string& key, const json::Value& proof,
+                    const std::string& inputs) {
+  return write_keeping_salt(
+      name, {.ending = ".inputs.json", .bytes = inputs},
+      {{.ending = ".key.json", .bytes = key},
+       {.ending = ".proof.json", .bytes = proof.find("proof")->source()},
+       {.ending = ".public.json", .bytes = proof.find("public_signals")->source()}});
+}
+
+/// Rejects a circuit name with a file extension, and input files that the results would overwrite.
+Result<> check_circuit_name(const std::string& name, const std::string& input,
+                            const std::string& salt_file) {
+  std::error_code ignored;
+  for (const std::string_view ending : {".zkey", ".json", ".r1cs", ".witness.wasm", ".wasm"}) {
+    if (!name.ends_with(ending) || std::filesystem::exists(name + ".json", ignored)) continue;
+    return fail(Code::invalid,
+                "--prove takes the name of the circuit's files without an extension: " +
+                    name.substr(0, name.size() - ending.size()));
+  }
+  for (const char* const ending : {".inputs.json", ".key.json", ".proof.json", ".public.json"}) {
+    const std::string output = name + ending;
+    if (std::filesystem::equivalent(input, output, ignored)) {
+      return fail(Code::invalid, "--prove would overwrite the input, " + input + ": rename it");
+    }
+    // The new NAME.inputs.json has the same salt.
+    if (!output.ends_with(".inputs.json") &&
+        std::filesystem::equivalent(salt_file, output, ignored)) {
+      return fail(Code::invalid, "--prove would overwrite the salt, " + salt_file + ": rename it");
+    }
+  }
+  return {};
+}
+
+/// Returns the salt that the user gave for the call, or nullopt if the server should pick one.
+Result<std::optional<Fr>> choose_salt(const SaltArguments& arguments,
+                                      const wasm2r1cs::ProvedFunction& function,
+                                      const wasm2r1cs::Call& call) {
+  const auto given = read_given_salt(arguments, function);
+  if (!given) return std::unexpected(given.error());
+  if (!*given) return std::nullopt;
+  const auto salt = check_salt(**given, function, call);
+  if (!salt) return std::unexpected(salt.error());
+  if ((*given)->is_bare()) {
+    print_warning((*given)->source +
+                  " cannot be checked. It must be the secret salt, not the "
+                  "public commitment, which will be " +
+                  call.commitment(*salt).value().to_decimal());
+  }
+  return *salt;
+}
+
+/// Returns all input signals of a call, as a witness generator reads them.
+std::string all_signals(const wasm2r1cs::ProvedFunction& function, const wasm2r1cs::Call& call,
+                        const std::string& input, const Fr& salt) {
+  protocol::ProofOrder order{.signals = call.signals(salt)};
+  if (function.takes_bytes) order.input_bytes = function.input_bytes;
+  return protocol::input_signals(order, input);
+}
+
+/// A call to be proved, with the data needed to check its proof.
+struct CallToProve {
+  const std::string& name;
+  const wasm2r1cs::ProvedFunction& function;
+  const wasm2r1cs::Call& call;
+  const std::string& input;
+  const std::string& key;
+  std::optional<Fr> salt;  ///< nullopt if the server picks it
+};
+
+/// Checks the proof of a completed task, saves the files, and prints the output.
+Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const json::Value& task) {
+  const auto output = from_base64(text_at(task, "result.output"));
+  if (!output) return fail(Code::malformed, "the server's response has no valid output");
+  const Result<Fr> salt =
+      asked.salt ? *asked.salt : fetch_salt(session, asked.function, text_at(task, "task_id"));
+  if (!salt) return std::unexpected(salt.error());
+  const auto expected = asked.call.public_signals(asked.call.commitment(*salt), *output);
+  if (!expected) return std::unexpected(expected.error());
+
+  const auto response = session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id")));
+  if (!response) return std::unexpected(response.error());
+  json::Document document;
+  const auto proof = read(document, *response);
+  if (!proof) return std::unexpected(proof.error());
+  if (auto good = check_proof(asked.key, *proof, *expected); !good) {
+    return std::unexpected(good.error());
+  }
+  const std::string inputs = all_signals(asked.function, asked.call, asked.input, *salt);
+  if (auto saved = save_files(asked.name, asked.key, *proof, inputs); !saved) {
+    return std::unexpected(std::move(saved.error()));
+  }
+  std::cerr << "vcp: proved by task " << plain_text(text_at(task, "task_id")) << '\n';
+  return print(asked.function.takes_bytes ? *output : *output + "\n");
+}
+
+}  // namespace
+
+Result<Exit> submit_proved(Session& session, Submission submission, const std::string& module_id,
+                           const Input& input, const std::string& name, const SaltArguments& salt) {
+  if (auto good = check_circuit_name(name, submission.input, salt.file.value_or("")); !good) {
+    return std::unexpected(good.error());
+  }
+  const auto manifest = read_manifest_file(name + ".json");
+  if (!manifest) return std::unexpected(manifest.error());
+  const wasm2r1cs::ProvedFunction& function = manifest->function;
+  if (!input.blob_id.empty()) return fail(Code::invalid, "the input is too long to be proved");
+  const std::string bytes = input.bytes.value_or(submission.inputs);
+  const auto call = wasm2r1cs::Call::read(function, submission.args, bytes);
+  if (!call) return std::unexpected(call.error());
+  const auto given = choose_salt(salt, function, *call);
+  if (!given) return std::unexpected(given.error());
+  const auto zkey = read_file(name + ".zkey", kMaxProvingKeyBytes);
+  if (!zkey) return std::unexpected(zkey.error());
+  const auto key = zk::export_key(*zkey);
+  if (!key) return fail(key.error().code, name + ".zkey: " + key.error().message);
+  const auto circuit =
+      register_circuit(session, {.name = name, .manifest = *manifest, .zkey = *zkey, .key = *key},
+                       all_signals(function, *call, bytes, Fr()));
+  if (!circuit) return std::unexpected(circuit.error());
+
+  submission.proved_under = *circuit;
+  submission.keeps_private = !function.private_arguments.empty();
+  const auto ended =
+      run_proved(session, with_salt(submission_body(submission, module_id, input), *given), name);
+  if (!ended) return std::unexpected(ended.error());
+  json::Document document;
+  const auto task = read(document, *ended);
+  if (!task) return std::unexpected(task.error());
+  const CallToProve asked{.name = name,
+                          .function = function,
+                          .call = *call,
+                          .input = bytes,
+                          .key = *key,
+                          .salt = *given};
+  return deliver_proved(session, asked, *task);
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "registration.hpp"
+
+#include <iostream>
+#include <vector>
+
+#include "files/files.hpp"
+#include "proving.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+struct CircuitUpload {
+  std::string file;
+  std::string route;
+  const std::string* bytes;
+  std::string_view media_type = "application/octet-stream";
+  bool is_needed = true;
+};
+
+Result<> upload_in_order(Session& session, const std::vector<CircuitUpload>& uploads) {
+  for (const CircuitUpload& upload : uploads) {
+    if (!upload.is_needed) continue;
+    const auto given = session.put(upload.route, *upload.bytes, upload.media_type);
+    if (!given) return fail(given.error().code, upload.file + ": " + given.error().message);
+  }
+  return {};
+}
+
+Result<std::string> read_generator(const LocalCircuit& circuit) {
+  const std::string path = circuit.name + ".witness.wasm";
+  auto generator = read_file(path, kMaxProvingKeyBytes);
+  if (!generator || sha256(*generator) == circuit.manifest.function.witness_generator) {
+    return generator;
+  }
+  return fail(Code::invalid, path + " is not the witness generator that " + circuit.name +
+                                 ".json was made with: run vcp circuits compile again");
+}
+
+/// Uploads the files of a registered circuit. `known` is the server's JSON for the circuit.
+Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
+                              const json::Value& known, const std::string& generator,
+                              std::string_view signals) {
+  const std::string route = "/circuits/" + client::percent_encode(text_at(known, "circuit_id"));
+  const std::string known_generator = text_at(known, "witness_generator.sha256");
+  const CircuitUpload key{
+      .file = circuit.name + ".zkey",
+      .route = route + "/proving-key",
+      .bytes = &circuit.zkey,
+      .is_needed = text_at(known, "proving_key.sha256") != sha256(circuit.zkey).to_string()};
+  CircuitUpload calculator{.file = circuit.name + ".witness.wasm",
+                           .route = route + "/witness-generator",
+                           .bytes = &generator,
+                           .is_needed = known_generator != sha256(generator).to_string()};
+  const CircuitUpload manifest{.file = circuit.name + ".json",
+                               .route = route + "/manifest",
+                               .bytes = &circuit.manifest.text,
+                               .media_type = "application/json"};
+  Result<> given = upload_in_order(session, {key, calculator, manifest});
+  if (given || given.error().code != Code::invalid) return given;
+
+  const bool has_others = !known_generator.empty() || !text_at(known, "function").empty();
+  if (!has_others || !calculator.is_needed) {
+    const bool is_mismatch = given.error().message.contains("another circuit");
+    if (is_mismatch) given.error().message += "\nvcp: " + wrong_key_advice(circuit.name);
+    return given;
+  }
+  const auto fits = can_prove(calculator.file, key.file, signals);
+  if (!fits) return std::unexpected(fits.error());
+  if (!*fits) return fail(Code::invalid, wrong_key_advice(circuit.name));
+  calculator.route += "?replace=true";
+  given = upload_in_order(session, {calculator, key, manifest});
+  if (given) {
+    std::cerr << "vcp: " << calculator.file << " and " << manifest.file
+              << " replace the files that the server had for " << key.file << '\n';
+  }
+  return given;
+}
+
+}  // namespace
+
+std::string wrong_key_advice(const std::string& name) {
+  return name + ".zkey was made for another circuit, not for " + name + ".json and " + name +
+         ".witness.wasm. Use the files that belong to it, or make a new key from " + name +
+         ".r1cs with vcp circuits setup and contribute";
+}
+
+Result<std::string> register_circuit(Session& session, const LocalCircuit& circuit,
+                                     std::string_view signals) {
+  const auto generator = read_generator(circuit);
+  if (!generator) return std::unexpected(generator.error());
+  const auto response = session.post("/circuits", circuit.key, "application/json");
+  if (!response) return std::unexpected(response.error());
+  json::Document document;
+  const auto known = read(document, *response);
+  if (!known) return std::unexpected(known.error());
+  const Result<> given = upload_circuit_files(session, circuit, *known, *generator, signals);
+  if (!given) return std::unexpected(given.error());
+  return text_at(*known, "circuit_id");
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "signal_callback.hpp"
+
+#include <unistd.h>
+
+#include <csignal>
+#include <utility>
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
+
+// The state of SignalHold. It is global because a signal handler can only reach globals.
+volatile std::sig_atomic_t held_signal = 0;
+std::string_view hold_notice;
+
+void hold(int signal) {
+  held_signal = signal;
+  for (const int each : kSignals) {
+    if (std::signal(each, SIG_DFL) == SIG_IGN) std::signal(each, SIG_IGN);
+  }
+  (void)!::write(STDERR_FILENO, hold_notice.data(), hold_notice.size());
+}
+
+}  // namespace
+
+SignalCallback* SignalCallback::newest = nullptr;
+
+SignalCallback::SignalCallback(std::function<void()> act) : act_(std::move(act)), older_(newest) {
+  newest = this;
+  if (older_ != nullptr) return;
+  for (const int signal : kSignals) {
+    // A signal that is ignored, as under nohup, must stay ignored.
+    if (std::signal(signal, handle) == SIG_IGN) std::signal(signal, SIG_IGN);
+  }
+}
+
+SignalCallback::~SignalCallback() {
+  SignalCallback** at = &newest;
+  while (*at != this) at = &(*at)->older_;
+  *at = older_;
+}
+
+void SignalCallback::handle(int signal) {
+  for (const SignalCallback* each = newest; each != nullptr; each = each->older_) each->act_();
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+}
+
+SignalHold::SignalHold(std::string_view notice) {
+  held_signal = 0;
+  hold_notice = notice;
+  for (std::size_t i = 0; i < kSignals.size(); ++i) {
+    before_[i] = std::signal(kSignals[i], hold);
+    if (before_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);
+  }
+}
+
+SignalHold::~SignalHold() {
+  for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], before_[i]);
+  if (held_signal != 0) std::raise(held_signal);
+}
+
+bool SignalHold::signal_received() const { return held_signal != 0; }
+
+}  // namespace vcp::cli

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "delivery.hpp"
+
+#include <unistd.h>
+
+#include <iostream>
+#include <string_view>
+
+#include "files/output_file.hpp"
+#include "files/result_files.hpp"
+#include "output/print.hpp"
+#include "output/warning.hpp"
+#include "run_segments.hpp"
+#include "task_log.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "waiting.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// Returns the flag that raises the limit behind a failure reason, or "" if there is no such flag.
+std::string_view flag_for(std::string_view reason) {
+  if (reason == "out_of_gas") return "--gas";
+  if (reason == "timeout") return "--max-time-sec";
+  if (reason == "out_of_memory") return "--memory-mb";
+  if (reason == "output_too_large") return "--output-bytes or --out-mb";
+  return {};
+}
+
+Result<Exit> write_output(Session& session, const json::Value& task) {
+  const auto encoded = task.find("result")->find("output");
+  const auto text = encoded ? encoded->as_plain_string() : std::nullopt;
+  if (!text) return save(session, "/tasks/" + text_at(task, "task_id") + "/output", {});
+  const auto bytes = from_base64(*text);
+  if (!bytes) return fail(Code::malformed, "the server's response has no valid output");
+  return print(*bytes);
+}
+
+Result<> write_results(Session& session, const json::Value& task, ResultFolder& folder) {
+  const bool completed = text_at(task, "status") == "completed";
+  if (!keeps_files(task)) {
+    if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
+    return folder.finish(EarlierResults::keep);
+  }
+  if (Result<> fetched = fetch_files(session, task, folder); !fetched) return fetched;
+  return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
+}
+
+}  // namespace
+
+Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
+                     const std::string& folder, const std::set<std::string>& inputs) {
+  PrintedLog log(STDERR_FILENO);
+  const auto ended = wait_for_end(session, std::move(submitted), as_json ? nullptr : &log);
+  if (!ended) return std::unexpected(ended.error());
+  json::Document document;
+  auto task = read(document, *ended);
+  if (!task) return std::unexpected(std::move(task.error()));
+  const bool completed = text_at(*task, "status") == "completed";
+  const std::string reason = text_at(*task, "failure.reason");
+  const auto result = task->find("result");
+  const bool has_result = result && result->is(json::Kind::object);
+  if (as_json) {
+    if (auto printed = print(*ended + "\n"); !printed) return printed;
+  } else if (has_result) {
+    std::cerr << log.next(shown_log(*task)) << std::flush;
+    if (completed || reason == "exit_code") {
+      if (const auto written = write_output(session, *task); !written) {
+        return fail(written.error().code, written.error().message + "; `vcp tasks output " +
+                                              text_at(*task, "task_id") + "` writes it again");
+      }
+    }
+  }
+  if (!folder.empty()) {
+    ResultFolder results(folder, inputs);
+    if (const Result<> written = write_results(session, *task, results); !written) {
+      return fail(written.error().code, written.error().message + "; `vcp tasks files " +
+                                            text_at(*task, "task_id") +
+                                            " -o FOLDER` fetches the files again");
+    }
+  }
+  if (completed) return Exit::success;
+  const std::string detail = text_at(*task, "failure.detail");
+  std::cerr << "vcp: task " << text_at(*task, "task_id") << ' ' << text_at(*task, "status");
+  if (!reason.empty()) std::cerr << ": " << reason;
+  if (!detail.empty()) std::cerr << ": " << detail;
+  if (const auto flag = flag_for(reason); !flag.empty())
+    std::cerr << "; to allow more, use " << flag;
+  if (task_wants_next(*task)) {
+    std::cerr << ", which asks for another segment; to allow more, use --segments";
+  }
+  std::cerr << '\n';
+  return Exit::failure;
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <set>
+
+#include "cache_directory.hpp"
+#include "count_option.hpp"
+#include "files/files.hpp"
+#include "files/result_files.hpp"
+#include "output/print.hpp"
+#include "task_files.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/kept_log.hpp"
+#include "vcp/node/wasm_execute.hpp"
+#include "vcp/wasm/cache.hpp"
+#include "vcp/wasm/engine.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+struct RunArguments {
+  std::string module;
+  std::vector<std::string> argv;
+  std::vector<std::string> env;
+  std::string input;
+  std::vector<std::string> files;
+  std::string out;              ///< the folder for output files; if empty, there is no /out
+  std::uint64_t out_mb = 1024;  ///< the limit on their total size
+  std::uint64_t seed = 0;
+  std::uint64_t gas = UINT64_MAX;
+  std::uint64_t memory_mb = 256;
+  std::uint64_t output_bytes = std::uint64_t{64} << 20;
+  std::uint32_t max_time_sec = 3'600;
+};
+
+/// Compiles the program to machine code, or loads it from the cache.
+Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
+                                                         const std::string& path,
+                                                         const wasm::CompilerProgram& program) {
+  const auto cache = cache_directory();
+  if (!cache) return std::unexpected(cache.error());
+  auto binary = read_file(path, wasm::ShapeLimits{}.module_bytes);
+  if (!binary) return std::unexpected(binary.error());
+  const wasm::Compiler compiler(program);
+  if (!wasm::is_binary(*binary)) {
+    binary = compiler.wat_to_wasm(*binary);
+    if (!binary) return std::unexpected(binary.error());
+  }
+  auto modules = wasm::ModuleCache::open(engine, compiler, {.directory = *cache / "compiled"});
+  if (!modules) return std::unexpected(std::move(modules.error()));
+  return modules->get(sha256(*binary), *binary);
+}
+
+/// Reads `--input`, or else standard input if it is redirected and the program can read it.
+Result<std::string> read_input(const RunArguments& arguments, const wasm::ModuleInfo& info) {
+  if (!arguments.input.empty()) return read_file(arguments.input, kMaxInputBytes);
+  const bool reads = std::ranges::any_of(
+      info.imports, [](const wasm::Import& import) { return import.name == "fd_read"; });
+  return reads && has_standard_input() ? read_standard_input(kMaxInputBytes) : std::string();
+}
+
+/// Writes the output to standard output, the files to `folder`, and the rest to standard error.
+Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder,
+                             const std::set<std::string>& inputs) {
+  const KeptLog log{
+      .text = outcome.log, .cut_at = outcome.log_cut_at, .omitted = outcome.log_omitted};
+  std::cerr << with_cut_shown(log) << std::flush;
+  if (auto printed = print(outcome.output); !printed) return printed;
+  if (!folder.empty()) {
+    ResultFolder results(folder, inputs);
+    const Result<> copied = copy_files(outcome, results);
+    if (!copied) return std::unexpected(copied.error());
+  }
+  if (outcome.status == wasm::Status::ok) return Exit::success;
+  std::cerr << "vcp: " << to_string(outcome.status) << ": " << outcome.detail << '\n';
+  return Exit::failure;
+}
+
+Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& program) {
+  if (arguments.module.ends_with(".toml")) {
+    return usage_error(arguments.module +
+                       " is not a program: use `vcp sets submit` for such a file");
+  }
+  auto engine = wasm::Engine::create();
+  if (!engine) return std::unexpected(engine.error());
+  const auto module = load(*engine, arguments.module, program);
+  if (!module) return std::unexpected(module.error());
+  const auto input = read_input(arguments, (*module)->info());
+  if (!input) return std::unexpected(input.error());
+  const auto files = map_files(arguments.files);
+  if (!files) return std::unexpected(files.error());
+  if (const Result<> fine = check_no_files_in_out(*files); !fine) {
+    return usage_error(fine.error().message);
+  }
+
+  wasm::Invocation invocation{.argv = arguments.argv,
+                              .input = *input,
+                              .seed = node::program_seed(std::to_string(arguments.seed)),
+                              .limits = {.gas = arguments.gas,
+                                         .memory_bytes = arguments.memory_mb << 20,
+                                         .output_bytes = arguments.output_bytes,
+                                         .time = std::chrono::seconds(arguments.max_time_sec)}};
+  for (const std::string& pair : arguments.env) {
+    const std::size_t equals = pair.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return usage_error("--env: '" + pair + "' is not K=V");
+    }
+    invocation.env.emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
+  }
+  std::ranges::sort(invocation.env);  // as the coordinator does
+  const std::vector<wasm::InputFile> inputs = inputs_of(*files);
+  invocation.files = inputs;
+  if (!arguments.out.empty()) {
+    invocation.output_directory = {.storage = fs::temp_directory_path(),
+                                   .bytes = arguments.out_mb << 20};
+  }
+  return deliver_outcome(engine->execute(**module, invocation), arguments.out,
+                         sources_of(*files, arguments.input));
+}
+
+}  // namespace
+
+void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler) {
+  CLI::App* verb = app.add_subcommand(
+      "run", "Run a program on this machine, in the sandbox that nodes use, without a server");
+  auto arguments = std::make_shared<RunArguments>();
+  verb->add_option("program", arguments->module, "WebAssembly file, binary or text")
+      ->type_name("FILE")
+      ->required();
+  verb->add_option("--argv,ARGS", arguments->argv,
+                   "the program's arguments; put any that begin with - after --")
+      ->allow_extra_args(false);
+  verb->add_option("--env", arguments->env,
+                   "an environment variable for the program, as K=V; can be repeated")
+      ->allow_extra_args(false);
+  verb->add_option("--input", arguments->input,
+                   "file to use as the program's input, or - for standard input")
+      ->type_name("FILE");
+  declare_files(*verb, arguments->files);
+  auto* out = verb->add_option("--out", arguments->out,
+                               "folder for the files that the program writes under /out")
+                  ->type_name("FOLDER");
+  add_count(*verb, "--out-mb", arguments->out_mb,
+            "limit on the total size of the files under /out, in MiB")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 20))
+      ->needs(out)
+      ->capture_default_str();
+  add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
+      ->capture_default_str();
+  add_count(*verb, "--gas", arguments->gas, "instruction limit, such as 1e12 (default: none)")
+      ->default_str("");
+  add_count(*verb, "--memory-mb", arguments->memory_mb, "memory limit in MiB")
+      ->check(CLI::Range(1U, 4096U))
+      ->capture_default_str();
+  add_count(*verb, "--output-bytes", arguments->output_bytes, "limit on the output, in bytes")
+      ->capture_default_str();
+  add_count(*verb, "--max-time-sec", arguments->max_time_sec, "time limit in seconds")
+      ->capture_default_str();
+  commands.push_back({verb, [arguments, compiler](Session&) { return run(*arguments, compiler); }});
+}
+
+}  // namespace vcp::cli

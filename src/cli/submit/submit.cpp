@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <optional>
+
+#include "command.hpp"
+#include "commands/modules.hpp"
+#include "delivery.hpp"
+#include "files/files.hpp"
+#include "files/output_file.hpp"
+#include "output/print.hpp"
+#include "proofs/commitments.hpp"
+#include "proofs/proved_call.hpp"
+#include "submission.hpp"
+#include "task_files.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// The default for `--out-mb` when `--out` is given.
+constexpr std::uint64_t kDefaultOutMb = 1024;
+
+struct SubmitArguments {
+  Submission submission;
+  std::string out;  ///< the folder for output files; if empty, they stay on the server
+  bool wait = false;
+  bool no_wait = false;
+  bool json = false;
+  std::optional<std::string> prove = {};  ///< the name of a circuit's files
+  SaltArguments salt = {};
+};
+
+/// Returns an error message if a flag conflicts with `--prove` or requires it, and otherwise "".
+std::string_view find_proving_conflict(const SubmitArguments& arguments) {
+  if (!arguments.prove) return arguments.salt.are_given() ? "a salt needs --prove NAME" : "";
+  if (arguments.prove->empty()) return "--prove: the name is empty";
+  if (!arguments.submission.files.empty()) return "--file: a proved call cannot read files";
+  return arguments.submission.out_mb ? "--out: a proved call writes no files" : "";
+}
+
+/// Returns whether standard input is implicitly the task's input.
+bool takes_standard_input(const Submission& submission) {
+  const bool is_call = !submission.function.empty() || !submission.args.empty();
+  return submission.input.empty() && submission.inputs.empty() && !is_call && has_standard_input();
+}
+
+/// Returns whether a program can read its input, assuming so if the server does not say. If it
+/// cannot, vcp must not consume the input of an enclosing shell loop or wait for a pipe to close.
+bool can_read(const json::Value& module) {
+  const auto imports = module.find("imports");
+  if (!imports || text_at(module, "abi") != "wasi-command") return true;
+  return std::ranges::any_of(*imports, [](const auto& import) {
+    const std::string name = import.value.as_string().value_or("");
+    return name.ends_with(".fd_read") || name.ends_with(".fd_pread");
+  });
+}
+
+struct Program {
+  std::string module_id = {};  ///< empty for a circuit
+  bool can_read = true;
+};
+
+Result<Program> find_program(Session& session, const Submission& submission) {
+  const std::string& module = submission.module;
+  if (module.empty()) return Program();
+  if (Digest::parse(module) && !takes_standard_input(submission)) {
+    return Program{.module_id = module};
+  }
+  const auto response = find_module(session, module);
+  if (!response) return std::unexpected(response.error());
+  json::Document document;
+  const auto found = read(document, *response);
+  if (!found) return std::unexpected(found.error());
+  return Program{.module_id = text_at(*found, "module_id"), .can_read = can_read(*found)};
+}
+
+Result<Input> read_input(Session& session, const Submission& submission, const Program& program) {
+  const bool implied = program.can_read && takes_standard_input(submission);
+  if (submission.input.empty() && !implied) return Input();
+  auto bytes =
+      implied ? read_standard_input(kMaxInputBytes) : read_file(submission.input, kMaxInputBytes);
+  if (!bytes) return std::unexpected(std::move(bytes.error()));
+  if (bytes->size() <= kMaxInlineInputBytes) return Input{.bytes = std::move(*bytes)};
+  auto response = session.post("/blobs", *bytes, "application/octet-stream");
+  if (!response) return std::unexpected(std::move(response.error()));
+  json::Document document;
+  auto blob = read(document, *response);
+  if (!blob) return std::unexpected(std::move(blob.error()));
+  return Input{.blob_id = text_at(*blob, "blob_id")};
+}
+
+/// Adds the first argument to `files` if it is a local file and the module was given by name. A
+/// named module is usually an interpreter, and that file is its script.
+Result<> add_script(Submission& submission, std::vector<LocalFile>& files) {
+  const std::string& module = submission.module;
+  std::error_code ignored;
+  const bool is_named = !module.empty() && !Digest::parse(module) &&
+                        !std::filesystem::is_regular_file(module, ignored);
+  if (!is_named || submission.argv.empty() ||
+      !std::filesystem::is_regular_file(submission.argv.front(), ignored)) {
+    return {};
+  }
+  auto script = map_files({submission.argv.front()});
+  if (!script) return std::unexpected(script.error());
+  submission.argv.front() = script->front().path;
+  if (std::ranges::find(files, script->front().path, &LocalFile::path) == files.end()) {
+    files.push_back(std::move(script->front()));
+  }
+  return {};
+}
+
+Result<Exit> submit(Session& session, SubmitArguments& arguments) {
+  if (!arguments.out.empty() && !arguments.submission.out_mb) {
+    arguments.submission.out_mb = kDefaultOutMb;
+  }
+  if (auto good = check(arguments.submission); !good) return usage_error(good.error().message);
+  if (const auto conflict = find_proving_conflict(arguments); !conflict.empty()) {
+    return usage_error(conflict);
+  }
+  if (!arguments.out.empty()) {
+    if (const Result<> made = make_folder(arguments.out); !made) {
+      return std::unexpected(made.error());
+    }
+  }
+  const auto program = find_program(session, arguments.submission);
+  if (!program) return std::unexpected(program.error());
+  const auto input = read_input(session, arguments.submission, *program);
+  if (!input) return std::unexpected(input.error());
+  if (arguments.prove) {
+    return submit_proved(session, arguments.submission, program->module_id, *input,
+                         *arguments.prove, arguments.salt);
+  }
+
+  auto files = map_files(arguments.submission.files);
+  if (!files) return std::unexpected(files.error());
+  if (const Result<> added = add_script(arguments.submission, *files); !added) {
+    return std::unexpected(added.error());
+  }
+  const Result<> fine = arguments.submission.out_mb ? check_no_files_in_out(*files) : Result<>();
+  if (!fine) return usage_error(fine.error().message);
+  const auto sent = send_files(session, *files);
+  if (!sent) return std::unexpected(sent.error());
+
+  // Submit without waiting, so that the task's id is known from the start.
+  const std::string body = submission_body(arguments.submission, program->module_id, *input, *sent);
+  const auto response = session.post("/tasks", body, "application/json");
+  if (!response || arguments.no_wait) return print_member(response, "task_id", arguments.json);
+  return deliver(session, *response, arguments.json, arguments.out,
+                 sources_of(*files, arguments.submission.input));
+}
+
+}  // namespace
+
+void add_submit(CLI::App& app, Commands& commands) {
+  CLI::App* submit_app =
+      app.add_subcommand("submit", "Run a program on the mesh; its output goes to standard output");
+  auto arguments = std::make_shared<SubmitArguments>();
+  declare(*submit_app, arguments->submission);
+  declare_files(*submit_app, arguments->submission.files);
+  auto* out = submit_app
+                  ->add_option("--out", arguments->out,
+                               "folder for the files that the program writes under /out")
+                  ->type_name("FOLDER");
+  auto* prove =
+      add_text(*submit_app, "--prove", arguments->prove,
+               "prove the call with NAME.zkey and the files from vcp circuits compile -o NAME");
+  prove->type_name("NAME")->excludes("--circuit")->excludes("--verify");
+  declare_salt(*submit_app, arguments->salt);
+  auto* wait = submit_app->add_flag("--wait", arguments->wait, "wait for the result (the default)");
+  submit_app->add_flag("--no-wait", arguments->no_wait, "print the task's id and exit")
+      ->excludes(wait)
+      ->excludes(out)
+      ->excludes(prove);
+  submit_app->add_flag("--json", arguments->json, "print the task as JSON instead of its output")
+      ->excludes(prove);
+  commands.push_back({submit_app, [arguments](Session& s) { return submit(s, *arguments); }});
+}
+
+}  // namespace vcp::cli

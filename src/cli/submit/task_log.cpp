@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "task_log.hpp"
+
+#include <unistd.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <iostream>
+#include <thread>
+
+#include "output/print.hpp"
+#include "output/progress.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/text/utf8_text.hpp"
+#include "vcp/client/api.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+using std::chrono::seconds;
+
+/// The read timeout of the event stream. The server sends something at least every 15 seconds.
+constexpr seconds kStreamTimeout{60};
+constexpr seconds kReconnectDelay{1};
+constexpr std::chrono::hours kFollowDuration{24};
+
+constexpr std::string_view kEndIsMissing = "[... the rest of the log is missing ...]";
+
+/// If the last line is longer than this, only its end is shown.
+constexpr std::size_t kMaxLastLineBytes = 1'000;
+
+/// Reads the log from a task's result. Ignores a cut whose offset is outside the text.
+KeptLog kept_log_of(const json::Value& task) {
+  KeptLog log{.text = text_at(task, "result.log")};
+  const auto result = task.find("result");
+  const auto cut = result ? result->find("log_cut") : std::nullopt;
+  if (!cut || integer_at(*cut, "offset") > log.text.size()) return log;
+  log.omitted = integer_at(*cut, "omitted_bytes");
+  if (log.omitted > 0) log.cut_at = integer_at(*cut, "offset");
+  return log;
+}
+
+bool is_log_truncated(const json::Value& task) {
+  return text_at(task, "result.log_truncated") == "true";
+}
+
+/// Older nodes keep only the start of a log. A gang has no log of its own, but is marked as
+/// truncated if one of its parts is.
+bool lacks_end(const KeptLog& log, bool truncated) {
+  return truncated && log.omitted == 0 && !log.text.empty();
+}
+
+std::string with_gaps_shown(const KeptLog& log, bool truncated) {
+  std::string shown = with_cut_shown(log);
+  if (!lacks_end(log, truncated)) return shown;
+  if (!shown.ends_with('\n')) shown += '\n';
+  return shown.append(kEndIsMissing).append("\n");
+}
+
+}  // namespace
+
+std::string shown_log(const json::Value& task) {
+  return with_gaps_shown(kept_log_of(task), is_log_truncated(task));
+}
+
+std::string last_log_line(const json::Value& task) {
+  const KeptLog log = kept_log_of(task);
+  if (lacks_end(log, is_log_truncated(task))) return std::string(kEndIsMissing);
+  std::string_view end = std::string_view(log.text).substr(log.cut_at);
+  end = end.substr(0, end.find_last_not_of(" \t\r\n") + 1);
+  // A progress bar ends each update with a carriage return.
+  const std::string_view line = end.substr(end.find_last_of("\r\n") + 1);
+  const std::string_view shown = utf8_suffix(line, kMaxLastLineBytes);
+  return (shown.size() < line.size() ? "…" : "") + std::string(shown);
+}
+
+TaskLog::TaskLog(Session& session, const std::string& task)
+    : session_(session), target_("/tasks/" + client::percent_encode(task) + "/events?") {}
+
+// Only the `id:` and `data:` lines of the event stream matter. The data is JSON.
+Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
+  constexpr std::string_view kId = "id: ";
+  constexpr std::string_view kData = "data: ";
+  std::string unread;
+  std::string id;
+  const auto take = [&](std::string_view part) -> Result<> {
+    unread += part;
+    bool has_update = false;
+    for (std::size_t end = 0; (end = unread.find('\n')) != std::string::npos;) {
+      const std::string line = unread.substr(0, end);
+      unread.erase(0, end + 1);
+      if (line.starts_with(kId)) id = line.substr(kId.size());
+      if (!line.starts_with(kData)) continue;
+      if (const Result<> read = read_event(line.substr(kData.size())); !read) return read;
+      if (!id.empty()) position_ = id;
+      has_update = true;
+    }
+    return has_update ? show(with_gaps_shown(log_, truncated_)) : Result<>();
+  };
+  const std::string target =
+      target_ + "for=" + std::to_string(at_most.count()) + "&from=" + position_;
+  const auto followed = session_.download(target, take, kStreamTimeout);
+  if (!followed) return std::unexpected(followed.error());
+  return ended_;
+}
+
+Result<> TaskLog::read_event(std::string_view data) {
+  json::Document document;
+  const auto event = read(document, data);
+  if (!event) return std::unexpected(event.error());
+  if (event->find("text")) {
+    if (text_at(*event, "from") == "0") log_ = {};
+    if (const std::uint64_t omitted = integer_at(*event, "omitted_bytes"); omitted > 0) {
+      log_.cut_at = log_.text.size();
+      log_.omitted = omitted;
+    }
+    log_.text += text_at(*event, "text");
+  }
+  if (event->find("status")) {
+    ended_ = true;
+    truncated_ = text_at(*event, "log_truncated") == "true";
+  }
+  return {};
+}
+
+PrintedLog::PrintedLog(int descriptor) : is_terminal_(isatty(descriptor) != 0) {}
+
+std::string PrintedLog::next(std::string_view log) {
+  if (!log.starts_with(printed_)) {
+    clear_line();
+    std::cerr << "vcp: the log above is from a run that does not count; this is the right one:\n";
+    printed_.clear();
+  }
+  const std::string_view more = log.substr(printed_.size());
+  printed_ += more;
+  return is_terminal_ ? escape_controls(more) : std::string(more);
+}
+
+Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
+  TaskLog log(session, task);
+  PrintedLog printed(STDOUT_FILENO);
+  if (!follow) {
+    std::string all;
+    const auto ended = log.follow(seconds(0), [&all](const std::string& text) -> Result<> {
+      all = text;
+      return {};
+    });
+    if (!ended) return std::unexpected(ended.error());
+    if (*ended) return print(printed.next(all));
+    return fail(Code::conflict, "the task has not ended; --follow shows its log as it grows");
+  }
+
+  Result<Exit> shown = Exit::success;
+  const auto show = [&](const std::string& text) -> Result<> {
+    shown = print(printed.next(text));
+    return shown ? Result<>() : std::unexpected(shown.error());
+  };
+  wait_when_unreachable(session, "vcp keeps following the log");
+  while (true) {
+    const auto ended = log.follow(kFollowDuration, show);
+    if (!shown || (ended && *ended)) return shown;
+    if (!ended && !client::is_transient(ended.error().code)) return std::unexpected(ended.error());
+    std::this_thread::sleep_for(kReconnectDelay);
+  }
+}
+
+}  // namespace vcp::cli

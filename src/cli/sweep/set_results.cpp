@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "set_results.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdint>
+#include <filesystem>
+#include <iterator>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "csv.hpp"
+#include "files/output_file.hpp"
+#include "files/result_files.hpp"
+#include "output/print.hpp"
+#include "output/warning.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/fields.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kPage = 200;
+constexpr std::size_t kMaxFileName = 100;
+constexpr mode_t kFileMode = 0666;
+
+/// The extension for a task's standard output if the task also has a folder of output files.
+constexpr std::string_view kOutputExtension = ".stdout";
+
+/// Returns a task's output, or nullopt if the task did not complete.
+Result<std::optional<std::string>> output_of(const json::Value& task) {
+  if (text_at(task, "status") != "completed") return std::nullopt;
+  auto bytes = from_base64(text_at(task, "result.output"));
+  if (!bytes) return fail(Code::malformed, "the server's response has no valid output");
+  return bytes;
+}
+
+/// Ends text with a newline, so that the next task's output starts on a new line. Returns binary
+/// output unchanged.
+std::string with_final_newline(std::string output) {
+  const bool open = !output.empty() && !output.ends_with('\n');
+  if (open && is_utf8(output)) output += '\n';
+  return output;
+}
+
+/// A CSV table with a row per task: its index, parameters, status, failure and one more column.
+class TaskTable {
+ public:
+  TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
+
+  void add(const json::Value& task, std::string value) {
+    Row row{.head = {{0, text_at(task, "set_index")}},
+            .tail = {text_at(task, "status"), text_at(task, "failure.reason"), std::move(value)}};
+    if (const auto parameters = task.find("parameters")) {
+      for (const json::Item& item : *parameters) {
+        row.head.emplace_back(column_of(item.name), item.value.as_string().value_or(""));
+      }
+    }
+    std::ranges::sort(row.head);
+    filled_cells_ += row.head.size();
+    rows_.push_back(std::move(row));
+  }
+
+  /// Renders the table. Fails with `too_large` if it would have too many empty cells.
+  [[nodiscard]] Result<std::string> take_text() {
+    const std::uint64_t empty_cells = std::uint64_t{rows_.size()} * names_.size() - filled_cells_;
+    if (empty_cells > kMaxEmptyCells) {
+      return fail(Code::too_large,
+                  "the tasks have " + std::to_string(columns_.size()) +
+                      " different parameters, so their table would have more than a billion empty "
+                      "cells; `vcp sets tasks` lists the parameters of each task");
+    }
+    Row heading{.head = {}, .tail = {"status", "failure", last_}};
+    for (const std::string& name : names_) {
+      heading.head.emplace_back(heading.head.size(), name);
+      // Every sweep over a folder has the parameter `file`, and cannot rename it.
+      if (name == "file" || (name != "status" && name != "failure" && name != last_)) continue;
+      print_warning("the table of results has two columns called '" + name +
+                    "': the first is the parameter");
+    }
+    std::string text;
+    append(text, std::move(heading));
+    for (Row& row : rows_) append(text, std::move(row));
+    rows_.clear();
+    return text;
+  }
+
+ private:
+  static constexpr std::uint64_t kMaxEmptyCells = 1'000'000'000;
+
+  struct Row {
+    /// The index and the parameters, sorted by their columns. Tasks that were submitted through the
+    /// API may each have different parameters, so most columns can be empty.
+    std::vector<std::pair<std::size_t, std::string>> head;
+    std::vector<std::string> tail;
+  };
+
+  std::size_t column_of(std::string_view parameter) {
+    const auto [entry, is_new] = columns_.try_emplace(std::string(parameter), names_.size());
+    if (is_new) names_.emplace_back(parameter);
+    return entry->second;
+  }
+
+  void append(std::string& text, Row row) const {
+    std::size_t column = 0;
+    for (auto& [next, cell] : row.head) {
+      text.append(next - column, ',');
+      column = next;
+      append_csv_cell(text, raw_ ? cell : escape_formula(std::move(cell)));
+    }
+    text.append(names_.size() - column, ',');
+    if (!raw_) {
+      for (std::string& cell : row.tail) cell = escape_formula(std::move(cell));
+    }
+    append_csv(text, row.tail);
+  }
+
+  std::string last_;
+  bool raw_;
+  std::vector<std::string> names_{"index"};
+  std::unordered_map<std::string, std::size_t> columns_;  // each parameter's column
+  std::vector<Row> rows_;
+  std::uint64_t filled_cells_ = 0;  // total size of all `head` vectors
+};
+
+/// Names a task's output after its padded index and its input file: "007" or "007-north.csv".
+std::string file_name(const json::Value& task, std::size_t digits) {
+  std::string name = text_at(task, "set_index");
+  name.insert(0, digits - std::min(digits, name.size()), '0');
+  const auto parameters = task.find("parameters");
+  const auto file = parameters ? parameters->find("file") : std::nullopt;
+  if (!file) return name;
+  std::string read = std::filesystem::path(file->as_string().value_or("")).filename().string();
+  std::ranges::replace_if(read, [](unsigned char c) { return std::iscntrl(c) != 0; }, '_');
+  if (read.size() > kMaxFileName) read.erase(0, read.size() - kMaxFileName);
+  while (!is_utf8(read)) read.erase(0, 1);  // the cut may have split a character
+  return read.empty() ? name : name + "-" + read;
+}
+
+/// Returns how many digits the last index of a set has.
+Result<std::size_t> index_digits(Session& session, const std::string& set) {
+  const auto response = session.get("/sets/" + client::percent_encode(set));
+  if (!response) return std::unexpected(response.error());
+  json::Document document;
+  const auto object = read(document, *response);
+  if (!object) return std::unexpected(object.error());
+  return std::to_string(std::max<std::uint64_t>(integer_at(*object, "tasks"), 1) - 1).size();
+}
+
+Result<> write_folder(Session& session, const std::string& set, const SetTarget& target) {
+  const auto digits = index_digits(session, set);
+  if (!digits) return std::unexpected(digits.error());
+  ResultFolder folder(target.folder, target.inputs);
+  TaskTable table("file", target.raw);
+  const auto write = [&](const json::Value& task) -> Result<> {
+    const auto output = output_of(task);
+    if (!output) return std::unexpected(output.error());
+    std::string name = *output ? file_name(task, *digits) : "";
+    table.add(task, name);
+    if (!*output) return {};
+    if (!keeps_files(task)) return folder.write_file(name, **output);
+    const Result<> fetched = fetch_files(session, task, folder, name + "/");
+    if (!fetched || (*output)->empty()) return fetched;
+    return folder.write_file(name.append(kOutputExtension), **output);
+  };
+  Result<> written = for_each_task(session, set, "", write);
+  if (!written) return written;
+  const Result<std::string> index = table.take_text();
+  if (!index) return std::unexpected(index.error());
+  written = folder.write_file(kIndexFile, *index);
+  return written ? folder.finish(EarlierResults::remove) : written;
+}
+
+Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
+  TaskTable table("output", target.raw);
+  const auto add = [&table](const json::Value& task) -> Result<> {
+    auto output = output_of(task);
+    if (!output) return std::unexpected(output.error());
+    std::string text = std::move(*output).value_or("");
+    if (!is_utf8(text)) {
+      return fail(Code::invalid, "the output of task " + text_at(task, "set_index") +
+                                     " is not text; write the outputs into a folder with --out");
+    }
+    while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
+    table.add(task, std::move(text));
+    return {};
+  };
+  const Result<> read = for_each_task(session, set, "", add);
+  if (!read) return read;
+  const Result<std::string> text = table.take_text();
+  if (!text) return std::unexpected(text.error());
+  return write_file(target.csv, *text, kFileMode);
+}
+
+}  // namespace
+
+void declare(CLI::App& app, SetTarget& target) {
+  auto* csv =
+      app.add_option("--csv", target.csv, "write the outputs to this CSV file, one row per task")
+          ->type_name("FILE");
+  app.add_option("-o,--out", target.folder,
+                 "write the outputs, and the files that the program writes, to this folder")
+      ->type_name("FOLDER")
+      ->excludes(csv);
+  app.add_flag("--raw", target.raw,
+               "do not put an apostrophe before cells that spreadsheets would treat as formulas");
+}
+
+Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
+                       const std::function<Result<>(const json::Value&)>& visit) {
+  std::string target =
+      "/sets/" + client::percent_encode(set) + "/tasks?limit=" + std::to_string(kPage);
+  if (!status.empty()) target += "&status=" + client::percent_encode(status);
+  for (std::string cursor;;) {
+    const auto response =
+        session.get(cursor.empty() ? target : target + "&cursor=" + client::percent_encode(cursor));
+    if (!response) return std::unexpected(response.error());
+    json::Document document;
+    const auto page = read(document, *response);
+    if (!page) return std::unexpected(page.error());
+    const auto items = page->find("items");
+    if (!items) return fail(Code::malformed, "the server's response is not a list");
+    for (const json::Item& item : *items) {
+      if (const Result<> visited = visit(item.value); !visited) return visited;
+    }
+    cursor = text_at(*page, "next_cursor");
+    if (cursor.empty()) return {};
+  }
+}
+
+std::string parameters_of(const json::Value& task) {
+  std::string text;
+  const auto parameters = task.find("parameters");
+  if (!parameters) return text;
+  for (const json::Item& item : *parameters) {
+    text += (text.empty() ? "" : ", ") + std::string(item.name) + "=" +
+            item.value.as_string().value_or("");
+  }
+  return text;
+}
+
+Result<> collect(Session& session, const std::string& set, const SetTarget& target) {
+  if (target.folder.empty() && target.csv.empty()) {
+    return for_each_task(session, set, "completed", [](const json::Value& task) -> Result<> {
+      auto output = output_of(task);
+      if (!output) return std::unexpected(output.error());
+      const auto printed = print(with_final_newline(std::move(*output).value_or("")));
+      return printed ? Result<>() : std::unexpected(printed.error());
+    });
+  }
+  // A sweep can have both targets: one from its file, and one from a flag.
+  Result<> written;
+  if (!target.folder.empty()) written = write_folder(session, set, target);
+  if (written && !target.csv.empty()) written = write_table(session, set, target);
+  return written;
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "command.hpp"
+#include "session.hpp"
+#include "vcp/base/json.hpp"
+
+namespace vcp::cli {
+
+/// The name of the table that lists the tasks in a result folder.
+inline constexpr const char* kIndexFile = "index.csv";
+
+/// The destination of a set's outputs: a folder, a CSV table or, if both are empty, standard
+/// output.
+struct SetTarget {
+  std::string folder = {};
+  std::string csv = {};
+  bool raw = false;  ///< leave table cells unchanged, even if they look like formulas
+  std::set<std::string> inputs = {};  ///< the set's input files, which are never removed
+};
+
+void declare(CLI::App& app, SetTarget& target);
+
+/// Calls `visit` for each task of a set, in order. A non-empty `status` filters the tasks.
+[[nodiscard]] Result<> for_each_task(Session& session, const std::string& set,
+                                     const std::string& status,
+                                     const std::function<Result<>(const json::Value&)>& visit);
+
+/// Formats a task's parameters as "alpha=0.1, file=north.csv".
+[[nodiscard]] std::string parameters_of(const json::Value& task);
+
+/// Writes the outputs of a set's completed tasks to `target`.
+[[nodiscard]] Result<> collect(Session& session, const std::string& set, const SetTarget& target);
+
+}  // namespace vcp::cli

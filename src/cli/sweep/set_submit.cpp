@@ -1,0 +1,463 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "set_submit.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <iostream>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "commands/modules.hpp"
+#include "count_option.hpp"
+#include "csv.hpp"
+#include "csv_values.hpp"
+#include "files/files.hpp"
+#include "files/output_file.hpp"
+#include "output/print.hpp"
+#include "output/progress.hpp"
+#include "output/warning.hpp"
+#include "set_results.hpp"
+#include "set_waiting.hpp"
+#include "signal_callback.hpp"
+#include "submit/task_files.hpp"
+#include "sweep.hpp"
+#include "sweep_checks.hpp"
+#include "sweep_paths.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/config/config.hpp"
+#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMaxTableBytes = std::size_t{1} << 30;
+
+/// Limits on one batch of submissions, in tasks and in bytes.
+constexpr std::size_t kMaxBatch = 1'000;
+constexpr std::size_t kMaxBatchBytes = std::size_t{8} << 20;
+
+/// The delay before retrying when the server has no room for more tasks.
+constexpr std::chrono::seconds kRetryDelay{2};
+
+struct SweepArguments {
+  std::string file;
+  Submission pattern;
+  std::string on_failure;
+  std::string table;
+  std::string folder;
+  bool reads_folder = false;  ///< whether each task's input is its file in `folder`
+  std::uint64_t count = 1;
+  SetTarget target;
+  bool no_wait = false;
+};
+
+Result<> add_table(Combinations& all, const std::string& path) {
+  const auto bytes = read_file(path, kMaxTableBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  auto csv = read_csv(*bytes);
+  if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
+  if (const Result<> room = all.check_room(csv->names.size()); !room) {
+    return fail(Code::invalid, path + ": has too many columns: " + room.error().message);
+  }
+  auto warnings = read_numbers(*csv);
+  if (!warnings) return fail(warnings.error().code, path + ": " + warnings.error().message);
+  std::ranges::move(find_odd_rows(*csv), std::back_inserter(*warnings));
+  for (const std::string& warning : *warnings) print_warning(path + ": " + warning);
+  return all.add(std::move(csv->names), std::move(csv->rows));
+}
+
+/// Adds the parameter `file`, whose values are the sorted names of a folder's non-hidden files.
+Result<> add_folder(Combinations& all, const std::string& path) {
+  std::vector<std::string> names;
+  std::vector<std::string> others;
+  std::error_code error;
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    if (name.starts_with('.')) continue;
+    if (!at->is_regular_file(error)) {
+      others.push_back(name);
+      continue;
+    }
+    if (!is_utf8(name)) return fail(Code::invalid, path + ": a file has a name that is not UTF-8");
+    names.push_back(name);
+  }
+  if (error) return fail(Code::io, path + ": " + error.message());
+  if (!others.empty()) {
+    print_warning(path + ": folders and broken links get no task: " + list_names(others));
+  }
+  if (names.empty()) return fail(Code::invalid, path + ": there are no files in it");
+  std::ranges::sort(names);
+  std::vector<std::vector<std::string>> rows;
+  for (std::string& name : names) rows.push_back({std::move(name)});
+  return all.add({"file"}, std::move(rows));
+}
+
+bool uses_run(const Submission& pattern) {
+  return std::ranges::any_of(templates_of(pattern), [](const std::string& text) {
+    const std::vector<std::string> names = find_placeholders(text, {{"run", "0"}}).names;
+    return std::ranges::find(names, "run") != names.end();
+  });
+}
+
+Result<Combinations> combine(const SweepArguments& arguments, FreeTable parameters,
+                             bool has_count) {
+  Combinations all;
+  if (const Result<> room = all.check_room(parameters.size()); !room) {
+    return fail(Code::invalid, arguments.file + ": " + room.error().message);
+  }
+  for (auto& [name, values] : parameters) {
+    if (values.empty()) {
+      return fail(Code::invalid,
+                  arguments.file + ": " + name +
+                      " is an empty list, so there are no parameters to run the program with");
+    }
+    warn_about_odd_numbers(name, values);
+    std::vector<std::vector<std::string>> rows;
+    for (std::string& value : values) rows.push_back({std::move(value)});
+    if (const Result<> added = all.add({name}, std::move(rows)); !added) {
+      return std::unexpected(added.error());
+    }
+  }
+  Result<> added;
+  if (!arguments.table.empty()) added = add_table(all, arguments.table);
+  if (added && !arguments.folder.empty()) added = add_folder(all, arguments.folder);
+  if (!added) return std::unexpected(added.error());
+  all.repeat(arguments.count, has_count && uses_run(arguments.pattern));
+  return all;
+}
+
+/// Reads the inputs of many tasks. Uploads each large file once, and caches the last small one.
+class InputCache {
+ public:
+  explicit InputCache(Session& session) : session_(session) {}
+
+  Result<Input> read(const std::string& path) {
+    if (path.empty()) return Input();
+    if (const auto known = blobs_.find(path); known != blobs_.end()) {
+      return Input{.blob_id = known->second};
+    }
+    if (path != path_) {
+      auto bytes = read_file(path, kMaxInputBytes);
+      if (!bytes) return std::unexpected(bytes.error());
+      if (bytes->size() > kMaxInlineInputBytes) return upload(path, *bytes);
+      bytes_ = std::move(*bytes);
+      path_ = path;
+    }
+    return Input{.bytes = bytes_};
+  }
+
+ private:
+  Result<Input> upload(const std::string& path, const std::string& bytes) {
+    const auto response = session_.post("/blobs", bytes, "application/octet-stream");
+    if (!response) return std::unexpected(response.error());
+    json::Document document;
+    const auto blob = cli::read(document, *response);
+    if (!blob) return std::unexpected(blob.error());
+    std::string id = text_at(*blob, "blob_id");
+    blobs_.emplace(path, id);
+    return Input{.blob_id = std::move(id)};
+  }
+
+  Session& session_;
+  std::map<std::string, std::string> blobs_;
+  std::string path_;   ///< the path of the last small input
+  std::string bytes_;  ///< the content of the last small input
+};
+
+/// The result of submitting a batch: how many tasks were accepted, and why the next was rejected.
+struct BatchResult {
+  std::uint32_t tasks = 0;
+  std::string refusal = {};
+  bool is_temporary = false;  ///< whether the rejection is temporary
+};
+
+Result<BatchResult> submit_batch(Session& session, const std::string& lines) {
+  const auto response = session.post("/tasks/batch", lines, "application/x-ndjson");
+  if (!response) return std::unexpected(response.error());
+  BatchResult taken;
+  for (std::string_view rest = *response; !rest.empty();) {
+    const std::size_t end = std::min(rest.find('\n'), rest.size() - 1);
+    json::Document document;
+    const auto outcome = read(document, rest.substr(0, end));
+    if (!outcome) return std::unexpected(outcome.error());
+    rest.remove_prefix(end + 1);
+    if (const auto problem = outcome->find("problem")) {
+      const std::string status = text_at(*problem, "status");
+      taken.refusal = text_at(*problem, "detail");
+      taken.is_temporary = status == "429" || status == "503";
+      return taken;
+    }
+    ++taken.tasks;
+  }
+  return taken;
+}
+
+/// Submits the tasks of a sweep as one set.
+class SweepSubmitter {
+ public:
+  SweepSubmitter(Session& session, const SweepArguments& arguments, SweepPaths& paths,
+                 const Combinations& all, std::uint32_t count)
+      : session_(session),
+        arguments_(arguments),
+        paths_(paths),
+        all_(all),
+        count_(count),
+        inputs_(session) {}
+
+  /// Checks that every task can be built, before any is submitted.
+  [[nodiscard]] Result<> check() {
+    ReplicateCheck replicates;
+    RoundingCheck roundings(arguments_.pattern, all_.at(0));
+    bool lacks_input = false;
+    for (std::uint32_t index = 0; index < count_; ++index) {
+      const auto task = task_at(index);
+      if (!task) return refused(index, task.error().message);
+      if (const Result<> good = check_values(task->parameters); !good) {
+        return refused(index, good.error().message);
+      }
+      roundings.add(task->parameters, index);
+      replicates.add(*task, index);
+      if (task->input.empty() && !arguments_.pattern.input.empty() &&
+          !std::exchange(lacks_input, true)) {
+        print_warning(describe(task->parameters, index) + " has no input: its path is empty");
+      }
+      if (task->input.empty() || task->input == "-") continue;
+      std::error_code ignored;
+      if (!fs::exists(task->input, ignored)) {
+        return refused(index, task->input + ": there is no such file");
+      }
+      if (!arguments_.target.folder.empty() || !arguments_.target.csv.empty()) {
+        sources_.insert(task->input);
+      }
+    }
+    has_twins_ = replicates.warn(all_);
+    return {};
+  }
+
+  /// Returns the files on this machine that the tasks read, if the results go into files.
+  [[nodiscard]] std::set<std::string> take_sources() { return std::move(sources_); }
+
+  /// Creates the set, submits its tasks, and returns its id.
+  Result<std::string> submit() {
+    const auto module = find_module(session_, arguments_.pattern.module);
+    if (!module) return std::unexpected(module.error());
+    json::Document document;
+    const auto found = read(document, *module);
+    if (!found) return std::unexpected(found.error());
+    module_id_ = text_at(*found, "module_id");
+    if (!has_twins_) warn_about_shared_seed(arguments_.pattern, *found, count_, arguments_.count);
+    const auto files = map_files(arguments_.pattern.files, [this](const std::string& path) {
+      return paths_.find("file", path);
+    });
+    if (!files) return std::unexpected(files.error());
+    sources_.merge(sources_of(*files, arguments_.table));
+    sources_.insert({arguments_.file, arguments_.pattern.module});
+    if (const Result<> good = check_target(); !good) return std::unexpected(good.error());
+    auto sent = send_files(session_, *files, 0);  // once for all tasks
+    if (!sent) return std::unexpected(sent.error());
+    files_ = std::move(*sent);
+    const SignalHold interruption(
+        "\nvcp: cancelling the set, because not all of its tasks have been submitted\n");
+    if (Result<> created = create(); !created) return std::unexpected(created.error());
+    Progress progress;
+    for (std::uint32_t next = 0;;) {
+      if (interruption.signal_received()) {
+        const Error end = give_up({.code = Code::io, .message = "interrupted"}).error();
+        std::cerr << "vcp: " << end.message << '\n';
+        return std::unexpected(end);
+      }
+      if (next == count_) return set_;
+      progress.show("submitting", static_cast<double>(next) / count_, "");
+      const auto taken = submit_from(next);
+      if (!taken || (!taken->refusal.empty() && !taken->is_temporary)) {
+        return give_up(taken ? refused(next + taken->tasks, taken->refusal).error()
+                             : taken.error());
+      }
+      next += taken->tasks;
+      if (taken->is_temporary) std::this_thread::sleep_for(kRetryDelay);
+    }
+  }
+
+ private:
+  /// Checks that the result table's folder exists, and that the table will not overwrite an input.
+  [[nodiscard]] Result<> check_target() const {
+    const SetTarget& target = arguments_.target;
+    if (arguments_.no_wait) return {};
+    if (!target.folder.empty()) {
+      const fs::path index = fs::path(target.folder) / kIndexFile;
+      if (Result<> good = check_not_an_input(index.string(), sources_); !good) return good;
+    }
+    const fs::path parent = fs::path(target.csv).parent_path();
+    std::error_code ignored;
+    if (!parent.empty() && !fs::is_directory(parent, ignored)) {
+      return fail(Code::io,
+                  target.csv + " cannot be written: there is no folder " + parent.string());
+    }
+    return check_not_an_input(target.csv, sources_);
+  }
+
+  Result<Submission> task_at(std::uint32_t index) {
+    auto task = fill_in(arguments_.pattern, all_.at(index), index);
+    if (!task) return task;
+    task->input = arguments_.reads_folder ? (fs::path(arguments_.folder) / task->input).string()
+                                          : paths_.find("input", task->input);
+    return task;
+  }
+
+  [[nodiscard]] std::unexpected<Error> refused(std::uint32_t index, const std::string& why) const {
+    return fail(Code::invalid, strip_controls(describe(all_.at(index), index)) + ": " + why);
+  }
+
+  Result<> create() {
+    std::string body;
+    json::Writer writer(body);
+    writer.begin_object().member("name", arguments_.pattern.name).member("tasks", count_);
+    if (!arguments_.on_failure.empty()) writer.member("on_failure", arguments_.on_failure);
+    writer.end_object();
+    const auto response = session_.post("/sets", body, "application/json");
+    if (!response) return std::unexpected(response.error());
+    json::Document document;
+    const auto set = read(document, *response);
+    if (!set) return std::unexpected(set.error());
+    set_ = text_at(*set, "set_id");
+    return {};
+  }
+
+  Result<BatchResult> submit_from(std::uint32_t first) {
+    std::string lines;
+    for (std::uint32_t index = first; index < count_; ++index) {
+      if (index - first == kMaxBatch || lines.size() > kMaxBatchBytes) break;
+      auto task = task_at(index);
+      if (!task) return std::unexpected(task.error());
+      task->set_id = set_;
+      const auto input = inputs_.read(task->input);
+      if (!input) return std::unexpected(input.error());
+      lines += submission_body(*task, module_id_, *input, files_) + '\n';
+    }
+    return submit_batch(session_, lines);
+  }
+
+  /// Cancels the incomplete set, which is useless, and adds the outcome to `error`.
+  std::unexpected<Error> give_up(Error error) {
+    const auto cancelled =
+        session_.post("/sets/" + client::percent_encode(set_) + "/cancel", {}, {});
+    error.message += cancelled ? "; the set is cancelled" : "; set " + set_ + " is incomplete";
+    return std::unexpected(std::move(error));
+  }
+
+  Session& session_;
+  const SweepArguments& arguments_;
+  SweepPaths& paths_;
+  const Combinations& all_;
+  const std::uint32_t count_;
+  InputCache inputs_;
+  std::set<std::string> sources_;
+  bool has_twins_ = false;
+  std::vector<SentFile> files_;
+  std::string module_id_;
+  std::string set_;
+};
+
+/// Resolves the paths that are the same for all tasks.
+void find_paths(SweepArguments& arguments, SweepPaths& paths) {
+  Submission& pattern = arguments.pattern;
+  pattern.module = paths.find_program(pattern.module);
+  arguments.table = paths.find("parameters_file", arguments.table);
+  arguments.folder = paths.find("input_folder", arguments.folder);
+  arguments.reads_folder =
+      !arguments.folder.empty() && pattern.input.empty() && pattern.inputs.empty();
+  if (arguments.reads_folder) pattern.input = "{file}";
+  if (!arguments.no_wait) {
+    paths.check_output("out", arguments.target.folder);
+    paths.check_output("csv", arguments.target.csv);
+  } else if (!arguments.target.folder.empty() || !arguments.target.csv.empty()) {
+    print_warning("with --no-wait nothing is written; `vcp sets output` takes --out and --csv");
+  }
+}
+
+Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
+  SweepPaths paths(app, arguments.file);
+  auto parameters = read_settings_file(app, arguments.file, "parameters");
+  if (!parameters) return usage_error(parameters.error().message);
+  if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
+  find_paths(arguments, paths);
+  const auto all = combine(arguments, std::move(*parameters), app.count("--count") > 0);
+  if (!all) return std::unexpected(all.error());
+  const auto count = all->count();
+  if (!count) return std::unexpected(count.error());
+  if (const Result<> used = check_parameter_use(app, arguments.pattern, all->at(0)); !used) {
+    return usage_error(arguments.file + ": " + used.error().message);
+  }
+
+  if (!arguments.target.folder.empty() && !arguments.no_wait) {
+    if (const Result<> made = make_folder(arguments.target.folder); !made) {
+      return std::unexpected(made.error());
+    }
+  }
+  SweepSubmitter run(session, arguments, paths, *all, *count);
+  if (const Result<> good = run.check(); !good) return std::unexpected(good.error());
+  const auto set = run.submit();
+  if (!set) return std::unexpected(set.error());
+  if (arguments.no_wait) return print(*set + "\n");
+  const auto exit = wait_for_set(session, *set);
+  if (!exit) return exit;
+  arguments.target.inputs = run.take_sources();
+  if (const Result<> collected = collect(session, *set, arguments.target); !collected) {
+    return fail(collected.error().code,
+                collected.error().message + "; `vcp sets output " + *set + "` writes the outputs");
+  }
+  return exit;
+}
+
+}  // namespace
+
+void add_set_submit(CLI::App& sets, Commands& commands) {
+  CLI::App* run_app =
+      sets.add_subcommand("submit", "Run a program with many parameters, described by a TOML file");
+  auto arguments = std::make_shared<SweepArguments>();
+  // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
+  run_app
+      ->add_option("sweep", arguments->file,
+                   "TOML file that describes the sweep; it can also set any of these options")
+      ->type_name("FILE")
+      ->required();
+  run_app
+      ->add_option("--program", arguments->pattern.module,
+                   "WebAssembly file, binary or text, or a module's name or id")
+      ->type_name("FILE");
+  run_app->add_option("--argv", arguments->pattern.argv, "the program's arguments")
+      ->allow_extra_args(false);
+  run_app
+      ->add_option("--parameters-file", arguments->table,
+                   "CSV file with a column for each parameter")
+      ->type_name("FILE");
+  run_app
+      ->add_option("--input-folder", arguments->folder,
+                   "run the program on each file in this folder")
+      ->type_name("FOLDER");
+  add_count(*run_app, "--count", arguments->count,
+            "run each combination of parameters this many times")
+      ->check(CLI::Range(1, 1'000'000));
+  run_app
+      ->add_option("--on-failure", arguments->on_failure,
+                   "what to do with the other tasks when one fails")
+      ->type_name("{continue,cancel}");
+  declare_files(*run_app, arguments->pattern.files);
+  declare(*run_app, arguments->target);
+  declare_options(*run_app, arguments->pattern);
+  run_app->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");
+  commands.push_back(
+      {run_app, [run_app, arguments](Session& s) { return run(s, *run_app, *arguments); }});
+}
+
+}  // namespace vcp::cli

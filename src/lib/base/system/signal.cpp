@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vcp/base/system/signal.hpp"
+
+#include <boost/asio/associated_executor.hpp>
+#include <boost/asio/async_result.hpp>
+#include <boost/asio/basic_waitable_timer.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/assert.hpp>
+#include <utility>
+
+namespace vcp {
+
+void Signal::set() {
+  std::move_only_function<void()> waiter;
+  {
+    const std::scoped_lock lock(mutex_);
+    set_ = true;
+    waiter = std::exchange(waiter_, nullptr);
+  }
+  if (waiter) waiter();
+}
+
+void Signal::reset() {
+  const std::scoped_lock lock(mutex_);
+  set_ = false;
+}
+
+Async<void> Signal::wait() {
+  auto initiate = [this](auto handler) {
+    const auto executor = asio::get_associated_executor(handler);
+    std::move_only_function<void()> resume = [executor, kept = std::move(handler)]() mutable {
+      asio::post(executor, std::move(kept));
+    };
+    {
+      const std::scoped_lock lock(mutex_);
+      if (!set_) {
+        waiter_ = std::move(resume);
+        return;
+      }
+    }
+    resume();
+  };
+  return asio::async_initiate<const asio::use_awaitable_t<Executor>, void()>(std::move(initiate),
+                                                                             use_async);
+}
+
+Async<void> wait_until(std::shared_ptr<Signal> signal, std::chrono::steady_clock::time_point time) {
+  using Clock = std::chrono::steady_clock;
+  using Timer = asio::basic_waitable_timer<Clock, asio::wait_traits<Clock>, Executor>;
+  const Executor executor = co_await asio::this_coro::executor;
+  Timer timer(executor, time);
+  timer.async_wait([signal](const boost::system::error_code& cancelled) {
+    if (!cancelled) signal->set();
+  });
+  co_await signal->wait();
+}
+
+}  // namespace vcp

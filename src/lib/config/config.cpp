@@ -1,0 +1,611 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vcp/config/config.hpp"
+
+#include <toml++/toml.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cerrno>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+#include <map>
+#include <optional>
+#include <ostream>
+#include <ranges>
+#include <string>
+#include <vector>
+
+#include "arguments.hpp"
+#include "nearest.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/system/output.hpp"
+#include "vcp/base/text/text.hpp"
+#include "vcp/base/text/utf8.hpp"
+
+namespace vcp {
+namespace {
+
+constexpr std::size_t kMaxFileBytes = 1 << 20;
+
+using Texts = std::vector<std::string>;
+
+std::unexpected<Error> invalid(std::string_view subject, std::string_view problem) {
+  return fail(Code::invalid, std::string(subject) + ": " + std::string(problem));
+}
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  std::ranges::transform(lower, lower.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return lower;
+}
+
+/// Returns whether the text looks like a database URL or connection string, however malformed, or
+/// like any other URL with a password.
+bool may_have_password(std::string_view text) {
+  const std::string lower = lower_case(text);
+  const std::size_t colon = lower.find(':');
+  const std::size_t at = lower.rfind('@');
+  const std::size_t scheme = lower.find("postgres");
+  const std::size_t keyword = std::min(lower.find("password"), lower.find("pwd"));
+  return (at != std::string::npos && (colon < at || scheme < at)) ||
+         (scheme < colon && colon != std::string::npos) ||
+         lower.find('=', keyword) != std::string::npos;
+}
+
+/// Returns the value, redacted down to its scheme if it may contain a password. In a malformed URL,
+/// there is no way to tell where the password begins and ends.
+std::string without_password(std::string_view value) {
+  if (!may_have_password(value)) return std::string(value);
+  const std::size_t end = value.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789+");
+  const bool has_scheme = end != std::string_view::npos && value.substr(end).starts_with("://");
+  return std::string(has_scheme ? value.substr(0, end + 3) : "") + "***";
+}
+
+void replace_in(std::string& text, std::string_view old, std::string_view by) {
+  for (std::size_t at = text.find(old); at != std::string::npos;
+       at = text.find(old, at + by.size())) {
+    text.replace(at, old.size(), by);
+  }
+}
+
+/// Redacts any of `values` that may contain a password from the error message.
+void hide_passwords(Error& error, const Texts& values) {
+  for (const std::string& value : values) {
+    if (may_have_password(value)) replace_in(error.message, value, without_password(value));
+  }
+}
+
+/// Redacts command-line arguments that may contain a password. The shell splits a URL at a space in
+/// its password, so the arguments between such a value and the next flag are redacted too.
+void hide_passwords_in_arguments(Error& error, const Texts& arguments) {
+  bool follows_password = false;
+  for (const std::string& argument : arguments) {
+    const bool is_flag = argument.starts_with("--");
+    const std::size_t equals = is_flag ? argument.find('=') : std::string::npos;
+    const std::string value = equals == std::string::npos ? argument : argument.substr(equals + 1);
+    if (follows_password && !is_flag) {
+      replace_in(error.message, "'" + value + "'", "'***'");
+      if (value.starts_with('-')) replace_in(error.message, value, "***");
+    }
+    hide_passwords(error, {value});
+    follows_password = may_have_password(value) || (follows_password && !is_flag);
+  }
+}
+
+/// Returns the shortest text that parses back to `value`.
+std::string shortest(double value) {
+  std::array<char, 32> digits;
+  const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), value);
+  return {digits.data(), end};
+}
+
+/// Returns CLI11's name for the option's type, without the validator descriptions appended to it.
+std::string type_name(const CLI::Option& option) {
+  const std::string name = option.get_type_name();
+  return name.substr(0, name.find(':'));
+}
+
+bool is_boolean(const CLI::Option& option) {
+  return option.get_items_expected_max() == 0 || type_name(option) == "BOOLEAN";
+}
+
+bool is_integer(const CLI::Option& option) {
+  const std::string type = type_name(option);
+  return type == "INT" || type == "UINT";
+}
+
+/// Describes the values that the option accepts, for error messages.
+std::string wanted(const CLI::Option& option) {
+  if (is_boolean(option)) return "true or false";
+  const std::string type = type_name(option);
+  if (type == "INT") return "an integer";
+  if (type == "UINT") return "a non-negative integer";
+  if (type == "FLOAT") return "a number";
+  return type == "TEXT" ? "a string" : option.get_type_name();
+}
+
+/// Rejects invalid numbers that CLI11 accepts: "nan" and "inf", which no range check excludes;
+/// negative unsigned values, which wrap around; and values that are too large, which it clamps.
+Result<> check_numbers(const CLI::Option& option, std::string_view subject) {
+  const std::string type = type_name(option);
+  for (const std::string& value : option.results()) {
+    if (type == "FLOAT" && !std::isfinite(std::strtod(value.c_str(), nullptr))) {
+      return invalid(subject, "'" + value + "' is not a finite number");
+    }
+    if (type != "UINT") continue;
+    if (value.find('-') != std::string::npos && std::strtoll(value.c_str(), nullptr, 0) < 0) {
+      return invalid(subject, "'" + value + "' is not " + wanted(option));
+    }
+    errno = 0;
+    if (std::strtoull(value.c_str(), nullptr, 0); errno == ERANGE) {
+      return invalid(subject, "'" + value + "' is too large");
+    }
+  }
+  return {};
+}
+
+/// Checks the numbers in all flags of the program and of the subcommands that were given.
+Result<> check_numbers(const CLI::App& app) {
+  for (const CLI::Option* option : app.get_options()) {
+    if (Result<> good = check_numbers(*option, option->get_name()); !good) return good;
+  }
+  for (const CLI::App* command : app.get_subcommands()) {
+    if (Result<> good = check_numbers(*command); !good) return good;
+  }
+  return {};
+}
+
+/// Strips leading zeros, which would make CLI11 parse the number as octal.
+std::string without_leading_zeros(std::string number) {
+  const std::size_t first = number.starts_with('-') || number.starts_with('+') ? 1 : 0;
+  while (number.size() > first + 1 && number[first] == '0' &&
+         std::isdigit(static_cast<unsigned char>(number[first + 1])) != 0) {
+    number.erase(first, 1);
+  }
+  return number;
+}
+
+/// Makes all integer options of the program and of its subcommands decimal.
+void read_as_decimal(CLI::App& app) {
+  for (CLI::Option* option : app.get_options()) {
+    if (is_integer(*option)) option->transform(without_leading_zeros);
+  }
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
+    read_as_decimal(*command);
+  }
+}
+
+/// Validates, converts and stores the option's values. `subject` names their source in errors.
+Result<> try_assign(CLI::Option& option, const Texts& values, std::string_view subject) {
+  try {
+    for (const std::string& value : values) option.add_result(value);
+    option.run_callback();
+    return check_numbers(option, subject);
+  } catch (const CLI::ConversionError&) {
+    return invalid(subject, "'" + CLI::detail::join(values) + "' is not " + wanted(option));
+  } catch (const CLI::Error& error) {
+    // CLI11 starts its messages with the flag's name, but this value did not come from a flag.
+    const std::string flag = option.get_name() + ": ";
+    const std::string_view message = error.what();
+    return invalid(subject, message.starts_with(flag) ? message.substr(flag.size()) : message);
+  }
+}
+
+Result<> assign(CLI::Option& option, const Texts& values, std::string_view subject) {
+  Result<> assigned = try_assign(option, values, subject);
+  if (!assigned) hide_passwords(assigned.error(), values);
+  return assigned;
+}
+
+/// The options of an app that are settings, indexed by their snake_case names.
+class Settings {
+ public:
+  explicit Settings(CLI::App& app) : config_(app.get_option_no_throw("--config")) {
+    for (CLI::Option* option : app.get_options()) {
+      const bool is_setting = !option->get_lnames().empty() && option != app.get_help_ptr() &&
+                              option != app.get_help_all_ptr() && option != app.get_version_ptr();
+      if (is_setting) options_.emplace(key(*option), option);
+    }
+  }
+
+  [[nodiscard]] const std::map<std::string, CLI::Option*>& all() const { return options_; }
+
+  /// Returns the option for a key in the file, or null. The file cannot set `config` itself.
+  [[nodiscard]] CLI::Option* find(const std::string& key) const {
+    const auto found = options_.find(key);
+    return found == options_.end() || found->second == config_ ? nullptr : found->second;
+  }
+
+  /// Returns "; did you mean …?" if `key` is close to a known key, and "" otherwise.
+  [[nodiscard]] std::string suggestion_for(const std::string& key) const {
+    Texts known;
+    for (const auto& [name, option] : options_) {
+      if (option != config_) known.push_back(name);
+    }
+    const auto meant = nearest(key, known);
+    return meant ? "; did you mean " + *meant + "?" : "";
+  }
+
+  /// Returns the path of the configuration file, if one was given.
+  [[nodiscard]] std::optional<std::string> file() const {
+    if (config_ == nullptr || config_->count() == 0) return std::nullopt;
+    return config_->as<std::string>();
+  }
+
+ private:
+  static std::string key(const CLI::Option& option) {
+    std::string name = option.get_lnames().front();
+    std::ranges::replace(name, '-', '_');
+    return name;
+  }
+
+  CLI::Option* config_;
+  std::map<std::string, CLI::Option*> options_;
+};
+
+/// Suspends `required()` while flags are parsed, because CLI11 would ignore the other sources.
+class Requirements {
+ public:
+  explicit Requirements(const Settings& settings) {
+    for (CLI::Option* option : settings.all() | std::views::values) {
+      if (option->get_required()) required_.push_back(option->required(false));
+    }
+  }
+  ~Requirements() { restore(); }
+  Requirements(const Requirements&) = delete;
+  Requirements& operator=(const Requirements&) = delete;
+
+  /// Marks the options as required again, so that the help text shows them correctly.
+  void restore() const {
+    for (CLI::Option* option : required_) option->required(true);
+  }
+
+  [[nodiscard]] Result<> check() const {
+    for (const CLI::Option* option : required_) {
+      if (option->count() == 0) return invalid(option->get_name(), "is required");
+    }
+    return {};
+  }
+
+ private:
+  std::vector<CLI::Option*> required_;
+};
+
+/// Prints the help or version text that the user requested.
+Result<Outcome> print(std::string_view text, std::ostream& out) {
+  out << text;
+  if (Result<> done = finish_output(out); !done) return std::unexpected(done.error());
+  return Outcome::exit;
+}
+
+Result<Outcome> parse_flags(CLI::App& app, const Texts& given, const Requirements& requirements,
+                            std::ostream& out) {
+  Result<Texts> arguments = arrange_arguments(app, given);
+  if (!arguments) return std::unexpected(arguments.error());
+  std::ranges::reverse(*arguments);  // CLI11 expects them in reverse order
+  try {
+    app.parse(*std::move(arguments));
+    if (const Result<> good = check_numbers(app); !good) return std::unexpected(good.error());
+    return Outcome::run;
+  } catch (const CLI::CallForHelp&) {
+    requirements.restore();
+    return print(app.help(), out);
+  } catch (const CLI::CallForAllHelp&) {
+    requirements.restore();
+    return print(app.help("", CLI::AppFormatMode::All), out);
+  } catch (const CLI::CallForVersion& version) {
+    return print(version.what() + std::string("\n"), out);
+  } catch (const CLI::Error& error) {
+    return fail(Code::invalid, error.what());
+  }
+}
+
+/// Strips the characters that env files and secret files leave around a value: trailing white
+/// space, and the quotes that `docker --env-file` preserves.
+std::string_view bare(std::string_view value) {
+  value = value.substr(0, value.find_last_not_of(" \t\r\n") + 1);
+  const bool quoted = value.size() > 1 && (value.front() == '"' || value.front() == '\'') &&
+                      value.find(value.front(), 1) == value.size() - 1;
+  return quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+Result<> read_environment(const Settings& settings, const Environment& environment) {
+  for (const auto& [key, option] : settings.all()) {
+    if (option->count() > 0) continue;
+    std::string variable = "VCP_" + key;
+    std::ranges::transform(variable, variable.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+    const char* const found = environment(variable.c_str());
+    if (found == nullptr) continue;
+    const std::string value(bare(found));
+    if (value.empty()) continue;
+    const Texts values = takes_several(*option) ? CLI::detail::split(value, ',') : Texts{value};
+    if (Result<> done = assign(*option, values, variable); !done) return done;
+  }
+  return {};
+}
+
+/// Returns the number of the first line that is not valid UTF-8, or nullopt if all lines are.
+std::optional<std::size_t> line_of_other_encoding(std::string_view text) {
+  std::size_t line = 1;
+  while (!text.empty()) {
+    const std::size_t length = utf8_sequence(text);
+    if (length == 0) return line;
+    if (text.front() == '\n') ++line;
+    text.remove_prefix(length);
+  }
+  return std::nullopt;
+}
+
+std::string_view trimmed(std::string_view text) {
+  const std::size_t first = std::min(text.find_first_not_of(" \t\r"), text.size());
+  return text.substr(first, text.find_last_not_of(" \t\r") + 1 - first);
+}
+
+std::string_view line_of(std::string_view text, std::size_t line) {
+  for (; line > 1; --line) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+  return text.substr(0, text.find('\n'));
+}
+
+/// Returns a hint of the form " (…)" for an invalid TOML line whose value appears to be missing its
+/// quotes, and "" otherwise.
+std::string quoting_advice(std::string_view text) {
+  const std::size_t equals = text.find('=');
+  if (equals == std::string_view::npos) return {};
+  std::string value(trimmed(text.substr(equals + 1, text.find(" #") - equals - 1)));
+  for (const std::string_view quote : {"\u201C", "\u201D", "\u201E", "\u2018", "\u2019"}) {
+    if (value.starts_with(quote)) value.erase(0, quote.size());
+    if (value.ends_with(quote)) value.erase(value.size() - quote.size());
+  }
+  if (value.empty() || value.find_first_of("\"'\\[]{}=") != std::string::npos) return {};
+  const std::string word = lower_case(value);
+  constexpr std::array<std::string_view, 6> kBooleans{"true", "false", "yes", "no", "on", "off"};
+  if (std::ranges::find(kBooleans, word) != kBooleans.end()) return " (write true or false)";
+  return " (text needs quotes: " + std::string(trimmed(text.substr(0, equals))) + " = \"" + value +
+         "\")";
+}
+
+/// Explains a syntax error in `line`. The TOML parser's own message may quote part of the line.
+std::string syntax_problem(const toml::parse_error& error, std::string_view line) {
+  if (!may_have_password(line)) return std::string(error.description()) + quoting_advice(line);
+  return "is not valid TOML (text needs quotes, and inside double quotes \\ and \" must be "
+         "escaped with \\); the line is not shown, because it may contain a password";
+}
+
+/// Applies a TOML file to the settings that are not already set.
+class SettingsFile {
+ public:
+  SettingsFile(std::string path, const Settings& settings, std::string_view free = {})
+      : path_(std::move(path)), settings_(settings), free_(free) {}
+
+  Result<> apply() {
+    const Result<std::string> text = read_text_file(path_, kMaxFileBytes);
+    if (!text) return std::unexpected(text.error());
+    if (const auto line = line_of_other_encoding(*text)) {
+      return fail(Code::malformed, path_ + ":" + std::to_string(*line) +
+                                       ": is not UTF-8, but perhaps Windows-1252 (\"ANSI\") or "
+                                       "Latin-1: save the file as UTF-8");
+    }
+    try {
+      return apply_table(toml::parse(*text, path_), {});
+    } catch (const toml::parse_error& error) {
+      const std::string_view line = line_of(*text, error.source().begin.line);
+      return fail(Code::malformed, at(error.source()) + ": " + syntax_problem(error, line));
+    }
+  }
+
+  /// Returns the free-form table, whose keys are not options.
+  [[nodiscard]] FreeTable take_free() { return std::move(free_values_); }
+
+ private:
+  /// Applies the keys of a table. `path` is their prefix, such as "tls.", or "" at the top level.
+  Result<> apply_table(const toml::table& table, const std::string& path) {
+    for (const auto& [name, node] : table) {
+      const std::string key = path + std::string(name.str());
+      const toml::table* const inner = node.as_table();
+      if (inner != nullptr && !free_.empty() && key == free_) {
+        if (Result<> read = read_free(*inner); !read) return read;
+        continue;
+      }
+      Result<> done = inner != nullptr ? apply_table(*inner, key + ".") : apply_value(node, key);
+      if (!done) return done;
+    }
+    return {};
+  }
+
+  Result<> read_free(const toml::table& table) {
+    std::vector<std::pair<toml::source_position, std::string>> order;
+    for (const auto& [name, node] : table) {
+      order.emplace_back(node.source().begin, std::string(name.str()));
+    }
+    std::ranges::sort(order, [](const auto& a, const auto& b) { return a.first < b.first; });
+    for (const auto& [position, name] : order) {
+      const toml::node& node = *table.get(name);
+      const std::string subject = at(node.source()) + ": " + name;
+      Texts& values = free_values_.emplace_back(name, Texts()).second;
+      const toml::array* const array = node.as_array();
+      const std::size_t count = array == nullptr ? 1 : array->size();
+      for (std::size_t i = 0; i < count; ++i) {
+        const toml::node& item = array == nullptr ? node : (*array)[i];
+        auto text = text_of(item);
+        if (!text)
+          return invalid(array == nullptr ? subject : item_of(subject, i), why_no_text(item));
+        values.push_back(*std::move(text));
+      }
+    }
+    return {};
+  }
+
+  static std::string item_of(const std::string& subject, std::size_t index) {
+    return subject + ": item " + std::to_string(index + 1);
+  }
+
+  /// Explains why text_of() rejects a value.
+  static std::string_view why_no_text(const toml::node& node) {
+    if (node.is_array()) return "is a list inside a list; write it in quotes to pass it on as text";
+    if (node.is_table())
+      return "expected a string, a number, a boolean or a list of them, not a table";
+    return "is a date or a time; write it in quotes to pass it on as text";
+  }
+
+  /// Converts a string, number or boolean to text. Returns nullopt for other types.
+  static std::optional<std::string> text_of(const toml::node& node) {
+    if (const auto* text = node.as_string()) return text->get();
+    if (const auto* integer = node.as_integer()) return std::to_string(integer->get());
+    if (const auto* real = node.as_floating_point()) return shortest(real->get());
+    if (const auto* boolean = node.as_boolean()) return boolean->get() ? "true" : "false";
+    return std::nullopt;
+  }
+
+  Result<> apply_value(const toml::node& node, const std::string& key) {
+    const std::string subject = at(node.source()) + ": " + key;
+    std::string name = key;
+    std::ranges::replace(name, '.', '_');
+    CLI::Option* const option = settings_.find(name);
+    if (option == nullptr)
+      return invalid(subject, "is not a setting" + settings_.suggestion_for(name));
+    const auto [first, is_new] = lines_.emplace(name, node.source().begin.line);
+    if (!is_new) return invalid(subject, "is already set on line " + std::to_string(first->second));
+
+    Result<Texts> values = read_values(node, *option, subject);
+    if (!values) return std::unexpected(values.error());
+    if (option->count() > 0 || values->empty()) return {};
+    return assign(*option, *values, subject);
+  }
+
+  /// Writes a TOML value as JSON, for options whose type name is JSON. A string that is only a
+  /// placeholder, such as "{alpha}", is written unquoted because it can stand for any type. Returns
+  /// false if the value has no JSON equivalent.
+  static bool write_json(json::Writer& writer, const toml::node& node) {
+    if (const auto* text = node.as_string()) {
+      const std::string& value = text->get();
+      const bool is_name = value.size() > 2 && value.starts_with('{') &&
+                           value.find_first_of("{}\"\\", 1) == value.size() - 1 &&
+                           value.ends_with('}');
+      if (is_name) {
+        writer.raw(value);
+      } else {
+        writer.string(value);
+      }
+    } else if (const auto* integer = node.as_integer()) {
+      writer.raw(std::to_string(integer->get()));
+    } else if (const auto* real = node.as_floating_point(); real && std::isfinite(real->get())) {
+      writer.raw(shortest(real->get()));
+    } else if (const auto* boolean = node.as_boolean()) {
+      writer.raw(boolean->get() ? "true" : "false");
+    } else if (const auto* array = node.as_array()) {
+      writer.begin_array();
+      for (const toml::node& element : *array) {
+        if (!write_json(writer, element)) return false;
+      }
+      writer.end_array();
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  static Result<Texts> read_values(const toml::node& node, const CLI::Option& option,
+                                   const std::string& subject) {
+    Texts values;
+    if (node.is_array() && type_name(option) == "JSON") {
+      json::Writer writer(values.emplace_back());
+      if (write_json(writer, node)) return values;
+      return invalid(subject, "expected strings, numbers and booleans in the list");
+    }
+    const toml::array* const array = takes_several(option) ? node.as_array() : nullptr;
+    if (array == nullptr) {
+      Result<std::string> value = read_scalar(node, option, subject);
+      if (!value) return std::unexpected(value.error());
+      values.push_back(*std::move(value));
+      return values;
+    }
+    for (const toml::node& element : *array) {
+      Result<std::string> value = read_scalar(element, option, item_of(subject, values.size()));
+      if (!value && element.is_number() && type_name(option) == "TEXT") {
+        value.error().message += " (text needs quotes: \"" + text_of(element).value_or("") + "\")";
+      }
+      if (!value) return std::unexpected(value.error());
+      values.push_back(*std::move(value));
+    }
+    return values;
+  }
+
+  /// Converts a value to the text that a flag would supply. Its TOML type must suit the option.
+  static Result<std::string> read_scalar(const toml::node& node, const CLI::Option& option,
+                                         const std::string& subject) {
+    // A custom type name does not reveal the underlying type.
+    const bool may_be_number = type_name(option) != "TEXT";
+    if (is_boolean(option)) {
+      if (const auto* boolean = node.as_boolean()) return boolean->get() ? "true" : "false";
+    } else if (const auto* integer = node.as_integer(); integer != nullptr && may_be_number) {
+      return std::to_string(integer->get());
+    } else if (const auto* real = node.as_floating_point();
+               real != nullptr && may_be_number && !is_integer(option)) {
+      return shortest(real->get());
+    } else if (const auto* text = node.as_string(); text != nullptr && !is_number(option)) {
+      return text->get();
+    }
+    return invalid(subject, "expected " + wanted(option));
+  }
+
+  [[nodiscard]] std::string at(const toml::source_region& source) const {
+    return path_ + ":" + std::to_string(source.begin.line);
+  }
+
+  const std::string path_;
+  const Settings& settings_;
+  const std::string_view free_;
+  FreeTable free_values_;
+  std::map<std::string, toml::source_index> lines_;
+};
+
+}  // namespace
+
+Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
+                               const Environment& environment, std::ostream& out) {
+  if (app.get_name().empty() && argc > 0) {
+    const std::string program = *argv;
+    app.name(program.substr(program.rfind('/') + 1));
+  }
+  read_as_decimal(app);
+  const Settings settings(app);
+  const Requirements requirements(settings);
+  const Texts arguments(argv + std::min(argc, 1), argv + argc);
+  Result<Outcome> outcome = parse_flags(app, arguments, requirements, out);
+  if (!outcome) hide_passwords_in_arguments(outcome.error(), arguments);
+  if (outcome != Outcome::run) return outcome;
+
+  Result<> done = read_environment(settings, environment);
+  if (const std::optional<std::string> path = settings.file(); done && path) {
+    done = SettingsFile(*path, settings).apply();
+  }
+  if (done && app.get_subcommands().empty()) done = requirements.check();
+  if (!done) return std::unexpected(done.error());
+  return Outcome::run;
+}
+
+Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
+                                     std::string_view free) {
+  const Settings settings(app);
+  SettingsFile file(path, settings, free);
+  if (const Result<> applied = file.apply(); !applied) return std::unexpected(applied.error());
+  return file.take_free();
+}
+
+std::string describe_settings(CLI::App& app) {
+  std::string text;
+  const Settings settings(app);
+  for (const auto& [key, option] : settings.all()) {
+    if (option->count() == 0) continue;
+    if (!text.empty()) text += ' ';
+    text += key + "=" + without_password(CLI::detail::join(option->results()));
+  }
+  return text;
+}
+
+}  // namespace vcp

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/bind_executor.hpp>
+#include <boost/asio/dispatch.hpp>
+#include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/strand.hpp>
+
+#include "transport.hpp"
+#include "vcp/base/text/text.hpp"
+#include "vcp/http/tls.hpp"
+
+namespace vcp::http {
+
+class TlsContext {
+ public:
+  TlsContext() : context(asio::ssl::context::tls_server) {}
+  asio::ssl::context context;
+};
+
+namespace {
+
+/// A TLS transport. OpenSSL shares one state between both directions, so every operation runs on a
+/// strand. That cost is small compared with the cost of TLS itself.
+class TlsTransport final : public Transport {
+ public:
+  TlsTransport(Socket socket, std::shared_ptr<TlsContext> context)
+      : strand_(socket.get_executor()),
+        context_(std::move(context)),
+        stream_(std::move(socket), context_->context) {}
+
+  Async<IoResult> handshake() override {
+    auto token = on_strand();
+    co_await enter_strand();
+    char first = 0;
+    const asio::mutable_buffer into(&first, 1);
+    const IoResult peeked =
+        co_await stream_.next_layer().async_receive(into, Socket::message_peek, token);
+    if (std::get<0>(peeked)) co_return peeked;
+    // An HTTP request starts with its method, whereas a TLS handshake starts with the byte 22.
+    is_plain_ = first >= 'A' && first <= 'Z';
+    if (is_plain_) co_return IoResult{make_error_code(kPlainHttp), 0};
+    const auto [error] = co_await stream_.async_handshake(asio::ssl::stream_base::server, token);
+    co_return IoResult{error, 0};
+  }
+
+  Async<IoResult> read_some(asio::mutable_buffer into) override {
+    auto token = on_strand();
+    co_await enter_strand();
+    co_return co_await stream_.async_read_some(into, token);
+  }
+
+  Async<IoResult> write_some(asio::const_buffer bytes) override {
+    auto token = on_strand();
+    co_await enter_strand();
+    if (is_plain_) co_return co_await stream_.next_layer().async_write_some(bytes, token);
+    co_return co_await stream_.async_write_some(bytes, token);
+  }
+
+  IoResult try_write(asio::const_buffer /*bytes*/) override {
+    return {asio::error::would_block, 0};
+  }
+
+  boost::system::error_code open_duplex() override { return {}; }
+
+  Async<void> end_sending() override {
+    auto token = on_strand();
+    co_await enter_strand();
+    if (!is_plain_) {
+      // Send close_notify without waiting for the client's, which many clients never send.
+      ::SSL_set_shutdown(stream_.native_handle(), SSL_RECEIVED_SHUTDOWN);
+      co_await stream_.async_shutdown(token);
+    }
+    boost::system::error_code ignored;
+    stream_.next_layer().shutdown(Socket::shutdown_send, ignored);
+  }
+
+  Async<IoResult> discard_some(asio::mutable_buffer into) override {
+    auto token = on_strand();
+    co_await enter_strand();
+    co_return co_await stream_.next_layer().async_read_some(into, token);
+  }
+
+ private:
+  using Strand = asio::strand<Executor>;
+  using Token = asio::executor_binder<asio::as_tuple_t<asio::use_awaitable_t<Executor>>, Strand>;
+
+  Token on_strand() { return asio::bind_executor(strand_, asio::as_tuple(use_async)); }
+
+  Async<void> enter_strand() { return asio::dispatch(asio::bind_executor(strand_, use_async)); }
+
+  Strand strand_;
+  std::shared_ptr<TlsContext> context_;
+  asio::ssl::stream<Socket> stream_;
+  bool is_plain_ = false;  ///< the client sent plain HTTP, so the refusal is sent unencrypted
+};
+
+constexpr std::size_t kMaxFileBytes = std::size_t{1} << 20;
+
+/// Reads a PEM file, in any supported text encoding, and passes its contents to `use`.
+template <class Use>
+Result<> use_file(std::string_view what, const std::string& file, Use use) {
+  const Result<std::string> text = read_text_file(file, kMaxFileBytes);
+  boost::system::error_code error;
+  if (text) use(asio::buffer(*text), error);
+  if (text && !error) return {};
+  return fail(Code::invalid, std::string(what) + " " +
+                                 (text ? file + ": " + error.message() : text.error().message));
+}
+
+Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
+  using asio::ssl::context;
+  auto loaded = std::make_shared<TlsContext>();
+  context& tls = loaded->context;
+  boost::system::error_code error;
+  tls.set_options(context::default_workarounds | context::no_sslv2 | context::no_sslv3 |
+                  context::no_tlsv1 | context::no_tlsv1_1 | context::no_compression);
+  ::SSL_CTX_set_options(tls.native_handle(), SSL_OP_NO_RENEGOTIATION);
+  // Without this callback, OpenSSL would prompt for a passphrase, and hang if there is no terminal.
+  tls.set_password_callback([](std::size_t, context::password_purpose) { return std::string(); },
+                            error);
+  const auto use_chain = [&tls](asio::const_buffer pem, auto& result) {
+    tls.use_certificate_chain(pem, result);
+  };
+  const auto use_key = [&tls](asio::const_buffer pem, auto& result) {
+    tls.use_private_key(pem, context::pem, result);
+  };
+  Result<> used = use_file("certificate", files.certificate, use_chain);
+  if (used) used = use_file("key", files.key, use_key);
+  if (!used) return std::unexpected(used.error());
+  if (::SSL_CTX_check_private_key(tls.native_handle()) != 1) {
+    return fail(Code::invalid,
+                "key " + files.key + " does not match the certificate " + files.certificate);
+  }
+  return loaded;
+}
+
+}  // namespace
+
+Certificate::Certificate(TlsFiles files) : files_(std::move(files)) {}
+
+Result<std::shared_ptr<Certificate>> Certificate::load(TlsFiles files) {
+  std::shared_ptr<Certificate> certificate(new Certificate(std::move(files)));
+  if (const Result<> read = certificate->reload(); !read) return std::unexpected(read.error());
+  return certificate;
+}
+
+Result<> Certificate::reload() {
+  Result<std::shared_ptr<TlsContext>> loaded = load_tls(files_);
+  if (!loaded) return std::unexpected(std::move(loaded.error()));
+  const std::scoped_lock lock(mutex_);
+  context_ = std::move(*loaded);
+  return {};
+}
+
+std::shared_ptr<TlsContext> Certificate::context() const {
+  const std::scoped_lock lock(mutex_);
+  return context_;
+}
+
+std::unique_ptr<Transport> make_tls_transport(Socket socket, std::shared_ptr<TlsContext> context) {
+  return std::make_unique<TlsTransport>(std::move(socket), std::move(context));
+}
+
+}  // namespace vcp::http

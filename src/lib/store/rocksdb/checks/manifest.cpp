@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "manifest.hpp"
+
+#include <fcntl.h>
+#include <rocksdb/file_system.h>
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "log_tail.hpp"
+#include "vcp/base/system/file.hpp"
+
+namespace vcp::store {
+namespace {
+
+constexpr std::string_view kPrefix = "MANIFEST-";
+constexpr std::size_t kMaxNameBytes = 64;
+
+/// Opens a file that every database has. Only a missing file is reported as corruption.
+Result<File> open_required(const std::filesystem::path& path) {
+  Result<File> file = File::open(path, O_RDONLY);
+  if (!file && file.error().code == Code::not_found) file.error().code = Code::corrupt;
+  return file;
+}
+
+/// Reads the name of the current manifest from the file CURRENT.
+Result<std::string> current_name(const std::filesystem::path& store) {
+  const Result<File> current = open_required(store / "CURRENT");
+  if (!current) return std::unexpected(current.error());
+  Result<std::string> name = current->read_at(0, kMaxNameBytes);
+  if (!name) return name;
+  if (!name->starts_with(kPrefix) || !name->ends_with('\n')) {
+    return fail(Code::corrupt, (store / "CURRENT").string() + " is damaged");
+  }
+  name->pop_back();
+  return name;
+}
+
+std::uint64_t number_in(std::string_view name) {
+  std::uint64_t number = 0;
+  std::from_chars(name.data() + kPrefix.size(), name.data() + name.size(), number);
+  return number;
+}
+
+/// Fingerprints the first `size` bytes of a manifest, or the whole file if it is shorter.
+Result<Manifest> read_list(const File& file, std::uint64_t number, std::uint64_t size) {
+  const Result<std::string> bytes = file.read_at(0, size);
+  if (!bytes) return std::unexpected(bytes.error());
+  return Manifest{.number = number, .size = bytes->size(), .digest = sha256(*bytes)};
+}
+
+/// Reads the first `size` bytes of a file.
+class FilePrefix final : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  FilePrefix(std::unique_ptr<rocksdb::FSSequentialFile> file, std::uint64_t size)
+      : FSSequentialFileOwnerWrapper(std::move(file)), left_(size) {}
+
+  rocksdb::IOStatus Read(std::size_t length, const rocksdb::IOOptions& options,
+                         rocksdb::Slice* result, char* scratch,
+                         rocksdb::IODebugContext* context) override {
+    const auto allowed = static_cast<std::size_t>(std::min<std::uint64_t>(length, left_));
+    rocksdb::IOStatus status = target()->Read(allowed, options, result, scratch, context);
+    if (status.ok()) left_ -= result->size();
+    return status;
+  }
+
+ private:
+  std::uint64_t left_;
+};
+
+class HidingTail final : public rocksdb::FileSystemWrapper {
+ public:
+  HidingTail(const std::shared_ptr<rocksdb::FileSystem>& files, InvalidTail tail)
+      : FileSystemWrapper(files), tail_(std::move(tail)) {}
+
+  [[nodiscard]] const char* Name() const override { return "HidingTail"; }
+
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* context) override {
+    rocksdb::IOStatus status = target()->NewSequentialFile(path, options, file, context);
+    if (status.ok() && std::filesystem::path(path).filename() == tail_.file.filename()) {
+      *file = std::make_unique<FilePrefix>(std::move(*file), tail_.begin);
+    }
+    return status;
+  }
+
+ private:
+  InvalidTail tail_;
+};
+
+}  // namespace
+
+Result<Manifest> read_manifest(const std::filesystem::path& store) {
+  const Result<std::string> name = current_name(store);
+  if (!name) return std::unexpected(name.error());
+  Result<File> file = File::open(store / *name, O_RDONLY);
+  if (!file) return std::unexpected(file.error());
+  const Result<std::uint64_t> size = file->size();
+  if (!size) return std::unexpected(size.error());
+  const Result<Manifest> manifest = read_list(*file, number_in(*name), *size);
+  if (const Result<> synced = file->sync(); !synced) return std::unexpected(synced.error());
+  // RocksDB may have just renamed CURRENT, and the commit marker must not be ahead of the disk.
+  if (const Result<> synced = sync_directory(store); !synced) {
+    return std::unexpected(synced.error());
+  }
+  return manifest;
+}
+
+Result<> check_manifest(const std::filesystem::path& store, const Manifest& known) {
+  const Result<std::string> name = current_name(store);
+  if (!name) return std::unexpected(name.error());
+  const std::uint64_t number = number_in(*name);
+  const Result<File> file = open_required(store / *name);
+  if (!file) return std::unexpected(file.error());
+  if (number > known.number) return {};
+  const Result<Manifest> found = read_list(*file, number, known.size);
+  if (!found) return std::unexpected(found.error());
+  const bool same = number == known.number && found->digest == known.digest;
+  if (!same) return fail(Code::corrupt, (store / *name).string() + " is truncated or damaged");
+  return {};
+}
+
+Result<std::optional<InvalidTail>> find_invalid_tail(const std::filesystem::path& store) {
+  const Result<std::string> name = current_name(store);
+  if (!name) return std::unexpected(name.error());
+  const Result<LogTail> tail = read_log_tail(store / *name);
+  if (!tail && tail.error().code == Code::not_found) {
+    return fail(Code::corrupt, tail.error().message);
+  }
+  if (!tail) return std::unexpected(tail.error());
+  if (!tail->damaged) return std::nullopt;
+  return InvalidTail{.file = store / *name, .begin = tail->end};
+}
+
+std::unique_ptr<rocksdb::Env> make_tail_hiding_env(const InvalidTail& tail,
+                                                   const rocksdb::Env& base) {
+  return rocksdb::NewCompositeEnv(std::make_shared<HidingTail>(base.GetFileSystem(), tail));
+}
+
+}  // namespace vcp::store

@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "file_tree.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/file_list.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "wasi/state.hpp"
+
+namespace vcp::wasm {
+
+using wasi::Errno;
+using wasi::FileType;
+
+namespace {
+
+constexpr std::size_t kMaxName = 255;
+constexpr std::size_t kMaxPath = 4'096;
+constexpr int kMaxLinks = 40;  // symlinks followed while resolving one path
+
+/// Maximum number of files, directories and links that a program may add.
+constexpr std::size_t kMaxNewNames = 2 * kMaxTaskFiles;
+
+/// Checks the length and encoding of a path component.
+Errno check_name(std::string_view name) {
+  if (name.size() > kMaxName) return Errno::name_too_long;
+  return is_utf8(name) ? Errno::success : Errno::illegal_name;
+}
+
+/// Checks whether the entry at `place` may be created, removed or replaced.
+Errno may_change(const FileTree::Place& place) {
+  if (place.directory == nullptr) return Errno::invalid;  // the path ends in `.` or `..`
+  if (!place.directory->writable) return Errno::read_only;
+  return place.directory->links == 0 ? Errno::no_such_file : Errno::success;
+}
+
+bool is_within(const TreeNodePtr& node, const TreeNodePtr& directory) {
+  for (TreeNodePtr at = node; at != nullptr; at = at->parent.lock()) {
+    if (at == directory) return true;
+  }
+  return false;
+}
+
+/// Calls `visit` with each regular file under a directory and its relative path. A program can
+/// nest directories 20,000 deep, so this neither recurses nor copies paths.
+template <class Visit>
+void for_each_file(const TreeNode& from, const Visit& visit) {
+  struct Pending {
+    std::size_t offset;  ///< where its name starts in the path
+    std::string_view name;
+    const TreeNodePtr* node;
+  };
+  std::vector<Pending> left;
+  std::string path;
+  const auto enter = [&](const TreeNode& directory) {
+    const std::size_t offset = path.size();
+    for (const auto& [name, node] : directory.entries | std::views::reverse) {
+      left.push_back({offset, name, &node});
+    }
+    for (const InputLeaf& file : directory.below.files | std::views::reverse) {
+      left.push_back({offset, file.path.substr(directory.below.offset), &file.node});
+    }
+  };
+  for (enter(from); !left.empty();) {
+    const Pending next = left.back();
+    left.pop_back();
+    path.resize(next.offset);
+    path += next.name;
+    const TreeNodePtr& node = *next.node;
+    if (node->is(FileType::regular)) visit(path, node);
+    path += '/';
+    enter(*node);
+  }
+}
+
+/// Returns true if another file in `sorted` needs this file's path to be a directory.
+bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
+  const std::string prefix = std::string(file.path) + '/';
+  const auto next =
+      std::ranges::lower_bound(sorted, std::string_view(prefix), {}, &InputFile::path);
+  return next != sorted.end() && next->path.starts_with(prefix);
+}
+
+}  // namespace
+
+FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
+                   std::shared_ptr<Storage> storage)
+    : storage_(std::move(storage)),
+      max_bytes_(output ? output->bytes : 0),
+      now_(ProgramClock::kRealtimeStartNs) {
+  root_ = make_node(FileType::directory, ++inodes_, now_);
+  root_->writable = output && output->path.empty();
+  number_inputs({files.begin(), files.end()});
+  root_->below = {.files = inputs_};
+  expand(root_);
+  if (!output) return;
+
+  output_ = output->path.empty() ? root_ : find_entry(root_, output->path);
+  if (output_ == nullptr || !output_->is(FileType::directory)) {
+    root_->entries.erase(output->path);
+    output_ = add(root_, output->path, FileType::directory);
+  }
+  output_->writable = true;
+  max_names_ = names_ + kMaxNewNames;
+}
+
+/// Assigns inode numbers to the input files and their directories in path order, regardless of how
+/// the files were listed. Programs see these numbers, so they must not change between releases.
+void FileTree::number_inputs(std::vector<InputFile> files) {
+  std::ranges::sort(files, {}, &InputFile::path);
+  std::string_view previous;
+  for (const InputFile& file : files) {
+    const auto own = std::ranges::mismatch(file.path, previous).in1;
+    const auto new_names = static_cast<std::size_t>(std::count(own, file.path.end(), '/') + 1);
+    const auto depth = static_cast<std::uint64_t>(std::ranges::count(file.path, '/') + 1);
+    inodes_ += new_names;
+    names_ += new_names;
+    if (std::exchange(previous, file.path) == file.path || is_displaced(file, files)) continue;
+    TreeNodePtr node = make_node(FileType::regular, inodes_, now_);
+    node->given = file.bytes;
+    inputs_.push_back({.path = file.path, .inode_base = inodes_ - depth, .node = std::move(node)});
+  }
+}
+
+FileTree::~FileTree() {
+  std::vector<TreeNodePtr> left{std::move(root_)};
+  while (!left.empty()) {
+    const TreeNodePtr node = std::move(left.back());
+    left.pop_back();
+    for (auto& [name, child] : std::exchange(node->entries, {})) left.push_back(std::move(child));
+  }
+}
+
+FileTree::Found<FileTree::Place> FileTree::find(const TreeNodePtr& from, std::string_view path,
+                                                LastLink last_link) {
+  if (path.empty()) return std::unexpected(Errno::no_such_file);
+  std::vector<TreeNodePtr> trail{from};
+  std::string rest(path);
+  std::size_t at = 0;
+  int links = 0;
+  while (true) {
+    if (rest.size() > kMaxPath) return std::unexpected(Errno::name_too_long);
+    if (at == 0 && rest.front() == '/') return std::unexpected(Errno::not_capable);
+    at = rest.find_first_not_of('/', at);
+    if (at == std::string::npos) return Place{.node = trail.back()};
+    const std::size_t end = std::min(rest.find('/', at), rest.size());
+    const std::string_view name = std::string_view(rest).substr(at, end - at);
+    const bool last = rest.find_first_not_of('/', end) == std::string::npos;
+    const bool slash = last && end < rest.size();
+    at = end;
+    if (name == "..") {
+      if (trail.size() == 1) return std::unexpected(Errno::not_capable);
+      trail.pop_back();
+    }
+    if (name == "." || name == "..") continue;
+
+    if (const Errno flaw = check_name(name); flaw != Errno::success) return std::unexpected(flaw);
+    const TreeNodePtr& directory = trail.back();
+    TreeNodePtr node = find_entry(directory, name);
+    const bool follows =
+        !last || last_link == LastLink::follow || (slash && last_link == LastLink::keep);
+    if (node && node->is(FileType::link) && follows) {
+      if (++links > kMaxLinks) return std::unexpected(Errno::too_many_links);
+      rest = node->target + rest.substr(end);
+      at = 0;
+      continue;
+    }
+    if (node && (!last || slash) && !node->is(FileType::directory)) {
+      return std::unexpected(Errno::not_a_directory);
+    }
+    if (last) return Place{directory, std::string(name), std::move(node), slash};
+    if (!node) return std::unexpected(Errno::no_such_file);
+    trail.push_back(std::move(node));
+  }
+}
+
+TreeNodePtr FileTree::add(const TreeNodePtr& directory, std::string_view name, FileType type) {
+  TreeNodePtr node = make_node(type, ++inodes_, now_);
+  if (type == FileType::directory) node->parent = directory;
+  directory->entries.emplace(name, node);
+  ++names_;
+  touch(*directory);
+  return node;
+}
+
+FileTree::Found<TreeNodePtr> FileTree::make(const Place& place, FileType type) {
+  if (place.node) return std::unexpected(Errno::exists);
+  if (const Errno error = may_change(place); error != Errno::success) return std::unexpected(error);
+  if (place.slash && type != FileType::directory) return std::unexpected(Errno::no_such_file);
+  TreeNodePtr node = add(place.directory, place.name, type);
+  node->writable = true;
+  if (type == FileType::regular) node->stored = std::make_shared<StoredFile>(storage_);
+  return node;
+}
+
+Errno FileTree::link(const TreeNodePtr& node, const Place& place) {
+  if (node->is(FileType::directory)) return Errno::not_permitted;
+  if (place.node) return Errno::exists;
+  if (place.slash) return Errno::no_such_file;
+  if (const Errno error = may_change(place); error != Errno::success) return error;
+  if (!node->writable) return Errno::read_only;
+  ++names_;
+  ++node->links;
+  node->changed = now_;
+  place.directory->entries.emplace(place.name, node);
+  touch(*place.directory);
+  return Errno::success;
+}
+
+Errno FileTree::rename(const Place& from, const Place& to) {
+  for (const Place* place : {&from, &to}) {
+    if (const Errno error = may_change(*place); error != Errno::success) return error;
+  }
+  if (!from.node) return Errno::no_such_file;
+  const bool directory = from.node->is(FileType::directory);
+  if (!directory && to.slash) return Errno::not_a_directory;
+  if (from.node == to.node) return Errno::success;
+  if (directory && is_within(to.directory, from.node)) return Errno::invalid;
+  if (to.node) {
+    const Errno error = remove(to, directory);
+    if (error != Errno::success) return error;
+  }
+  const TreeNodePtr node = from.node;
+  from.directory->entries.erase(from.name);
+  to.directory->entries.emplace(to.name, node);
+  if (directory) node->parent = to.directory;
+  node->changed = now_;
+  touch(*from.directory);
+  touch(*to.directory);
+  return Errno::success;
+}
+
+Errno FileTree::remove(const Place& place, bool directory) {
+  if (const Errno error = may_change(place); error != Errno::success) return error;
+  if (!place.node) return Errno::no_such_file;
+  if (place.node->is(FileType::directory) != directory) {
+    return directory ? Errno::not_a_directory : Errno::is_a_directory;
+  }
+  if (place.node->has_entries()) return Errno::not_empty;
+  --place.node->links;
+  --names_;
+  place.node->changed = now_;
+  place.directory->entries.erase(place.name);
+  touch(*place.directory);
+  return Errno::success;
+}
+
+/// Checks that resizing `file` to `size` keeps the total size of all files within the limit.
+Result<> FileTree::may_grow(const TreeNode& file, std::uint64_t size) const {
+  const std::uint64_t others = storage_->bytes() - file.size();
+  if (size <= file.size() || (size <= max_bytes_ && others <= max_bytes_ - size)) return {};
+  return fail(Code::too_large,
+              fmt::format("writing {} would bring the output files to more than {} bytes",
+                          path_of(file), max_bytes_));
+}
+
+Result<> FileTree::write(TreeNode& file, std::uint64_t offset, std::string_view bytes) {
+  if (bytes.empty()) return {};
+  if (const Result<> room = may_grow(file, offset + bytes.size()); !room) return room;
+  touch(file);
+  return file.stored->write(offset, bytes);
+}
+
+Result<> FileTree::resize(TreeNode& file, std::uint64_t size) {
+  if (const Result<> room = may_grow(file, size); !room) return room;
+  touch(file);
+  return file.stored->resize(size);
+}
+
+std::string FileTree::path_of(const TreeNode& node) const {
+  std::string found;
+  for_each_file(*root_, [&](const std::string& path, const TreeNodePtr& each) {
+    if (each.get() == &node && found.empty()) found = path;
+  });
+  return found.empty() ? "a deleted file" : "/" + found;
+}
+
+Result<> FileTree::make_inputs_writable() {
+  std::vector<TreeNodePtr> given;
+  for_each_file(*output_,
+                [&given](const std::string&, const TreeNodePtr& node) { given.push_back(node); });
+  for (const TreeNodePtr& node : given) {
+    const std::string_view content = std::exchange(node->given, {});
+    node->stored = std::make_shared<StoredFile>(storage_);
+    node->writable = true;
+    if (const Result<> copied = write(*node, 0, content); !copied) return copied;
+  }
+  return {};
+}
+
+Result<OutputFiles> FileTree::written() const {
+  std::vector<OutputFiles::File> files;
+  if (output_ == nullptr) return OutputFiles({});
+  std::size_t count = 0;
+  std::string_view flaw;
+  for_each_file(*output_, [&](const std::string& path, const TreeNodePtr& node) {
+    if (!node->stored) return;
+    ++count;
+    // An overlong path can be megabytes long, so do not copy it.
+    if (flaw.empty()) flaw = path_problem(path);
+    if (flaw.empty()) files.push_back({path, node->stored});
+  });
+  if (count > kMaxTaskFiles) {
+    return fail(Code::too_large, fmt::format("the program left {} files; at most {} are allowed",
+                                             count, kMaxTaskFiles));
+  }
+  if (!flaw.empty())
+    return fail(Code::too_large, fmt::format("the program left a file whose path {}", flaw));
+  std::ranges::sort(files, {}, &OutputFiles::File::path);
+  return OutputFiles(std::move(files));
+}
+
+}  // namespace vcp::wasm

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tree_node.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "wasi/state.hpp"
+
+namespace vcp::wasm {
+
+using wasi::FileType;
+
+namespace {
+
+/// Returns the first component of the file's path relative to the directory.
+std::string_view first_component(const InputLeaf& file, const InputSubtree& below) {
+  const std::string_view rest = file.path.substr(below.offset);
+  return rest.substr(0, rest.find('/'));
+}
+
+/// Returns the files whose paths relative to the directory begin with `prefix`.
+std::span<InputLeaf> files_with_prefix(const InputSubtree& below, std::string_view prefix) {
+  const auto beginning = [&](const InputLeaf& file) {
+    return file.path.substr(below.offset, prefix.size());
+  };
+  return std::ranges::equal_range(below.files, prefix, {}, beginning);
+}
+
+/// Creates the node for the subdirectory that contains `files`.
+TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
+                              std::span<InputLeaf> files) {
+  const std::uint64_t depth = directory.below.depth + 1;
+  TreeNodePtr node = make_node(FileType::directory, files.front().inode_base + depth,
+                               ProgramClock::kRealtimeStartNs);
+  node->below = {
+      .files = files, .offset = directory.below.offset + name.size() + 1, .depth = depth};
+  node->parent_inode = directory.inode;
+  return node;
+}
+
+/// Calls `visit` with the name and node of each entry in `directory.below`.
+template <class Visit>
+void for_each_input_entry(const TreeNode& directory, const Visit& visit) {
+  for (InputSubtree rest = directory.below; !rest.files.empty();) {
+    InputLeaf& first = rest.files.front();
+    const std::string_view name = first_component(first, rest);
+    std::size_t count = 1;
+    if (rest.offset + name.size() == first.path.size()) {
+      visit(name, first.node);
+    } else {
+      const auto files = files_with_prefix(rest, first.path.substr(rest.offset, name.size() + 1));
+      TreeNodePtr node = make_subdirectory(directory, name, files);
+      visit(name, node);
+      count = files.size();
+    }
+    rest.files = rest.files.subspan(count);
+  }
+}
+
+}  // namespace
+
+std::uint64_t TreeNode::size() const {
+  if (stored) return stored->size();
+  return is(FileType::link) ? target.size() : given.size();
+}
+
+wasi::FileStat TreeNode::state() const {
+  constexpr std::uint64_t kDevice = 2;  // host files are on device 1, the standard streams on 0
+  return {.device = kDevice,
+          .inode = inode,
+          .type = std::to_underlying(type),
+          .links = links,
+          .size = size(),
+          .accessed = accessed,
+          .modified = modified,
+          .changed = changed};
+}
+
+Result<std::size_t> TreeNode::read(std::uint64_t offset, std::span<char> out) const {
+  if (stored) return stored->read(offset, out);
+  return offset < given.size() ? given.copy(out.data(), out.size(), offset) : 0;
+}
+
+std::uint64_t TreeNode::dotdot_inode() const {
+  if (const TreeNodePtr above = parent.lock()) return above->inode;
+  return parent_inode != 0 ? parent_inode : inode;
+}
+
+TreeNodePtr make_node(FileType type, std::uint64_t inode, std::uint64_t now) {
+  auto node = std::make_shared<TreeNode>();
+  node->type = type;
+  node->inode = inode;
+  node->accessed = node->modified = node->changed = now;
+  return node;
+}
+
+void expand(const TreeNodePtr& directory) {
+  for_each_input_entry(*directory, [&directory](std::string_view name, TreeNodePtr& node) {
+    if (node->is(FileType::directory)) {
+      node->writable = directory->writable;
+      node->parent = directory;
+      node->parent_inode = 0;
+    }
+    // Move the node: a deleted file's space is freed only when its last reference is dropped.
+    directory->entries.emplace(name, std::move(node));
+  });
+  directory->below = {};
+}
+
+TreeNodePtr find_entry(const TreeNodePtr& directory, std::string_view name) {
+  if (directory->writable) expand(directory);
+  const InputSubtree& below = directory->below;
+  if (below.files.empty()) {
+    const auto entry = directory->entries.find(name);
+    return entry == directory->entries.end() ? nullptr : entry->second;
+  }
+  const std::span<InputLeaf> alike = files_with_prefix(below, name);
+  if (alike.empty()) return nullptr;
+  if (alike.front().path.size() == below.offset + name.size()) return alike.front().node;
+  const std::span<InputLeaf> inside = files_with_prefix(below, std::string(name) + '/');
+  return inside.empty() ? nullptr : make_subdirectory(*directory, name, inside);
+}
+
+TreeEntries list_entries(const TreeNode& directory) {
+  TreeEntries entries = directory.entries;
+  for_each_input_entry(directory, [&entries](std::string_view name, const TreeNodePtr& node) {
+    entries.emplace(name, node);
+  });
+  return entries;
+}
+
+}  // namespace vcp::wasm

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "linear_memory.hpp"
+#include "vcp/base/kept_log.hpp"
+#include "vcp/wasm/invocation.hpp"
+#include "wasi/state.hpp"
+#include "wasmtime_api.hpp"
+
+namespace vcp::wasm {
+
+/// The limits and state of one running call. Wasmtime's callbacks reach it through the store's data
+/// pointer. Not thread-safe.
+class Call {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  explicit Call(const Invocation& invocation);
+
+  /// Applies all limits to a fresh store. Must be called before any of the module's code runs.
+  void arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t tables);
+
+  /// Ends the call at the engine's next check. Only the first reason is kept.
+  void stop(Status status, std::string detail);
+  [[nodiscard]] bool stopped() const { return stop_status_.has_value(); }
+
+  /// Stops the call if it has timed out, was cancelled, holds too many exceptions or ran out of
+  /// host memory. Called at each epoch, and periodically by long-running host functions.
+  void check_time();
+
+  /// Returns the maximum gas that the call may use.
+  [[nodiscard]] std::uint64_t gas_limit() const { return gas_limit_; }
+
+  /// Charges gas for work done by the host. If the gas runs out, stops the call and returns false.
+  [[nodiscard]] bool charge(std::uint64_t gas);
+
+  /// Returns the remaining gas plus one, so that 0 means out of gas.
+  [[nodiscard]] std::uint64_t fuel_left() const;
+
+  /// Returns the `size` bytes at `pointer` in the program's memory, or null if any are out of
+  /// bounds. The result is valid only until the program resumes, because its memory may grow.
+  [[nodiscard]] std::uint8_t* memory_at(std::uint32_t pointer, std::uint64_t size) const;
+
+  const Invocation& invocation;
+  MemoryUse memory;
+  WasiState wasi;
+  std::string output;
+  LogBuffer log;
+
+  [[nodiscard]] const std::optional<Status>& stop_status() const { return stop_status_; }
+  [[nodiscard]] std::string& stop_detail() { return stop_detail_; }
+
+ private:
+  wasmtime_context_t* context_ = nullptr;
+  std::uint64_t gas_limit_;
+  Clock::time_point deadline_;
+  std::optional<Status> stop_status_;
+  std::string stop_detail_;
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <vector>
+
+#include "compile/configuration.hpp"
+#include "wasmtime_api.hpp"
+
+namespace vcp::wasm {
+
+/// Limit on the Wasmtime heap that holds a call's exception objects.
+inline constexpr std::size_t kMaxExceptionBytes = std::size_t{1} << 20;
+
+/// The memory of a running call: its location, its limit, and any allocation failures. `base` and
+/// `size` change when it grows.
+struct MemoryUse {
+  bool has_memory = true;  ///< false if the program has none, leaving only the exception heap
+  std::uint64_t limit_bytes = 0;
+  std::uint8_t* base = nullptr;
+  std::size_t size = 0;
+  bool over_limit = false;       ///< the program asked for more than its limit
+  bool host_failed = false;      ///< the system refused an allocation within the limit
+  bool over_exceptions = false;  ///< the exception heap exceeded its limit
+  const void* program_memory =
+      nullptr;  ///< identifies which of Wasmtime's memories is the program's
+
+  /// Attributes the memories that this thread creates to `use` until the end of the scope. This is
+  /// needed because the C API does not tell a memory creator which store it is allocating for.
+  class Scope {
+   public:
+    explicit Scope(MemoryUse& use);
+    ~Scope();
+    Scope(const Scope&) = delete;
+    Scope& operator=(const Scope&) = delete;
+  };
+};
+
+/// Allocates linear memories in place of Wasmtime's allocator, which is the only way for the host
+/// to detect a failed `memory.grow`. In the reserved layout, address ranges are reused between
+/// calls, because reserving one costs more than clearing the touched pages. Thread-safe.
+class MemoryPool {
+ public:
+  explicit MemoryPool(MemoryLayout layout) : layout_(layout) {}
+  ~MemoryPool();
+  MemoryPool(const MemoryPool&) = delete;
+  MemoryPool& operator=(const MemoryPool&) = delete;
+
+  /// Makes `config` allocate its memories from this pool. The pool must outlive the engine.
+  void install(wasm_config_t& config);
+
+  /// A range of reserved addresses; the first `accessible` bytes can be used.
+  struct Slot {
+    std::uint8_t* base = nullptr;
+    std::size_t accessible = 0;
+  };
+
+  /// Returns a slot with exactly `bytes` accessible, all zero. On failure its `base` is null.
+  [[nodiscard]] Slot acquire(std::size_t bytes);
+  void release(Slot slot);
+
+  /// Makes `bytes` accessible, which may move a compact slot. Returns false on failure.
+  [[nodiscard]] bool grow(Slot& slot, std::size_t bytes) const;
+
+  [[nodiscard]] MemoryLayout layout() const { return layout_; }
+
+ private:
+  MemoryLayout layout_;
+  std::mutex mutex_;
+  std::vector<Slot> free_;
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/result.hpp"
+#include "vcp/base/system/file.hpp"
+
+namespace vcp::wasm {
+
+/// Disk space for the contents of many files, allocated in blocks from one unlinked host file,
+/// which disappears however the process ends. Not thread-safe while any file is being modified.
+class Storage {
+ public:
+  static constexpr std::uint64_t kBlockBytes = std::uint64_t{64} << 10;
+
+  /// Creates a storage whose backing file is in `directory`.
+  [[nodiscard]] static Result<std::shared_ptr<Storage>> create(
+      const std::filesystem::path& directory);
+
+  /// Returns the total size of all stored files.
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+
+ private:
+  friend class StoredFile;
+  explicit Storage(File file) : file_(std::move(file)) {}
+
+  /// Allocates a zero-filled block and returns its index.
+  [[nodiscard]] Result<std::uint32_t> take_block();
+
+  File file_;
+  std::uint64_t bytes_ = 0;
+  std::uint32_t blocks_ = 0;
+  std::vector<std::uint32_t> free_;
+};
+
+/// The contents of one file in a Storage. Unwritten blocks read as zeros and use no space. All
+/// errors come from the host's disk.
+class StoredFile {
+ public:
+  explicit StoredFile(std::shared_ptr<Storage> storage) : storage_(std::move(storage)) {}
+  ~StoredFile();
+  StoredFile(const StoredFile&) = delete;
+  StoredFile& operator=(const StoredFile&) = delete;
+
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+
+  /// Reads from `offset` into `out`. Returns the number of bytes read, which is short at EOF.
+  [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<char> out) const;
+
+  /// Writes all of `bytes` at `offset`, extending the file if necessary.
+  [[nodiscard]] Result<> write(std::uint64_t offset, std::string_view bytes);
+
+  [[nodiscard]] Result<> resize(std::uint64_t size);
+
+ private:
+  static constexpr std::uint32_t kHole = UINT32_MAX;
+
+  void free_blocks_from(std::uint64_t index);
+  void set_size(std::uint64_t size);
+
+  std::shared_ptr<Storage> storage_;
+  std::uint64_t size_ = 0;
+  std::vector<std::uint32_t> blocks_;  // blocks beyond the end of the vector are holes
+};
+
+}  // namespace vcp::wasm

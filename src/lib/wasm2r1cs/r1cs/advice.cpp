@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "advice.hpp"
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+
+namespace vcp::wasm2r1cs::advice {
+namespace {
+
+bool mentions(std::string_view text, std::initializer_list<std::string_view> words) {
+  return std::ranges::any_of(words, [text](std::string_view word) { return text.contains(word); });
+}
+
+}  // namespace
+
+bool is_allocator(std::string_view function) {
+  constexpr std::array<std::string_view, 6> kNames = {"malloc", "calloc", "realloc",
+                                                      "free",   "dlfree", "aligned_alloc"};
+  return std::ranges::find(kNames, function) != kNames.end() ||
+         mentions(function, {"dlmalloc", "operator new", "operator delete", "__rust_alloc",
+                             "__rust_realloc", "__rust_dealloc", "raw_vec"});
+}
+
+std::string for_imports(std::string_view message) {
+  // A module that was linked with the C library imports the same functions for assert and printf.
+  const bool is_wasi = message.contains("exports no _start");
+  if (!is_wasi && !message.starts_with("imports that are not there")) return "";
+  std::string text;
+  const auto add = [&text](std::string_view sentence) { text.append(". ").append(sentence); };
+  if (is_wasi || mentions(message, {"printf", "env.puts", "env.putchar"})) add(kPrinting);
+  if (is_wasi || message.contains("assert")) add(kAssert);
+  if (mentions(message, {"env.malloc", "env.calloc", "env.realloc", "env._Zn"})) add(kAllocation);
+  if (mentions(message, {"env.memcpy", "env.memset", "env.memmove"})) {
+    add("With -mbulk-memory, clang needs no library for memcpy, memset and memmove");
+  }
+  return text;
+}
+
+}  // namespace vcp::wasm2r1cs::advice

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vcp/zk/files.hpp"
+
+#include <string>
+#include <utility>
+
+#include "vcp/base/json.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/text.hpp"
+
+namespace vcp::zk {
+namespace {
+
+using Verifiers = std::shared_ptr<const ReceiptVerifiers>;
+
+constexpr std::string_view kWhiteSpace = " \t\r\n";
+
+bool begins_with(std::string_view text, char character) {
+  const std::size_t first = text.find_first_not_of(kWhiteSpace);
+  return first != std::string_view::npos && text[first] == character;
+}
+
+std::string_view trimmed(std::string_view text) {
+  const std::size_t first = text.find_first_not_of(kWhiteSpace);
+  if (first == std::string_view::npos) return {};
+  return text.substr(first, text.find_last_not_of(kWhiteSpace) - first + 1);
+}
+
+/// Prefixes the error message with the file that it refers to.
+std::unexpected<Error> in_file(std::string_view file, Error error) {
+  error.message = std::string(file) + ": " + error.message;
+  return std::unexpected(std::move(error));
+}
+
+Result<Circuit> read_circuit_text(std::string_view text, Verifiers verifiers) {
+  json::Document document;
+  const auto body = document.parse(text);
+  if (!body) return std::unexpected(body.error());
+  return read_circuit(*body, std::move(verifiers));
+}
+
+std::string key_body(Format format, std::string_view bytes) {
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object().member("format", to_string(format)).key("key").base64(bytes).end_object();
+  return body;
+}
+
+/// A parsed key file and the equivalent request body.
+struct KeyFile {
+  Circuit circuit;
+  std::string body;
+};
+
+Result<KeyFile> read_key_file(std::string_view key, const Verifiers& verifiers) {
+  std::string converted;
+  if (const std::string_view text = as_utf8(key, converted); begins_with(text, '{')) {
+    auto circuit = read_circuit_text(text, verifiers);
+    if (!circuit) return in_file("the key", std::move(circuit.error()));
+    return KeyFile{.circuit = std::move(*circuit), .body = std::string(text)};
+  }
+  std::string tried;
+  for (const Format format : {Format::gnark, Format::arkworks}) {
+    std::string body = key_body(format, key);
+    auto circuit = read_circuit_text(body, verifiers);
+    if (circuit) return KeyFile{.circuit = std::move(*circuit), .body = std::move(body)};
+    tried += ", nor " + std::string(to_string(format)) + " (" + circuit.error().message + ")";
+  }
+  return fail(Code::invalid, "the key: neither JSON" + tried);
+}
+
+/// Returns the hexadecimal digits in `file`, ignoring surrounding white space and a 0x prefix.
+/// Returns an empty view if the file contains anything else.
+std::string_view hex_digits(std::string_view file) {
+  std::string_view text = trimmed(file);
+  if (text.starts_with("0x")) text.remove_prefix(2);
+  return from_hex(text) ? text : std::string_view();
+}
+
+/// Converts a proof file to the JSON value of a request's `proof` member.
+std::string proof_member(Format format, std::string_view proof) {
+  std::string converted;
+  const std::string_view text = as_utf8(proof, converted);
+  if (format == Format::snarkjs) return std::string(text);
+  std::string member;
+  if (const std::string_view digits = hex_digits(text); !digits.empty()) {
+    json::Writer(member).string("0x" + std::string(digits));
+  } else {
+    json::Writer(member).base64(proof);
+  }
+  return member;
+}
+
+Result<Presentation> present_receipt(const Circuit& circuit, const ProofFiles& files,
+                                     std::string_view output) {
+  const std::string body = "{\"proof\":" + proof_member(circuit.format(), files.proof) + "}";
+  json::Document document;
+  const auto object = document.parse(body);
+  if (!object) return std::unexpected(object.error());
+  return read_presentation(circuit, *object, "", output);
+}
+
+/// Verifies a receipt against the raw bytes of the output file. Tools print the output in
+/// hexadecimal, and users often save that text instead. This mistake gets a specific error, so that
+/// it does not look like an invalid receipt.
+Result<Outcome> verify_receipt(const Circuit& circuit, const ProofFiles& files) {
+  const auto presentation = present_receipt(circuit, files, files.statement);
+  if (!presentation) return std::unexpected(presentation.error());
+  Outcome outcome = verify(*presentation);
+  std::string converted;
+  const std::string_view digits = hex_digits(as_utf8(files.statement, converted));
+  if (outcome.valid || digits.empty()) return outcome;
+  const auto spelled = present_receipt(circuit, files, from_hex(digits).value());
+  if (!spelled || !verify(*spelled).valid) return outcome;
+  return fail(Code::invalid, "the " + std::string(statement_member(circuit.format())) +
+                                 ": the file has hexadecimal digits, but the receipt is valid for "
+                                 "the decoded bytes; convert it with xxd -r -p FILE BYTES");
+}
+
+Result<Presentation> present_groth16(const Circuit& circuit, const ProofFiles& files) {
+  const std::string proof = proof_member(circuit.format(), files.proof);
+  json::Document proof_document;
+  json::Document signals_document;
+  const auto proof_json = proof_document.parse(proof);
+  if (!proof_json) return in_file("the proof", proof_json.error());
+  std::string converted;
+  const auto signals_json = signals_document.parse(as_utf8(files.statement, converted));
+  if (!signals_json) return in_file("the public signals", signals_json.error());
+
+  std::string body;
+  json::Writer(body)
+      .begin_object()
+      .key("proof")
+      .raw(proof_json->source())
+      .key("public_signals")
+      .raw(signals_json->source())
+      .end_object();
+  json::Document document;
+  return read_presentation(circuit, document.parse(body).value());
+}
+
+/// Returns the array of proofs in a batch file.
+Result<json::Value> find_proofs(const json::Value& batch) {
+  const auto member = batch.find("proofs");
+  const json::Value proofs = member ? *member : batch;
+  if (!proofs.is(json::Kind::array)) {
+    return fail_field(member ? "/proofs" : "", "must be an array of proofs");
+  }
+  return proofs;
+}
+
+/// Parses one proof of a batch. A parse error becomes a flaw, so that it affects only this proof.
+Presentation present_or_flaw(const Circuit& circuit, const json::Value& item) {
+  auto presentation = read_presentation(circuit, item);
+  if (presentation) return std::move(*presentation);
+  return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};
+}
+
+}  // namespace
+
+Result<std::string> circuit_body(std::string_view key, Verifiers verifiers) {
+  auto file = read_key_file(key, verifiers);
+  if (!file) return std::unexpected(std::move(file.error()));
+  return std::move(file->body);
+}
+
+Result<Outcome> verify_files(const ProofFiles& files, Verifiers verifiers) {
+  const auto key = read_key_file(files.key, verifiers);
+  if (!key) return std::unexpected(key.error());
+  const Circuit& circuit = key->circuit;
+  if (is_receipt(circuit.format())) return verify_receipt(circuit, files);
+  const auto presentation = present_groth16(circuit, files);
+  if (!presentation) return std::unexpected(presentation.error());
+  return verify(*presentation);
+}
+
+Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string_view batch,
+                                               Verifiers verifiers, Random& random) {
+  const auto file = read_key_file(key, verifiers);
+  if (!file) return std::unexpected(file.error());
+  json::Document document;
+  std::string converted;
+  const auto json = document.parse(as_utf8(batch, converted));
+  if (!json) return in_file("the batch", json.error());
+  const auto proofs = find_proofs(*json);
+  if (!proofs) return in_file("the batch", proofs.error());
+
+  std::vector<Presentation> presentations;
+  presentations.reserve(proofs->size());
+  for (const json::Item& item : *proofs) {
+    presentations.push_back(present_or_flaw(file->circuit, item.value));
+  }
+  return verify_batch(presentations, random);
+}
+
+}  // namespace vcp::zk

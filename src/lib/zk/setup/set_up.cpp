@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "arithmetic.hpp"
+#include "field/adx.hpp"
+#include "field/ratio.hpp"
+#include "prover/resources.hpp"
+#include "transcript.hpp"
+#include "vcp/base/check.hpp"
+#include "vcp/zk/setup.hpp"
+
+namespace vcp::zk {
+
+namespace {
+
+constexpr std::size_t kMaxDomain = std::size_t{1} << 27;  // as in `Zkey`
+constexpr std::size_t kHashChunkPoints = std::size_t{1} << 14;
+
+/// The order in which `snarkjs groth16 setup` writes the sections.
+constexpr std::array<std::uint32_t, 10> kSnarkjsSetupOrder = {1, 2, 4, 3, 9, 8, 5, 6, 7, 10};
+
+Result<> check_secret(const std::string& name, const G1& point) {
+  const auto wrong = [&name](const std::string& what) {
+    return fail(Code::invalid, name + " is " + what);
+  };
+  if (point.infinity) return wrong("zero");
+  if (!on_curve(point)) return wrong("not on the curve");
+  if (point == G1::generator()) return wrong("one: nobody contributed to it");
+  return {};
+}
+
+/// Checks the individual points. SetupArithmetic checks the arrays.
+Result<> check_secrets(const Ptau& tau) {
+  ByteReader powers(tau.powers.substr(kG1Bytes, kG1Bytes), "section 2");
+  const G1 first = read_g1(powers);
+  if (auto read = powers.finish(); !read) return read;
+  for (const auto& [name, point] :
+       {std::pair("tau", first), std::pair("alpha", tau.alpha), std::pair("beta", tau.beta)}) {
+    if (auto checked = check_secret(name, point); !checked) return checked;
+  }
+  if (!in_subgroup(tau.tau) || !in_subgroup(tau.beta2)) {
+    return fail(Code::invalid, "tau or beta is outside the subgroup of order r");
+  }
+  if (same_ratio(G1::generator(), tau.beta, G2::generator(), tau.beta2)) return {};
+  return fail(Code::invalid, "beta is not the same in G1 and G2");
+}
+
+/// Returns the domain size that snarkjs uses for the constraints plus the `add_public_rows` rows.
+std::size_t domain_for(const R1cs& circuit) {
+  const std::size_t rows = circuit.a.rows() + circuit.public_outputs + circuit.public_inputs + 1;
+  return std::max(std::bit_ceil(rows), std::size_t{2});
+}
+
+/// Returns the smallest `.ptau` power that supports a domain of size n. See `vanishing_powers`.
+std::uint32_t least_power(std::size_t n) {
+  return static_cast<std::uint32_t>(std::countr_zero(n <= kHashChunkPoints ? n : 2 * n));
+}
+
+/// Reads powers of tau for a domain of size n. Every error states the required size, so that users
+/// do not prepare or download another file only to learn that it is too small.
+Result<Ptau> read_powers_for(std::size_t n, std::string_view file) {
+  const std::string needs =
+      "the circuit needs powers of tau for 2^" + std::to_string(least_power(n)) + " constraints";
+  auto tau = read_ptau(file);
+  if (!tau) {
+    return fail(tau.error().code, "the powers of tau: " + tau.error().message + "; " + needs);
+  }
+  if (tau->power >= least_power(n)) return tau;
+  return fail(Code::invalid,
+              needs + ", and these are for 2^" + std::to_string(tau->power) +
+                  (n > kHashChunkPoints ? " (a circuit this large needs twice its own size)" : ""));
+}
+
+/// Adds a row to A for the constant one and for each public signal. This makes their polynomials
+/// linearly independent, so that one signal cannot be substituted for another.
+void add_public_rows(R1cs& circuit, std::uint32_t public_signals) {
+  for (std::uint32_t wire = 0; wire <= public_signals; ++wire) {
+    circuit.a.add({.wire = wire, .coefficient = Fr(1)});
+    circuit.a.end_row();
+  }
+}
+
+/// Returns section 4: the entries of A and B, row by row.
+std::string coefficients(const R1cs& circuit) {
+  static const Fr r = Fr::reduce({~0ULL, ~0ULL, ~0ULL, ~0ULL}) + Fr(1);  // 2^256
+  std::string entries;
+  std::uint32_t count = 0;
+  const auto append = [&](std::uint32_t matrix, std::size_t row, const Term& term) {
+    const Fr::Limbs value = (term.coefficient * r).montgomery();
+    entries.append(little_endian(matrix)).append(little_endian(row));
+    entries.append(little_endian(term.wire));
+    entries.append(reinterpret_cast<const char*>(value.data()), sizeof value);
+    ++count;
+  };
+  for (std::size_t row = 0; row < circuit.a.rows(); ++row) {
+    for (const Term& term : circuit.a.row(row)) append(0, row, term);
+    if (row >= circuit.b.rows()) continue;
+    for (const Term& term : circuit.b.row(row)) append(1, row, term);
+  }
+  return entries.insert(0, little_endian(count));
+}
+
+/// Returns the points at odd indices.
+std::string odd_points(std::string_view points) {
+  std::string odd;
+  odd.reserve(points.size() / 2);
+  for (std::size_t at = kG1Bytes; at < points.size(); at += 2 * kG1Bytes) {
+    odd.append(points, at, kG1Bytes);
+  }
+  return odd;
+}
+
+template <class Point>
+void add_points(Transcript& transcript, std::string_view points, Point (*read)(ByteReader&)) {
+  ByteReader in(points, "a key");
+  while (in.remaining() > 0) transcript.add(read(in));
+}
+
+template <class Point>
+void add_array(Transcript& transcript, std::string_view points, Point (*read)(ByteReader&)) {
+  transcript.add_count(points.size() / packed(Point{}).size());
+  add_points(transcript, points, read);
+}
+
+/// Returns τⁿ⁺ⁱ − τⁱ, which the circuit hash covers in place of H. This is for i < n − 1, or for
+/// i < n if n ≥ 2^15, because snarkjs reads whole chunks of 2^14 points. In that case a file for n
+/// constraints is one point short and snarkjs hashes whatever follows, so we require a larger file.
+std::string vanishing_powers(const SetupArithmetic& arithmetic, std::string_view powers,
+                             std::size_t n) {
+  const std::size_t count = n <= kHashChunkPoints ? n - 1 : n;
+  VCP_CHECK(powers.size() >= (n + count) * kG1Bytes);
+  return arithmetic.differences(powers.substr(n * kG1Bytes, count * kG1Bytes),
+                                powers.substr(0, count * kG1Bytes));
+}
+
+std::string circuit_hash(const Zkey& key, std::string_view ic, std::string_view vanishing) {
+  Transcript transcript;
+  transcript.add(key.verifying.alpha);
+  transcript.add(key.beta);
+  transcript.add(key.verifying.beta);
+  transcript.add(key.verifying.gamma);
+  transcript.add(key.delta);
+  transcript.add(key.verifying.delta);
+  add_array(transcript, ic, read_g1);
+  transcript.add_count(key.domain_size - 1);
+  add_points(transcript, vanishing, read_g1);
+  add_array(transcript, key.c, read_g1);
+  add_array(transcript, key.a, read_g1);
+  add_array(transcript, key.b1, read_g1);
+  add_array(transcript, key.b2, read_g2);
+  return transcript.digest();
+}
+
+std::vector<G1> read_points(std::string_view points) {
+  std::vector<G1> list;
+  for (ByteReader in(points, "IC"); in.remaining() > 0;) list.push_back(read_g1(in));
+  return list;
+}
+
+/// Builds the initial key. `circuit` must already have its public rows.
+NewKey make_key(const R1cs& circuit, const Ptau& tau, std::size_t n, std::string_view vanishing,
+                const SetupArithmetic& arithmetic, unsigned threads) {
+  const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;
+  const Queries queries = arithmetic.queries(circuit, tau, n, threads);
+  const std::string entries = coefficients(circuit);
+  const std::string h = odd_points(Ptau::over(2 * n, tau.lagrange, kG1Bytes));
+  const std::string_view mixed = queries.mixed;
+  const std::string_view ic = mixed.substr(0, (public_signals + 1) * kG1Bytes);
+  const Zkey key{.verifying = {.alpha = tau.alpha,
+                               .beta = tau.beta2,
+                               .gamma = G2::generator(),
+                               .delta = G2::generator(),
+                               .ic = read_points(ic)},
+                 .beta = tau.beta,
+                 .delta = G1::generator(),
+                 .wires = circuit.wires,
+                 .public_signals = public_signals,
+                 .domain_size = static_cast<std::uint32_t>(n),
+                 .coefficients = entries,
+                 .a = queries.a,
+                 .b1 = queries.b1,
+                 .b2 = queries.b2,
+                 .c = mixed.substr(ic.size()),
+                 .h = h};
+  const std::string hash = circuit_hash(key, ic, vanishing);
+  return {.zkey = to_zkey(key, hash + little_endian(0), kSnarkjsSetupOrder), .hash = hash};
+}
+
+Result<NewKey> set_up_circuit(R1cs circuit, std::string_view ptau, unsigned threads,
+                              Random& random) {
+  const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;
+  if (public_signals > kMaxPublicSignals) {
+    return fail(Code::invalid, "the circuit has more than " + std::to_string(kMaxPublicSignals) +
+                                   " public signals");
+  }
+  const std::size_t n = domain_for(circuit);
+  if (n > kMaxDomain) {
+    return fail(Code::invalid, "the circuit has 2^27 or more constraints and public signals");
+  }
+  const auto tau = read_powers_for(n, ptau);
+  if (!tau) return std::unexpected(tau.error());
+  add_public_rows(circuit, public_signals);
+  const auto arithmetic = make_setup_arithmetic();
+  const std::string vanishing = vanishing_powers(*arithmetic, tau->powers, n);
+  Result<> good = check_secrets(*tau);
+  if (good) good = arithmetic->check(*tau, n, threads, random);
+  if (!good) return fail(good.error().code, "the powers of tau: " + good.error().message);
+  return make_key(circuit, *tau, n, vanishing, *arithmetic, threads);
+}
+
+}  // namespace
+
+std::unique_ptr<const SetupArithmetic> make_setup_arithmetic() {
+#if defined(__x86_64__)
+  if (Adx::available()) return make_adx_setup_arithmetic();
+#endif
+  return make_portable_setup_arithmetic();
+}
+
+Result<NewKey> set_up(std::string_view r1cs, std::string_view ptau, unsigned threads,
+                      Random& random) {
+  return with_resources([&]() -> Result<NewKey> {
+    auto circuit = read_r1cs(r1cs);
+    if (!circuit) return fail(circuit.error().code, "the circuit: " + circuit.error().message);
+    return set_up_circuit(std::move(*circuit), ptau, threads, random);
+  });
+}
+
+}  // namespace vcp::zk

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vcp/model/task.hpp"
+
+#include <algorithm>
+
+#include "vcp/base/file_list.hpp"
+
+namespace vcp::model {
+namespace {
+
+void add_if_file(std::vector<const Payload*>& files, const Payload& payload) {
+  if (payload.content) files.push_back(&payload);
+}
+
+}  // namespace
+
+std::uint64_t TaskSpec::memory_mb() const {
+  std::uint64_t needed = limits.memory_mb;
+  if (training) needed += limits.output_bytes >> 20;  // An update is as large as its model.
+  const bool proves = verification.proof && verification.proof->files;
+  return proves ? std::max<std::uint64_t>(needed, verification.proof->files->memory_mb) : needed;
+}
+
+Digest TaskFiles::sha256() const {
+  std::vector<ListedFile> listed;
+  listed.reserve(list.size());
+  for (const TaskFile& file : list) {
+    listed.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
+  }
+  return vcp::sha256(to_json(listed));
+}
+
+std::uint64_t TaskFiles::size() const {
+  std::uint64_t bytes = 0;
+  for (const TaskFile& file : list) bytes += file.size;
+  return bytes;
+}
+
+const TaskFile* TaskFiles::find(std::string_view path) const {
+  const auto found = std::ranges::lower_bound(list, path, {}, &TaskFile::path);
+  return found == list.end() || found->path != path ? nullptr : &*found;
+}
+
+std::vector<const Payload*> TaskSpec::payloads() const {
+  std::vector<const Payload*> all;
+  add_if_file(all, input);
+  if (files) {
+    for (const Payload& content : files->contents) add_if_file(all, content);
+  }
+  return all;
+}
+
+const NodeResult* Task::accepted(std::uint32_t rank) const {
+  const auto found = std::ranges::find_if(node_results, [rank](const NodeResult& node_result) {
+    return node_result.lease.rank == rank && node_result.judgement == Judgement::accepted;
+  });
+  return found == node_results.end() ? nullptr : &*found;
+}
+
+const NodeResult* Task::accepted_or_open(std::uint32_t rank) const {
+  if (const NodeResult* decided = accepted(rank)) return decided;
+  const auto found = std::ranges::find_if(node_results, [rank](const NodeResult& node_result) {
+    return node_result.lease.rank == rank && node_result.judgement == Judgement::open;
+  });
+  return found == node_results.end() ? nullptr : &*found;
+}
+
+const CoordinatorRun* Task::coordinator_run(std::uint32_t rank) const {
+  const auto found = std::ranges::find(*coordinator_runs, rank, &CoordinatorRun::rank);
+  return found == coordinator_runs->end() ? nullptr : &*found;
+}
+
+bool TaskResult::matches(const TaskResult& other) const {
+  const bool same_files = written && other.written ? written->sha256 == other.written->sha256
+                                                   : !written && !other.written;
+  const auto clock = [](const TaskResult& run) { return run.segment ? run.segment->clock_ns : 0; };
+  return same_files && output_sha256 == other.output_sha256 && exit_code == other.exit_code &&
+         clock(*this) == clock(other);
+}
+
+std::vector<const Payload*> TaskResult::payloads() const {
+  std::vector<const Payload*> all;
+  add_if_file(all, output);
+  if (proof) add_if_file(all, proof->document);
+  if (written) {
+    for (const Payload& content : written->files.contents) add_if_file(all, content);
+  }
+  return all;
+}
+
+const Evidence* Task::evidence() const {
+  const TaskResult* given = result();
+  return given && given->proof ? &*given->proof : nullptr;
+}
+
+const TaskResult* Task::result() const {
+  if (assembled) return assembled.get();
+  if (spec->requirements.min_nodes > 1) return nullptr;
+  const NodeResult* node_result = accepted(0);
+  return node_result ? node_result->result.get() : nullptr;
+}
+
+bool Task::wants_next() const {
+  const TaskResult* const given = result();
+  return spec->may_continue() && given && given->exit_code == kNextSegment;
+}
+
+const TaskFile* Task::written_file(std::string_view path) const {
+  const TaskResult* given = result();
+  return given && given->written ? given->written->files.find(path) : nullptr;
+}
+
+const TaskResult* Task::last_run() const {
+  const TaskResult* given = result();
+  return given || status != TaskStatus::failed ? given : aborted_run.get();
+}
+
+void require_features(TaskSpec& spec) {
+  std::vector<std::string> features;
+  if (spec.files || spec.borrowed || spec.segments) features.emplace_back(protocol::kFiles);
+  if (spec.keeps_files()) features.emplace_back(protocol::kOutputFiles);
+  if (spec.randomness()) features.emplace_back(protocol::kSeed);
+  if (spec.verification.proof && spec.verification.proof->call) {
+    features.emplace_back(protocol::kProvedCalls);
+  }
+  if (spec.segments) features.emplace_back(protocol::kSegments);
+  if (features.empty()) return;
+  Constraints wanted = *spec.requirements.constraints;
+  wanted.features = std::move(features);
+  spec.requirements.constraints = std::move(wanted);
+}
+
+}  // namespace vcp::model

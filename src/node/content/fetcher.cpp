@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "fetcher.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <exception>
+#include <utility>
+
+#include "vcp/base/logging.hpp"
+#include "vcp/client/api.hpp"
+#include "vcp/client/backoff.hpp"
+#include "wakeup.hpp"
+
+namespace vcp::node {
+
+namespace {
+
+constexpr std::size_t kMaxDownloads = 4;
+
+/// The maximum attempts after corrupt downloads, and how long transient failures are retried.
+constexpr int kAttempts = 4;
+constexpr std::chrono::minutes kRetryPeriod{1};
+
+/// The maximum number of digests remembered as too large for this node.
+constexpr std::size_t kMaxTooLarge = 10'000;
+
+/// Smaller downloads are dominated by latency, so they are not used to estimate bandwidth.
+constexpr std::uint64_t kMeasuredBytes = 256 * 1024;
+
+}  // namespace
+
+Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, LeaseTable& lease_table,
+                 Random& random, std::function<void(std::size_t)> on_done)
+    : executor_(executor),
+      link_(link),
+      cache_(cache),
+      lease_table_(lease_table),
+      random_(random),
+      on_done_(std::move(on_done)) {}
+
+/// Attaches cached content to the lease. Returns the first digest that is still missing, if any.
+std::optional<Digest> Fetcher::attach_cached_content(LeaseEntry& held) {
+  // This runs after every download, so it must not rescan thousands of digests each time.
+  if (held.missing_content.empty()) {
+    held.missing_content = held.lease.contents();
+    std::ranges::reverse(held.missing_content);
+  }
+  for (; !held.missing_content.empty(); held.missing_content.pop_back()) {
+    const Digest& id = held.missing_content.back();
+    auto& file = held.files[id];
+    if (!file) file = cache_.find(id);
+    if (!file) return id;
+  }
+  return std::nullopt;
+}
+
+void Fetcher::provide(const LeaseEntryPtr& held) {
+  auto missing = attach_cached_content(*held);
+  if (!missing) {
+    lease_table_.ready(held);
+    return;
+  }
+  if (auto why = too_large_reason(*missing)) {
+    lease_table_.refuse(held, std::move(*why));
+    on_done_(0);
+    return;
+  }
+  std::unique_lock lock(mutex_);
+  if (stopped_) return;
+  auto [waiting, first] = waiting_.try_emplace(*missing);
+  waiting->second.push_back(held);
+  if (!first) return;
+  wanted_.push_back(*missing);
+  if (active_ == kMaxDownloads) return;
+  ++active_;
+  lock.unlock();
+  asio::co_spawn(executor_, process_queue(), [](std::exception_ptr thrown) {
+    if (thrown) std::rethrow_exception(thrown);
+  });
+}
+
+/// Returns the error of an earlier download if the content was too large for the cache.
+std::optional<std::string> Fetcher::too_large_reason(const Digest& content) const {
+  std::scoped_lock lock(mutex_);
+  const auto known = too_large_.find(content);
+  return known == too_large_.end() ? std::nullopt : std::optional(known->second);
+}
+
+std::optional<Digest> Fetcher::next() {
+  std::scoped_lock lock(mutex_);
+  if (wanted_.empty()) {
+    --active_;
+    return std::nullopt;
+  }
+  const Digest content = wanted_.front();
+  wanted_.pop_front();
+  return content;
+}
+
+Async<void> Fetcher::process_queue() {
+  while (auto content = next()) {
+    auto result = co_await fetch(*content);
+    done(*content, result);
+  }
+}
+
+Async<Result<>> Fetcher::fetch(Digest content) {
+  client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
+  // Set at the first failure, because a download may run for longer than the retry period.
+  std::optional<std::chrono::steady_clock::time_point> until;
+  for (int attempt = 1;; ++attempt) {
+    auto result = co_await try_fetch(content);
+    if (result) co_return result;
+    if (!until) until = std::chrono::steady_clock::now() + kRetryPeriod;
+    const Code code = result.error().code;
+    const bool again = code == Code::corrupt ? attempt < kAttempts
+                                             : client::is_transient(code) &&
+                                                   std::chrono::steady_clock::now() < *until;
+    if (!again) co_return result;
+    std::function<bool()> stopped = [this] {
+      const std::scoped_lock lock(mutex_);
+      return stopped_;
+    };
+    if (stopped()) co_return result;
+    const auto wait = std::max(backoff.next(), link_.retry_after());
+    co_await pause_unless(executor_, wait, std::move(stopped));
+  }
+}
+
+Async<Result<>> Fetcher::try_fetch(Digest content) {
+  auto incoming = cache_.begin(content);
+  if (!incoming) co_return std::unexpected(std::move(incoming.error()));
+  std::uint64_t bytes = 0;
+  const ByteSink sink = [&file = **incoming, &bytes](std::string_view part) {
+    bytes += part.size();
+    return file.append(part);
+  };
+  auto begin = std::chrono::steady_clock::now();
+  auto downloaded = co_await link_.download(content, sink);
+  if (!downloaded) co_return downloaded;
+  measured(bytes, std::chrono::steady_clock::now() - begin);
+  co_return cache_.admit(content, **incoming);
+}
+
+void Fetcher::done(const Digest& content, const Result<>& result) {
+  std::string why;
+  if (!result) why = "cannot fetch " + content.to_string() + ": " + result.error().message;
+  const bool too_large = !result && result.error().code == Code::too_large;
+  std::unique_lock lock(mutex_);
+  if (too_large) {
+    if (too_large_.size() >= kMaxTooLarge) too_large_.clear();
+    too_large_.emplace(content, why);
+  }
+  auto node = waiting_.extract(content);
+  lock.unlock();
+  if (!node) return;
+  if (!result) spdlog::warn("{}", why);
+  // Running out of disk space is this node's problem, so it must not count against the task.
+  const bool no_room = !result && result.error().code == Code::no_space;
+  for (const LeaseEntryPtr& held : node.mapped()) {
+    if (result) {
+      provide(held);
+    } else if (too_large) {
+      lease_table_.refuse(held, why);
+    } else {
+      lease_table_.abandon(held, no_room ? Status::handed_back : Status::node_error, why);
+    }
+  }
+  on_done_(result || too_large ? 0 : node.mapped().size());
+}
+
+std::size_t Fetcher::active() const {
+  std::scoped_lock lock(mutex_);
+  return active_;
+}
+
+void Fetcher::stop() {
+  std::scoped_lock lock(mutex_);
+  stopped_ = true;
+  wanted_.clear();
+  waiting_.clear();
+}
+
+void Fetcher::measured(std::uint64_t bytes, std::chrono::duration<double> time) {
+  if (bytes < kMeasuredBytes || time.count() <= 0) return;
+  double mbps = static_cast<double>(bytes) * 8 / 1e6 / time.count();
+  std::scoped_lock lock(mutex_);
+  bandwidth_mbps_ = bandwidth_mbps_ ? 0.7 * *bandwidth_mbps_ + 0.3 * mbps : mbps;
+}
+
+std::optional<double> Fetcher::bandwidth_mbps() const {
+  std::scoped_lock lock(mutex_);
+  return bandwidth_mbps_;
+}
+
+}  // namespace vcp::node

@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "lease_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "vcp/base/text/utf8_text.hpp"
+
+namespace vcp::node {
+
+namespace {
+
+/// The weight of the latest task in the moving average of task durations.
+constexpr double kNewestWeight = 0.2;
+
+/// A task may run for up to an hour, and a training task for as long as the longest round.
+constexpr std::chrono::hours kLongestRun{1};
+constexpr std::chrono::hours kLongestTraining{30 * 24};
+
+/// Output is buffered outside the program's memory. It may use this fraction of the node's memory
+/// limit, or more if the lease reserves memory for it.
+constexpr std::uint64_t kOutputDivisor = 4;
+constexpr std::uint64_t kMinOutputMb = 1;
+
+/// The limit on log bytes in one request. JSON escaping can turn one byte into six.
+constexpr std::size_t kMaxLogBytes = 128 << 10;
+
+bool has_started(const LeaseEntry& held) {
+  return held.state == LeaseEntry::State::running || held.state == LeaseEntry::State::finished;
+}
+
+/// Returns true if the lease's result is in flight and about to be settled. Results with files are
+/// excluded, because they can take a long time to send.
+bool is_sent(const LeaseEntry& held) {
+  return held.state == LeaseEntry::State::finished && !held.report && held.file_bytes == 0;
+}
+
+/// Returns true if the node is doing work for the lease that does not count towards its time limit.
+bool is_preparing(const LeaseEntry& held) {
+  return held.file_bytes > 0 || !has_started(held) ||
+         (held.state == LeaseEntry::State::running && held.preparing_since);
+}
+
+std::optional<double> progress_of(const LeaseEntry& held, LeaseEntry::Clock::time_point now) {
+  if (held.state == LeaseEntry::State::finished) return 1;
+  if (is_preparing(held) || held.lease.max_execution_time.count() <= 0) {
+    return std::nullopt;
+  }
+  Load::Seconds elapsed = now - held.since - held.preparation_time;
+  return std::clamp(elapsed / Load::Seconds(held.lease.max_execution_time), 0.0, 1.0);
+}
+
+}  // namespace
+
+void LeaseTable::enter(LeaseEntry& held, LeaseEntry::State state) {
+  if (!has_started(held)) --unstarted_;
+  held.state = state;
+  if (!has_started(held)) ++unstarted_;
+  held.since = LeaseEntry::Clock::now();
+}
+
+LeaseEntryPtr LeaseTable::accept(Lease lease) {
+  auto held = std::make_shared<LeaseEntry>();
+  held->lease = std::move(lease);
+  held->since = LeaseEntry::Clock::now();
+  std::scoped_lock lock(mutex_);
+  if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // duplicate lease
+  ++unstarted_;
+  if (std::optional<Refusal> refusal = refusal_of(held->lease)) {
+    end(held, Status::handed_back, std::move(refusal->reason), refusal->unfit);
+    return nullptr;
+  }
+  limit_output(*held);
+  return held;
+}
+
+std::optional<LeaseTable::Refusal> LeaseTable::refusal_of(const Lease& lease) const {
+  if (closed_) return Refusal{"the node is shutting down"};
+  // Results in flight don't occupy a slot: the coordinator may already have reused it.
+  if (held_.size() - sent_ > bounds_.slots) {
+    return Refusal{"the node has no free slot"};
+  }
+  if (lease.proof && !lease.proof->proving_key) {
+    return Refusal{"the circuit has no proving key or witness generator", true};
+  }
+  if (lease.needed_mb() > bounds_.memory_mb) {
+    return Refusal{"it needs " + std::to_string(lease.needed_mb()) +
+                       " MB of memory, but this node offers tasks only " +
+                       std::to_string(bounds_.memory_mb) + " MB",
+                   true};
+  }
+  if (lease.max_execution_time > (lease.training ? kLongestTraining : kLongestRun)) {
+    return Refusal{"its time limit is longer than this node allows", true};
+  }
+  return std::nullopt;
+}
+
+void LeaseTable::limit_output(LeaseEntry& held) const {
+  Limits& limits = held.lease.limits;
+  const std::uint64_t counted_mb = held.lease.needed_mb() - limits.memory_mb;
+  const std::uint64_t most_mb =
+      std::max({counted_mb, bounds_.memory_mb / kOutputDivisor, kMinOutputMb});
+  held.output_capped = limits.output_bytes > most_mb << 20 ||
+                       limits.files_bytes.value_or(0) > file_bytes_per_thread();
+  limits.output_bytes = std::min(limits.output_bytes, most_mb << 20);
+  if (limits.files_bytes)
+    limits.files_bytes = std::min(*limits.files_bytes, file_bytes_per_thread());
+}
+
+void LeaseTable::ready(const LeaseEntryPtr& held) {
+  std::scoped_lock lock(mutex_);
+  if (held->state != LeaseEntry::State::fetching || held->discarded) return;
+  enter(*held, LeaseEntry::State::waiting);
+  waiting_.push_back(held);
+  startable_.notify_one();
+}
+
+void LeaseTable::abandon(const LeaseEntryPtr& held, Status status, std::string detail) {
+  std::scoped_lock lock(mutex_);
+  if (held->state != LeaseEntry::State::fetching || held->discarded) return;
+  end(held, status, std::move(detail));
+}
+
+void LeaseTable::refuse(const LeaseEntryPtr& held, std::string detail) {
+  std::scoped_lock lock(mutex_);
+  if (held->state != LeaseEntry::State::fetching || held->discarded) return;
+  end(held, Status::handed_back, std::move(detail), true);
+}
+
+bool LeaseTable::can_start() const {
+  return !waiting_.empty() && unsent_file_bytes_ <= bounds_.file_bytes &&
+         running_memory_mb_ + waiting_.front()->lease.needed_mb() <= bounds_.memory_mb;
+}
+
+LeaseEntryPtr LeaseTable::take() {
+  std::unique_lock lock(mutex_);
+  startable_.wait(lock, [this] { return shut_down_ || can_start(); });
+  if (shut_down_) return nullptr;
+  auto held = std::move(waiting_.front());
+  waiting_.pop_front();
+  enter(*held, LeaseEntry::State::running);
+  running_.push_back(held);
+  running_memory_mb_ += held->lease.needed_mb();
+  if (can_start()) startable_.notify_one();  // a large task may have freed memory for several
+  return held;
+}
+
+void LeaseTable::set_preparing(LeaseEntry& held, bool preparing) {
+  std::scoped_lock lock(mutex_);
+  const auto now = LeaseEntry::Clock::now();
+  if (held.preparing_since) held.preparation_time += now - *held.preparing_since;
+  held.preparing_since = preparing ? std::optional(now) : std::nullopt;
+}
+
+bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds thread_time) {
+  std::scoped_lock lock(mutex_);
+  std::erase(running_, held);
+  running_memory_mb_ -= held->lease.needed_mb();
+  if (can_start()) startable_.notify_one();
+  // Preparation is done once for many tasks, so it does not predict how long the next one takes.
+  thread_time = std::max(Load::Seconds(thread_time - held->preparation_time), Load::Seconds(0));
+  double previous = per_task_.value_or(thread_time).count();
+  per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
+  if (held->discarded) return false;
+  if (held->hand_back && report.status == Status::cancelled) {
+    end(held, Status::handed_back, "the node is shutting down");
+  } else if (held->output_capped && report.status == Status::output_too_large) {
+    // Memory may be available later, but the owner's limit on files makes the node unfit.
+    const bool unfit = held->lease.limits.files_bytes.has_value();
+    end(held, Status::handed_back, "it writes more output than this node has room for", unfit);
+  } else {
+    enter(*held, LeaseEntry::State::finished);
+    held->file_bytes = report.file_bytes.size;
+    unsent_file_bytes_ += held->file_bytes;
+    held->report = std::move(report);
+    finished_.push_back(held);
+  }
+  return finished_.size() == 1;
+}
+
+void LeaseTable::end(const LeaseEntryPtr& held, Status status, std::string detail, bool unfit) {
+  enter(*held, LeaseEntry::State::finished);
+  held->report = Report{.task_id = held->lease.task_id,
+                        .epoch = held->lease.epoch,
+                        .rank = held->lease.rank,
+                        .status = status,
+                        .unfit = unfit,
+                        .detail = std::move(detail)};
+  finished_.push_back(held);
+}
+
+std::vector<Report> LeaseTable::take_finished(std::size_t max_count, std::size_t max_bytes) {
+  std::vector<Report> reports;
+  std::size_t bytes = 0;
+  std::scoped_lock lock(mutex_);
+  while (!finished_.empty() && reports.size() < max_count) {
+    Report& next = *finished_.front()->report;
+    bytes += next.output.size() + next.log.size() + next.public_signals.size();
+    if (!reports.empty() && bytes > max_bytes) break;
+    reports.push_back(std::move(next));
+    finished_.front()->report.reset();
+    if (is_sent(*finished_.front())) ++sent_;
+    finished_.pop_front();
+  }
+  return reports;
+}
+
+void LeaseTable::requeue(std::vector<Report> reports) {
+  std::scoped_lock lock(mutex_);
+  for (Report& report : reports) {
+    auto found = held_.find(report.epoch);
+    if (found == held_.end()) continue;
+    if (found->second->discarded) {
+      drop_finished(report.epoch);
+      continue;
+    }
+    if (is_sent(*found->second)) --sent_;
+    found->second->report = std::move(report);
+    finished_.push_back(found->second);
+  }
+}
+
+void LeaseTable::settle(Epoch epoch) {
+  std::scoped_lock lock(mutex_);
+  drop_finished(epoch);
+}
+
+void LeaseTable::drop_finished(Epoch epoch) {
+  const auto found = held_.find(epoch);
+  if (found == held_.end()) return;
+  if (is_sent(*found->second)) --sent_;
+  const std::uint64_t sent = found->second->file_bytes;
+  held_.erase(found);
+  if (sent == 0) return;
+  unsent_file_bytes_ -= sent;
+  startable_.notify_one();
+}
+
+void LeaseTable::cancel(Epoch epoch) {
+  std::scoped_lock lock(mutex_);
+  auto found = held_.find(epoch);
+  if (found == held_.end()) return;
+  auto held = found->second;
+  if (held->state == LeaseEntry::State::finished) {
+    held->discarded = true;  // it is removed when the coordinator responds to its result
+  } else {
+    discard(held);
+  }
+}
+
+void LeaseTable::cancel_all() {
+  std::scoped_lock lock(mutex_);
+  auto all = std::exchange(held_, {});
+  finished_.clear();
+  sent_ = 0;
+  unsent_file_bytes_ = 0;
+  for (auto& [epoch, held] : all) {
+    if (held->state != LeaseEntry::State::finished) discard(held);
+  }
+}
+
+void LeaseTable::discard(const LeaseEntryPtr& held) {
+  held->discarded = true;
+  held->stop.request_stop();
+  if (!has_started(*held)) --unstarted_;
+  if (held->state == LeaseEntry::State::waiting) drop_waiting(held);
+  held_.erase(held->lease.epoch);
+}
+
+void LeaseTable::drop_waiting(const LeaseEntryPtr& held) {
+  std::erase(waiting_, held);
+  startable_.notify_one();  // the next lease in the queue may fit
+}
+
+void LeaseTable::hand_back_unstarted() {
+  std::scoped_lock lock(mutex_);
+  std::vector<LeaseEntryPtr> leases;
+  for (const auto& [epoch, held] : held_) {
+    if (!has_started(*held)) leases.push_back(held);
+  }
+  hand_back(leases);
+}
+
+void LeaseTable::hand_back_ready_before(LeaseEntry::Clock::time_point time) {
+  std::scoped_lock lock(mutex_);
+  std::vector<LeaseEntryPtr> leases;
+  for (const LeaseEntryPtr& held : waiting_) {
+    if (held->since < time) leases.push_back(held);
+  }
+  hand_back(leases);
+}
+
+void LeaseTable::hand_back(const std::vector<LeaseEntryPtr>& leases) {
+  for (const LeaseEntryPtr& held : leases) {
+    if (held->state == LeaseEntry::State::waiting) drop_waiting(held);
+    end(held, Status::handed_back, "the node cannot start it in time");
+  }
+}
+
+void LeaseTable::hand_back_running() {
+  std::scoped_lock lock(mutex_);
+  for (const auto& held : running_) {
+    held->hand_back = true;
+    held->stop.request_stop();
+  }
+}
+
+void LeaseTable::close() {
+  std::scoped_lock lock(mutex_);
+  closed_ = true;
+}
+
+void LeaseTable::shut_down() {
+  std::scoped_lock lock(mutex_);
+  shut_down_ = true;
+  startable_.notify_all();
+}
+
+Load LeaseTable::load() const {
+  std::scoped_lock lock(mutex_);
+  Load load{.slots = bounds_.slots,
+            .threads = bounds_.threads,
+            .finished = static_cast<std::uint32_t>(finished_.size()),
+            .per_task = per_task_};
+  auto now = LeaseEntry::Clock::now();
+  for (const auto& held : running_) load.running.emplace_back(now - held->since);
+  load.sent = static_cast<std::uint32_t>(sent_);
+  load.held = static_cast<std::uint32_t>(held_.size() - sent_);
+  load.waiting = static_cast<std::uint32_t>(unstarted_);
+  return load;
+}
+
+std::vector<Renewal> LeaseTable::renewals() const {
+  std::vector<Renewal> renewals;
+  std::scoped_lock lock(mutex_);
+  auto now = LeaseEntry::Clock::now();
+  renewals.reserve(held_.size());
+  for (const auto& [epoch, held] : held_) {
+    renewals.push_back({held->lease.task_id, epoch, progress_of(*held, now), is_preparing(*held)});
+  }
+  return renewals;
+}
+
+bool LeaseTable::has_logs() const {
+  std::scoped_lock lock(mutex_);
+  return std::ranges::any_of(running_,
+                             [](const LeaseEntryPtr& held) { return !held->log.empty(); });
+}
+
+std::vector<LogPart> LeaseTable::logs(std::span<const FollowedLog> followed) const {
+  std::vector<LogPart> parts;
+  std::size_t room = kMaxLogBytes;
+  std::scoped_lock lock(mutex_);
+  for (const FollowedLog& log : followed) {
+    const auto found = held_.find(log.epoch);
+    if (found == held_.end() || found->second->lease.task_id != log.task_id) continue;
+    const std::string bytes = found->second->log.after(log.from, room);
+    if (bytes.empty()) continue;
+    room -= bytes.size();
+    parts.push_back({.task_id = log.task_id,
+                     .epoch = log.epoch,
+                     .from = log.from,
+                     .size = bytes.size(),
+                     .text = valid_utf8(bytes)});
+  }
+  return parts;
+}
+
+std::size_t LeaseTable::size() const {
+  std::scoped_lock lock(mutex_);
+  return held_.size();
+}
+
+std::size_t LeaseTable::running() const {
+  std::scoped_lock lock(mutex_);
+  return running_.size();
+}
+
+bool LeaseTable::has_finished() const {
+  std::scoped_lock lock(mutex_);
+  return !finished_.empty();
+}
+
+}  // namespace vcp::node

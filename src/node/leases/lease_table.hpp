@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <stop_token>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "content/disk_cache.hpp"
+#include "live_log.hpp"
+#include "prefetch.hpp"
+#include "vcp/node/lease.hpp"
+
+namespace vcp::node {
+
+/// A lease that the node holds, together with its content and its progress.
+struct LeaseEntry {
+  using Clock = std::chrono::steady_clock;
+
+  enum class State : std::uint8_t { fetching, waiting, running, finished };
+
+  Lease lease;
+  std::unordered_map<Digest, std::shared_ptr<const CachedFile>> files;  ///< the lease's content
+  std::vector<Digest> missing_content;  ///< content not yet in `files`, fetched from back to front
+  std::stop_source stop;
+  LiveLog log;  ///< standard error so far
+
+  // The members below are guarded by the LeaseTable's mutex.
+  State state = State::fetching;
+  Clock::time_point since;              ///< when the lease entered this state
+  Clock::duration preparation_time{0};  ///< time spent on preparation, such as compiling
+  std::optional<Clock::time_point> preparing_since;  ///< set during preparation
+  bool hand_back = false;                            ///< this node has stopped the run
+  bool output_capped = false;                        ///< the node lowered the output limit
+  std::uint64_t file_bytes = 0;                      ///< size of the result's files
+  bool discarded = false;                            ///< revoked, so its result is not resent
+  std::optional<Report> report;  ///< set when finished, until it is taken for sending
+};
+
+using LeaseEntryPtr = std::shared_ptr<LeaseEntry>;
+
+/// Tracks every lease from its arrival until its result is settled. Ready leases start in FIFO
+/// order, as memory allows. Thread-safe.
+class LeaseTable {
+ public:
+  struct Bounds {
+    std::uint32_t slots = 1;
+    std::uint32_t threads = 1;
+    std::uint64_t memory_mb = 0;            ///< limit for all running tasks together
+    std::uint64_t file_bytes = UINT64_MAX;  ///< limit for running tasks, and for unsent results
+  };
+
+  explicit LeaseTable(Bounds bounds) : bounds_(bounds) {}
+
+  /// Adds a new lease whose content has yet to be fetched. Hands it back and returns null if it can
+  /// never run here, exceeds the node's limits, or the table is closed. The coordinator's limits
+  /// are not trusted: output limits are capped at what the owner allows.
+  [[nodiscard]] LeaseEntryPtr accept(Lease lease);
+
+  /// Marks a lease as ready to run, once its content is available.
+  void ready(const LeaseEntryPtr& held);
+
+  /// Ends a lease that has not started to run.
+  void abandon(const LeaseEntryPtr& held, Status status, std::string detail);
+
+  /// Hands back a lease that can never run here.
+  void refuse(const LeaseEntryPtr& held, std::string detail);
+
+  /// Blocks until a lease can run, and returns it. Returns null after shut_down().
+  [[nodiscard]] LeaseEntryPtr take();
+
+  /// Marks the start or end of preparation, which does not count towards the lease's time limit.
+  void set_preparing(LeaseEntry& held, bool preparing);
+
+  /// Records the result of a lease from take(). `thread_time` is how long it occupied its thread.
+  /// Returns true if no other result was waiting; only then does the reporter need to be woken.
+  bool finish(const LeaseEntryPtr& held, Report report, Load::Seconds thread_time);
+
+  /// Takes finished reports up to a total of about `max_bytes`, but at least one if any exist.
+  [[nodiscard]] std::vector<Report> take_finished(std::size_t max_count, std::size_t max_bytes);
+
+  /// Puts back results that could not be submitted. They go to the end of the queue, so that one
+  /// bad result cannot block the rest. Results whose lease has since been cancelled are dropped.
+  void requeue(std::vector<Report> reports);
+
+  /// Removes a lease whose result the coordinator has accepted or permanently rejected.
+  void settle(Epoch epoch);
+
+  /// Stops and discards a lease that the coordinator has revoked.
+  void cancel(Epoch epoch);
+  void cancel_all();
+
+  /// Hands back all leases that have not started to run.
+  void hand_back_unstarted();
+
+  /// Hands back leases that have been waiting for a thread since before `time`.
+  void hand_back_ready_before(LeaseEntry::Clock::time_point time);
+
+  /// Stops all running tasks, so that their leases are handed back.
+  void hand_back_running();
+
+  /// Stops accepting leases.
+  void close();
+
+  /// Makes all current and future calls to take() return null.
+  void shut_down();
+
+  [[nodiscard]] Load load() const;
+  [[nodiscard]] std::vector<Renewal> renewals() const;
+
+  /// Returns true if a running program has written to standard error.
+  [[nodiscard]] bool has_logs() const;
+
+  /// Returns the new log output of the followed leases, as much as fits into one request.
+  [[nodiscard]] std::vector<LogPart> logs(std::span<const FollowedLog> followed) const;
+
+  [[nodiscard]] std::size_t size() const;
+  [[nodiscard]] std::size_t running() const;
+  [[nodiscard]] bool has_finished() const;
+
+ private:
+  void enter(LeaseEntry& held, LeaseEntry::State state);
+  /// The reason why a lease is handed back on arrival.
+  struct Refusal {
+    std::string reason;
+    bool unfit = false;  ///< this node can never run it
+  };
+  [[nodiscard]] std::optional<Refusal> refusal_of(const Lease& lease) const;
+  void limit_output(LeaseEntry& held) const;
+  void hand_back(const std::vector<LeaseEntryPtr>& leases);
+  void end(const LeaseEntryPtr& held, Status status, std::string detail, bool unfit = false);
+  void discard(const LeaseEntryPtr& held);
+  void drop_waiting(const LeaseEntryPtr& held);
+  void drop_finished(Epoch epoch);
+  [[nodiscard]] bool can_start() const;
+  [[nodiscard]] std::uint64_t file_bytes_per_thread() const {
+    return bounds_.file_bytes / bounds_.threads;
+  }
+
+  const Bounds bounds_;
+  mutable std::mutex mutex_;
+  std::condition_variable startable_;
+  std::unordered_map<Epoch, LeaseEntryPtr> held_;
+  std::deque<LeaseEntryPtr> waiting_;
+  std::deque<LeaseEntryPtr> finished_;
+  std::vector<LeaseEntryPtr> running_;
+  std::size_t unstarted_ = 0;  // entries of `held_` that have not started
+  std::size_t sent_ = 0;       // entries of `held_` whose results are in flight
+  std::uint64_t running_memory_mb_ = 0;
+  std::uint64_t unsent_file_bytes_ = 0;
+  std::optional<Load::Seconds> per_task_;
+  bool closed_ = false;
+  bool shut_down_ = false;
+};
+
+}  // namespace vcp::node

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "workers.hpp"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <exception>
+
+#include "deadline.hpp"
+
+namespace vcp::node {
+
+namespace {
+
+/// The nice value of worker threads. It gives them a third of the weight of a normal thread.
+constexpr int kNiceness = 5;
+
+Job job_of(const LeaseEntry& held) {
+  const Lease& lease = held.lease;
+  const auto bytes = [&held](const Digest& id) { return held.files.at(id)->bytes(); };
+  Job job{.lease = lease,
+          .module = bytes(lease.module_id),
+          .input = lease.input_blob ? bytes(*lease.input_blob) : std::string_view(lease.input),
+          .stop = held.stop.get_token()};
+  std::vector<std::string_view> contents;
+  for (const protocol::LeasedContent& content : lease.file_contents) {
+    contents.push_back(content.blob_id ? bytes(*content.blob_id) : content.bytes);
+  }
+  job.files = files_of(lease, contents);
+  if (lease.proof) {
+    job.witness_generator = bytes(*lease.proof->witness_generator);
+    const auto& key = held.files.at(*lease.proof->proving_key);
+    job.proving_key = {.bytes = key->bytes(), .owner = key};
+  }
+  return job;
+}
+
+/// Runs the job, and turns exceptions such as std::bad_alloc into a `node_error`.
+Report attempt(const Execute& execute, const Job& job) {
+  try {
+    return execute(job);
+  } catch (const std::exception& error) {
+    return {.status = Status::node_error,
+            .detail = std::string("this node could not run it: ") + error.what()};
+  }
+}
+
+/// Runs a lease. Training logs are not streamed, because they could reveal the node's data.
+Report run(const Execute& execute, const std::function<void()>& on_log, LeaseTable& lease_table,
+           LeaseEntry& held) {
+  Job job = job_of(held);
+  if (!held.lease.training) {
+    job.on_log = [&on_log, &held](std::string_view part) {
+      if (held.log.append(part)) on_log();
+    };
+  }
+  job.on_preparing = [&lease_table, &held](bool preparing) {
+    lease_table.set_preparing(held, preparing);
+  };
+  Report report = attempt(execute, job);
+  report.task_id = held.lease.task_id;
+  report.epoch = held.lease.epoch;
+  report.rank = held.lease.rank;
+  return report;
+}
+
+}  // namespace
+
+Workers::Workers(Options options, LeaseTable& lease_table, Execute execute, OnFinished on_finished,
+                 OnLog on_log)
+    : options_(options),
+      lease_table_(lease_table),
+      execute_(std::move(execute)),
+      on_finished_(std::move(on_finished)),
+      on_log_(std::move(on_log)) {
+  for (std::uint32_t i = 0; i < options_.threads; ++i) {
+    threads_.emplace_back([this](const std::stop_token& stop) { work(stop); });
+  }
+}
+
+void Workers::work(const std::stop_token& stop) {
+  setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNiceness);  // this thread only
+  while (LeaseEntryPtr held = lease_table_.take()) {
+    auto begin = LeaseEntry::Clock::now();
+    Report report = run(execute_, on_log_, lease_table_, *held);
+    Load::Seconds busy = LeaseEntry::Clock::now() - begin;
+    Status status = report.status;
+    bool first = lease_table_.finish(held, std::move(report), busy * (1 + options_.rest));
+    on_finished_(status, first);
+    if (options_.rest > 0) {
+      const auto rest =
+          std::chrono::duration_cast<LeaseEntry::Clock::duration>(busy * options_.rest);
+      sleep_until(LeaseEntry::Clock::now() + rest, stop);
+    }
+  }
+}
+
+}  // namespace vcp::node

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+// vcp-node turns a machine into a node of the mesh. This file wires its components together.
+#include <malloc.h>
+#include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/stdout_sinks.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+#include <string>
+
+#include "program/data_dir.hpp"
+#include "program/recorder.hpp"
+#include "program/serve.hpp"
+#include "program/settings.hpp"
+#include "program/status.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/client/token.hpp"
+#include "vcp/config/config.hpp"
+#include "vcp/node/agent.hpp"
+#include "vcp/node/http_link.hpp"
+#include "vcp/node/machine.hpp"
+#include "vcp/node/prove.hpp"
+#include "vcp/node/train.hpp"
+#include "vcp/node/wasm_execute.hpp"
+#include "vcp/service/ownership.hpp"
+#include "vcp/service/plain_formatter.hpp"
+#include "vcp/service/systemd.hpp"
+#include "vcp/wasm/cache.hpp"
+#include "vcp/wasm/compiler.hpp"
+#include "vcp/wasm/engine.hpp"
+#include "vcp/wasm/process_limits.hpp"
+#include "vcp/wasm/self_test.hpp"
+
+namespace {
+
+namespace asio = vcp::asio;
+namespace node = vcp::node;
+using vcp::Code;
+using vcp::fail;
+using vcp::Result;
+
+/// Stops glibc from returning the memory of each group of leases to the system, only to fault it in
+/// again for the next. These are the thresholds that glibc adopts anyway after freeing large
+/// blocks.
+void keep_freed_memory() {
+  mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_TRIM_THRESHOLD, 64 << 20);
+}
+
+void warn_of_missing_sensors(const node::Settings& settings) {
+  if (settings.sensors.empty() || !vcp::node::Sensors("/", settings.sensors).read().empty()) return;
+  std::string known;
+  for (const auto& reading : vcp::node::Sensors().read()) known += ' ' + reading.sensor + ';';
+  spdlog::warn(
+      "--sensor: none of these sensors exist, so the node will not pause when it overheats; "
+      "available sensors:{}",
+      known.empty() ? " none" : known);
+}
+
+Result<> enter_data_dir(const node::Settings& settings) {
+  const auto directory = settings.data_dir.empty()
+                             ? node::default_data_dir(settings.node_id)
+                             : Result<std::filesystem::path>(settings.data_dir);
+  if (!directory) return std::unexpected(directory.error());
+  return vcp::ownership::enter_data_dir(
+      *directory, {"content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
+                   "node.token", "registration.nonce", node::Recorder::kFile});
+}
+
+Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
+             vcp::node::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program) {
+  if (const Result<> entered = enter_data_dir(settings); !entered) return entered;
+  keep_freed_memory();
+  warn_of_missing_sensors(settings);
+  auto coordinators = vcp::client::parse_urls(settings.coordinator);
+  if (!coordinators) return std::unexpected(coordinators.error());
+  auto join_token = settings.token_file.empty() ? Result<std::string>("")
+                                                : vcp::client::read_token_file(settings.token_file);
+  if (!join_token) return std::unexpected(join_token.error());
+  auto data_dir = node::lock_node_dir(settings.data_dir, settings.node_id);
+  if (!data_dir) return std::unexpected(data_dir.error());
+  options.cache_directory = *data_dir / "content";
+
+  auto data = node::training_data(settings);
+  if (!data) return std::unexpected(data.error());
+
+  options.memory_mb =
+      vcp::wasm::memory_for_tasks_mb(options.memory_mb, options.registration.threads);
+  options.registration.capabilities.memory_gb = static_cast<double>(options.memory_mb) / 1024;
+
+  auto engine = vcp::wasm::Engine::create();
+  if (!engine) return std::unexpected(engine.error());
+  options.registration.engine = engine->name();
+  const vcp::wasm::CacheOptions cache_options{
+      .directory = *data_dir / "compiled",
+      .disk_bytes = options.cache_bytes,
+      .compilations = static_cast<int>(std::min(options.registration.threads, 2U)),
+      .shape = {.module_bytes = settings.max_module_mb << 20}};
+  const vcp::wasm::Compiler compiler(compiler_program,
+                                     {.cpu = std::chrono::seconds(settings.max_compile_sec)});
+  auto modules = vcp::wasm::ModuleCache::open(*engine, compiler, cache_options);
+  if (!modules) return std::unexpected(modules.error());
+  const vcp::wasm::SandboxUse use{.threads = options.registration.threads,
+                                  .directories = data->directories};
+  if (auto tested = vcp::wasm::test_sandbox(*engine, compiler, use); !tested) return tested;
+
+  asio::io_context io(1);
+  vcp::SystemClock clock;
+  vcp::SystemRandom random;
+  auto link = vcp::node::HttpLink::open(io,
+                                        {.coordinators = std::move(*coordinators),
+                                         .ca_file = settings.ca_file,
+                                         .node_id = settings.node_id,
+                                         .host_name = node::default_node_id(),
+                                         .join_token = *join_token,
+                                         .data_dir = *data_dir},
+                                        random);
+  if (!link) return std::unexpected(link.error());
+  auto proofs = vcp::node::Proofs::open(*engine, compiler,
+                                        {.compiled = cache_options,
+                                         .checked_keys = *data_dir / "checked-zkeys",
+                                         .threads = options.registration.threads},
+                                        random);
+  if (!proofs) return std::unexpected(proofs.error());
+  node::Recorder recorder(*data_dir, settings.coordinator, clock);
+  auto execute = vcp::node::with_training(
+      (*proofs)->after(vcp::node::wasm_execute(*engine, *modules, options.cache_directory)),
+      std::move(*data),
+      [&link](const auto& round, std::string_view update, const std::stop_token& stop) {
+        return (*link)->send_update(round, update, stop);
+      });
+  auto agent =
+      vcp::node::Agent::create(io, std::move(options), **link,
+                               recorder.recording(std::move(execute)), machine, clock, random);
+  if (!agent) return std::unexpected(agent.error());
+  Result<> served = node::serve(io, **agent, recorder);
+  if (served && (*agent)->summary().running > 0) {
+    recorder.close();
+    // Don't wait for a task that could not be interrupted, such as one that is being compiled.
+    std::quick_exit(0);
+  }
+  return served;
+}
+
+int report(const vcp::Error& error, int status) {
+  vcp::systemd::print_error("vcp-node: " + vcp::wasm::with_limit_hint(error.message));
+  if (error.fields.size() < 2) return status;  // the message already names the field
+  for (const auto& [pointer, detail] : error.fields) {
+    vcp::systemd::print_error("  " + pointer + ": " + detail);
+  }
+  return status;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  auto compiler_program = vcp::wasm::CompilerProgram::enter(argc, argv);
+  spdlog::set_default_logger(spdlog::stderr_logger_mt("vcp-node"));
+  spdlog::set_formatter(
+      vcp::make_plain_formatter(std::make_unique<spdlog::pattern_formatter>("%+")));
+  CLI::App app{"Makes this machine a node, which runs a coordinator's tasks in a sandbox."};
+  node::Settings settings;
+  node::declare(app, settings);
+  bool as_json = false;
+  CLI::App* const status = app.add_subcommand(
+      "status", "show what this node has run, for whom, for how long, and what it cost");
+  status->fallthrough()->add_flag("--json", as_json, "print the status as JSON");
+  auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
+  if (outcome == vcp::Outcome::exit) return 0;
+  if (outcome && status->parsed()) {
+    const auto printed = node::print_status(settings, as_json, std::cout);
+    return printed ? 0 : report(printed.error(), 1);
+  }
+  std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
+  std::signal(SIGHUP, SIG_IGN);   // until node::serve logs it
+  vcp::node::Machine machine(settings.sensors);
+  auto options = outcome ? node::to_options(settings, machine)
+                         : Result<vcp::node::AgentOptions>(std::unexpected(outcome.error()));
+  if (!options) return report(options.error(), 2);
+  spdlog::set_level(spdlog::level::from_str(settings.log_level));
+  auto result = run(settings, std::move(*options), machine, compiler_program);
+  if (result) return 0;
+  return report(result.error(), 1);
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "recorder.hpp"
+
+#include <chrono>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "vcp/base/logging.hpp"
+#include "vcp/base/system/file.hpp"
+#include "vcp/base/text/plain_text.hpp"
+
+namespace vcp::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The maximum age of the data that `vcp-node status` shows.
+constexpr auto kSaveInterval = 2s;
+
+/// The maximum number of runs per minute that are logged individually.
+constexpr std::size_t kMaxLinesPerMinute = 20;
+
+std::string describe(const Cost& cost) {
+  return fmt::format("{:.3f} s, {:.3g} gas", std::chrono::duration<double>(cost.time).count(),
+                     static_cast<double>(cost.gas));
+}
+
+Activity read_record(const std::filesystem::path& file) {
+  std::ifstream stream(file, std::ios::binary);
+  if (!stream) return {};
+  const std::string json{std::istreambuf_iterator<char>(stream), {}};
+  auto activity = Activity::parse(json);
+  if (activity) return std::move(*activity);
+  spdlog::warn("{}: cannot read the record of earlier tasks; starting a new one: {}", file.string(),
+               activity.error().message);
+  return {};
+}
+
+}  // namespace
+
+Recorder::Recorder(const std::filesystem::path& data_dir, std::string coordinator,
+                   const Clock& clock)
+    : file_(data_dir / kFile), clock_(clock), activity_(read_record(file_)) {
+  activity_.coordinator = std::move(coordinator);
+  activity_.state = "is starting";
+  activity_.failure.clear();
+  activity_.running.clear();
+  if (activity_.since == Time{}) activity_.since = clock.now();
+  save();
+  writer_ = std::jthread([this](const std::stop_token& stop) { write(stop); });
+}
+
+void Recorder::close() {
+  if (!writer_.joinable()) return;
+  writer_.request_stop();
+  writer_.join();
+  set_state("has stopped");
+  log_summary();
+  save();
+}
+
+Execute Recorder::recording(Execute run) {
+  return [this, run = std::move(run)](const Job& job) {
+    const std::uint64_t number = begin(job.lease);
+    Report report;  // if the run throws, this default (a node error) is recorded
+    try {
+      report = run(job);
+    } catch (...) {
+      end(number, report);
+      throw;
+    }
+    end(number, report);
+    return report;
+  };
+}
+
+void Recorder::set_state(std::string state) {
+  const std::lock_guard lock(mutex_);
+  if (state == activity_.state) return;
+  activity_.state = std::move(state);
+  changed_ = state_changed_ = true;
+  wake_.notify_one();
+}
+
+void Recorder::set_node_id(const std::string& node_id) {
+  const std::lock_guard lock(mutex_);
+  changed_ = changed_ || node_id != activity_.node_id;
+  activity_.node_id = node_id;
+}
+
+std::string Recorder::set_failure(const Error& error) {
+  const std::lock_guard lock(mutex_);
+  changed_ = true;
+  activity_.failure =
+      "it has been cut off since " + to_rfc3339(clock_.now()) + ": " + plain_text(error.message);
+  return activity_.failure;
+}
+
+std::uint64_t Recorder::begin(const Lease& lease) {
+  const std::lock_guard lock(mutex_);
+  changed_ = true;
+  activity_.running.emplace(next_run_, Run{.task_id = lease.task_id,
+                                           .owner = lease.owner,
+                                           .module_id = lease.module_id.to_string(),
+                                           .began = clock_.now()});
+  return next_run_++;
+}
+
+void Recorder::end(std::uint64_t number, const Report& report) {
+  const std::lock_guard lock(mutex_);
+  changed_ = true;
+  Run run = std::move(activity_.running.extract(number).mapped());
+  run.status = to_string(report.status);
+  run.cost = {
+      .tasks = 1, .time = report.execution_time, .gas = report.gas_used, .last = clock_.now()};
+  log(run);
+  activity_.add(std::move(run));
+}
+
+void Recorder::log(const Run& run) {
+  if (lines_ == kMaxLinesPerMinute) {
+    rest_.add(run.cost);
+    return;
+  }
+  ++lines_;
+  spdlog::info("ran task {} for {}: {}, {}", run.task_id, run.owner, run.status,
+               describe(run.cost));
+}
+
+/// Logs one summary line for the past minute's runs that were not logged individually.
+void Recorder::log_summary() {
+  const std::lock_guard lock(mutex_);
+  lines_ = 0;
+  const Cost rest = std::exchange(rest_, {});
+  if (rest.tasks > 0) spdlog::info("ran {} more tasks: {}", rest.tasks, describe(rest));
+}
+
+void Recorder::write(const std::stop_token& stop) {
+  auto minute_began = std::chrono::steady_clock::now();
+  while (!stop.stop_requested()) {
+    {
+      std::unique_lock lock(mutex_);
+      wake_.wait_for(lock, stop, kSaveInterval, [this] { return state_changed_; });
+      state_changed_ = false;
+    }
+    if (const auto now = std::chrono::steady_clock::now(); now >= minute_began + 1min) {
+      minute_began = now;
+      log_summary();
+    }
+    save();
+  }
+}
+
+void Recorder::save() {
+  std::string json;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!std::exchange(changed_, false)) return;
+    json = activity_.to_json();
+  }
+  const Result<> saved = replace_file(file_, json);
+  if (!saved) spdlog::warn("the record of tasks was not saved: {}", saved.error().message);
+}
+
+}  // namespace vcp::node

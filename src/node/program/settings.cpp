@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "settings.hpp"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+
+#include "data_dir.hpp"
+#include "vcp/base/version.hpp"
+#include "vcp/client/url.hpp"
+
+namespace vcp::node {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
+constexpr std::uint64_t kMinMemoryMb = 64;
+constexpr std::uint32_t kMaxSlots = 4096;
+
+/// Enough to keep the threads busy with short tasks, even if the coordinator is halfway around the
+/// world. The number of leases actually requested depends on how long tasks take.
+constexpr std::uint32_t kDefaultSlots = 1024;
+
+}  // namespace
+
+void declare(CLI::App& app, Settings& settings) {
+  app.set_version_flag("--version", "vcp-node " + std::string(kVersion));
+  app.add_option("--config", settings.config,
+                 "TOML file to read settings from; flags and environment variables override it");
+  auto is_url = [](const std::string& text) {
+    auto urls = client::parse_urls(text);
+    return urls ? std::string() : urls.error().message;
+  };
+  app.add_option("--coordinator", settings.coordinator,
+                 "URL of the coordinator, or comma-separated URLs if the mesh has several")
+      ->check(CLI::Validator(is_url, "URL"))
+      ->required();
+  app.add_option("--token-file", settings.token_file,
+                 "file containing a join or admin token; needed only for the first registration");
+  auto is_node_id = [](const std::string& text) -> std::string {
+    bool is_good = !text.empty() && text.size() <= 64 && std::ranges::all_of(text, is_id_character);
+    return is_good ? "" : "'" + text + "' is not 1 to 64 letters, digits, _ and -";
+  };
+  app.add_option("--node-id", settings.node_id,
+                 "name of this node in the mesh (default: the name stored in the data directory, "
+                 "or the host name on the first start)")
+      ->check(CLI::Validator(is_node_id, "ID"));
+  app.add_option("--region", settings.region,
+                 "region that this machine is in, which tasks can require")
+      ->capture_default_str();
+  app.add_option("--node-type", settings.node_type, "node type to report, which tasks can require")
+      ->check(CLI::IsMember({"compute", "gateway", "storage", "validator", "any"}))
+      ->capture_default_str();
+  app.add_option("--slots", settings.slots,
+                 "maximum number of leases to hold, including tasks that are waiting for a thread "
+                 "(default: 1024)")
+      ->check(CLI::Range(1U, kMaxSlots));
+  app.add_option(
+         "--threads", settings.threads,
+         "maximum number of tasks to run in parallel (default: the number of cores, up to --slots)")
+      ->check(CLI::Range(1U, kMaxSlots));
+  app.add_option("--label", settings.labels,
+                 "label that tasks can require, as KEY=VALUE; can be repeated")
+      ->allow_extra_args(false);
+  app.add_flag("--gpu", settings.gpu, "report that the machine has a GPU");
+  app.add_option("--data-dir", settings.data_dir, "directory for the node's token and caches");
+  app.add_option("--ca-file", settings.ca_file,
+                 "PEM file with certificate authorities to trust in addition to the system's");
+  app.add_option("--bandwidth-mbps", settings.bandwidth_mbps,
+                 "network bandwidth to report to the coordinator, in Mbit/s")
+      ->check(CLI::Range(0.0, 100000.0))
+      ->capture_default_str();
+  app.add_option("--memory-mb", settings.memory_mb,
+                 "total memory for running tasks (default: half of the machine's memory)")
+      ->check(CLI::Range(kMinMemoryMb, std::uint64_t{10'000'000}));
+  app.add_option("--cpu-percent", settings.cpu_percent,
+                 "limit on average CPU usage, as a percentage of all cores")
+      ->check(CLI::Range(1.0, 100.0))
+      ->capture_default_str();
+  app.add_option("--disk-mb", settings.disk_mb,
+                 "disk space for cached modules, inputs and compiled code")
+      ->check(CLI::Range(std::uint64_t{16}, std::uint64_t{100'000'000}))
+      ->capture_default_str();
+  app.add_option("--max-module-mb", settings.max_module_mb,
+                 "maximum size of a module that this node will run")
+      ->check(CLI::Range(1, 1'024))
+      ->capture_default_str();
+  app.add_option("--max-compile-sec", settings.max_compile_sec,
+                 "CPU time limit for compiling one module (default: derived from the module's size "
+                 "and the machine's speed)")
+      ->check(CLI::Range(1, 86'400));
+  app.add_option("--only-when", settings.only_when,
+                 "accept tasks only while a condition holds: idle, mains (not on battery), or "
+                 "local hours such as 22:00-06:30; can be repeated")
+      ->allow_extra_args(false);
+  app.add_option("--fl-data", settings.fl_data,
+                 "training data, as NAME=DIR; federated learning modules can read DIR at "
+                 "/data/NAME, and also at /data if there is only one; can be repeated")
+      ->allow_extra_args(false);
+  app.add_option("--fl-owner", settings.fl_owners,
+                 "owner whose modules may read the training data; can be repeated (default: the "
+                 "owner named default)")
+      ->allow_extra_args(false);
+  app.add_option("--heartbeat-sec", settings.heartbeat_sec, "maximum time between heartbeats")
+      ->check(CLI::Range(1, 3600))
+      ->capture_default_str();
+  app.add_option("--grace-sec", settings.grace_sec,
+                 "time allowed for running tasks to finish on shutdown")
+      ->check(CLI::Range(0, 3600))
+      ->capture_default_str();
+  app.add_option("--max-temperature-c", settings.max_temperature_c,
+                 "stop accepting tasks above this temperature, in degrees Celsius (default: 85)")
+      ->check(CLI::Range(0.0, 150.0));
+  app.add_option("--sensor", settings.sensors,
+                 "temperature sensor to monitor, by chip or sensor name, such as coretemp; can be "
+                 "repeated (default: all reliable sensors)")
+      ->allow_extra_args(false);
+  app.add_option("--max-latency-ms", settings.max_latency_ms,
+                 "stop accepting tasks while heartbeat latency exceeds this value (default: 5000)")
+      ->check(CLI::Range(0.0, 1e6));
+  app.add_option("--max-consecutive-errors", settings.max_consecutive_errors,
+                 "pause after this many consecutive node errors; failures of the tasks themselves "
+                 "do not count (default: 25)")
+      ->check(CLI::Range(1, 1'000'000));
+  app.add_option("--log-level", settings.log_level,
+                 "minimum level of log messages: debug, info, warn or error")
+      ->check(CLI::IsMember({"debug", "info", "warn", "error"}))
+      ->capture_default_str();
+}
+
+Result<TrainingData> training_data(const Settings& settings) {
+  TrainingData data{.directories = {}, .owners = settings.fl_owners};
+  if (data.owners.empty()) data.owners = {"default"};
+  for (const std::string& given : settings.fl_data) {
+    const std::size_t equals = given.find('=');
+    const std::string name = given.substr(0, equals);
+    if (equals == std::string::npos || name.empty() ||
+        !std::ranges::all_of(name, is_id_character)) {
+      return fail(Code::invalid, "--fl-data: '" + given + "' is not NAME=DIR");
+    }
+    const fs::path directory = given.substr(equals + 1);
+    std::error_code error;
+    if (!fs::is_directory(directory, error)) {
+      return fail(Code::invalid, "--fl-data: " + directory.string() + " is not a directory");
+    }
+    data.directories.push_back({.name = "/data/" + name, .path = fs::absolute(directory)});
+  }
+  if (data.directories.size() == 1) {
+    data.directories.push_back({.name = "/data", .path = data.directories.front().path});
+  }
+  return data;
+}
+
+Result<AgentOptions> to_options(const Settings& settings, const Machine& machine) {
+  AgentOptions options;
+  double cores = std::min(machine.cores(), kMaxSlots);
+  double given_cores = cores * settings.cpu_percent / 100;
+  auto slots = settings.slots != 0 ? settings.slots : kDefaultSlots;
+  auto threads = settings.threads != 0 ? settings.threads : static_cast<std::uint32_t>(cores);
+  if (settings.cpu_percent < 100) {
+    threads = std::min(threads, static_cast<std::uint32_t>(std::ceil(given_cores)));
+    options.rest = std::max(threads / given_cores - 1, 0.0);
+  }
+  options.memory_mb = settings.memory_mb != 0 ? settings.memory_mb
+                                              : std::max(machine.memory_mb() / 2, kMinMemoryMb);
+  options.cache_bytes = settings.disk_mb * kMiB / 2;  // the other half is for compiled modules
+  options.heartbeat_interval = std::chrono::seconds(settings.heartbeat_sec);
+  options.grace = std::chrono::seconds(settings.grace_sec);
+  for (const std::string& rule : settings.only_when) {
+    if (auto added = options.schedule.add(rule); !added) {
+      return fail(Code::invalid, "--only-when: " + added.error().message);
+    }
+  }
+
+  options.registration = {
+      .region = settings.region,
+      .node_type = settings.node_type,
+      .capabilities = {.bandwidth_mbps = settings.bandwidth_mbps,
+                       .cpu_cores = static_cast<std::uint32_t>(cores),
+                       .memory_gb = static_cast<double>(options.memory_mb) / 1024,
+                       .gpu_available = settings.gpu},
+      .slots = slots,
+      .threads = std::min(threads, slots),
+      .safety_policy = {.max_temperature_c = settings.max_temperature_c,
+                        .max_latency_ms = settings.max_latency_ms,
+                        .max_consecutive_errors = settings.max_consecutive_errors}};
+  for (const std::string& label : settings.labels) {
+    std::size_t equals = label.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return fail(Code::invalid, "--label: '" + label + "' is not K=V");
+    }
+    options.registration.labels[label.substr(0, equals)] = label.substr(equals + 1);
+  }
+  for (const std::string& data : settings.fl_data) {
+    options.registration.labels["data." + data.substr(0, data.find('='))] = "yes";
+  }
+  return options;
+}
+
+}  // namespace vcp::node

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "vcp/base/result.hpp"
+#include "vcp/node/agent.hpp"
+#include "vcp/node/machine.hpp"
+#include "vcp/node/train.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace vcp::node {
+
+/// The settings of vcp-node. The help texts in declare() describe each one.
+struct Settings {
+  std::string config;
+  std::string coordinator;
+  std::string token_file;
+  std::string node_id;
+  std::string region = "default";
+  std::string node_type = "compute";
+  std::uint32_t slots = 0;    // 0 means 1024
+  std::uint32_t threads = 0;  // 0 means one per core, up to `slots`
+  std::vector<std::string> labels;
+  bool gpu = false;
+  std::string data_dir;
+  std::string ca_file;
+  double bandwidth_mbps = 100;
+  std::uint64_t memory_mb = 0;  // 0 means half of the machine's memory
+  double cpu_percent = 100;
+  std::uint64_t disk_mb = 4096;
+  std::uint64_t max_module_mb = 1024;
+  std::uint32_t max_compile_sec = 0;  ///< 0 derives it from module size and machine speed
+  std::vector<std::string> only_when;
+  std::vector<std::string> fl_data;
+  std::vector<std::string> fl_owners;  // empty means the owner named "default"
+  std::uint32_t heartbeat_sec = 10;
+  std::uint32_t grace_sec = 20;
+  std::optional<double> max_temperature_c;
+  std::vector<std::string> sensors;  // empty means all sensors
+  std::optional<double> max_latency_ms;
+  std::optional<std::uint32_t> max_consecutive_errors;
+  std::string log_level = "info";
+};
+
+/// Declares every setting as an option of the program.
+void declare(CLI::App& app, Settings& settings);
+
+/// Converts the settings to agent options, filling in the defaults for this machine.
+[[nodiscard]] Result<AgentOptions> to_options(const Settings& settings, const Machine& machine);
+
+/// Returns the directories that federated learning modules may read, and the permitted owners.
+[[nodiscard]] Result<TrainingData> training_data(const Settings& settings);
+
+}  // namespace vcp::node

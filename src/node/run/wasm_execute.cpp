@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vcp/node/wasm_execute.hpp"
+
+#include <algorithm>
+
+#include "leases/report_log.hpp"
+
+namespace vcp::node {
+
+namespace {
+
+Status status_of(wasm::Status status) {
+  switch (status) {
+    case wasm::Status::ok:
+      return Status::ok;
+    case wasm::Status::exit_code:
+      return Status::exit_code;
+    case wasm::Status::trap:
+      return Status::trap;
+    case wasm::Status::stack_overflow:
+      return Status::stack_overflow;
+    case wasm::Status::timeout:
+      return Status::timeout;
+    case wasm::Status::out_of_gas:
+      return Status::out_of_gas;
+    case wasm::Status::out_of_memory:
+      return Status::out_of_memory;
+    case wasm::Status::output_too_large:
+      return Status::output_too_large;
+    case wasm::Status::module_invalid:
+      return Status::module_invalid;
+    case wasm::Status::host_failure:
+      return Status::node_error;
+    case wasm::Status::cancelled:
+      return Status::cancelled;
+  }
+  return Status::node_error;
+}
+
+wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& storage) {
+  const Lease& lease = job.lease;
+  wasm::Invocation invocation{
+      .function = lease.function,
+      .args = lease.args,
+      .argv = lease.argv,
+      .env = lease.env,
+      .directories = {job.directories.begin(), job.directories.end()},
+      .files = job.files,
+      .input = job.input,
+      .seed = program_seed(lease.seed ? std::to_string(*lease.seed) : lease.task_id, lease.rank),
+      .limits = {.gas = lease.limits.gas,
+                 .memory_bytes = std::uint64_t{lease.limits.memory_mb} << 20,
+                 .output_bytes = lease.limits.output_bytes,
+                 .time = lease.max_execution_time},
+      .stop = job.stop,
+      .on_log = job.on_log,
+  };
+  if (lease.limits.files_bytes) {
+    invocation.output_directory = {.storage = storage, .bytes = *lease.limits.files_bytes};
+    if (lease.clock_ns) {
+      invocation.output_directory->path = "state";
+      invocation.output_directory->inputs_writable = true;
+      invocation.clock_ns = *lease.clock_ns;
+    }
+  }
+  if (lease.size > 1) {
+    invocation.env.emplace_back("VCP_RANK", std::to_string(lease.rank));
+    invocation.env.emplace_back("VCP_SIZE", std::to_string(lease.size));
+  }
+  return invocation;
+}
+
+/// Returns the module from the cache, compiling it if necessary. Compilation does not count towards
+/// the time limit.
+Result<std::shared_ptr<const wasm::CompiledModule>> ready_module(wasm::ModuleCache& modules,
+                                                                 const Job& job) {
+  if (auto module = modules.find(job.lease.module_id)) return module;
+  job.on_preparing(true);
+  auto module = modules.get(job.lease.module_id, job.module, job.stop);
+  job.on_preparing(false);
+  return module;
+}
+
+/// Reports a failed compilation. A module that is too large for this machine is handed back,
+/// because it may run on another one.
+Report not_compiled(const Job& job, Error error) {
+  if (job.stop.stop_requested()) return {.status = Status::cancelled};
+  const bool invalid = error.code == Code::invalid || error.code == Code::malformed;
+  const bool unfit = error.code == Code::too_large;
+  return {.status = invalid ? Status::module_invalid
+                    : unfit ? Status::handed_back
+                            : Status::node_error,
+          .unfit = unfit,
+          .detail = std::move(error.message)};
+}
+
+/// Returns a source for the concatenated bytes of all files.
+ByteSource bytes_of(std::shared_ptr<const wasm::OutputFiles> files) {
+  std::vector<std::uint64_t> ends;
+  std::uint64_t size = 0;
+  for (std::size_t i = 0; i < files->count(); ++i) ends.push_back(size += files->size(i));
+  return {.size = size,
+          .read = [files = std::move(files), ends = std::move(ends)](
+                      std::uint64_t offset, std::span<char> out) -> Result<std::size_t> {
+            const auto end = std::ranges::upper_bound(ends, offset);
+            if (end == ends.end()) return 0;
+            const auto index = static_cast<std::size_t>(end - ends.begin());
+            return files->read(index, offset - (*end - files->size(index)), out);
+          }};
+}
+
+void add_files(std::shared_ptr<const wasm::OutputFiles> files, Report& report) {
+  for (std::size_t i = 0; i < files->count(); ++i) {
+    report.files.push_back({.path = files->path(i), .size = files->size(i)});
+  }
+  report.file_bytes = bytes_of(std::move(files));
+}
+
+}  // namespace
+
+std::array<std::uint8_t, 32> program_seed(std::string_view source, std::uint32_t rank) {
+  return sha256(std::string(source) + "/" + std::to_string(rank)).bytes;
+}
+
+std::vector<wasm::InputFile> files_of(const Lease& lease,
+                                      std::span<const std::string_view> contents) {
+  std::vector<wasm::InputFile> files;
+  files.reserve(lease.files.size());
+  for (const protocol::LeasedFile& file : lease.files) {
+    const std::string_view content =
+        file.content < contents.size() ? contents[file.content] : std::string_view();
+    const std::size_t offset = std::min<std::uint64_t>(file.offset, content.size());
+    files.push_back({.path = file.path, .bytes = content.substr(offset, file.size)});
+  }
+  return files;
+}
+
+Result<std::vector<ListedFile>> hashed_files(const Report& report) {
+  constexpr std::size_t kPartBytes = 256 << 10;
+  std::vector<ListedFile> files;
+  for (const auto& [path, size] : report.files) {
+    files.push_back({.path = path, .size = size, .sha256 = {}});
+  }
+  FileHasher hasher(std::move(files));
+  std::string part(kPartBytes, '\0');
+  for (std::uint64_t offset = 0; !hasher.done();) {
+    const auto count = report.file_bytes.read(offset, part);
+    if (!count) return std::unexpected(count.error());
+    if (*count == 0) return fail(Code::internal, "an output file is shorter than expected");
+    hasher.update(std::string_view(part).substr(0, *count));
+    offset += *count;
+  }
+  return hasher.take();
+}
+
+Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
+                     std::filesystem::path storage) {
+  return [&engine, &modules, storage = std::move(storage)](const Job& job) -> Report {
+    auto module = ready_module(modules, job);
+    if (!module) return not_compiled(job, std::move(module.error()));
+    wasm::Outcome outcome = engine.execute(**module, invocation_of(job, storage));
+    Report report{
+        .status = status_of(outcome.status),
+        .detail = std::move(outcome.detail),
+        .output = std::move(outcome.output),
+        .exit_code = outcome.exit_code,
+        .gas_used = outcome.gas_used,
+        .execution_time = std::chrono::ceil<std::chrono::milliseconds>(outcome.execution_time)};
+    set_log(report, {.text = std::move(outcome.log),
+                     .cut_at = outcome.log_cut_at,
+                     .omitted = outcome.log_omitted});
+    if (job.lease.clock_ns) report.clock_ns = std::min(outcome.clock_ns, protocol::kMaxClockNs);
+    if (outcome.files) add_files(std::move(outcome.files), report);
+    return report;
+  };
+}
+
+}  // namespace vcp::node

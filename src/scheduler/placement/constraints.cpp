@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <array>
+
+#include "vcp/scheduler/scheduler.hpp"
+
+namespace vcp::scheduler {
+namespace {
+
+bool region(const Node& node, const Constraints& wanted) {
+  return wanted.regions.empty() ||
+         std::ranges::find(wanted.regions, node.registration.region) != wanted.regions.end();
+}
+
+bool node_type(const Node& node, const Constraints& wanted) {
+  const NodeType type = node.registration.type;
+  return !wanted.node_type || *wanted.node_type == NodeType::any || type == NodeType::any ||
+         type == *wanted.node_type;
+}
+
+bool gpu(const Node& node, const Constraints& wanted) {
+  return !wanted.require_gpu || node.registration.capabilities.gpu_available;
+}
+
+bool labels(const Node& node, const Constraints& wanted) {
+  return std::ranges::all_of(wanted.labels, [&node](const auto& label) {
+    const auto found = node.registration.labels.find(label.first);
+    return found != node.registration.labels.end() &&
+           (!label.second || *label.second == found->second);
+  });
+}
+
+bool health(const Node& node, const Constraints& wanted) {
+  return !wanted.min_health_score || node.health_score() >= *wanted.min_health_score;
+}
+
+bool bandwidth(const Node& node, const Constraints& wanted) {
+  return !wanted.min_bandwidth_mbps || node.bandwidth_mbps() >= *wanted.min_bandwidth_mbps;
+}
+
+/// Checks the latency limit. A node that has not measured its latency fails any limit.
+bool latency(const Node& node, const Constraints& wanted) {
+  if (!wanted.max_latency_ms) return true;
+  return node.telemetry && node.telemetry->avg_latency_ms &&
+         *node.telemetry->avg_latency_ms <= *wanted.max_latency_ms;
+}
+
+bool memory(const Node& node, const Constraints& wanted) {
+  return !wanted.min_memory_gb || node.registration.capabilities.memory_gb >= *wanted.min_memory_gb;
+}
+
+bool features(const Node& node, const Constraints& wanted) {
+  return std::ranges::all_of(wanted.features, [&node](const std::string& feature) {
+    return std::ranges::find(node.registration.features, feature) !=
+           node.registration.features.end();
+  });
+}
+
+constexpr std::array<ConstraintCheck, 9> kConstraints{{{"regions", region},
+                                                       {"node_type", node_type},
+                                                       {"require_gpu", gpu},
+                                                       {"labels", labels},
+                                                       {"min_health_score", health},
+                                                       {"min_bandwidth_mbps", bandwidth},
+                                                       {"max_latency_ms", latency},
+                                                       {"min_memory_gb", memory},
+                                                       {"features", features}}};
+
+}  // namespace
+
+std::span<const ConstraintCheck> constraints() { return kConstraints; }
+
+bool meets(const Node& node, const BoxedDefault<Constraints>& wanted) {
+  return wanted.is_default() ||
+         std::ranges::all_of(kConstraints, [&](const ConstraintCheck& constraint) {
+           return constraint.passes(node, *wanted);
+         });
+}
+
+}  // namespace vcp::scheduler

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "ready.hpp"
+#include "vcp/base/id_sequence.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+
+namespace vcp::scheduler {
+
+/// Returns 9 minus the priority, so that higher priorities sort first.
+[[nodiscard]] constexpr std::uint8_t inverse_priority(const TaskSpec& spec) {
+  return static_cast<std::uint8_t>(9 - spec.priority);
+}
+
+struct Queue;
+
+/// The sort key of a queue. Queues are ordered by priority, then by their owner's usage at that
+/// priority, then by the id of their first task, which reflects submission order.
+struct QueueOrder {
+  std::uint8_t inverse_priority = 0;
+  double share = 0;
+  TaskId first;
+  Queue* queue = nullptr;
+
+  friend auto operator<=>(const QueueOrder&, const QueueOrder&) = default;
+};
+
+/// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.
+struct TaskClass {
+  TaskClass(std::string class_key, const TaskSpec& spec, Strategy strategy)
+      : key(std::move(class_key)),
+        memory_mb(spec.memory_mb()),
+        ready(strategy, spec.requirements.constraints) {}
+
+  std::string key;
+  std::uint64_t memory_mb;
+  ReadyNodes ready;            ///< Nodes that could run the tasks now. Valid while `indexed`.
+  bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
+  std::uint64_t tasks = 0;     ///< The number of active tasks.
+  std::uint64_t pending = 0;   ///< The number of queued tasks.
+  std::set<QueueOrder> heads;  ///< The queues that are eligible for placement.
+};
+
+/// An owner's current use of the mesh.
+struct Owner {
+  OwnerPolicy policy;
+  std::uint64_t pending = 0;
+  std::uint64_t running = 0;
+  std::array<double, 10> share{};  ///< Tasks placed divided by weight, by `inverse_priority`.
+  std::set<Queue*> queues;
+  std::map<Digest, std::uint64_t> content_uses;  ///< Reference counts from its active tasks.
+};
+
+/// The properties that all tasks in a queue share.
+struct QueueKey {
+  Owner* owner = nullptr;
+  TaskClass* task_class = nullptr;
+  std::uint8_t inverse_priority = 0;
+  std::uint32_t width = 1;                        ///< Nodes that each task needs at the same time.
+  bool continuing = false;                        ///< The tasks are running and need one more node.
+  std::vector<NodeId> excluded = {};              ///< Nodes that must not get the tasks. Sorted.
+  std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
+
+  friend auto operator<=>(const QueueKey&, const QueueKey&) = default;
+};
+
+/// Pending tasks with the same key, in submission order. A node that cannot run the first task
+/// cannot run any of them.
+struct Queue : QueueKey {
+  explicit Queue(const QueueKey& key) : QueueKey(key) {}
+
+  IdSequence<TaskId> tasks;
+  bool listed = false;  ///< Whether the queue is in its class's `heads`.
+  QueueOrder order;     ///< Its entry in `heads`, if listed.
+};
+
+/// The class and queue of a task.
+struct Place {
+  TaskClass* task_class = nullptr;
+  Queue* queue = nullptr;  ///< Null if the task is not queued.
+};
+
+/// Holds the queues of tasks that are ready for placement, their classes, and each owner's usage.
+class Pending {
+ public:
+  explicit Pending(const Settings& settings) : settings_(settings) {}
+
+  /// Returns the class for `spec` and counts one more task in it. `leave` undoes this.
+  [[nodiscard]] TaskClass* join(const TaskSpec& spec);
+  void leave(TaskClass* task_class);
+
+  [[nodiscard]] Owner& owner(const std::string& name);
+
+  [[nodiscard]] Queue* add(const TaskId& task, const QueueKey& key);
+  void remove(const TaskId& task, Queue* queue);
+
+  /// Adds `tasks` placements to the owner's usage at the given priority.
+  void charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks);
+
+  /// Increments the owner's count of running tasks if `more` is true, and decrements it otherwise.
+  void count_running(Owner& owner, bool more);
+
+  /// Returns the classes that track ready nodes: all with pending tasks, and a few idle ones.
+  [[nodiscard]] const std::vector<TaskClass*>& indexed() const { return indexed_; }
+
+  /// Adds the next unindexed class with pending tasks to `indexed` and returns it, or returns null.
+  [[nodiscard]] TaskClass* take_unindexed();
+
+  /// Returns the number of tasks ahead of `task`, by priority and submission order.
+  [[nodiscard]] std::uint64_t position(const Task& task) const;
+
+ private:
+  void list(Queue& queue);
+  void unlist(Queue& queue);
+  [[nodiscard]] Queue& queue_for(const QueueKey& key);
+  [[nodiscard]] bool may_list(const Queue& queue) const;
+  void drop_idle_classes();
+
+  const Settings& settings_;
+  std::unordered_map<std::string, std::unique_ptr<TaskClass>> classes_;
+  std::map<QueueKey, Queue> queues_;
+  std::unordered_map<std::string, Owner> owners_;
+  std::array<double, 10> level_{};  ///< For each priority, the highest share that was served.
+  std::vector<TaskClass*> indexed_;
+  std::vector<TaskClass*> unindexed_;
+
+  /// Caches the last owner looked up, because consecutive tasks usually have the same owner.
+  std::pair<const std::string, Owner>* last_owner_ = nullptr;
+};
+
+}  // namespace vcp::scheduler

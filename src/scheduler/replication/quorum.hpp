@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "vcp/scheduler/model.hpp"
+
+namespace vcp::scheduler {
+
+/// The state of one rank of a task, based on its results and live leases.
+struct Tally {
+  const NodeResult* winner = nullptr;  ///< The winning result, which may still need verification.
+  std::uint32_t wanted = 0;            ///< The number of additional runs to start.
+  bool cannot_agree = false;           ///< The remaining replicas cannot produce a quorum.
+  bool contested = false;  ///< The results differ and the referee decides; `winner` is arbitrary.
+};
+[[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
+
+/// Returns the first rank that needs another run.
+[[nodiscard]] std::optional<std::uint32_t> next_rank_to_run(const Task& task);
+
+/// Returns whether every rank has enough results to proceed to verification or completion.
+[[nodiscard]] bool all_ranks_have_results(const Task& task);
+
+/// Returns how many nodes the task needs at the same time to start; a gang gets all or none. The
+/// spec is enough to determine this, because `automatic` never chooses a quorum for a gang.
+[[nodiscard]] std::uint32_t width(const TaskSpec& spec);
+
+/// Returns the ranks whose viable results disagree, in ascending order.
+[[nodiscard]] std::vector<std::uint32_t> contested_ranks(const Task& task);
+
+/// Returns whether a task with verification has used all its retries. Such a task continues only if
+/// its failures were on too few different nodes.
+[[nodiscard]] bool is_past_retries(const Task& task);
+
+/// Returns whether results are unconfirmed because they differ in a way that honest engines can.
+[[nodiscard]] bool is_inconclusive(const Task& task);
+
+/// Returns whether the task needs a node that has not tried it, and will fail if none appears soon.
+[[nodiscard]] inline bool is_stalled(const Task& task) {
+  return is_inconclusive(task) || is_past_retries(task);
+}
+
+/// Returns the probability that a node's result is checked. For a trusted node, it decreases with
+/// each consecutive confirmed result (BOINC's adaptive replication) but never reaches zero.
+[[nodiscard]] double spot_check_probability(std::uint32_t valid_in_a_row,
+                                            std::uint32_t trusted_after);
+
+}  // namespace vcp::scheduler

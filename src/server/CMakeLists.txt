@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+# Embed the web page in the executable.
+file(GLOB web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
+     "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
+add_custom_command(
+  OUTPUT web_files.cpp
+  COMMAND "${CMAKE_COMMAND}" -D "FILES=${web_files}" -D OUT=web_files.cpp -P
+          "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
+  DEPENDS ${web_files} "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
+  VERBATIM)
+# A separate library, because a target with a generated source is not compiled until everything
+# that it links has been built.
+add_library(vcp_web_files STATIC "${CMAKE_CURRENT_BINARY_DIR}/web_files.cpp")
+target_include_directories(vcp_web_files PRIVATE system/routes)
+
+# Each feature is in two libraries. `server` has its rules and cannot include HTTP; `rest` has its
+# folder routes/. The program adds daemon/.
+set(routes "/(rest|[a-z_]+/routes)/")
+set(program "/(main\\.cpp$|daemon/)")
+vcp_module(
+  server
+  EXCLUDES "${routes}|${program}"
+  LINKS base model zk wasm2r1cs fl log scheduler store
+  PUBLIC Boost::headers Threads::Threads
+  PRIVATE spdlog::spdlog)
+target_include_directories(vcp_server INTERFACE .)
+
+vcp_module(
+  rest
+  INCLUDES "${routes}"
+  LINKS server wasm circom http
+  PRIVATE vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
+
+vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11)
+if(TARGET PkgConfig::TCMALLOC)
+  target_link_libraries(vcpd PRIVATE PkgConfig::TCMALLOC)
+endif()

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <chrono>
+
+#include "content/routes/content.hpp"
+#include "rest/change_log.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::rest {
+
+using http::Exchange;
+using server::Backup;
+
+namespace {
+
+/// The time a client may take to read one part, about 1 MB. Slow clients block other backups.
+constexpr std::chrono::minutes kMaxPartTime{1};
+
+Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
+  while (true) {
+    const auto part = co_await api.services.backups.read(backup);
+    if (!part) co_return std::unexpected(part.error());
+    if (part->empty()) co_return Result<>{};
+    const Result<> authorized = check_token(api, exchange.request().principal);
+    if (!authorized) co_return authorized;
+    const auto start = std::chrono::steady_clock::now();
+    const Result<> written = co_await exchange.write(*part);
+    if (!written) co_return written;
+    if (std::chrono::steady_clock::now() - start > kMaxPartTime) {
+      co_return fail(Code::timed_out, "the client reads too slowly");
+    }
+  }
+}
+
+}  // namespace
+
+Async<void> get_backup(State& api, Exchange& exchange) {
+  http::Response head{.status = 200, .content_type = "application/x-tar", .body = {}};
+  if (exchange.request().method == http::Method::head) {
+    const Result<> sent = co_await exchange.start(std::move(head), std::nullopt);
+    static_cast<void>(sent);
+    co_return;
+  }
+  const auto backup = co_await api.services.backups.make();
+  if (!backup) {
+    spdlog::warn("cannot make a backup: {}", backup.error().message);
+    Error error = backup.error();
+    co_await send_problem(exchange, std::move(error));
+    co_return;
+  }
+  Result<> sent = co_await exchange.start(std::move(head), std::nullopt);
+  if (sent) sent = co_await send_parts(api, exchange, **backup);
+  // The client detects an incomplete backup by its missing checksum file.
+  if (!sent) spdlog::warn("a backup was aborted: {}", sent.error().message);
+  if (sent) log_change(exchange.request(), "a backup was sent");
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "contents.hpp"
+
+#include <vector>
+
+#include "vcp/base/logging.hpp"
+
+namespace vcp::server {
+
+using store::Table;
+
+namespace {
+
+/// The reference count given to content whose record is unreadable, so that it is never removed.
+constexpr std::uint64_t kUncountable = std::uint64_t{1} << 62;
+
+}  // namespace
+
+// --- Pins
+
+struct Contents::Pins {
+  std::mutex mutex;
+  std::unordered_map<Digest, std::size_t> counts;
+  bool held = false;
+  std::vector<Digest> unused;  // content whose removal the hold deferred
+  Unpinned unpinned;           // empty once the Contents is destroyed
+};
+
+Contents::Pin::Pin(std::shared_ptr<Pins> pins, const Digest& digest)
+    : pins_(std::move(pins)), digest_(digest) {
+  const std::lock_guard lock(pins_->mutex);
+  ++pins_->counts[digest_];
+}
+
+Contents::Pin::~Pin() {
+  if (!pins_) return;
+  const std::lock_guard lock(pins_->mutex);
+  const auto pin = pins_->counts.find(digest_);
+  if (--pin->second > 0) return;
+  pins_->counts.erase(pin);
+  if (pins_->unpinned) pins_->unpinned(digest_);
+}
+
+Contents::Hold::~Hold() {
+  if (!pins_) return;
+  const std::lock_guard lock(pins_->mutex);
+  pins_->held = false;
+  for (const Digest& digest : std::exchange(pins_->unused, {})) {
+    if (pins_->unpinned) pins_->unpinned(digest);
+  }
+}
+
+Contents::Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned)
+    : files_(files), backend_(backend), pins_(std::make_shared<Pins>()) {
+  pins_->unpinned = std::move(unpinned);
+}
+
+Contents::~Contents() {
+  const std::lock_guard lock(pins_->mutex);
+  pins_->unpinned = nullptr;
+}
+
+// --- Files
+
+Result<Contents::Pin> Contents::finish(store::ContentStore::Writer writer) {
+  const std::shared_lock no_removal(removal_);
+  const auto digest = writer.finish();
+  if (!digest) return std::unexpected(digest.error());
+  return Pin(pins_, *digest);
+}
+
+Result<Contents::Pin> Contents::put(std::string_view bytes) {
+  auto writer = files_.create();
+  if (!writer) return std::unexpected(writer.error());
+  if (const auto appended = writer->append(bytes); !appended) {
+    return std::unexpected(appended.error());
+  }
+  return finish(std::move(*writer));
+}
+
+Result<Contents::Pin> Contents::pin(const Digest& digest) {
+  const std::shared_lock no_removal(removal_);
+  const auto size = files_.size(digest);
+  if (!size) return std::unexpected(size.error());
+  return Pin(pins_, digest);
+}
+
+Result<Contents::Pin> Contents::adopt(const std::filesystem::path& file) {
+  const std::shared_lock no_removal(removal_);
+  const auto digest = files_.adopt(file);
+  if (!digest) return std::unexpected(digest.error());
+  return Pin(pins_, *digest);
+}
+
+Result<Contents::Hold> Contents::hold() {
+  const std::unique_lock no_removal(removal_);  // waits for any removal in progress
+  const std::lock_guard lock(pins_->mutex);
+  if (std::exchange(pins_->held, true)) {
+    return fail(Code::conflict, "a backup is already in progress; only one at a time is allowed");
+  }
+  return Hold(pins_);
+}
+
+void Contents::remove_if_unused(const Digest& digest) {
+  if (in_use(digest)) return;  // the common case; avoids blocking uploads
+  const std::unique_lock no_arrival(removal_);
+  if (in_use(digest) || is_held(digest)) return;
+  if (const auto removed = files_.remove(digest); !removed) {
+    spdlog::warn("cannot remove content {}: {}", digest.to_string(), removed.error().message);
+  }
+}
+
+/// Returns whether a hold prevents removal. If so, the content is rechecked when the hold ends.
+bool Contents::is_held(const Digest& digest) {
+  const std::lock_guard lock(pins_->mutex);
+  if (pins_->held) pins_->unused.push_back(digest);
+  return pins_->held;
+}
+
+/// Returns whether the content is pinned or may be referenced, by a pending commit or on disk.
+bool Contents::in_use(const Digest& digest) const {
+  {
+    // Check pins first: a reference is always counted before its pin is released.
+    const std::lock_guard lock(pins_->mutex);
+    if (pins_->counts.contains(digest)) return true;
+  }
+  const std::lock_guard lock(mutex_);
+  // Until a change is durable, a crash may revert to an earlier state that refers to this content.
+  if (fresh_.contains(digest)) return true;
+  const Result<ContentRecord> counted = stored(digest);
+  return !counted || counted->references > 0;
+}
+
+Result<> Contents::remove_all_unused() {
+  std::vector<Digest> all;
+  const Result<> listed = files_.for_each([&all](const Digest& digest) { all.push_back(digest); });
+  for (const Digest& digest : all) remove_if_unused(digest);
+  return listed;
+}
+
+std::optional<std::filesystem::space_info> Contents::disk() const {
+  // Querying the system takes longer than a submission, so the result is cached as long as there
+  // is more free space than could be filled before the next query.
+  constexpr std::uintmax_t kPlenty = std::uintmax_t{8} << 30;
+  constexpr std::chrono::milliseconds kGoodFor{100};
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock(disk_mutex_);
+  if (disk_.available >= kPlenty && now < disk_seen_ + kGoodFor) return disk_;
+  std::error_code unknown;
+  disk_ = std::filesystem::space(files_.directory(), unknown);
+  disk_seen_ = now;
+  if (unknown) {
+    disk_ = {};
+    return std::nullopt;
+  }
+  return disk_;
+}
+
+// --- References
+
+void Contents::refer(store::Batch& batch, std::uint64_t commit, const Digest& digest,
+                     std::uint64_t size) {
+  const std::lock_guard lock(mutex_);
+  ContentRecord counted = record(digest).value_or(ContentRecord{.references = kUncountable});
+  counted.size = size;
+  ++counted.references;
+  write(batch, commit, digest, counted);
+}
+
+Contents::Released Contents::release(store::Batch& batch, std::uint64_t commit,
+                                     const Digest& digest) {
+  const std::lock_guard lock(mutex_);
+  Result<ContentRecord> counted = record(digest);
+  if (!counted) return {};
+  if (counted->references > 0) --counted->references;
+  write(batch, commit, digest, *counted);
+  return {.size = counted->size, .last = counted->references == 0};
+}
+
+void Contents::forget(std::uint64_t commit) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(fresh_, [commit](const auto& entry) { return entry.second.commit <= commit; });
+}
+
+/// Returns the latest record for the content, durable or not. The caller must hold the lock.
+Result<ContentRecord> Contents::record(const Digest& digest) const {
+  if (const auto found = fresh_.find(digest); found != fresh_.end()) return found->second.record;
+  return stored(digest);
+}
+
+Result<ContentRecord> Contents::stored(const Digest& digest) const {
+  const auto bytes = backend_.get(Table::content, digest.view());
+  if (bytes && !*bytes) return ContentRecord{};
+  Result<ContentRecord> counted = bytes ? decode_content(**bytes) : std::unexpected(bytes.error());
+  if (!counted) {
+    spdlog::error("content {} will never be removed, because its references cannot be counted: {}",
+                  digest.to_string(), counted.error().message);
+  }
+  return counted;
+}
+
+void Contents::write(store::Batch& batch, std::uint64_t commit, const Digest& digest,
+                     const ContentRecord& counted) {
+  fresh_.insert_or_assign(digest, Fresh{counted, commit});
+  if (counted.references > 0) {
+    batch.put(Table::content, std::string(digest.view()), encode(counted));
+  } else {
+    batch.erase(Table::content, std::string(digest.view()));
+  }
+}
+
+}  // namespace vcp::server

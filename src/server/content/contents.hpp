@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+#include <unordered_map>
+
+#include "records/records.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/store/backend.hpp"
+#include "vcp/store/content.hpp"
+
+namespace vcp::server {
+
+/// The content store with reference counts. Content is stored first, pinned until the command
+/// that refers to it has been decided, and removed when nothing refers to it any more.
+class Contents {
+  struct Pins;
+
+ public:
+  /// Called on any thread when the last pin of some content is released. Must not block or throw.
+  using Unpinned = std::function<void(const Digest&)>;
+
+  Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned = {});
+  ~Contents();
+
+  /// Prevents one content file from being removed while the pin exists. May outlive the Contents.
+  class Pin {
+   public:
+    Pin(Pin&& other) noexcept = default;
+    Pin& operator=(Pin&&) = delete;
+    ~Pin();
+
+    [[nodiscard]] const Digest& digest() const { return digest_; }
+
+   private:
+    friend class Contents;
+    Pin(std::shared_ptr<Pins> pins, const Digest& digest);
+
+    std::shared_ptr<Pins> pins_;
+    Digest digest_;
+  };
+
+  /// Prevents all content, referenced or not, from being removed while the hold exists. May
+  /// outlive the Contents.
+  class Hold {
+   public:
+    Hold(Hold&& other) noexcept = default;
+    Hold& operator=(Hold&&) = delete;
+    ~Hold();
+
+   private:
+    friend class Contents;
+    explicit Hold(std::shared_ptr<Pins> pins) : pins_(std::move(pins)) {}
+
+    std::shared_ptr<Pins> pins_;
+  };
+
+  // These methods are thread-safe, but may block on disk I/O.
+
+  /// Takes a hold on all content. Fails with `conflict` while another hold exists.
+  [[nodiscard]] Result<Hold> hold();
+
+  [[nodiscard]] Result<store::ContentStore::Writer> create() { return files_.create(); }
+  [[nodiscard]] Result<Pin> finish(store::ContentStore::Writer writer);
+  [[nodiscard]] Result<Pin> put(std::string_view bytes);
+
+  /// Pins existing content. Fails with `not_found` if there is none.
+  [[nodiscard]] Result<Pin> pin(const Digest& digest);
+
+  /// See ContentStore::new_path and ContentStore::adopt.
+  [[nodiscard]] std::filesystem::path new_path() { return files_.new_path(); }
+  [[nodiscard]] Result<Pin> adopt(const std::filesystem::path& file);
+
+  [[nodiscard]] const store::ContentStore& files() const { return files_; }
+
+  /// Returns the disk's size and free space, if the system reports them.
+  [[nodiscard]] std::optional<std::filesystem::space_info> disk() const;
+
+  /// Removes the file if it is certain that nothing refers to it or pins it.
+  void remove_if_unused(const Digest& digest);
+
+  /// Calls `remove_if_unused` for every file.
+  [[nodiscard]] Result<> remove_all_unused();
+
+  // Only the writer may call the following methods.
+
+  /// Adds a reference, in the batch of commit `commit`.
+  void refer(store::Batch& batch, std::uint64_t commit, const Digest& digest, std::uint64_t size);
+
+  struct Released {
+    std::uint64_t size = 0;
+    bool last = false;  ///< the file can be removed once the commit is durable
+  };
+
+  /// Removes a reference.
+  [[nodiscard]] Released release(store::Batch& batch, std::uint64_t commit, const Digest& digest);
+
+  /// Drops cached counts of commits up to `commit`, which can now be read from the store.
+  void forget(std::uint64_t commit);
+
+ private:
+  struct Fresh {
+    ContentRecord record;
+    std::uint64_t commit;
+  };
+
+  [[nodiscard]] bool in_use(const Digest& digest) const;
+  [[nodiscard]] bool is_held(const Digest& digest);
+  [[nodiscard]] Result<ContentRecord> record(const Digest& digest) const;
+  [[nodiscard]] Result<ContentRecord> stored(const Digest& digest) const;
+  void write(store::Batch& batch, std::uint64_t commit, const Digest& digest,
+             const ContentRecord& record);
+
+  store::ContentStore& files_;
+  const store::Backend& backend_;
+
+  std::shared_ptr<Pins> pins_;
+  mutable std::mutex mutex_;
+  std::unordered_map<Digest, Fresh> fresh_;  // counts that may not be in the store yet
+  std::shared_mutex removal_;                // shared to add content, exclusive to remove it
+
+  mutable std::mutex disk_mutex_;  // guards the cached result of `disk`
+  mutable std::filesystem::space_info disk_{};
+  mutable std::chrono::steady_clock::time_point disk_seen_;
+};
+
+}  // namespace vcp::server

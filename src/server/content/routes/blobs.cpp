@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "content.hpp"
+#include "rest/catalogs.hpp"
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "rest/routes.hpp"
+#include "retention/deletion.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using http::Role;
+using server::Blob;
+using server::Coordinator;
+using server::Created;
+using server::StoredResponse;
+
+namespace {
+
+std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }
+
+/// A blob as shown in a list. Unlike the blob itself, this changes as the blob is used.
+struct ListedBlob {
+  Blob blob;
+  server::Holding holding;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ListedBlob& r) {
+  visit(r.blob.digest, {.name = "blob_id"});
+  visit(r.blob.owner, {.name = "owner", .schema = "Owner"});
+  visit(r.blob.size, {.name = "size", .help = "In bytes."});
+  visit(r.blob.created_at, {.name = "created_at", .help = "When it was first uploaded."});
+  visit(r.holding.used_at, {.name = "used_at", .help = "When it was last uploaded or used."});
+  visit(server::is_in_use(r.holding),
+        {.name = "in_use",
+         .help = "Whether any of the owner's tasks, ended or not, or other resources refer to this "
+                 "content. If so, deleting the blob does not free any space yet."});
+  visit(
+      server::is_orphaned(r.holding),
+      {.name = "orphaned",
+       .help =
+           "Whether tasks have used it since its last upload, and all of them have been deleted."});
+}
+
+struct Readable {
+  Digest digest;
+  std::uint64_t size;
+  std::vector<std::pair<std::string, std::string>> headers = {};
+};
+
+/// Finds the blob named in the path, if the caller may see it. A node may instead read any content
+/// that one of its leases needs.
+Async<Result<Readable>> find_readable_blob(State& api, const http::Request& request) {
+  if (request.principal.role != Role::node) {
+    const auto blob = find_in_path(api.views().blobs, request, "blob");
+    if (!blob) co_return std::unexpected(blob.error());
+    co_return Readable{.digest = (*blob)->digest,
+                       .size = (*blob)->size,
+                       .headers = {last_modified((*blob)->created_at)}};
+  }
+  const auto digest = Digest::parse(request.param("id"));
+  if (!digest) co_return not_found("blob");
+  const auto held = co_await holds_lease_for(api, request.principal.subject, *digest);
+  if (!held) co_return std::unexpected(held.error());
+  if (!*held) co_return not_found("blob");
+  const auto size = api.coordinator().contents().files().size(*digest);
+  if (!size) co_return std::unexpected(unreadable(size.error()));
+  co_return Readable{.digest = *digest, .size = *size};
+}
+
+Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
+  CheckPart anything = [](std::string_view) { return Result<>(); };
+  const auto received = co_await receive_content(api, exchange, exchange.request().principal.owner,
+                                                 std::move(anything));
+  if (!received) co_return std::unexpected(received.error());
+  const Digest& digest = received->pin.digest();
+  const auto idempotency_key = idempotency_key_of(exchange.request(), digest);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  Blob blob{.digest = digest,
+            .owner = exchange.request().principal.owner,
+            .size = received->size,
+            .created_at = api.now()};
+  Coordinator::Command<Coordinator::Render> record =
+      [blob = std::move(blob)](
+          Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
+    const auto known = transaction.views.blobs.find(blob.owner, blob.digest);
+    StoredResponse answer{.status = known ? 200U : 201U,
+                          .body = render(known ? *known : blob),
+                          .subject = blob.digest.to_string()};
+    if (known) {
+      transaction.renew_blob(blob);
+    } else {
+      const Result<> may = transaction.views.may_store(blob.owner, {blob.digest, blob.size}, 1);
+      if (!may) return std::unexpected(may.error());
+      transaction.put_blob(std::move(blob));
+    }
+    return [answer = std::move(answer)] { return answer; };
+  };
+  const http::Principal& who = exchange.request().principal;
+  Coordinator::Creation creation{
+      .token = token_of(who),
+      .idempotency_key = *idempotency_key,
+      .command = std::move(record),
+      .still_exists = exists_in_catalog(&server::Views::blobs, who.owner)};
+  co_return co_await api.coordinator().create(std::move(creation));
+}
+
+using BlobPtr = server::Catalog<Blob>::Ptr;
+
+/// Finds `owner`'s blob named in the path. Never falls back to another owner's, even for an
+/// administrator.
+Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::string_view owner) {
+  const auto digest = Digest::parse(request.param("id"));
+  if (!digest || !can_see(request.principal, owner)) return not_found("blob");
+  BlobPtr blob = api.views().blobs.find(std::string(owner), *digest);
+  if (!blob) return not_found("blob");
+  return blob;
+}
+
+/// Finds the caller's own blob and marks it as just uploaded.
+Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) {
+  if (request.principal.role == Role::reader) {
+    co_return fail(Code::forbidden, "a reader cannot renew a blob");
+  }
+  const auto found = find_blob_of(api, request, request.principal.owner);
+  if (!found) co_return found;
+  Coordinator::Command<BlobPtr> renew =
+      [blob = *found](Coordinator::Transaction& transaction) -> Result<BlobPtr> {
+    if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
+    transaction.renew_blob(*blob);
+    return blob;
+  };
+  co_return co_await api.coordinator().apply(std::move(renew));
+}
+
+}  // namespace
+
+std::vector<Schema> blob_schemas() {
+  return {{"ListedBlob", response_schema("", ListedBlob{})},
+          {"BlobList", list_schema("ListedBlob", "By owner and hash.")}};
+}
+
+Async<Handled> list_blobs(State& api, http::Request& request) {
+  std::function<Result<std::string>(const Blob&)> shown = [&api](const Blob& blob) {
+    const ListedBlob listed{blob, api.views().usage.holding(blob.owner, blob.digest)};
+    return protocol::to_json(listed, Empty::written);
+  };
+  return list_catalog(api, request, api.views().blobs, std::move(shown));
+}
+
+Async<void> post_blob(State& api, http::Exchange& exchange) {
+  const auto created = co_await create_blob(api, exchange);
+  if (!created) {
+    co_await send_problem(exchange, created.error());
+    co_return;
+  }
+  http::Response response = created_response(*created, "/api/v1/blobs/");
+  const Result<> sent = co_await exchange.respond(std::move(response));
+  static_cast<void>(sent);
+}
+
+Async<Handled> get_blob(State& api, http::Request& request) {
+  const auto query = Query::parse_if_named(request, "renew");
+  if (!query) co_return std::unexpected(query.error());
+  const auto renew = query->flag("renew");
+  if (!renew) co_return std::unexpected(renew.error());
+  auto blob = find_in_path(api.views().blobs, request, "blob");
+  if (*renew) blob = co_await renew_own_blob(api, request);
+  if (!blob) co_return std::unexpected(blob.error());
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+  http::Response response = json_response(render(**blob));
+  response.headers.push_back(last_modified((*blob)->created_at));
+  co_return response;
+}
+
+Async<void> get_blob_content(State& api, http::Exchange& exchange) {
+  const auto content = co_await find_readable_blob(api, exchange.request());
+  if (!content) {
+    co_await send_problem(exchange, content.error());
+    co_return;
+  }
+  ContentHead head{.media_type = kBytes, .headers = content->headers};
+  co_await send_content(api, exchange, content->digest, content->size, std::move(head));
+}
+
+Async<Handled> delete_blob(State& api, http::Request& request) {
+  const auto query = Query::parse_if_named(request, "owner");
+  if (!query) co_return std::unexpected(query.error());
+  const auto owner = query->find("owner");
+  const auto blob =
+      owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
+  if (!blob) co_return std::unexpected(blob.error());
+  Coordinator::Command<bool> erase =
+      [blob = *blob](Coordinator::Transaction& transaction) -> Result<bool> {
+    if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
+    if (transaction.scheduler.uses_content(blob->owner, blob->digest)) {
+      return fail(Code::conflict, "unfinished tasks need this blob");
+    }
+    transaction.erase_blob(*blob);
+    return true;
+  };
+  const auto erased = co_await api.coordinator().apply(std::move(erase));
+  if (!erased) co_return std::unexpected(erased.error());
+  co_return no_content();
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "content.hpp"
+
+#include <algorithm>
+
+#include "rest/responses.hpp"
+#include "vcp/base/http_date.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/http/conditions.hpp"
+
+namespace vcp::rest {
+
+using http::Exchange;
+using http::Response;
+
+namespace {
+
+constexpr std::size_t kPart = 256 * 1024;
+
+/// Content up to this size is read and verified in full before any of it is sent.
+constexpr std::uint64_t kCheckedBytes = 4 << 20;
+
+std::unexpected<Error> damaged(const Digest& digest) {
+  return fail(Code::corrupt, "the content " + digest.to_string() + " is damaged on disk");
+}
+
+/// Reads and verifies small content. For large content, only checks that the file is long enough,
+/// and returns an empty string.
+Result<std::string> open_content(const store::ContentStore& files, const StoredBytes& wanted) {
+  if (wanted.size <= kCheckedBytes) {
+    auto bytes = files.read(wanted.content, wanted.offset, wanted.size);
+    if (bytes && sha256(*bytes) != wanted.sha256) return damaged(wanted.content);
+    return bytes;
+  }
+  const auto present = files.size(wanted.content);
+  if (!present) return std::unexpected(present.error());
+  if (*present < wanted.offset + wanted.size) return damaged(wanted.content);
+  return std::string();
+}
+
+/// Converts a read error as `unreadable` does, except that missing content without any references
+/// is reported as deleted: that happened during the request.
+Error deleted_or_unreadable(State& api, const Digest& content, Error error) {
+  if (error.code == Code::not_found) {
+    const auto references = api.views().store.get(store::Table::content, content.view());
+    if (references && !*references)
+      return fail(Code::not_found, "the content has just been deleted").error();
+  }
+  return unreadable(std::move(error));
+}
+
+/// Returns the status and headers of a response that carries the full content.
+Response whole_head(const ContentHead& content, const Digest& digest) {
+  Response head{
+      .status = 200, .content_type = content.media_type, .body = {}, .headers = content.headers};
+  head.headers.emplace_back("Accept-Ranges", "bytes");
+  head.headers.emplace_back("ETag", "\"" + digest.hex() + "\"");
+  return head;
+}
+
+/// Returns whether to honour the Range header: only for GET, and only if any If-Range matches.
+bool wants_range(const http::Request& request, const Response& head) {
+  if (request.method != http::Method::get || !request.has_header("Range")) return false;
+  if (!request.has_header("If-Range")) return true;
+  const std::string_view known = request.header("If-Range");
+  return std::ranges::any_of(head.headers, [known](const auto& header) {
+    return (header.first == "ETag" || header.first == "Last-Modified") && header.second == known;
+  });
+}
+
+/// Returns the byte range to send, and turns `head` into a 206 if the request asks for a range.
+/// Fails if that range is not satisfiable.
+Result<http::ByteRange> choose_range(const http::Request& request, std::uint64_t size,
+                                     Response& head) {
+  if (!wants_range(request, head)) return http::ByteRange{.offset = 0, .length = size};
+  const auto range = http::parse_range(request.header("Range"), size);
+  if (!range) return std::unexpected(range.error());
+  if (!*range) return http::ByteRange{.offset = 0, .length = size};
+  const auto [offset, length] = **range;
+  head.status = 206;
+  head.headers.emplace_back("Content-Range", "bytes " + std::to_string(offset) + "-" +
+                                                 std::to_string(offset + length - 1) + "/" +
+                                                 std::to_string(size));
+  return **range;
+}
+
+Async<void> refuse_range(Exchange& exchange, std::uint64_t size) {
+  Response response = http::range_not_satisfiable(size);
+  const Result<> sent = co_await exchange.respond(std::move(response));
+  static_cast<void>(sent);  // a failure only means that the client has disconnected
+}
+
+}  // namespace
+
+std::pair<std::string, std::string> last_modified(Time time) {
+  return {"Last-Modified", to_http_date(std::chrono::floor<std::chrono::seconds>(time))};
+}
+
+Error unreadable(Error error) {
+  if (error.code == Code::io) spdlog::error("{}", error.message);
+  if (error.code != Code::not_found && error.code != Code::corrupt) return error;
+  error.code = Code::corrupt;
+  spdlog::error("{}", error.message);
+  error.message += ". Uploading the same bytes again, as a module or a blob, repairs it";
+  return error;
+}
+
+Async<void> send_content(State& api, Exchange& exchange, Digest digest, std::uint64_t size,
+                         ContentHead content) {
+  const StoredBytes whole{.content = digest, .size = size, .sha256 = digest};
+  co_await send_content(api, exchange, whole, std::move(content));
+}
+
+Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, ContentHead content) {
+  const auto [digest, start, size, hash] = wanted;
+  server::Pool& pool = api.coordinator().pools().quick;
+  std::move_only_function<Result<std::string>()> open = [&api, &wanted] {
+    return open_content(api.coordinator().contents().files(), wanted);
+  };
+  auto bytes = co_await pool.run(std::move(open));
+  if (!bytes) {
+    Error error = deleted_or_unreadable(api, wanted.content, bytes.error());
+    co_await send_problem(exchange, std::move(error));
+    co_return;
+  }
+  if (size <= kCheckedBytes) {
+    co_await send_bytes(exchange, std::move(*bytes), hash, std::move(content));
+    co_return;
+  }
+
+  Response head = whole_head(content, hash);
+  if (auto instead = http::check_preconditions(exchange.request(), head)) {
+    const Result<> sent = co_await exchange.respond(std::move(*instead));
+    static_cast<void>(sent);
+    co_return;
+  }
+  const auto range = choose_range(exchange.request(), size, head);
+  if (!range) {
+    co_await refuse_range(exchange, size);
+    co_return;
+  }
+  std::uint64_t offset = start + range->offset;
+  std::uint64_t left = range->length;
+  const bool whole = left == size;
+  Sha256 sent_so_far;
+  const Result<> started = co_await exchange.start(std::move(head), left);
+  if (!started) co_return;
+  // If we stop early, the client notices that the body is shorter than its Content-Length.
+  while (left > 0 && check_token(api, exchange.request().principal)) {
+    std::move_only_function<Result<std::string>()> read = [&api, digest, offset, left] {
+      const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
+      return api.coordinator().contents().files().read(digest, offset, length);
+    };
+    const auto part = co_await pool.run(std::move(read));
+    // The header has been sent, so an error can only be signalled by truncating the body.
+    if (!part || part->empty()) co_return;
+    offset += part->size();
+    left -= part->size();
+    if (whole) sent_so_far.update(*part);
+    if (whole && left == 0 && sent_so_far.finish() != hash) {
+      spdlog::error("{}: withholding its last part", damaged(digest).error().message);
+      co_return;
+    }
+    const Result<> written = co_await exchange.write(*part);
+    if (!written) co_return;
+  }
+}
+
+Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, ContentHead content) {
+  Response response = whole_head(content, digest);
+  if (auto instead = http::check_preconditions(exchange.request(), response)) {
+    const Result<> sent = co_await exchange.respond(std::move(*instead));
+    static_cast<void>(sent);
+    co_return;
+  }
+  const auto range = choose_range(exchange.request(), bytes.size(), response);
+  if (!range) {
+    co_await refuse_range(exchange, bytes.size());
+    co_return;
+  }
+  response.body = bytes.substr(range->offset, range->length);
+  const Result<> sent = co_await exchange.respond(std::move(response));
+  static_cast<void>(sent);
+}
+
+Result<> check_storage(State& api, const std::string& owner, std::string_view bytes) {
+  if (const Result<> room = api.coordinator().has_room(bytes.size()); !room) return room;
+  const Result<> may = api.views().may_store(owner, bytes.size());
+  // Stored content does not count twice, but hashing is only worthwhile if the size check failed.
+  if (may || bytes.empty()) return may;
+  return api.views().may_store(owner, server::StoredFile{sha256(bytes), bytes.size()});
+}
+
+Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, std::string owner,
+                                               CheckPart check) {
+  server::Pool& pool = api.coordinator().pools().quick;
+  std::move_only_function<Result<store::ContentStore::Writer>()> open = [&api] {
+    return api.coordinator().contents().create();
+  };
+  auto writer = co_await pool.run(std::move(open));
+  if (!writer) co_return std::unexpected(writer.error());
+  while (true) {
+    const auto part = co_await exchange.read();
+    if (!part) co_return std::unexpected(part.error());
+    const Result<> authorized = check_token(api, exchange.request().principal);
+    if (!authorized) co_return std::unexpected(authorized.error());
+    // Checking and writing a part only touch memory, so they are not worth a trip to the pool.
+    if (const Result<> fine = check(*part); !fine) co_return std::unexpected(fine.error());
+    if (part->empty()) break;
+    // Earlier parts have already been deducted from the free space.
+    const Result<> room = api.coordinator().has_room(part->size());
+    if (!room) co_return std::unexpected(room.error());
+    const Result<> may = api.views().may_receive(owner, writer->size() + part->size());
+    if (!may) co_return std::unexpected(may.error());
+    const Result<> appended = writer->append(*part);
+    if (!appended) co_return std::unexpected(appended.error());
+  }
+  const std::uint64_t size = writer->size();
+  std::move_only_function<Result<server::Contents::Pin>()> finish = [&api, &writer] {
+    return api.coordinator().contents().finish(std::move(*writer));
+  };
+  auto pin = co_await pool.run(std::move(finish));
+  if (!pin) co_return std::unexpected(pin.error());
+  const Result<> fits = api.views().may_store(owner, server::StoredFile{pin->digest(), size});
+  if (!fits) co_return std::unexpected(fits.error());
+  co_return ReceivedContent{.pin = std::move(*pin), .size = size};
+}
+
+Async<void> send_problem(Exchange& exchange, Error error) {
+  Response response = http::problem(error);
+  const Result<> sent = co_await exchange.respond(std::move(response));
+  static_cast<void>(sent);
+}
+
+Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest) {
+  server::Coordinator::Command<bool> ask = [node = NodeId{std::move(node)},
+                                            digest](server::Coordinator::Transaction& transaction) {
+    return Result<bool>(transaction.scheduler.needs_content(node, digest));
+  };
+  co_return co_await api.coordinator().apply(std::move(ask));
+}
+
+Async<Result<std::string>> read_payload(State& api, const model::Payload& payload) {
+  if (!payload.content) co_return payload.bytes;
+  std::move_only_function<Result<std::string>()> read = [&api, digest = *payload.content] {
+    return api.coordinator().contents().files().read(digest);
+  };
+  auto bytes = co_await api.coordinator().pools().quick.run(std::move(read));
+  if (!bytes)
+    co_return std::unexpected(deleted_or_unreadable(api, *payload.content, bytes.error()));
+  co_return bytes;
+}
+
+}  // namespace vcp::rest

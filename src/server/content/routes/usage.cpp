@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reports storage usage to owners and administrators.
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "rest/responses.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+namespace {
+
+using server::Usage;
+
+/// Returns the usage of each owner that the caller may see, always including the caller's own.
+Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
+  const Usage& usage = api.views().usage;
+  Usage::ByOwner shown;
+  if (who.role == http::Role::admin) shown = usage.all();
+  shown.try_emplace(who.owner, usage.of(who.owner));
+  return shown;
+}
+
+/// An owner's storage usage and limit.
+struct UsageResponse {
+  std::string_view owner = {};
+  std::uint64_t stored = 0;
+  std::optional<std::uint64_t> most = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const UsageResponse& r) {
+  visit(r.owner, {.name = "owner", .schema = "Owner"});
+  visit(
+      r.stored,
+      {.name = "stored_bytes",
+       .help =
+           "Uploads, models, and the inputs and outputs of tasks. Identical content counts once."});
+  visit(r.most, {.name = "max_stored_bytes", .help = "null if there is no limit."});
+}
+
+}  // namespace
+
+std::vector<Schema> usage_schemas() {
+  return {{"Usage", response_schema("", UsageResponse{})}, {"UsageList", list_schema("Usage")}};
+}
+
+Async<Handled> list_usage(State& api, http::Request& request) {
+  const auto query = Query::parse(request, {kLimitName, kCursorName});
+  if (!query) co_return std::unexpected(query.error());
+  const auto asked = page_of(*query);
+  if (!asked) co_return std::unexpected(asked.error());
+  const Usage::ByOwner all = visible_usage(api, request.principal);
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+
+  std::string items;
+  std::optional<std::string> next;
+  std::string last;
+  std::size_t count = 0;
+  json::Writer writer(items);
+  writer.begin_array();
+  for (auto at = asked->cursor ? all.upper_bound(*asked->cursor) : all.begin(); at != all.end();
+       ++at) {
+    if (count++ == asked->limit) {
+      next = last;
+      break;
+    }
+    const auto& [owner, bytes] = *at;
+    const std::uint64_t most = api.views().policy(owner).max_stored_bytes;
+    last = owner;
+    UsageResponse response{.owner = owner, .stored = bytes};
+    if (most != UINT64_MAX) response.most = most;
+    protocol::write_value(writer, response, Text::any, Empty::written);
+  }
+  writer.end_array();
+  co_return list_response(request, std::move(items), next);
+}
+
+void append_usage_metrics(State& api, const http::Principal& who, std::string& text) {
+  text += "# HELP vcp_stored_bytes Content on disk, by owner\n# TYPE vcp_stored_bytes gauge\n";
+  for (const auto& [owner, bytes] : visible_usage(api, who)) {
+    text += "vcp_stored_bytes{owner=\"" + owner + "\"} " + std::to_string(bytes) + "\n";
+  }
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "vcp/base/hash.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/store/backend.hpp"
+
+namespace vcp::server {
+
+/// One owner's references to one content file.
+struct Holding {
+  std::uint64_t size = 0;
+  std::uint64_t references = 0;  ///< 0 if the owner does not have the content
+  Time used_at = {};             ///< the last upload or use
+  bool uploaded = false;         ///< uploaded as a blob and not used since
+};
+
+/// Tracks how many bytes of content each owner stores: uploads, models, and task inputs and
+/// outputs. Content counts once per owner, however many of the owner's records refer to it. The
+/// totals are in memory; the holdings are in the store.
+class Usage {
+ public:
+  using ByOwner = std::map<std::string, std::uint64_t, std::less<>>;
+
+  explicit Usage(const store::Backend& backend) : backend_(backend) {}
+
+  // Thread-safe.
+
+  [[nodiscard]] std::uint64_t of(std::string_view owner) const;
+  [[nodiscard]] ByOwner all() const;
+
+  /// Returns the holding as of the latest commit, durable or not. May read from the store.
+  [[nodiscard]] Holding holding(std::string_view owner, const Digest& digest) const;
+
+  // Only for the writer.
+
+  /// Reads the totals from the store, and discards all changes that have not been written to it.
+  [[nodiscard]] Result<> load();
+
+  /// Updates a holding in the batch of commit `commit`, and adjusts the owner's total.
+  void put(store::Batch& batch, std::uint64_t commit, const std::string& owner,
+           const Digest& digest, const Holding& before, const Holding& after);
+
+  /// Adds the totals that have changed since the last call to the batch.
+  void record(store::Batch& batch);
+
+  /// Drops cached holdings of commits up to `commit`, which can now be read from the store.
+  void forget(std::uint64_t commit);
+
+ private:
+  struct Fresh {
+    Holding holding;
+    std::uint64_t commit;
+  };
+
+  const store::Backend& backend_;
+  mutable std::mutex mutex_;
+  ByOwner bytes_;
+  std::set<std::string> changed_;
+  std::unordered_map<std::string, Fresh> fresh_;  // by key; may not be in the store yet
+};
+
+}  // namespace vcp::server

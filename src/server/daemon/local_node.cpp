@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "local_node.hpp"
+
+#include <algorithm>
+
+#include "nodes/node_protocol.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/system/cgroup.hpp"
+#include "vcp/node/wasm_execute.hpp"
+#include "vcp/wasm/self_test.hpp"
+
+namespace vcp::daemon {
+
+using model::TaskPtr;
+using server::Coordinator;
+
+namespace {
+
+constexpr std::size_t kPart = 1 << 20;
+
+node::Settlement to_settlement(const Result<TaskPtr>& settled) {
+  return settled ? node::Settlement::accepted : protocol::settlement_of(settled.error().code);
+}
+
+/// Reads the files of a report on the thread pool.
+class FilesOfReport final : public server::IncomingBytes {
+ public:
+  FilesOfReport(Coordinator& coordinator, const ByteSource& files)
+      : coordinator_(coordinator), files_(files) {}
+
+  Async<Result<std::string_view>> next() override {
+    if (offset_ == files_.size) co_return std::string_view();
+    part_.resize(std::min<std::uint64_t>(kPart, files_.size - offset_));
+    std::move_only_function<Result<std::size_t>()> read = [this] {
+      return files_.read(offset_, part_);
+    };
+    const auto count = co_await coordinator_.pools().quick.run(std::move(read));
+    if (!count) co_return std::unexpected(count.error());
+    offset_ += *count;
+    co_return std::string_view(part_).substr(0, *count);
+  }
+
+ private:
+  Coordinator& coordinator_;
+  const ByteSource& files_;
+  std::uint64_t offset_ = 0;
+  std::string part_;
+};
+
+}  // namespace
+
+// --- The link
+
+Async<Result<std::string>> LocalLink::register_node(const node::Registration& registration) {
+  Coordinator::Command<bool> command =
+      [node = server::to_registration(registration, "default"), leaving = registration.leaving](
+          Coordinator::Transaction& transaction) mutable -> Result<bool> {
+    const bool again = transaction.scheduler.find_node(node.id) != nullptr;
+    auto registered = transaction.scheduler.register_node(transaction.now, std::move(node), again);
+    if (registered && leaving) {
+      registered = transaction.scheduler.set_offline(transaction.now, (*registered)->id());
+    }
+    if (!registered) return std::unexpected(registered.error());
+    // Only this process may act as this node, so revoke any token that was issued for its name.
+    const auto token = transaction.views.tokens.find_for_node((*registered)->id());
+    if (token) transaction.erase_token(token->id);
+    return true;
+  };
+  const auto registered = co_await coordinator_.apply(std::move(command));
+  if (!registered) co_return std::unexpected(registered.error());
+  co_return node_.value;
+}
+
+Async<Result<node::HeartbeatReply>> LocalLink::heartbeat(const node::Heartbeat& beat) {
+  co_return co_await server::handle_heartbeat(coordinator_, node_, beat);
+}
+
+Async<Result<std::vector<node::Lease>>> LocalLink::lease(std::uint32_t max,
+                                                         std::chrono::seconds wait) {
+  const auto offers = co_await coordinator_.lease(node_, max, wait);
+  if (!offers) co_return std::unexpected(offers.error());
+  auto inputs = co_await server::read_inputs(coordinator_, *offers);
+  std::vector<node::Lease> leases;
+  const Time now = coordinator_.clock().now();
+  for (std::size_t i = 0; i < offers->size(); ++i) {
+    const scheduler::Offer& offer = (*offers)[i];
+    leases.push_back(
+        server::to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(inputs[i])));
+  }
+  co_return leases;
+}
+
+Async<Result<std::vector<node::Settlement>>> LocalLink::report(
+    std::span<const node::Report> reports) {
+  using Prepared = std::vector<Result<server::PreparedReport>>;
+  using Settled = std::vector<Result<TaskPtr>>;
+  Prepared prepared;
+  for (const node::Report& each : reports) {
+    auto ready = co_await prepare(each);
+    prepared.push_back(std::move(ready));
+  }
+
+  const Prepared* const all = &prepared;
+  Coordinator::Command<Settled> command = [all](Coordinator::Transaction& transaction) {
+    Settled settled;
+    for (const auto& each : *all) {
+      if (each) {
+        settled.push_back(transaction.report(each->report));
+      } else {
+        settled.emplace_back(std::unexpected(each.error()));
+      }
+    }
+    return Result<Settled>(std::move(settled));
+  };
+  const auto settled = co_await coordinator_.apply(std::move(command));
+  if (!settled) co_return std::unexpected(settled.error());
+  std::vector<node::Settlement> settlements;
+  std::ranges::transform(*settled, std::back_inserter(settlements), to_settlement);
+  co_return settlements;
+}
+
+Async<Result<std::vector<node::FollowedLog>>> LocalLink::share_logs(
+    std::vector<node::LogPart> parts, std::chrono::seconds wait) {
+  co_return co_await coordinator_.live_logs().exchange(node_, std::move(parts), wait);
+}
+
+Async<Result<server::PreparedReport>> LocalLink::prepare(const node::Report& report) {
+  if (report.files.empty()) {
+    co_return co_await server::prepare_report(coordinator_, node_, report);
+  }
+  FilesOfReport bytes(coordinator_, report.file_bytes);
+  auto files = co_await server::receive_files(coordinator_, node_, report, bytes);
+  if (!files) co_return std::unexpected(files.error());
+  std::optional<server::ReceivedFiles> received(std::move(*files));
+  co_return co_await server::prepare_report(coordinator_, node_, report, std::move(received));
+}
+
+Async<Result<>> LocalLink::download(const Digest& id, const node::ByteSink& sink) {
+  std::uint64_t offset = 0;
+  while (true) {
+    std::move_only_function<Result<std::string>()> read = [this, &id, offset] {
+      return coordinator_.contents().files().read(id, offset, kPart);
+    };
+    const auto part = co_await coordinator_.pools().quick.run(std::move(read));
+    if (!part) co_return std::unexpected(part.error());
+    if (part->empty()) co_return Result<>{};
+    if (const Result<> taken = sink(*part); !taken) co_return taken;
+    offset += part->size();
+  }
+}
+
+void LocalLink::interrupt() {
+  coordinator_.end_polls_of(node_);
+  coordinator_.live_logs().wake(node_);
+}
+
+// --- The node
+
+Result<> check_sandbox(const wasm::CompilerProgram& program, std::uint32_t local_slots) {
+  const auto engine = wasm::Engine::create();
+  if (!engine) return std::unexpected(engine.error());
+  const Result<> tested = wasm::test_sandbox(
+      *engine, wasm::Compiler(program), {.threads = std::min(local_slots, usable_processors())});
+  if (tested) return {};
+  if (local_slots > 0) {
+    return fail(Code::unavailable,
+                tested.error().message + "; set local_slots to 0 to coordinate only");
+  }
+  spdlog::error("uploads of modules and rechecks of results may fail: {}", tested.error().message);
+  return {};
+}
+
+LocalNode::LocalNode(Coordinator& coordinator, wasm::Engine engine)
+    : link_(coordinator, NodeId{std::string(kId)}), engine_(std::move(engine)) {}
+
+Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coordinator& coordinator,
+                                                     wasm::Compiler compiler,
+                                                     const LocalNodeOptions& options,
+                                                     const Clock& clock, Random& random) {
+  auto engine = wasm::Engine::create();
+  if (!engine) return std::unexpected(engine.error());
+  std::unique_ptr<LocalNode> node(new LocalNode(coordinator, std::move(*engine)));
+  const std::uint64_t disk_bytes = options.disk_mb << 20;
+  const wasm::CacheOptions compiled{.directory = options.data_dir / "compiled",
+                                    .disk_bytes = disk_bytes / 2,
+                                    .shape = {.module_bytes = options.module_bytes}};
+  auto modules = wasm::ModuleCache::open(node->engine_, compiler, compiled);
+  if (!modules) return std::unexpected(modules.error());
+  node->modules_ = std::make_unique<wasm::ModuleCache>(std::move(*modules));
+  const std::uint32_t cores = node->machine_.cores();
+  auto proofs = node::Proofs::open(node->engine_, std::move(compiler),
+                                   {.compiled = compiled,
+                                    .checked_keys = options.data_dir / "checked-zkeys",
+                                    .threads = std::min(options.slots, cores)},
+                                   random);
+  if (!proofs) return std::unexpected(proofs.error());
+  node->proofs_ = std::move(*proofs);
+
+  std::uint64_t memory_mb = options.memory_mb;
+  if (const std::uint64_t all = node->machine_.memory_mb(); memory_mb > all) {
+    memory_mb = all / 2;
+    spdlog::warn("local_memory_mb is {}, but this machine has only {} MB; local tasks get {} MB",
+                 options.memory_mb, all, memory_mb);
+  }
+  memory_mb = wasm::memory_for_tasks_mb(memory_mb, std::min(options.slots, cores));
+
+  node::AgentOptions agent_options;
+  agent_options.registration = {
+      .node_id = std::string(kId),
+      .region = "default",
+      .node_type = "compute",
+      .capabilities = {.bandwidth_mbps = 1'000,
+                       .cpu_cores = std::min(cores, 1'024U),
+                       .memory_gb = static_cast<double>(memory_mb) / 1024},
+      .slots = options.slots,
+      .threads = std::min(options.slots, cores),
+      .engine = node->engine_.name()};
+  agent_options.memory_mb = memory_mb;
+  if (options.grace) agent_options.grace = *options.grace;
+  agent_options.cache_directory = options.data_dir / "fetched";
+  agent_options.cache_bytes = disk_bytes / 2;
+  node::Execute execute = [run = node->proofs_->after(node::wasm_execute(
+                               node->engine_, *node->modules_, agent_options.cache_directory))](
+                              const node::Job& job) -> node::Report {
+    if (!job.lease.training) return run(job);
+    return {.status = node::Status::module_invalid,
+            .detail = "the coordinator's own node has no data to train with"};
+  };
+  auto made = node::Agent::create(io, std::move(agent_options), node->link_, std::move(execute),
+                                  node->machine_, clock, random);
+  if (!made) return std::unexpected(made.error());
+  node->agent_ = std::move(*made);
+  return node;
+}
+
+}  // namespace vcp::daemon

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "migrate.hpp"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "daemon/identity/mismatches.hpp"
+#include "daemon/identity/set_aside.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/system/file.hpp"
+#include "vcp/store/committer.hpp"
+#include "vcp/store/content.hpp"
+#include "vcp/store/rocksdb.hpp"
+#include "vcp/store/shared.hpp"
+
+namespace vcp::daemon {
+namespace {
+
+namespace fs = std::filesystem;
+using store::SharedStore;
+
+/// A move reads the database into a separate replica, because `replica/` may be in use or may hold
+/// commits that the database has lost.
+constexpr std::string_view kMoveReplica = "replica.move";
+
+/// The shared database, with leadership held and an up-to-date replica of its records.
+struct OpenDatabase {
+  std::unique_ptr<SharedStore> shared;
+  std::unique_ptr<SharedStore::Leadership> lead;  // must be destroyed first
+};
+
+Result<OpenDatabase> open_database(const fs::path& data_dir, const std::string& database,
+                                   Random& random) {
+  const fs::path replica = data_dir / kMoveReplica;
+  if (const Result<> removed = remove_path(replica); !removed) {
+    return std::unexpected(removed.error());
+  }
+  auto shared = SharedStore::open({.database = database,
+                                   .directory = replica,
+                                   .check_note = [](std::string_view) { return Result<>(); }},
+                                  random);
+  if (!shared) return std::unexpected(shared.error());
+  spdlog::info("waiting until no coordinator is leading; if this takes long, stop all of them");
+  auto lead = (*shared)->stand_by("nowhere: the mesh is being moved", {});
+  if (!lead) return std::unexpected(lead.error());
+  return OpenDatabase{.shared = std::move(*shared), .lead = std::move(*lead)};
+}
+
+/// Returns the digests of all content that the records refer to.
+Result<std::vector<Digest>> contents_of(const store::Backend& records) {
+  std::vector<Digest> all;
+  const Result<> listed = records.scan(store::Table::content, "", "", store::Order::ascending,
+                                       [&all](std::string_view key, std::string_view) {
+                                         Digest digest;
+                                         if (key.size() != digest.bytes.size()) return true;
+                                         std::ranges::copy(key, digest.bytes.begin());
+                                         all.push_back(digest);
+                                         return true;
+                                       });
+  if (!listed) return std::unexpected(listed.error());
+  return all;
+}
+
+/// Logs and skips content that is already missing. Moving without it loses nothing more.
+bool skip_if_lost(const Digest& digest, const Error& error) {
+  if (error.code != Code::not_found) return false;
+  spdlog::error("content {} is missing and cannot be moved. Upload it again to repair this",
+                digest.to_string());
+  return true;
+}
+
+Result<> send_contents(const store::Backend& records, const store::ContentStore& files,
+                       store::ContentOrigin& to) {
+  const auto contents = contents_of(records);
+  if (!contents) return std::unexpected(contents.error());
+  for (const Digest& digest : *contents) {
+    const Result<File> file = File::open(files.path(digest), O_RDONLY);
+    if (!file && skip_if_lost(digest, file.error())) continue;
+    if (!file) return std::unexpected(file.error());
+    if (Result<> sent = to.put(digest, *file); !sent) return sent;
+  }
+  return {};
+}
+
+/// Returns the digest of the copy. Fails if it differs from the original's.
+Result<Digest> compare(const store::Backend& original, const store::Backend& copy) {
+  const Result<Digest> wanted = store::digest_of(original);
+  const Result<Digest> found = store::digest_of(copy);
+  if (!wanted) return wanted;
+  if (found && *found != *wanted) {
+    return fail(Code::corrupt, "the copy has the digest " + found->to_string() +
+                                   ", and the original " + wanted->to_string());
+  }
+  return found;
+}
+
+std::unexpected<Error> database_is_taken() {
+  return fail(Code::conflict, "there is a mesh in the database already");
+}
+
+/// Sets aside the replica of an earlier database. It is useless for the new one, but may hold
+/// commits that were lost.
+Result<> retire_replica(const DataDirectory& directory) {
+  std::error_code ignored;
+  if (!fs::exists(directory.replica() / "records", ignored)) return {};
+  const Result<fs::path> target = make_set_aside(directory);
+  if (!target) return std::unexpected(target.error());
+  return rename_durably(directory.replica() / "records", place_for_replica(directory, *target));
+}
+
+Result<> set_place(DataDirectory& directory, StoreLocation place) {
+  return directory.set_label({.mesh = directory.mesh(), .place = place});
+}
+
+/// Copies a mesh into the database. MeshGuard::claim must have been called for it.
+Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
+                       const SharedNote& note, const std::string& database) {
+  SystemRandom random;
+  const fs::path& data_dir = directory.path;
+  const auto files = store::ContentStore::open(directory.content(), random);
+  if (!files) return std::unexpected(files.error());
+  {
+    const Result<OpenDatabase> to = open_database(data_dir, database, random);
+    if (!to) return std::unexpected(to.error());
+    const Result<std::uint64_t> last = store::last_commit(to->lead->records());
+    if (!last) return std::unexpected(last.error());
+    if (*last > 0) return database_is_taken();
+    Result<> done = to->lead->set_complete(false);
+    if (done) done = send_contents(original, *files, to->lead->contents());
+    if (done) done = store::copy_records(original, to->lead->records());
+    if (done) done = to->lead->set_note(to_text(note));
+    // Release the mesh before the database takes over, so that only one copy is ever usable.
+    if (done) done = retire_replica(directory);
+    if (done) done = set_place(directory, StoreLocation::database);
+    if (done) done = to->lead->set_complete(true);
+    if (!done) return std::unexpected(done.error());
+  }
+  const Result<OpenDatabase> copy = open_database(data_dir, database, random);
+  if (!copy) return std::unexpected(copy.error());
+  Result<Digest> same = compare(original, copy->lead->records());
+  if (same) return same;
+  Result<> undone = copy->lead->set_complete(false);
+  if (undone) undone = set_place(directory, StoreLocation::directory);
+  if (!undone) spdlog::error("the move could not be undone: {}", undone.error().message);
+  return same;
+}
+
+Result<Digest> claim_and_copy_in(MeshGuard& guard, const std::string& database) {
+  DataDirectory& directory = guard.directory();
+  if (directory.is_moving_in()) {
+    const Result<> taken_back = set_place(directory, StoreLocation::directory);
+    if (!taken_back) return std::unexpected(taken_back.error());
+  }
+  const auto original = guard.open_local();
+  if (!original) return std::unexpected(original.error());
+  const auto keys = guard.claim(**original, nullptr);
+  if (!keys) return std::unexpected(keys.error());
+  return copy_in(directory, **original, guard.note(), database);
+}
+
+Result<Digest> digest_of_store(const fs::path& path) {
+  const auto records = store::open_rocksdb(path);
+  return records ? store::digest_of(**records) : std::unexpected(records.error());
+}
+
+/// Performs the last step of a move. A second run does this if the first was interrupted.
+Result<Digest> rename_if(Result<Digest> copied, const fs::path& from, const fs::path& to) {
+  const Result<> renamed = copied ? rename_durably(from, to) : Result<>();
+  if (!renamed) return std::unexpected(renamed.error());
+  return copied;
+}
+
+/// Makes room for a new `store/`, but keeps the one from before the move into the database.
+Result<> retire_store(const DataDirectory& directory) {
+  std::error_code ignored;
+  if (!fs::exists(directory.store(), ignored)) return {};
+  const fs::path moved = directory.path / "store.moved";
+  if (!fs::exists(moved, ignored)) return rename_durably(directory.store(), moved);
+  const Result<fs::path> target = make_set_aside(directory);
+  if (!target) return std::unexpected(target.error());
+  return rename_durably(directory.store(), *target / "store");
+}
+
+Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
+  SystemRandom random;
+  const fs::path& data_dir = directory.path;
+  const fs::path unfinished = directory.new_store();
+  // The label must not mark an earlier run's copy as complete while it is being rewritten.
+  Result<> removed =
+      directory.is_moving_out() ? set_place(directory, StoreLocation::database) : Result<>();
+  if (removed) removed = remove_path(unfinished);
+  if (!removed) {
+    return std::unexpected(removed.error());
+  }
+  const Result<OpenDatabase> from = open_database(data_dir, database, random);
+  if (!from) return std::unexpected(from.error());
+  const store::Backend& original = from->lead->records();
+  const auto files =
+      store::ContentStore::open(directory.content(), random, &from->lead->contents());
+  if (!files) return std::unexpected(files.error());
+  const auto contents = contents_of(original);
+  if (!contents) return std::unexpected(contents.error());
+  for (const Digest& digest : *contents) {
+    const Result<std::uint64_t> fetched = files->size(digest);
+    if (!fetched && !skip_if_lost(digest, fetched.error())) return std::unexpected(fetched.error());
+  }
+  {
+    const auto copy = store::open_rocksdb(unfinished);
+    if (!copy) return std::unexpected(copy.error());
+    if (const Result<> copied = store::copy_records(original, **copy); !copied) {
+      return std::unexpected(copied.error());
+    }
+  }
+  Result<Digest> same = [&]() -> Result<Digest> {
+    const auto copy = store::open_rocksdb(unfinished);
+    return copy ? compare(original, **copy) : std::unexpected(copy.error());
+  }();
+  if (!same) return same;
+  // Disable the database before the new store appears, so that only one copy is ever usable.
+  Result<> done = retire_store(directory);
+  if (done) done = set_place(directory, StoreLocation::directory);
+  if (done) done = from->lead->set_complete(false);
+  if (!done) return std::unexpected(done.error());
+  return same;
+}
+
+Result<Digest> clean_up(const DataDirectory& directory, Result<Digest> moved) {
+  if (const Result<> removed = remove_path(directory.path / kMoveReplica); !removed) {
+    spdlog::warn("{}", removed.error().message);
+  }
+  return moved;
+}
+
+}  // namespace
+
+Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
+  DataDirectory& directory = guard.directory();
+  if (directory.uses_database() && !directory.is_moving_in()) {
+    return fail(Code::conflict,
+                "the mesh of " + directory.path.string() + " is in a database already");
+  }
+  if (!directory.has_store) {
+    return fail(Code::not_found, "there is no mesh in " + directory.path.string());
+  }
+  const auto summary = SharedStore::inspect(database);
+  if (!summary) return std::unexpected(summary.error());
+  if (!summary->is_complete) return incomplete_mesh(directory);
+  const bool has_arrived =
+      directory.is_moving_in() && parse_shared_note(summary->note).mesh == directory.mesh();
+  if (!has_arrived && !summary->is_empty) return database_is_taken();
+  Result<Digest> copied =
+      has_arrived ? digest_of_store(directory.store()) : claim_and_copy_in(guard, database);
+  return rename_if(clean_up(directory, std::move(copied)), directory.store() / "rocksdb",
+                   directory.store() / "rocksdb.moved");
+}
+
+Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
+  DataDirectory& directory = guard.directory();
+  if (directory.has_store && !directory.uses_database()) {
+    return fail(Code::conflict, "there is a mesh in " + directory.path.string() + " already");
+  }
+  const auto summary = SharedStore::inspect(database);
+  if (!summary) return std::unexpected(summary.error());
+  if (!summary->is_complete && directory.is_moving_out()) {
+    return rename_if(clean_up(directory, digest_of_store(directory.new_store())),
+                     directory.new_store(), directory.store());
+  }
+  if (!summary->is_complete) return incomplete_mesh(directory);
+  if (summary->is_empty) return fail(Code::not_found, "there is no mesh in the database");
+  const SharedNote note = parse_shared_note(summary->note);
+  Result<> fits = check_database(directory, note, false);
+  // The keys are needed only to start the mesh, so they may be copied afterwards.
+  if (fits && !directory.key_file.keys.empty()) fits = check_keys(directory, note);
+  if (!fits) return std::unexpected(fits.error());
+  return rename_if(clean_up(directory, copy_out(directory, database)), directory.new_store(),
+                   directory.store());
+}
+
+}  // namespace vcp::daemon

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "daemon/witnesses/witnesses.hpp"
+#include "engine/coordinator.hpp"
+#include "rest/api.hpp"
+#include "training/jobs.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/http/server.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace vcp::daemon {
+
+/// The settings of vcpd, with their defaults. The help texts in declare() describe each one.
+struct Settings {
+  std::string config;
+  bool check_config = false;
+
+  std::string data_dir = "vcp-data";
+  bool accept_data_loss = false;
+  std::string store = "rocksdb";  ///< or the URL of a PostgreSQL database
+  std::string url;                ///< this coordinator's public URL; if empty, the listen address
+  bool move_in = false;
+  bool move_out = false;
+
+  std::string listen = "127.0.0.1:8080";
+  std::string tls_certificate;
+  std::string tls_key;
+  bool behind_proxy = false;
+  bool insecure_no_auth = false;
+  std::uint32_t max_connections = 10'000;
+  std::uint32_t header_timeout_ms = 10'000;
+  std::uint32_t idle_timeout_ms = 60'000;
+  std::uint32_t drain_timeout_ms = 20'000;
+  std::uint32_t rate_per_token = 0;
+  std::uint32_t rate_per_address = 0;
+  std::vector<std::string> cors_origins;  ///< such as "https://mesh.example.org"
+
+  std::uint32_t io_threads = 0;    ///< 0 means one per core, up to 8
+  std::uint32_t pool_threads = 0;  ///< 0 means one per core, but at least 2
+  std::uint32_t pool_queue = 1'000;
+
+  std::uint64_t max_body_mb = 16;
+  std::uint64_t max_module_mb = 64;
+  std::uint32_t max_compile_sec = 0;  ///< 0 derives it from module size and machine speed
+  std::uint64_t max_batch_mb = 256;
+  std::uint64_t max_blob_mb = 1'024;
+  std::uint64_t max_fl_model_mb = 4'096;
+  std::uint64_t max_proving_key_mb = 4'096;
+  std::uint64_t disk_reserve_mb = 1'024;  ///< capped at 5% of the disk
+  std::uint32_t fl_keep_models = 100;
+  std::uint64_t fl_keep_model_mb = 4'096;
+
+  std::uint32_t lease_ttl_ms = 30'000;
+  std::uint32_t heartbeat_interval_ms = 10'000;
+  std::string strategy = "weighted";
+  std::uint32_t keep_ended_in_memory = 10'000;
+  std::uint32_t retain_ended_days = 30;          ///< 0 means no age limit
+  std::uint64_t retain_ended_tasks = 1'000'000;  ///< 0 means no limit
+  std::uint32_t retain_nodes_days = 365;  ///< days without a heartbeat; 0 keeps nodes forever
+  std::uint32_t retain_blobs_days = 0;    ///< days without use; 0 keeps blobs forever
+  std::uint32_t retain_events = 100'000;
+  std::uint32_t gang_patience_ms = 2'000;
+  double owner_weight = 1;
+  std::uint64_t max_pending_per_owner = 1'000'000;  ///< for all five quotas, 0 means no limit
+  std::uint64_t max_running_per_owner = 0;
+  std::uint64_t max_stored_mb_per_owner = 0;
+  std::uint64_t max_objects_per_owner = 1'000'000;
+  std::uint64_t max_fl_jobs_per_owner = 10'000;
+  std::vector<std::string> owners;  ///< overrides, such as "ann:weight=4,max_running=200"
+
+  std::string log_name;  ///< name for a new transparency log; if empty, a random name
+  bool new_log_key = false;
+  bool new_log = false;
+  std::uint32_t checkpoint_interval_ms = 100;
+  std::vector<std::string> witnesses;  ///< each as "URL KEY"
+  std::uint32_t witness_interval_ms = 1'000;
+  std::uint32_t witness_timeout_ms = 10'000;
+  std::string ca_file;
+  std::vector<std::string> allow_withdrawn_receipts;  ///< zkVM releases, such as "risc0 2.0"
+
+  std::uint32_t local_slots = 0;
+  std::uint64_t local_memory_mb = 1'024;
+  std::uint64_t local_disk_mb = 1'024;
+
+  std::string log_format = "text";
+  std::string log_level = "info";
+};
+
+/// Declares every setting as an option of the program.
+void declare(CLI::App& app, Settings& settings);
+
+/// Returns true if the store is a database that several coordinators can share.
+[[nodiscard]] inline bool is_shared(const Settings& settings) {
+  return settings.store != "rocksdb";
+}
+
+/// These convert the settings to each component's options. Errors name the invalid setting.
+[[nodiscard]] Result<http::ServerOptions> server_options(const Settings& settings);
+[[nodiscard]] Result<server::Options> coordinator_options(const Settings& settings);
+[[nodiscard]] Result<WitnessOptions> witness_options(const Settings& settings);
+[[nodiscard]] server::FlOptions fl_options(const Settings& settings);
+[[nodiscard]] rest::Limits api_limits(const Settings& settings);
+[[nodiscard]] std::uint32_t io_threads(const Settings& settings);
+
+/// Sets up logging to standard error, with the configured format and level.
+void set_up_log(const Settings& settings);
+
+}  // namespace vcp::daemon

@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "coordinator.hpp"
+
+#include "backup/restored.hpp"
+#include "loop.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::server {
+
+using model::TaskPtr;
+
+namespace {
+
+/// The disk counts as full if it has less free space than this in addition to its reserve.
+constexpr std::uint64_t kMinFreeBytes = 2 << 20;
+
+}  // namespace
+
+// --- Lifecycle
+
+Coordinator::Coordinator(asio::io_context& io, store::Backend& backend, store::ContentStore& files,
+                         const Clock& clock, Random& random, Options options, Observer observer)
+    : backend_(backend),
+      disk_reserve_bytes_(options.disk_reserve_bytes),
+      services_{
+          .clock = clock,
+          .random = random,
+          .pools = {.quick = Pool(io, options.stepped ? 0 : options.pool_threads,
+                                  options.max_pool_queue),
+                    .slow = Pool(io, options.stepped ? 0 : 1, options.max_pool_queue),
+                    .reruns = Pool(io, options.stepped ? 0 : options.pool_threads,
+                                   options.max_pool_queue)},
+          .views = {.store = backend,
+                    .settings = options.mesh,
+                    .nodes = NodeRegistry(observer.copied_out),
+                    .tasks = TaskStore(backend, options.keep_ended_in_memory, observer.copied_out),
+                    .events = EventLog(options.keep_events),
+                    .history = History(clock.now())},
+          .contents = Contents(files, backend,
+                               [this](const Digest& digest) { services_.remove_later(digest); }),
+          .live_logs = LiveLogs(clock),
+          .receipts = ReceiptLog(backend, random, options.receipts),
+          .proofs = ProofVerifier(files, std::move(options.receipt_verifiers), random,
+                                  std::move(observer.verified_proofs))} {}
+
+Coordinator::~Coordinator() { services_.pools.stop(); }
+
+Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
+                                                       store::Backend& backend,
+                                                       store::ContentStore& files,
+                                                       const Clock& clock, Random& random,
+                                                       Options options, Observer observer) {
+  const Result<> own = adopt_copy(backend, clock.now());
+  if (!own) return std::unexpected(own.error());
+  const auto last_commit = store::last_commit(backend);
+  if (!last_commit) return std::unexpected(last_commit.error());
+  std::unique_ptr<Coordinator> coordinator(
+      new Coordinator(io, backend, files, clock, random, options, observer));
+  coordinator->loop_ =
+      std::make_unique<Loop>(coordinator->services_, io, backend, options, observer, *last_commit);
+  const Result<> loaded = coordinator->loop_->load();
+  if (!loaded) return std::unexpected(loaded.error());
+  const Result<> swept = coordinator->services_.contents.remove_all_unused();
+  // If the database cannot list its content now, unused content is removed at the next start.
+  if (!swept && swept.error().code != Code::unavailable && swept.error().code != Code::no_space) {
+    return std::unexpected(swept.error());
+  }
+  coordinator->loop_->start();
+  return coordinator;
+}
+
+void Coordinator::close() {
+  backend_.prepare_to_stop();
+  loop_->close();
+  services_.live_logs.close();
+}
+
+// --- Writing
+
+void Coordinator::enqueue(Step step) { loop_->enqueue(std::move(step)); }
+
+template <class T, class Outcome, class Asked>
+Async<T> Coordinator::decided(Asked&& asked) {
+  // Bundle the state in one object, so that the callbacks are small enough to avoid allocation.
+  struct Job {
+    Coordinator& coordinator;
+    Asked asked;
+    Outcome outcome = {};
+  };
+  auto job = std::make_unique<Job>(*this, std::forward<Asked>(asked));
+  return suspend<T>([job = std::move(job)](auto resume) mutable {
+    Coordinator& self = job->coordinator;
+    self.enqueue(
+        [job = std::move(job), resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+          if (!cycle) return resume(std::unexpected(cycle.error()));
+          job->coordinator.decide(**cycle, job->asked, job->outcome);
+          (*cycle)->when_durable.emplace_back(
+              [job = std::move(job), resume = std::move(resume)](const Result<>& durable) mutable {
+                if (durable) return resume(std::move(job->outcome));
+                resume(std::unexpected(durable.error()));
+              });
+        });
+  });
+}
+
+Async<Result<Created>> Coordinator::create(Creation&& creation) {
+  return decided<Result<Created>, Result<Created>>(std::move(creation));
+}
+
+Async<Result<std::vector<Result<Created>>>> Coordinator::create_all(
+    std::vector<Creation> creations) {
+  using Outcomes = std::vector<Result<Created>>;
+  return decided<Result<Outcomes>, Outcomes>(std::move(creations));
+}
+
+void Coordinator::decide(CommitCycle& cycle, std::vector<Creation>& creations,
+                         std::vector<Result<Created>>& outcomes) {
+  outcomes.resize(creations.size());
+  for (std::size_t i = 0; i < creations.size(); ++i) decide(cycle, creations[i], outcomes[i]);
+}
+
+void Coordinator::decide(CommitCycle& cycle, Creation& creation, Result<Created>& outcome) {
+  Command<Render> command = std::move(creation.command);  // frees its captures on return
+  if (creation.token) {
+    if (const Result<> valid = cycle.transaction.check_token(*creation.token); !valid) {
+      outcome = std::unexpected(valid.error());
+      return;
+    }
+  }
+  if (creation.idempotency_key) {
+    auto known = loop_->idempotency_store().find(*creation.idempotency_key, cycle.transaction.now);
+    if (!known) {
+      outcome = std::unexpected(known.error());
+      return;
+    }
+    if (*known && (!creation.still_exists || creation.still_exists(cycle.transaction, **known))) {
+      outcome = Created{.response = std::move((*known)->response), .replayed = true};
+      return;
+    }
+  }
+  auto render = command(cycle.transaction);
+  if (!render) {
+    outcome = std::unexpected(render.error());
+    return;
+  }
+  if (creation.idempotency_key)
+    loop_->idempotency_store().claim(*creation.idempotency_key, cycle.transaction.commit);
+  cycle.after_placement.push_back(
+      {std::move(*render), creation.idempotency_key, outcome->response});
+}
+
+// --- Waiting
+
+Async<Result<std::vector<scheduler::Offer>>> Coordinator::lease(NodeId node, std::uint32_t max,
+                                                                Duration wait) {
+  using Offers = Result<std::vector<scheduler::Offer>>;
+  return suspend<Offers>([this, node = std::move(node), max, wait](auto resume) mutable {
+    enqueue([this, node = std::move(node), max, wait,
+             resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      loop_->poll(**cycle, node, max, wait, std::move(resume));
+    });
+  });
+}
+
+void Coordinator::end_polls_of(NodeId node) {
+  enqueue([node = std::move(node)](Result<CommitCycle*> cycle) {
+    if (cycle) (*cycle)->transaction.scheduler.end_polls(node);
+  });
+}
+
+Async<Result<TaskPtr>> Coordinator::ended(TaskId id, Duration wait) {
+  return suspend<Result<TaskPtr>>([this, id, wait](auto resume) mutable {
+    enqueue([this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      loop_->watch(**cycle, id, wait, std::move(resume));
+    });
+  });
+}
+
+Async<Result<model::SetPtr>> Coordinator::ended(model::SetId id, Duration wait) {
+  return suspend<Result<model::SetPtr>>([this, id, wait](auto resume) mutable {
+    enqueue([this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+      if (!cycle) return resume(std::unexpected(cycle.error()));
+      loop_->watch(**cycle, id, wait, std::move(resume));
+    });
+  });
+}
+
+Async<Result<>> Coordinator::durable(std::uint64_t commit) {
+  if (loop_->gate().passed(commit)) co_return Result<>{};
+  auto start = [this, commit](auto resume) mutable {
+    std::vector<DurableGate::Resume> resumes;
+    resumes.emplace_back(
+        [resume = std::move(resume)](const Result<>& durable) mutable { resume(durable); });
+    loop_->gate().wait(commit, std::move(resumes));
+  };
+  co_return co_await suspend<Result<>>(std::move(start));
+}
+
+Async<Result<>> Coordinator::durable_now() {
+  return suspend<Result<>>([this](auto resume) mutable {
+    loop_->gate().wait_for_begun(
+        [resume = std::move(resume)](const Result<>& durable) mutable { resume(durable); });
+  });
+}
+
+// --- Stepping
+
+void Coordinator::Steps::commit() { coordinator_.loop_->step_commits(); }
+bool Coordinator::Steps::work() { return coordinator_.services_.pools.step(); }
+std::optional<Time> Coordinator::Steps::wakes_at() const { return coordinator_.loop_->wakes_at(); }
+void Coordinator::Steps::wake() { coordinator_.loop_->wake(); }
+
+void Coordinator::on_clock_set(std::function<void(Transaction&, Duration)> follow) {
+  loop_->on_clock_set(std::move(follow));
+}
+
+// --- Reading
+
+Result<> Coordinator::has_room(std::uint64_t bytes) const {
+  const auto disk = services_.contents.disk();
+  if (!disk) return {};
+  const std::uint64_t reserve = std::min<std::uint64_t>(disk_reserve_bytes_, disk->capacity / 20);
+  const std::uint64_t room = disk->available - std::min<std::uint64_t>(disk->available, reserve);
+  if (room >= kMinFreeBytes && is_disk_full_ && is_disk_full_.exchange(false)) {
+    spdlog::info("the disk has room again: {} bytes are free", disk->available);
+  }
+  if (disk->available >= reserve && room >= bytes) return {};
+  std::string message = "the disk is full: " + std::to_string(disk->available) +
+                        " bytes are free, and " + std::to_string(reserve) +
+                        " are reserved for results and for freeing space";
+  // One request that is too large for the disk does not make it full.
+  if (room < kMinFreeBytes && !is_disk_full_.exchange(true)) {
+    spdlog::warn("{}; submissions and uploads are refused until there is room", message);
+  }
+  return fail(Code::no_space, std::move(message));
+}
+
+Result<> Coordinator::can_write() const {
+  if (std::optional<Error> outage = backend_.outage()) return std::unexpected(std::move(*outage));
+  if (const std::optional<Error> failed = failure()) {
+    // The detailed error names files, so it appears only in the log.
+    return fail(failed->code, failed->code == Code::no_space
+                                  ? "the store cannot be written: the disk is full"
+                                  : "the store cannot be written");
+  }
+  return has_room(kMinFreeBytes);
+}
+
+Statistics Coordinator::statistics() const { return loop_->statistics(); }
+std::optional<Error> Coordinator::failure() const { return loop_->gate().failure(); }
+std::size_t Coordinator::queued_commands() const { return loop_->queued(); }
+std::size_t Coordinator::queued_commits() const { return loop_->queued_commits(); }
+
+}  // namespace vcp::server

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "idempotency_store.hpp"
+
+#include <algorithm>
+
+#include "vcp/base/logging.hpp"
+
+namespace vcp::server {
+
+using store::Table;
+
+namespace {
+constexpr std::size_t kSweepBatch = 1'000;
+}  // namespace
+
+std::string IdempotencyKey::name() const { return owned_key(owner, owned_key(scope, key)); }
+
+Result<std::optional<OriginalResponse>> IdempotencyStore::find(
+    const IdempotencyKey& idempotency_key, Time now) const {
+  const std::string key = idempotency_key.name();
+  if (const auto fresh = fresh_.find(key); fresh != fresh_.end() && !gate_.passed(fresh->second)) {
+    return fail(Code::conflict, "a request with this Idempotency-Key is being answered");
+  }
+  const auto read = [&](const std::string& name) -> Result<std::optional<IdempotencyRecord>> {
+    const auto stored = backend_.get(Table::idempotency, name);
+    if (!stored) return std::unexpected(stored.error());
+    if (!*stored) return std::nullopt;
+    auto record = decode_idempotency_record(**stored);
+    if (!record) return std::unexpected(record.error());
+    if (record->expires_at <= expire_by(now)) return std::nullopt;
+    return std::move(*record);
+  };
+  auto record = read(key);
+  if (record && !*record) {
+    // Release 0.1.0 shared keys among all of an owner's tokens, so an entry for a different request
+    // may belong to another token.
+    record = read(owned_key(idempotency_key.owner, idempotency_key.key));
+    if (record && *record && (*record)->request != idempotency_key.request) return std::nullopt;
+  }
+  if (!record) return std::unexpected(record.error());
+  if (!*record) return std::nullopt;
+  if ((*record)->request != idempotency_key.request) {
+    return fail(Code::invalid, "this Idempotency-Key was used for another request");
+  }
+  return OriginalResponse{.response = std::move((*record)->response),
+                          .made_at = (*record)->expires_at - keep_};
+}
+
+void IdempotencyStore::claim(const IdempotencyKey& idempotency_key, std::uint64_t commit) {
+  std::string key = idempotency_key.name();
+  claims_.emplace_back(commit, key);
+  fresh_.insert_or_assign(std::move(key), commit);
+}
+
+void IdempotencyStore::put(store::Batch& batch, const IdempotencyKey& idempotency_key,
+                           StoredResponse response, Time now) const {
+  const IdempotencyRecord record{.request = idempotency_key.request,
+                                 .expires_at = now + keep_,
+                                 .response = std::move(response)};
+  batch.put(Table::idempotency, idempotency_key.name(), encode(record));
+}
+
+void IdempotencyStore::forget_durable() {
+  for (; !claims_.empty() && gate_.passed(claims_.front().first); claims_.pop_front()) {
+    const auto fresh = fresh_.find(claims_.front().second);
+    const bool latest = fresh != fresh_.end() && fresh->second == claims_.front().first;
+    if (latest) fresh_.erase(fresh);
+  }
+}
+
+void IdempotencyStore::follow_clock(Duration by) {
+  const Time steady = clock_.steady();
+  const Duration before = steady < set_until_ ? set_forward_ : Duration(0);
+  set_forward_ = std::max(before + by, Duration(0));
+  set_until_ = steady + keep_;
+}
+
+Time IdempotencyStore::expire_by(Time now) const {
+  return clock_.steady() < set_until_ ? now - set_forward_ : now;
+}
+
+std::vector<std::string> IdempotencyStore::find_expired(std::string_view first,
+                                                        Time expired_by) const {
+  std::vector<std::string> expired;
+  const auto visit = [&](std::string_view key, std::string_view bytes) {
+    const auto record = decode_idempotency_record(bytes);
+    if (record && record->expires_at <= expired_by) expired.emplace_back(key);
+    return expired.size() < kSweepBatch;
+  };
+  const Result<> scanned =
+      backend_.scan(Table::idempotency, first, "", store::Order::ascending, visit);
+  if (!scanned) spdlog::warn("cannot scan for expired responses: {}", scanned.error().message);
+  return expired;
+}
+
+std::optional<std::string> IdempotencyStore::erase(store::Batch& batch,
+                                                   const std::vector<std::string>& expired,
+                                                   Time now) const {
+  for (const std::string& key : expired) {
+    // The key may have been reused since the scan.
+    const auto stored = backend_.get(Table::idempotency, key);
+    if (fresh_.contains(key) || !stored || !*stored) continue;
+    const auto record = decode_idempotency_record(**stored);
+    if (record && record->expires_at <= expire_by(now)) batch.erase(Table::idempotency, key);
+  }
+  if (expired.size() < kSweepBatch) return std::nullopt;
+  return expired.back() + '\0';
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "history.hpp"
+
+#include <algorithm>
+
+namespace vcp::server {
+
+namespace {
+
+std::int64_t number_of(Time time) { return time.time_since_epoch() / History::kInterval; }
+
+std::size_t place_of(std::int64_t number) {
+  return static_cast<std::size_t>(number) % History::kIntervals;
+}
+
+}  // namespace
+
+void History::submitted(Time at) {
+  const std::lock_guard lock(mutex_);
+  ++this->at(at).submitted;
+}
+
+void History::started(Time at, Duration waited) {
+  const std::lock_guard lock(mutex_);
+  Interval& interval = this->at(at);
+  ++interval.started;
+  interval.waited += waited;
+  interval.longest_wait = std::max(interval.longest_wait, waited);
+}
+
+void History::ended(Time at, model::TaskStatus status) {
+  const std::lock_guard lock(mutex_);
+  Interval& interval = this->at(at);
+  switch (status) {
+    case model::TaskStatus::completed:
+      ++interval.completed;
+      return;
+    case model::TaskStatus::failed:
+      ++interval.failed;
+      return;
+    case model::TaskStatus::cancelled:
+      ++interval.cancelled;
+      return;
+    default:
+      return;
+  }
+}
+
+History::Interval& History::at(Time time) {
+  const std::int64_t number = number_of(time);
+  Slot& slot = slots_.at(place_of(number));
+  if (slot.number != number) slot = {.number = number, .interval = {}};
+  return slot.interval;
+}
+
+History::Series History::read(Time now) const {
+  const std::int64_t last = number_of(now);
+  const std::int64_t earliest = last - static_cast<std::int64_t>(kIntervals) + 1;
+  // The clock may have been set back since.
+  const std::int64_t first = std::clamp(number_of(begun_), earliest, last);
+  Series series{.from = Time(first * kInterval), .intervals = {}};
+  const std::lock_guard lock(mutex_);
+  for (std::int64_t number = first; number <= last; ++number) {
+    const Slot& slot = slots_.at(place_of(number));
+    series.intervals.push_back(slot.number == number ? slot.interval : Interval{});
+  }
+  return series;
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <mutex>
+#include <vector>
+
+#include "vcp/base/description.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/model/task.hpp"
+
+namespace vcp::server {
+
+/// Task counts and wait times for each interval of the last hour, for charts. Uses a fixed amount
+/// of memory and is not persisted. Thread-safe.
+class History {
+ public:
+  static constexpr Duration kInterval{30'000};
+  static constexpr std::size_t kIntervals = 120;
+
+  struct Interval {
+    std::uint64_t submitted = 0;
+    std::uint64_t started = 0;  ///< first attempts only
+    std::uint64_t completed = 0;
+    std::uint64_t failed = 0;
+    std::uint64_t cancelled = 0;
+    Duration waited{};  ///< total time that the started tasks waited
+    Duration longest_wait{};
+  };
+
+  explicit History(Time begun) : begun_(begun) {}
+
+  void submitted(Time at);
+  void started(Time at, Duration waited);
+  void ended(Time at, model::TaskStatus status);
+
+  struct Series {
+    Time from;                        ///< start of the first interval
+    std::vector<Interval> intervals;  ///< contiguous; the last one is still in progress
+  };
+  [[nodiscard]] Series read(Time now) const;
+
+ private:
+  struct Slot {
+    std::int64_t number = -1;  ///< index of the interval, counted from 1970
+    Interval interval;
+  };
+
+  /// Returns the interval that contains `time`. The caller must hold the lock.
+  Interval& at(Time time);
+
+  const Time begun_;
+  mutable std::mutex mutex_;
+  std::array<Slot, kIntervals> slots_;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const History::Interval& r) {
+  const auto started = static_cast<Duration::rep>(std::max<std::uint64_t>(r.started, 1));
+  visit(r.submitted, {.name = "submitted"});
+  visit(r.started, {.name = "started"});
+  visit(r.completed, {.name = "completed"});
+  visit(r.failed, {.name = "failed"});
+  visit(r.cancelled, {.name = "cancelled"});
+  visit(r.waited / started,
+        {.name = "mean_wait_ms", .help = "From submission to start, for tasks that started."});
+  visit(r.longest_wait, {.name = "longest_wait_ms"});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, const History::Series& r) {
+  visit(r.from, {.name = "from", .help = "The start of the first interval."});
+  visit(History::kInterval, {.name = "interval_ms"});
+  visit(r.intervals, {.name = "intervals", .help = "Without gaps, oldest first."});
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+// The live stream of task, node and round events.
+#include <memory>
+
+#include "content/routes/content.hpp"
+#include "rest/event_stream.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+
+namespace vcp::rest {
+
+using http::Exchange;
+using http::Request;
+using server::Event;
+using server::EventFilter;
+using server::EventLog;
+
+namespace {
+
+constexpr std::size_t kMaxWritten = 500;   ///< maximum events per write
+constexpr std::uint64_t kMaxLag = 10'000;  ///< maximum events that a client may lag behind
+
+// --- Parsing the request
+
+struct EventQuery {
+  EventFilter filter;
+  std::uint64_t after = 0;
+};
+
+Result<> choose_types(std::string_view types, EventFilter& filter) {
+  filter.tasks = filter.nodes = filter.rounds = false;
+  while (true) {
+    const std::size_t comma = types.find(',');
+    const std::string_view type = types.substr(0, comma);
+    if (type == "task") {
+      filter.tasks = true;
+    } else if (type == "node") {
+      filter.nodes = true;
+    } else if (type == "round") {
+      filter.rounds = true;
+    } else {
+      return fail_field("?types",
+                        "must be one or more of task, node and round, separated by commas");
+    }
+    if (comma == std::string_view::npos) return {};
+    types.remove_prefix(comma + 1);
+  }
+}
+
+Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
+  const std::uint64_t newest = log.newest();
+  const auto id = last_event_id(request);
+  if (!id) return std::unexpected(id.error());
+  if (*id > newest) {
+    return fail_field("Last-Event-ID",
+                      "is in the future: the newest event is " + std::to_string(newest));
+  }
+  return id->value_or(newest);
+}
+
+Result<EventQuery> parse(const Request& request, const EventLog& log) {
+  const auto query = Query::parse(request, {"types"});
+  if (!query) return std::unexpected(query.error());
+  EventQuery asked{.filter = {.owner = visible_owner(request.principal)}};
+  if (const auto types = query->find("types")) {
+    const Result<> chosen = choose_types(*types, asked.filter);
+    if (!chosen) return std::unexpected(chosen.error());
+  }
+  const auto after = start_of(request, log);
+  if (!after) return std::unexpected(after.error());
+  asked.after = *after;
+  return asked;
+}
+
+// --- Rendering events
+
+std::string_view write_members(json::Writer& writer, const Event::OfTask& task) {
+  writer.member("task_id", task.task.to_string())
+      .member("status", to_string(task.status))
+      .member("owner", task.owner);
+  return "task";
+}
+
+std::string_view write_members(json::Writer& writer, const Event::OfNode& node) {
+  writer.member("node_id", node.node.value).member("status", to_string(node.status));
+  return "node";
+}
+
+std::string_view write_members(json::Writer& writer, const Event::OfRound& round) {
+  writer.member("job_id", round.job).member("round", round.round).member("state", round.state);
+  if (!round.metrics.empty()) writer.key("metrics").raw(round.metrics);
+  return "round";
+}
+
+void append_event(std::string& out, std::uint64_t id, const Event& event) {
+  std::string data;
+  json::Writer writer(data);
+  writer.begin_object();
+  const std::string_view name = std::visit(
+      [&writer](const auto& subject) { return write_members(writer, subject); }, event.subject);
+  writer.member("at", to_rfc3339(event.at)).end_object();
+  out.append("id: ").append(std::to_string(id)).append("\n");
+  append_block(out, name, data);
+}
+
+void append_gap(std::string& out, std::uint64_t after, std::uint64_t first) {
+  std::string data;
+  json::Writer(data)
+      .begin_object()
+      .member("after", after)
+      .member("next", first)
+      .member("detail", "the events in between are no longer stored")
+      .end_object();
+  append_block(out, "gap", data);
+}
+
+// --- The stream
+
+class EventStream {
+ public:
+  EventStream(State& api, Exchange& exchange, const EventQuery& asked)
+      : api_(api),
+        log_(api.views().events),
+        exchange_(exchange),
+        filter_(asked.filter),
+        position_(asked.after),
+        last_sent_id_(asked.after),
+        max_lag_(log_.newest() - asked.after + kMaxLag),
+        subscription_(log_, {wake_, &wake_->signal}) {}
+
+  Async<void> run() {
+    const bool started = co_await start_events(exchange_, wake_);
+    if (!started) co_return;
+    bool open = co_await begin();
+    while (open) {
+      wake_->signal.reset();
+      if (wake_->closing) co_return;
+      open = co_await step();
+    }
+  }
+
+ private:
+  /// Sends a `gap` event if the first events that the client asked for are no longer stored.
+  Async<bool> begin() {
+    const EventLog::Page page = log_.read(position_, filter_, 0);
+    if (page.first == position_ + 1) co_return true;
+    std::string text;
+    append_gap(text, position_, page.first);
+    position_ = page.reached;
+    co_return co_await send(text);
+  }
+
+  /// Sends the available events, or waits for more. Returns false once the stream has ended.
+  Async<bool> step() {
+    if (const auto reason = reason_to_drop()) co_return co_await drop(*reason);
+    const EventLog::Page page = log_.read(position_, filter_, kMaxWritten);
+    if (page.first > position_ + 1) {
+      co_return co_await drop("too slow: the next events are no longer stored");
+    }
+    position_ = page.reached;
+    if (!page.events.empty()) {
+      std::string text;
+      for (const auto& [id, event] : page.events) append_event(text, id, event);
+      last_sent_id_ = page.events.back().first;
+      co_return co_await send(text);
+    }
+    if (position_ < log_.newest()) co_return true;
+    co_return co_await wait();
+  }
+
+  Async<bool> wait() {
+    const auto due = last_sent_ + kKeepAlive;
+    if (std::chrono::steady_clock::now() >= due) {
+      std::string text = ": keep-alive\n";
+      if (last_sent_id_ != position_) text += "id: " + std::to_string(position_) + "\n";
+      last_sent_id_ = position_;
+      text += "\n";
+      co_return co_await send(text);
+    }
+    std::shared_ptr<Signal> signal(wake_, &wake_->signal);
+    co_await wait_until(std::move(signal), due);
+    max_lag_ = log_.newest() - position_ + kMaxLag;  // a burst is not the client's fault
+    co_return true;
+  }
+
+  Async<bool> send(const std::string& text) {
+    const Result<> sent = co_await exchange_.write(text);
+    last_sent_ = std::chrono::steady_clock::now();
+    // If the connection is not closing, the client read nothing for the whole idle timeout.
+    if (!sent && !wake_->closing) subscription_.count_dropped();
+    co_return sent.has_value();
+  }
+
+  std::optional<std::string_view> reason_to_drop() {
+    const std::uint64_t behind = log_.newest() - position_;
+    if (behind > max_lag_) return "too slow: too many events are waiting";
+    max_lag_ = std::min(max_lag_, behind + kMaxLag);
+    if (!check_token(api_, exchange_.request().principal)) {
+      return "the token was revoked or has expired";
+    }
+    return std::nullopt;
+  }
+
+  /// Ends the stream, telling the client why if it is still reading.
+  Async<bool> drop(std::string_view reason) {
+    subscription_.count_dropped();
+    const std::string text = dropped_event(reason);
+    const Result<> sent = co_await exchange_.write(text);
+    static_cast<void>(sent);
+    co_return false;
+  }
+
+  State& api_;
+  const EventLog& log_;
+  Exchange& exchange_;
+  const EventFilter filter_;
+  std::uint64_t position_;      ///< every event up to this id has been sent or filtered out
+  std::uint64_t last_sent_id_;  ///< the last id sent to the client
+  std::uint64_t max_lag_;       ///< the allowed lag; shrinks as the client catches up
+  std::shared_ptr<StreamWakeup> wake_ = std::make_shared<StreamWakeup>();
+  EventLog::Subscription subscription_;
+  std::chrono::steady_clock::time_point last_sent_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace
+
+Async<void> get_events(State& api, Exchange& exchange) {
+  const auto asked = parse(exchange.request(), api.views().events);
+  if (!asked) {
+    Error error = asked.error();
+    co_await send_problem(exchange, std::move(error));
+    co_return;
+  }
+  EventStream stream(api, exchange, *asked);
+  co_await stream.run();
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+// vcpd is the coordinator. This file wires its components together.
+#include <CLI/CLI.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <csignal>
+#include <cstdlib>
+#include <iostream>
+#include <thread>
+
+#include "backup/backup.hpp"
+#include "daemon/identity/mesh_guard.hpp"
+#include "daemon/lifecycle.hpp"
+#include "daemon/local_node.hpp"
+#include "daemon/migrate.hpp"
+#include "daemon/new_log.hpp"
+#include "daemon/recheck.hpp"
+#include "daemon/settings.hpp"
+#include "daemon/standby.hpp"
+#include "daemon/supervisor.hpp"
+#include "daemon/witnesses/witnesses.hpp"
+#include "rest/api.hpp"
+#include "system/routes/metrics.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/system/output.hpp"
+#include "vcp/base/version.hpp"
+#include "vcp/config/config.hpp"
+#include "vcp/http/tls.hpp"
+#include "vcp/service/ownership.hpp"
+#include "vcp/service/systemd.hpp"
+#include "vcp/store/content.hpp"
+#include "vcp/store/shared.hpp"
+#include "vcp/wasm/process_limits.hpp"
+
+namespace {
+
+using vcp::Result;
+namespace asio = vcp::asio;
+namespace daemon_ = vcp::daemon;
+
+daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings) {
+  return {.data_dir = settings.data_dir,
+          .log_name = settings.log_name,
+          .accept_data_loss = settings.accept_data_loss};
+}
+
+/// Carries out --new-log-key or --new-log, and prints the new verifier keys.
+Result<> change_log_keys(const daemon_::Settings& settings) {
+  if (settings.new_log_key) {
+    if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
+  }
+  const std::string database = daemon_::is_shared(settings) ? settings.store : "";
+  const auto keys = settings.new_log ? daemon_::begin_new_log(guard_options(settings), database)
+                                     : daemon_::add_log_key(guard_options(settings));
+  if (!keys) return std::unexpected(keys.error());
+  std::cout << daemon_::verifier_lines(*keys);
+  return vcp::finish_output(std::cout);
+}
+
+/// The configuration that this process was started with.
+struct Configuration {
+  const daemon_::Settings& settings;
+  vcp::http::ServerOptions server;
+  vcp::server::Options coordinator;
+  const daemon_::WitnessOptions& witnesses;
+  const vcp::wasm::CompilerProgram& compiler_program;
+  daemon_::Supervisor& supervisor;
+};
+
+/// Loads the mesh from the store and serves it. `lead` is null unless the store is shared.
+Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::MeshGuard& guard,
+                                  vcp::store::Backend& store, const vcp::store::SharedStore* shared,
+                                  vcp::store::SharedStore::Leadership* lead) {
+  const daemon_::Settings& settings = configuration.settings;
+  const std::filesystem::path data_dir = settings.data_dir;
+  vcp::server::Options options = configuration.coordinator;
+  vcp::http::ServerOptions server_options = configuration.server;
+
+  const vcp::SystemClock clock;
+  vcp::SystemRandom random;
+  vcp::rest::Metrics metrics(vcp::kVersion);
+  const vcp::rest::Limits limits = daemon_::api_limits(settings);
+  const vcp::wasm::Compiler compiler(configuration.compiler_program,
+                                     {.cpu = std::chrono::seconds(settings.max_compile_sec)});
+
+  // This must happen before anything that could remove content or sign a checkpoint.
+  auto keys = guard.claim(store, lead);
+  if (!keys) return std::unexpected(keys.error());
+
+  auto files = vcp::store::ContentStore::open(data_dir / "content", random,
+                                              lead ? &lead->contents() : nullptr);
+  if (!files) return std::unexpected(files.error());
+
+  auto recheck =
+      daemon_::Recheck::create(compiler, data_dir / "rechecked", limits.module_bytes, *files);
+  if (!recheck) return std::unexpected(recheck.error());
+
+  if (lead) {
+    server_options.unavailable = [lead](std::string_view path) -> std::optional<std::string> {
+      if (lead->holds() || path == "/healthz") return std::nullopt;
+      return "this coordinator does not lead any more";
+    };
+  }
+  options.receipts.keys = std::move(*keys);
+  options.receipts.engine = (*recheck)->engine();
+  options.receipts.publisher = [&guard](auto next) { guard.progress().offer(std::move(next)); };
+
+  asio::io_context io;
+  options.rerun = [&](const auto& task, std::uint32_t rank, const std::stop_token& stop) {
+    return (*recheck)->run(task, rank, stop);
+  };
+  auto coordinator =
+      vcp::server::Coordinator::open(io, store, *files, clock, random, options, metrics.observer());
+  if (!coordinator) return std::unexpected(coordinator.error());
+  const std::jthread publisher = guard.progress().publish((*coordinator)->receipts(), store);
+
+  for (const vcp::log::SignerKey& key : options.receipts.keys) {
+    spdlog::info("the log of receipts is signed by {}", key.verifier().to_string());
+  }
+
+  auto fl_jobs = vcp::server::FlJobs::open(**coordinator, store, io, daemon_::fl_options(settings));
+  if (!fl_jobs) return std::unexpected(fl_jobs.error());
+
+  auto backups =
+      vcp::server::Backups::open(**coordinator, store, io, options.receipts, data_dir / "backup");
+  if (!backups) return std::unexpected(backups.error());
+
+  const auto witnesses =
+      daemon_::Witnesses::start(configuration.witnesses, (*coordinator)->receipts(),
+                                [lead] { return lead == nullptr || lead->holds(); });
+  if (!witnesses) return std::unexpected(witnesses.error());
+
+  daemon_::Lifecycle lifecycle(io, **coordinator, configuration.supervisor);
+  const auto render_metrics = [&] {
+    std::string text =
+        metrics.render(**coordinator, **fl_jobs, lifecycle.connections(), (*witnesses)->status());
+    if (shared) text += daemon_::lead_metrics(true, shared->position());
+    return text;
+  };
+  vcp::rest::Api api({.coordinator = **coordinator,
+                      .fl_jobs = **fl_jobs,
+                      .backups = **backups,
+                      .compiler = compiler,
+                      .spool_directory = data_dir,
+                      .limits = limits,
+                      .metrics = render_metrics,
+                      .draining = [&] { return lifecycle.draining(); },
+                      .witnessing = (*witnesses)->services(),
+                      .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId)
+                                                           : std::string()});
+  auto authenticate = settings.insecure_no_auth
+                          ? daemon_::allow_anonymous_admin(api.authenticator())
+                          : api.authenticator();
+  auto server = vcp::http::Server::listen(
+      io, server_options, api.routes(), std::move(authenticate),
+      [&metrics](const vcp::http::Observation& request) { metrics.observe(request); });
+  if (!server) return std::unexpected(server.error());
+
+  std::unique_ptr<daemon_::LocalNode> local_node;
+  if (settings.local_slots > 0) {
+    auto made = daemon_::LocalNode::create(
+        io, **coordinator, compiler,
+        {.slots = settings.local_slots,
+         .memory_mb = settings.local_memory_mb,
+         .disk_mb = settings.local_disk_mb,
+         .module_bytes = limits.module_bytes,
+         .data_dir = data_dir / "local-node",
+         .grace = lead ? std::optional(daemon_::kLeaderGrace) : std::nullopt},
+        clock, random);
+    if (!made) return std::unexpected(made.error());
+    local_node = std::move(*made);
+  }
+
+  return lifecycle.serve({.server = **server,
+                          .local_agent = local_node ? &local_node->agent() : nullptr,
+                          .witnesses = **witnesses,
+                          .admin_token_file = data_dir / "admin.token",
+                          .io_threads = daemon_::io_threads(settings),
+                          .drain_timeout = std::chrono::milliseconds(settings.drain_timeout_ms),
+                          .lead = lead});
+}
+
+/// Alternates between standing by and leading until a stop is requested.
+Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
+  const daemon_::Settings& settings = configuration.settings;
+  auto store = guard.open_shared(settings.store, configuration.supervisor.stop_token());
+  if (!store) return std::unexpected(store.error());
+  while (true) {
+    const auto lead =
+        daemon_::stand_by(**store, configuration.server, settings.url, configuration.supervisor);
+    if (!lead) return std::unexpected(lead.error());
+    if (!*lead) return {};
+    const auto ended = serve(configuration, guard, (*lead)->records(), store->get(), lead->get());
+    // If the database failed while the mesh was loading, the next term tries again.
+    const bool deposed = ended ? *ended == daemon_::StopReason::lost_leadership
+                               : (*lead)->records().outage().has_value();
+    if (deposed) continue;
+    if (!ended) return std::unexpected(ended.error());
+    return {};
+  }
+}
+
+Result<> run(const Configuration& configuration) {
+  const daemon_::Settings& settings = configuration.settings;
+  if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
+  const auto guard = daemon_::MeshGuard::create(guard_options(settings));
+  if (!guard) return std::unexpected(guard.error());
+  if (daemon_::is_shared(settings)) return share(configuration, **guard);
+  auto store = (*guard)->open_local();
+  if (!store) return std::unexpected(store.error());
+  const auto ended = serve(configuration, **guard, **store, nullptr, nullptr);
+  if (!ended) return std::unexpected(ended.error());
+  return {};
+}
+
+/// Moves the mesh between the data directory and the database.
+Result<> move(const daemon_::Settings& settings) {
+  const auto guard = daemon_::MeshGuard::create(guard_options(settings));
+  if (!guard) return std::unexpected(guard.error());
+  const Result<vcp::Digest> moved = settings.move_in ? daemon_::move_in(**guard, settings.store)
+                                                     : daemon_::move_out(**guard, settings.store);
+  if (!moved) return std::unexpected(moved.error());
+  std::cout << "moved; the digest of all records is " << moved->to_string() << '\n';
+  return vcp::finish_output(std::cout);
+}
+
+/// Reads the certificates once at startup, so that a takeover cannot find their files in the middle
+/// of a renewal.
+Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOptions& witnesses) {
+  if (server.tls) {
+    auto certificate = vcp::http::Certificate::load(*server.tls);
+    if (!certificate) return std::unexpected(certificate.error());
+    server.certificate = std::move(*certificate);
+  }
+  return daemon_::open_witness_clients(witnesses);
+}
+
+int report(const vcp::Error& error, int status) {
+  vcp::systemd::print_error("vcpd: " + vcp::wasm::with_limit_hint(error.message));
+  return status;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const auto compiler_program = vcp::wasm::CompilerProgram::enter(argc, argv);
+  daemon_::Supervisor::hold_sighup();
+  CLI::App app{"The coordinator of a mesh that runs WebAssembly tasks."};
+  daemon_::Settings settings;
+  daemon_::declare(app, settings);
+  const auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
+  if (!outcome) return report(outcome.error(), 2);
+  if (*outcome == vcp::Outcome::exit) return 0;
+  auto server_options = daemon_::server_options(settings);
+  if (!server_options) return report(server_options.error(), 2);
+  const auto options = daemon_::coordinator_options(settings);
+  if (!options) return report(options.error(), 2);
+  auto witnesses = daemon_::witness_options(settings);
+  if (!witnesses) return report(witnesses.error(), 2);
+  if (settings.check_config) {
+    const Result<> usable = load_certificates(*server_options, *witnesses);
+    if (!usable) return report(usable.error(), 2);
+    const Result<> parsed = daemon_::is_shared(settings)
+                                ? vcp::store::SharedStore::check_url(settings.store)
+                                : Result<>();
+    if (!parsed) return report(parsed.error(), 2);
+    std::cout << "the configuration is right\n";
+    const auto printed = vcp::finish_output(std::cout);
+    return printed ? 0 : report(printed.error(), 1);
+  }
+  std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
+  daemon_::set_up_log(settings);
+  const auto entered = vcp::ownership::enter_data_dir(
+      settings.data_dir,
+      {"store", "replica", "content", "backup", "rechecked", "local-node", "log.key", "admin.token",
+       "mesh", "checkpoint"},
+      {"store.moved", "replica.move", "set-aside", "checked-zkeys", "pgpass"});
+  if (!entered) return report(entered.error(), 1);
+  if (settings.new_log_key || settings.new_log) {
+    const auto changed = change_log_keys(settings);
+    return changed ? 0 : report(changed.error(), 1);
+  }
+  spdlog::info("settings other than the defaults: {}", vcp::describe_settings(app));
+  if (settings.move_in || settings.move_out) {
+    const auto moved = move(settings);
+    return moved ? 0 : report(moved.error(), 1);
+  }
+  const Result<> loaded = load_certificates(*server_options, *witnesses);
+  if (!loaded) return report(loaded.error(), 1);
+  daemon_::Supervisor supervisor(
+      server_options->certificate,
+      daemon_::stop_timeout(daemon_::is_shared(settings),
+                            std::chrono::milliseconds(settings.drain_timeout_ms)));
+  const Result<> sandbox = daemon_::check_sandbox(compiler_program, settings.local_slots);
+  if (!sandbox) return report(sandbox.error(), 1);
+  const auto result = run({.settings = settings,
+                           .server = *server_options,
+                           .coordinator = *options,
+                           .witnesses = *witnesses,
+                           .compiler_program = compiler_program,
+                           .supervisor = supervisor});
+  return result ? 0 : report(result.error(), 1);
+}

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "modules.hpp"
+
+#include <algorithm>
+
+#include "content/routes/content.hpp"
+#include "rest/catalogs.hpp"
+#include "rest/handlers.hpp"
+
+namespace vcp::rest {
+
+using http::Role;
+using server::Contents;
+using server::Coordinator;
+using server::Module;
+using server::StoredResponse;
+
+namespace {
+
+using ModulePtr = server::Catalog<Module>::Ptr;
+
+/// Renders a module. `description` is passed separately because catalog entries may lack it.
+std::string render(const Module& module, std::string_view description) {
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object()
+      .member("module_id", module.digest.to_string())
+      .member("size", module.size)
+      .member("created_at", to_rfc3339(module.created_at));
+  if (!module.name.empty()) writer.member("name", module.name);
+  body.append(",").append(description);
+  writer.end_object();
+  return body;
+}
+
+Result<std::string> show(State& api, const Module& module) {
+  const auto description = api.views().description_of(module);
+  if (!description) return std::unexpected(description.error());
+  return render(module, *description);
+}
+
+/// Returns whether the Content-Type denotes WebAssembly text. All other accepted types are binary.
+bool is_text(std::string_view content_type) {
+  constexpr std::string_view kText = "text/wat";
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
+  return std::ranges::equal(content_type.substr(0, kText.size()), kText, {}, lower);
+}
+
+/// Returns the module in the request body as a binary, translating it from text if necessary.
+Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
+  if (!is_text(request.header("Content-Type"))) co_return std::string(request.body);
+  std::move_only_function<Result<std::string>()> translate = [&api, &request] {
+    return api.services.compiler.wat_to_wasm(request.body);
+  };
+  co_return co_await api.coordinator().pools().quick.run(std::move(translate));
+}
+
+/// Validates and stores the module in the request body.
+Async<Result<StoredModule>> receive_module(State& api, const http::Request& request) {
+  auto binary = co_await binary_of(api, request);
+  if (!binary) co_return std::unexpected(binary.error());
+  auto stored = co_await store_module(api, request.principal.owner, std::move(*binary));
+  if (!stored && stored.error().code == Code::malformed) stored.error().code = Code::invalid;
+  co_return stored;
+}
+
+/// The name requested for a module.
+struct Naming {
+  std::string name = {};  ///< empty keeps the current name
+  bool replaces = false;  ///< allow renaming the module, or taking the name from another one
+};
+
+/// Returns whether `text` is a valid module name. Names never look like ids and need no URL
+/// escaping.
+bool is_name(std::string_view text) {
+  const auto is_alphanumeric = [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
+  };
+  return !text.empty() && text.size() <= kMaxModuleName && is_alphanumeric(text.front()) &&
+         std::ranges::all_of(
+             text, [&](char c) { return is_alphanumeric(c) || c == '.' || c == '_' || c == '-'; });
+}
+
+Result<Naming> naming_of(const http::Request& request) {
+  const auto query = Query::parse(request, {"name", "replace"});
+  if (!query) return std::unexpected(query.error());
+  const auto replaces = query->choice("replace", [](std::string_view text) {
+    return text == "true" || text == "false" ? std::optional(text == "true") : std::nullopt;
+  });
+  if (!replaces) return std::unexpected(replaces.error());
+  const auto name = query->find("name");
+  if (name && !is_name(*name)) {
+    return fail_field("?name",
+                      "must consist of up to 64 letters, digits, '.', '_' and '-', and begin with "
+                      "a letter or digit");
+  }
+  return Naming{.name = std::string(name.value_or("")), .replaces = replaces->value_or(false)};
+}
+
+/// Assigns the name to `module` and removes it from its previous holder. `module` must include its
+/// description.
+Result<> name_module(Coordinator::Transaction& transaction, Module& module, const Naming& naming) {
+  if (naming.name.empty() || naming.name == module.name) return {};
+  if (!module.name.empty() && !naming.replaces) {
+    return fail(Code::conflict, "the module already has the name " + module.name +
+                                    "; to change it, add replace=true");
+  }
+  if (const auto holder = transaction.views.modules.find_named(module.owner, naming.name)) {
+    if (!naming.replaces) {
+      return fail(Code::conflict, "the name " + naming.name + " already belongs to " +
+                                      holder->digest.to_string() +
+                                      "; to give it to this module, add replace=true");
+    }
+    auto description = transaction.views.description_of(*holder);
+    if (!description) return std::unexpected(description.error());
+    Module nameless = *holder;
+    nameless.description = std::move(*description);
+    nameless.name.clear();
+    transaction.change_module(std::move(nameless));
+  }
+  module.name = naming.name;
+  return {};
+}
+
+/// Finds the module named in the path, if the caller may see it. A node must hold a lease that
+/// needs the module.
+Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& request) {
+  if (request.principal.role != Role::node) {
+    co_return find_in_path(api.views().modules, request, "module");
+  }
+  const auto digest = Digest::parse(request.param("id"));
+  if (!digest) co_return not_found("module");
+  const auto held = co_await holds_lease_for(api, request.principal.subject, *digest);
+  if (!held) co_return std::unexpected(held.error());
+  ModulePtr module = *held ? api.views().modules.find(*digest) : nullptr;
+  if (!module) co_return not_found("module");
+  co_return module;
+}
+
+}  // namespace
+
+std::string describe(const wasm::ModuleInfo& info) {
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object().member("abi", to_string(info.abi)).key("exports").begin_array();
+  for (const wasm::Export& each : info.exports) writer.string(each.name);
+  writer.end_array().key("functions").begin_object();
+  for (const wasm::Export& each : info.exports) {
+    if (each.type) writer.member(each.name, to_string(*each.type));
+  }
+  writer.end_object().key("imports").begin_array();
+  for (const wasm::Import& each : info.imports) writer.string(each.module + "." + each.name);
+  writer.end_array().end_object();
+  return body.substr(1, body.size() - 2);
+}
+
+Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
+  if (auto known = api.modules.find(module)) co_return known;
+  std::move_only_function<Result<wasm::ModuleInfo>()> inspect =
+      [&api, module]() -> Result<wasm::ModuleInfo> {
+    const auto binary = api.coordinator().contents().files().read(module);
+    if (!binary) return std::unexpected(unreadable(binary.error()));
+    return wasm::inspect(*binary, {.module_bytes = api.services.limits.module_bytes});
+  };
+  auto info = co_await api.coordinator().pools().quick.run(std::move(inspect));
+  if (!info) co_return std::unexpected(info.error());
+  co_return api.modules.put(module, std::move(*info));
+}
+
+Async<Result<StoredModule>> store_module(State& api, std::string owner, std::string binary) {
+  struct Checked {
+    wasm::ModuleInfo info;
+    Contents::Pin pin;
+  };
+  std::move_only_function<Result<Checked>()> check = [&api, &owner, &binary]() -> Result<Checked> {
+    auto info = wasm::inspect(binary, {.module_bytes = api.services.limits.module_bytes});
+    if (!info) return std::unexpected(info.error());
+    if (const Result<> valid = api.services.compiler.validate(binary); !valid) {
+      return std::unexpected(valid.error());
+    }
+    if (const Result<> may = check_storage(api, owner, binary); !may) {
+      return std::unexpected(may.error());
+    }
+    auto pin = api.coordinator().contents().put(binary);
+    if (!pin) return std::unexpected(pin.error());
+    return Checked{std::move(*info), std::move(*pin)};
+  };
+  auto checked = co_await api.coordinator().pools().quick.run(std::move(check));
+  if (!checked) co_return std::unexpected(checked.error());
+
+  Module record{.digest = checked->pin.digest(),
+                .owner = std::move(owner),
+                .size = binary.size(),
+                .description = describe(checked->info),
+                .created_at = api.now()};
+  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked->info));
+  StoredModule stored{
+      .record = std::move(record), .pin = std::move(checked->pin), .info = std::move(info)};
+  co_return stored;
+}
+
+Async<Handled> post_module(State& api, http::Request& request) {
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  const auto naming = naming_of(request);
+  if (!naming) co_return std::unexpected(naming.error());
+  auto stored = co_await receive_module(api, request);
+  Result<StoredModule>* const taken = &stored;
+  Coordinator::Command<Coordinator::Render> record =
+      [taken, &naming](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    // Report the error only now, so that a repeated request still gets the stored response.
+    if (!*taken) return std::unexpected(taken->error());
+    Module& module = (*taken)->record;
+    const auto known = transaction.views.modules.find(module.owner, module.digest);
+    if (known) {
+      module.created_at = known->created_at;
+      module.name = known->name;
+    } else {
+      const Result<> may =
+          transaction.views.may_store(module.owner, {module.digest, module.size}, 1);
+      if (!may) return std::unexpected(may.error());
+    }
+    if (const Result<> named = name_module(transaction, module, *naming); !named) {
+      return std::unexpected(named.error());
+    }
+    StoredResponse answer{.status = known ? 200U : 201U,
+                          .body = render(module, module.description),
+                          .subject = module.digest.to_string()};
+    if (!known) {
+      transaction.put_module(std::move(module));
+    } else if (known->name != module.name) {
+      transaction.change_module(std::move(module));
+    }
+    return [answer = std::move(answer)] { return answer; };
+  };
+  Coordinator::Creation creation{
+      .token = token_of(request.principal),
+      .idempotency_key = *idempotency_key,
+      .command = std::move(record),
+      .still_exists = exists_in_catalog(&server::Views::modules, request.principal.owner)};
+  const auto created = co_await api.coordinator().create(std::move(creation));
+  if (!created) co_return std::unexpected(created.error());
+  co_return created_response(*created, "/api/v1/modules/");
+}
+
+Async<Handled> list_modules(State& api, http::Request& request) {
+  std::function<Result<std::string>(const Module&)> shown = [&api](const Module& module) {
+    return show(api, module);
+  };
+  return list_catalog(api, request, api.views().modules, std::move(shown));
+}
+
+Async<Handled> get_module(State& api, http::Request& request) {
+  const auto query = Query::parse_if_named(request, "own");
+  if (!query) co_return std::unexpected(query.error());
+  const auto own = query->flag("own");
+  if (!own) co_return std::unexpected(own.error());
+  const auto module = find_in_path(api.views().modules, request, "module");
+  if (!module) co_return std::unexpected(module.error());
+  if (*own && (*module)->owner != request.principal.owner) co_return not_found("module");
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+  auto body = show(api, **module);
+  if (!body) co_return std::unexpected(body.error());
+  http::Response response = json_response(std::move(*body));
+  response.headers.push_back(last_modified((*module)->created_at));
+  co_return response;
+}
+
+Async<void> get_module_content(State& api, http::Exchange& exchange) {
+  const auto module = co_await find_readable_module(api, exchange.request());
+  if (!module) {
+    co_await send_problem(exchange, module.error());
+    co_return;
+  }
+  ContentHead head{.media_type = "application/wasm",
+                   .headers = {last_modified((*module)->created_at)}};
+  co_await send_content(api, exchange, (*module)->digest, (*module)->size, std::move(head));
+}
+
+Async<Handled> delete_module(State& api, http::Request& request) {
+  const auto module = find_in_path(api.views().modules, request, "module");
+  if (!module) co_return std::unexpected(module.error());
+  Coordinator::Command<bool> erase = [&jobs = api.services.fl_jobs, module = *module](
+                                         Coordinator::Transaction& transaction) -> Result<bool> {
+    if (!transaction.views.modules.find(module->owner, module->digest)) {
+      return not_found("module");
+    }
+    if (jobs.uses_module(module->owner, module->digest)) {
+      return fail(Code::conflict, "unfinished federated learning jobs need this module");
+    }
+    if (transaction.scheduler.uses_content(module->owner, module->digest)) {
+      return fail(Code::conflict, "unfinished tasks need this module");
+    }
+    transaction.erase_module(*module);
+    return true;
+  };
+  const auto erased = co_await api.coordinator().apply(std::move(erase));
+  if (!erased) co_return std::unexpected(erased.error());
+  co_return no_content();
+}
+
+}  // namespace vcp::rest

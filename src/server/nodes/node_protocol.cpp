@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node_protocol.hpp"
+
+#include <algorithm>
+
+#include "vcp/base/json.hpp"
+#include "vcp/base/kept_log.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/text/utf8_text.hpp"
+#include "vcp/log/canonical_json.hpp"
+
+namespace vcp::server {
+
+namespace {
+
+constexpr std::uint64_t kMaxInlineInput = std::uint64_t{64} << 10;
+constexpr std::uint64_t kMaxInlineInputs = std::uint64_t{8} << 20;  // total per response
+
+/// Returns whether to read the input from disk and include it in the lease. Models are never
+/// included, because many nodes get the same one.
+bool is_inlined(const model::TaskSpec& spec, std::uint64_t left) {
+  return spec.input.content && spec.input.size <= std::min(kMaxInlineInput, left);
+}
+
+void read_from_disk(const store::ContentStore& files, const scheduler::Offer& offer,
+                    LeasedInput& input) {
+  auto bytes = files.read(*offer.task->spec->input.content);
+  if (bytes) {
+    input = {.bytes = std::move(*bytes), .as_blob = false};
+  } else {
+    spdlog::warn("cannot read the input of task {}: {}", offer.task->id.to_string(),
+                 bytes.error().message);
+  }
+}
+
+constexpr std::size_t kMaxDetail = 4'096;
+constexpr std::size_t kMaxProgress = 128;
+constexpr std::size_t kMaxProof = 16 * 1024;
+constexpr std::size_t kMaxSignals = 512 * 1024;
+
+/// Truncates an overlong detail instead of rejecting it, because the result is still valid.
+std::string shortened_detail(std::string detail) {
+  if (detail.size() <= kMaxDetail) return detail;
+  return with_cut_shown(as_text({.text = std::move(detail)}, kMaxDetail), kMaxDetail);
+}
+
+/// Returns whether `cut` omits at least one byte and lies on a character boundary of `log`.
+bool is_cut_of(std::string_view log, const protocol::LogCut& cut) {
+  if (cut.omitted_bytes == 0 || cut.offset > log.size()) return false;
+  const std::string_view end = log.substr(cut.offset);
+  return without_partial_start(end).size() == end.size();
+}
+
+/// Moves a node's log into the result, as valid UTF-8 of at most 64 KiB.
+void take_log(protocol::Report& sent, model::TaskResult& result) {
+  result.log_truncated = sent.log_truncated || (sent.log_cut && sent.log_cut->omitted_bytes > 0);
+  KeptLog log{.text = std::move(sent.log)};
+  if (sent.log_cut && is_cut_of(log.text, *sent.log_cut)) {
+    log.cut_at = sent.log_cut->offset;
+    log.omitted = sent.log_cut->omitted_bytes;
+  } else if (result.log_truncated) {
+    // The end may be missing, as in logs from older nodes. A `log_cut` would imply it is present.
+    result.log = valid_utf8(utf8_prefix(log.text, kKeptLogBytes));
+    return;
+  }
+  log = as_text(std::move(log));
+  result.log = std::move(log.text);
+  if (log.omitted == 0) return;
+  result.log_truncated = true;
+  result.log_cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(log.cut_at),
+                                    .omitted_bytes = std::min(log.omitted, protocol::kMaxCount)};
+}
+
+/// Returns the first line of the `progress` file, in which a program may report its progress.
+Async<std::string> read_progress(Coordinator& coordinator, const model::TaskFiles& state) {
+  const model::TaskFile* const file = state.find("progress");
+  if (file == nullptr) co_return std::string();
+  const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(file->size, kMaxProgress));
+  const model::Payload& content = state.contents[file->content];
+  std::string text;
+  if (content.content) {
+    std::move_only_function<Result<std::string>()> read = [&coordinator, &content, file, size] {
+      return coordinator.contents().files().read(*content.content, file->offset, size);
+    };
+    const auto bytes = co_await coordinator.pools().quick.run(std::move(read));
+    text = bytes.value_or("");
+  } else {
+    text = content.bytes.substr(file->offset, size);
+  }
+  if (size < file->size) text.resize(without_partial_end(text).size());
+  text.resize(std::min(text.find_first_of("\r\n"), text.size()));
+  co_return plain_text(text);
+}
+
+/// Returns untrusted JSON of at most `most` bytes in canonical form. Errors name `pointer`.
+Result<std::string> canonical(std::string_view json, std::string_view pointer, std::size_t most) {
+  if (json.empty()) return "";
+  if (json.size() > most) {
+    return fail_field(std::string(pointer), "is longer than " + std::to_string(most) + " bytes");
+  }
+  auto text = log::canonical_json(json);
+  if (text) return text;
+  return fail_field(std::string(pointer),
+                    "must not contain numbers other than integers below 2^53");
+}
+
+/// Moves a payload's bytes from memory to the content store.
+Async<Result<Contents::Pin>> store(Coordinator& coordinator, model::Payload& payload) {
+  std::move_only_function<Result<Contents::Pin>()> put = [&coordinator, &payload] {
+    return coordinator.contents().put(payload.bytes);
+  };
+  auto pin = co_await coordinator.pools().quick.run(std::move(put));
+  if (pin) {
+    payload.content = pin->digest();
+    payload.bytes.clear();
+  }
+  co_return pin;
+}
+
+}  // namespace
+
+Async<std::vector<LeasedInput>> read_inputs(Coordinator& coordinator,
+                                            const std::vector<scheduler::Offer>& offers) {
+  std::vector<LeasedInput> inputs;
+  std::vector<std::size_t> to_read;
+  std::uint64_t left = kMaxInlineInputs;
+  for (const scheduler::Offer& offer : offers) {
+    const model::TaskSpec& spec = *offer.task->spec;
+    if (is_inlined(spec, left)) {
+      left -= spec.input.size;
+      to_read.push_back(inputs.size());
+    }
+    const bool as_blob = spec.training || spec.input.content;
+    inputs.push_back({.bytes = spec.input.bytes, .as_blob = as_blob});
+  }
+  if (to_read.empty()) co_return inputs;
+
+  std::move_only_function<Result<bool>()> read = [&coordinator, &offers, &inputs, &to_read] {
+    const store::ContentStore& files = coordinator.contents().files();
+    for (const std::size_t i : to_read) read_from_disk(files, offers[i], inputs[i]);
+    return Result<bool>(true);
+  };
+  const Result<bool> done = co_await coordinator.pools().quick.run(std::move(read));
+  static_cast<void>(done);  // if the pool is busy, the node downloads the inputs itself
+  co_return inputs;
+}
+
+model::Evidence make_evidence(const Digest& circuit, std::string_view proof,
+                              std::string_view public_signals) {
+  model::Evidence evidence;
+  std::string& text = evidence.document.bytes;
+  json::Writer writer(text);
+  writer.begin_object().member("circuit_id", circuit.to_string()).key("proof").raw(proof);
+  if (!public_signals.empty()) writer.key("public_signals").raw(public_signals);
+  writer.end_object();
+  evidence.id = sha256(text);
+  evidence.document.size = text.size();
+  return evidence;
+}
+
+RunStatus outcome_of(protocol::Status status) {
+  const RunStatus outcome = parse_run_status(to_string(status)).value();
+  return outcome == RunStatus::cancelled ? RunStatus::handed_back : outcome;
+}
+
+protocol::Lease to_lease(const model::Task& task, const model::Lease& given, Duration expires_in,
+                         LeasedInput input) {
+  const model::TaskSpec& spec = *task.spec;
+  protocol::Lease lease;
+  lease.task_id = task.id.to_string();
+  lease.epoch = given.epoch;
+  lease.task_type = to_string(spec.type);
+  lease.expires_in = std::max(expires_in, Duration::zero());
+  lease.module_id = spec.module;
+  lease.function = spec.function;
+  lease.args = spec.args;
+  lease.argv = spec.argv;
+  lease.env = spec.env;
+  lease.input = std::move(input.bytes);
+  if (input.as_blob) lease.input_blob = *spec.standard_input().content;
+  lease.limits = {.gas = spec.limits.gas,
+                  .memory_mb = spec.limits.memory_mb,
+                  .output_bytes = spec.limits.output_bytes};
+  if (spec.keeps_files()) lease.limits.files_bytes = spec.limits.files_bytes;
+  if (spec.segment) lease.clock_ns = spec.segment->clock_ns;
+  lease.max_execution_time = std::chrono::seconds(spec.requirements.max_execution_time_sec);
+  lease.rank = given.rank;
+  lease.size = spec.requirements.min_nodes;
+  lease.memory_mb = spec.memory_mb();
+  lease.owner = spec.owner;
+  lease.seed = spec.randomness();
+  if (const auto& demand = spec.verification.proof) {
+    lease.proof = {.circuit_id = demand->circuit.to_string(), .bind = demand->bind};
+    if (demand->files) {
+      lease.proof->proving_key = demand->files->proving_key;
+      lease.proof->witness_generator = demand->files->witness_generator;
+    }
+    if (demand->call) {
+      lease.proof->signals = demand->call->signals;
+      lease.proof->input_bytes = demand->call->input_bytes;
+    }
+    if (spec.is_private()) lease.args = demand->call->private_args;
+  }
+  if (spec.files) {
+    for (const model::TaskFile& file : spec.files->list) {
+      lease.files.push_back(
+          {.path = file.path, .content = file.content, .offset = file.offset, .size = file.size});
+    }
+    for (const model::Payload& content : spec.files->contents) {
+      protocol::LeasedContent& leased = lease.file_contents.emplace_back();
+      if (content.content) leased.blob_id = *content.content;
+      leased.bytes = content.bytes;
+    }
+  }
+  if (const auto& training = spec.training) {
+    lease.training = {
+        .job_id = training->job.to_string(), .round = training->round, .owner = spec.owner};
+  }
+  return lease;
+}
+
+model::Registration to_registration(protocol::Registration given, std::string owner) {
+  model::Registration node;
+  node.id.value = std::move(given.node_id);
+  node.owner = std::move(owner);
+  node.region = std::move(given.region);
+  node.type = model::parse_node_type(given.node_type).value_or(model::NodeType::any);
+  node.capabilities = given.capabilities;
+  node.slots = given.slots;
+  node.threads = given.threads;
+  node.labels.insert(given.labels.begin(), given.labels.end());
+  model::SafetyPolicy& policy = node.safety_policy;
+  const protocol::SafetyPolicy& asked = given.safety_policy;
+  policy.max_temperature_c = asked.max_temperature_c.value_or(policy.max_temperature_c);
+  policy.has_explicit_latency = asked.max_latency_ms.has_value();
+  policy.max_latency_ms = asked.max_latency_ms.value_or(policy.max_latency_ms);
+  policy.max_consecutive_errors =
+      asked.max_consecutive_errors.value_or(policy.max_consecutive_errors);
+  node.engine = std::move(given.engine);
+  node.features = std::move(given.features);
+  return node;
+}
+
+model::Node without_track_record(model::Node node) {
+  node.completed = node.failed = node.disputed = 0;
+  node.valid_in_a_row = 0;
+  return node;
+}
+
+Async<Result<protocol::HeartbeatReply>> handle_heartbeat(Coordinator& coordinator, NodeId node,
+                                                         const protocol::Heartbeat& beat) {
+  protocol::HeartbeatReply answer;
+  std::vector<scheduler::LeaseRef> leases;
+  for (const protocol::Renewal& lease : beat.leases) {
+    if (const auto task = TaskId::parse(lease.task_id)) {
+      leases.push_back({*task, lease.epoch, lease.progress, lease.preparing});
+    } else {
+      answer.cancelled.push_back({lease.task_id, lease.epoch});
+    }
+  }
+  Coordinator::Command<scheduler::HeartbeatReply> command =
+      [&node, &beat, &leases](Coordinator::Transaction& transaction) {
+        return transaction.scheduler.heartbeat(transaction.now, node, beat.telemetry, leases);
+      };
+  const auto reply = co_await coordinator.apply(std::move(command));
+  if (!reply) co_return std::unexpected(reply.error());
+  answer.health_score = without_track_record(*reply->node).health_score();
+  answer.node_status = to_string(reply->node->status());
+  answer.safe_mode = reply->node->safe_mode;
+  for (const scheduler::LeaseRef& lease : reply->cancelled) {
+    answer.cancelled.push_back({lease.task.to_string(), lease.epoch});
+  }
+  co_return answer;
+}
+
+RunStatus outcome_of(const model::TaskSpec& spec, const protocol::Report& report) {
+  const RunStatus outcome = outcome_of(report.status);
+  const bool continues = outcome == RunStatus::exit_code && report.exit_code == model::kNextSegment;
+  return continues && spec.may_continue() ? RunStatus::ok : outcome;
+}
+
+bool holds(const model::Task& task, const NodeId& node, Epoch epoch) {
+  const auto lease = std::ranges::find(task.leases, epoch, &model::Lease::epoch);
+  return lease != task.leases.end() && lease->node == node;
+}
+
+Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId node,
+                                             protocol::Report sent,
+                                             std::optional<ReceivedFiles> files) {
+  const auto id = TaskId::parse(sent.task_id);
+  if (!id) co_return fail_field("/task_id", "is not a task id");
+  if (!sent.files.empty() && !files) {
+    co_return fail_field("/files", "must be sent with their bytes to /tasks/{id}/result/files");
+  }
+  if (files && !files->refusal.empty()) {
+    sent.status = protocol::Status::output_too_large;
+    sent.detail = "its files cannot be kept: " + files->refusal;
+  }
+  if (sent.unfit && sent.status != protocol::Status::handed_back) {
+    co_return fail_field("/unfit", "is only allowed with the status handed_back");
+  }
+  const auto proof = canonical(sent.proof, "/proof", kMaxProof);
+  if (!proof) co_return std::unexpected(proof.error());
+  const auto signals = canonical(sent.public_signals, "/public_signals", kMaxSignals);
+  if (!signals) co_return std::unexpected(signals.error());
+  const auto task = coordinator.views().tasks.find(*id);
+  if (!task) co_return std::unexpected(task.error());
+  if (!*task) co_return fail(Code::not_found, "no such task");
+  const model::TaskSpec& spec = *(*task)->spec;
+  const RunStatus outcome = outcome_of(spec, sent);
+
+  PreparedReport prepared;
+  prepared.report = {.task = *id,
+                     .node = std::move(node),
+                     .epoch = sent.epoch,
+                     .rank = sent.rank,
+                     .outcome = outcome,
+                     .detail = shortened_detail(std::move(sent.detail)),
+                     .result = {},
+                     .unfit = sent.unfit,
+                     .over_quota = files && !files->refusal.empty()};
+  model::TaskResult& result = prepared.report.result;
+  take_log(sent, result);
+  result.exit_code = sent.exit_code;
+  // Gas usage reveals a lot about a program's private inputs.
+  result.gas_used = spec.is_private() ? 0 : sent.gas_used;
+  result.execution_time_ms = static_cast<std::uint64_t>(sent.execution_time.count());
+  const bool ended = outcome == RunStatus::ok || outcome == RunStatus::exit_code;
+  if (spec.type == model::TaskType::zk_proof) {
+    result.output.bytes = *signals;
+  } else if (ended) {
+    result.output.bytes = std::move(sent.output);
+  }
+  if (ended && spec.keeps_files()) {
+    result.written = files
+                         ? std::move(files->files)
+                         : model::WrittenFiles{.files = {}, .sha256 = model::TaskFiles().sha256()};
+  }
+  if (ended && spec.segment) {
+    auto progress = co_await read_progress(coordinator, result.written->files);
+    result.segment =
+        model::Segment{.clock_ns = sent.clock_ns.value_or(0), .progress = std::move(progress)};
+  }
+  if (files && files->pin) prepared.pins.push_back(std::move(*files->pin));
+  result.output.size = result.output.bytes.size();
+  result.output_sha256 = sha256(result.output.bytes);
+
+  // A stale report must not fill the disk, or tell a node without a lease anything about the task.
+  if (!holds(**task, prepared.report.node, sent.epoch)) co_return prepared;
+  if (result.output.size > spec.limits.output_bytes) {
+    co_return fail_field("/output", "is longer than the task's limit of " +
+                                        std::to_string(spec.limits.output_bytes) + " bytes");
+  }
+  const auto& demand = spec.verification.proof;
+  if (!demand && !proof->empty()) co_return fail_field("/proof", "the task requires no proof");
+  // A missing proof is detected later, during verification.
+  if (!proof->empty()) result.proof = make_evidence(demand->circuit, *proof, *signals);
+  for (model::Payload* const payload :
+       {&result.output, result.proof ? &result.proof->document : nullptr}) {
+    if (!payload || payload->size <= kMaxRecordBytes) continue;
+    auto pin = co_await store(coordinator, *payload);
+    if (!pin) co_return std::unexpected(pin.error());
+    prepared.pins.push_back(std::move(*pin));
+  }
+  co_return prepared;
+}
+
+}  // namespace vcp::server

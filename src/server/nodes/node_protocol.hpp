@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/coordinator.hpp"
+#include "tasks/written_files.hpp"
+#include "vcp/base/async.hpp"
+#include "vcp/model/protocol/node.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+
+/// The coordinator's side of the node protocol, shared by HTTP nodes and the in-process node.
+namespace vcp::server {
+
+/// Payloads up to this size are stored in the task's record; larger ones go to the content store.
+inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
+
+/// A task's input as it appears in a lease.
+struct LeasedInput {
+  std::string bytes;
+  bool as_blob = false;  ///< the node must download the input as a blob
+};
+
+/// Returns the input for each offer, in order. The node must download an input itself if it is
+/// larger than 64 KiB, would bring the total above 8 MiB, or cannot be read right now.
+[[nodiscard]] Async<std::vector<LeasedInput>> read_inputs(
+    Coordinator& coordinator, const std::vector<scheduler::Offer>& offers);
+
+/// Builds the lease message that is sent to the node.
+[[nodiscard]] protocol::Lease to_lease(const model::Task& task, const model::Lease& given,
+                                       Duration expires_in, LeasedInput input);
+
+/// Converts a node's registration message to the form that the core uses.
+[[nodiscard]] model::Registration to_registration(protocol::Registration given, std::string owner);
+
+/// Returns the node with its track record cleared, for showing to the node itself. The counters
+/// would reveal which of its results are checked.
+[[nodiscard]] model::Node without_track_record(model::Node node);
+
+/// Renews a node's leases. Leases that the node does not hold are reported as cancelled.
+[[nodiscard]] Async<Result<protocol::HeartbeatReply>> handle_heartbeat(
+    Coordinator& coordinator, NodeId node, const protocol::Heartbeat& beat);
+
+/// Returns whether `node` holds a live lease on the task with this epoch.
+[[nodiscard]] bool holds(const model::Task& task, const NodeId& node, Epoch epoch);
+
+/// A report that is ready for the core, with pins that keep its content until it is recorded.
+struct PreparedReport {
+  scheduler::Report report;
+  std::vector<Contents::Pin> pins;
+};
+
+/// Validates a report against its task, and moves large payloads to the content store. `files` are
+/// the files sent with the report. Fails with `invalid`, naming the offending member.
+[[nodiscard]] Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId node,
+                                                           protocol::Report sent,
+                                                           std::optional<ReceivedFiles> files = {});
+
+/// Combines a proof and its public signals into one document. Both must be canonical JSON
+/// (RFC 8785); `public_signals` is empty if there are none.
+[[nodiscard]] model::Evidence make_evidence(const Digest& circuit, std::string_view proof,
+                                            std::string_view public_signals);
+
+/// Converts a status reported by a node to an outcome. A run that the node aborted counts as handed
+/// back, because only the coordinator cancels tasks.
+[[nodiscard]] RunStatus outcome_of(protocol::Status status);
+
+/// Like the overload above, but returns `ok` if a segment's exit code requests another segment.
+[[nodiscard]] RunStatus outcome_of(const model::TaskSpec& spec, const protocol::Report& report);
+
+}  // namespace vcp::server

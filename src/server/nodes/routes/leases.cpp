@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "nodes/node_protocol.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+namespace {
+
+constexpr std::uint64_t kMaxLeases = 4'096;
+constexpr Duration kMaxWait{60'000};
+
+/// Revokes leases that will never be delivered, so that other nodes get the tasks immediately.
+Async<void> take_back(State& api, const std::vector<scheduler::Offer>& offers) {
+  server::Coordinator::Command<bool> command =
+      [&offers](server::Coordinator::Transaction& transaction) {
+        for (const scheduler::Offer& offer : offers)
+          transaction.scheduler.take_back(transaction.now, offer.lease);
+        return Result<bool>(true);
+      };
+  const auto taken = co_await api.coordinator().apply(std::move(command));
+  static_cast<void>(taken);  // if the command fails, the leases simply expire
+}
+
+}  // namespace
+
+Async<Handled> post_leases(State& api, http::Request& request) {
+  NodeId id{std::string(request.param("id"))};
+  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
+    co_return std::unexpected(own.error());
+  }
+  const auto query = Query::parse(request, {"max", "wait"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto max = query->integer("max", 1, kMaxLeases, 1);
+  if (!max) co_return std::unexpected(max.error());
+  const auto wait = query->wait(kMaxWait);
+  if (!wait) co_return std::unexpected(wait.error());
+
+  const auto offers =
+      co_await api.coordinator().lease(std::move(id), static_cast<std::uint32_t>(*max), *wait);
+  if (!offers) co_return std::unexpected(offers.error());
+  if (const Result<> authorized = check_token(api, request.principal); !authorized) {
+    co_await take_back(api, *offers);
+    co_return std::unexpected(authorized.error());
+  }
+  auto inputs = co_await server::read_inputs(api.coordinator(), *offers);
+  const Time now = api.now();
+  protocol::Leases given;
+  given.leases.reserve(offers->size());
+  for (std::size_t i = 0; i < offers->size(); ++i) {
+    const scheduler::Offer& offer = (*offers)[i];
+    given.leases.push_back(
+        server::to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(inputs[i])));
+    given.leases.back().deadline = to_rfc3339(offer.deadline);
+  }
+  co_return json_response(protocol::to_json(given));
+}
+
+}  // namespace vcp::rest

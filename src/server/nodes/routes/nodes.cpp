@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "nodes/node_protocol.hpp"
+#include "rest/change_log.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "tasks/routes/render.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using http::Principal;
+using http::Request;
+using http::Role;
+using model::NodePtr;
+using model::Registration;
+using protocol::consists_of_name_characters;
+using protocol::Fields;
+using server::Coordinator;
+using server::StoredResponse;
+using server::Token;
+
+namespace {
+
+/// The node limit of a join token that was created without `max_nodes`.
+constexpr std::uint32_t kMaxJoined = 100'000;
+
+struct RegistrationRequest {
+  Registration node;
+  bool leaving = false;
+};
+
+/// Parses a registration. A node that authenticates with its own token may omit `node_id`.
+RegistrationRequest read_registration(Fields& fields, const Principal& who) {
+  protocol::Registration given{.slots = 0, .threads = 0};
+  protocol::read_members(fields, given);
+  if (!fields.has("node_id")) {
+    if (who.role == Role::node) given.node_id = who.subject;
+    if (given.node_id.empty()) fields.fail("node_id", "missing");
+  }
+  if (!consists_of_name_characters(given.node_id, "_-")) {
+    fields.fail("node_id", "can only contain letters, digits, _ and -");
+  }
+  if (!given.node_type.empty() && !model::parse_node_type(given.node_type)) {
+    fields.fail("node_type", "there is no type " + json::quote(given.node_type));
+  }
+  if (given.slots == 0) given.slots = given.capabilities.cpu_cores;
+  if (given.threads == 0) given.threads = given.slots;
+  if (given.threads > given.slots) fields.fail("threads", "must not be more than slots");
+  const bool leaving = given.leaving;
+  return {.node = server::to_registration(std::move(given), who.owner), .leaving = leaving};
+}
+
+/// Fails with `forbidden` if the caller's join token has reached its node limit.
+Result<> check_limit(Coordinator::Transaction& transaction, const Principal& who) {
+  const auto id = token_of(who);
+  const auto token = id ? transaction.views.tokens.find(*id) : nullptr;
+  if (!token || who.role != Role::join) return {};
+  const std::uint32_t most = token->max_nodes.value_or(kMaxJoined);
+  const std::uint64_t joined = transaction.scheduler.nodes_joined_with(*id);
+  if (joined < most) return {};
+  return fail(Code::forbidden, "this token has registered " + std::to_string(joined) +
+                                   " nodes; its limit is " + std::to_string(most));
+}
+
+/// Replaces the node's token with a new one and returns its secret.
+std::string renew_token(Coordinator::Transaction& transaction, const NodeId& node,
+                        const std::string& owner) {
+  if (const auto old = transaction.views.tokens.find_for_node(node)) {
+    transaction.erase_token(old->id);
+  }
+  std::string secret = make_secret(transaction.random);
+  transaction.put_token({.id = transaction.next_token_id(),
+                         .secret = sha256(secret),
+                         .role = std::string(to_string(Role::node)),
+                         .owner = owner,
+                         .name = node.value,
+                         .node = node.value,
+                         .created_at = transaction.now,
+                         .expires_at = {}});
+  return secret;
+}
+
+/// Adds `node_token` to a response that contains a rendered node.
+void add_token(StoredResponse& answer, const std::string& secret) {
+  answer.body.pop_back();
+  answer.body += ",\"node_token\":" + json::quote(secret) + "}";
+}
+
+NodePtr find_node(State& api, const Request& request) {
+  return api.views().nodes.find(NodeId{std::string(request.param("id"))});
+}
+
+Async<Handled> set_draining(State& api, const Request& request, bool draining) {
+  const NodeId id{std::string(request.param("id"))};
+  Coordinator::Command<NodePtr> command = [id, draining](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.set_draining(transaction.now, id, draining);
+  };
+  const auto node = co_await api.coordinator().apply(std::move(command));
+  if (!node) co_return std::unexpected(node.error());
+  log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
+  co_return json_response(render_node(**node));
+}
+
+}  // namespace
+
+Result<> check_acts_for(const Principal& who, std::string_view node) {
+  if (who.role == Role::node && who.subject != node) {
+    return fail(Code::forbidden, "this token is for the node " + who.subject + " only");
+  }
+  return {};
+}
+
+Async<Handled> post_node(State& api, Request& request) {
+  json::Document document;
+  const auto body = document.parse(request.body);
+  if (!body) co_return std::unexpected(body.error());
+  auto registration = protocol::read_object(
+      *body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
+  if (!registration) co_return std::unexpected(registration.error());
+  const NodeId id = registration->node.id;
+  const auto idempotency_key = idempotency_key_of(request, sha256(request.body), id.value);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  const Principal& who = request.principal;
+  if (const Result<> own = check_acts_for(who, id.value); !own) {
+    co_return std::unexpected(own.error());
+  }
+  if (id.value == api.services.own_node) {
+    co_return fail(Code::conflict, "the node " + api.services.own_node + " is the server itself");
+  }
+  if (who.role == Role::join) registration->node.joined_with = token_of(who);
+
+  const bool again = who.role == Role::node;
+  std::string secret;
+  Coordinator::Command<Coordinator::Render> command =
+      [again, &who, &id, &secret, registration = std::move(*registration)](
+          Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
+    if (const Result<> may = check_limit(transaction, who); !may)
+      return std::unexpected(may.error());
+    auto node =
+        transaction.scheduler.register_node(transaction.now, std::move(registration.node), again);
+    if (node && registration.leaving) node = transaction.scheduler.set_offline(transaction.now, id);
+    if (!node) return std::unexpected(node.error());
+    if (!again) secret = renew_token(transaction, id, (*node)->registration.owner);
+    return [node = *node, again] {
+      return StoredResponse{.status = again ? 200U : 201U,
+                            .body = render_node(server::without_track_record(*node)),
+                            .subject = node->id().value};
+    };
+  };
+  // A repeated registration gets a new token; otherwise a node that missed the first response would
+  // be locked out. First check that the id has not been taken over by a different node since.
+  Coordinator::StillExists still_exists = [again, &id, &secret](
+                                              Coordinator::Transaction& transaction,
+                                              const server::OriginalResponse& kept) {
+    const NodePtr node = transaction.scheduler.find_node(id);
+    if (again || !node || node->registered_at != kept.made_at) return again;
+    secret = renew_token(transaction, id, node->registration.owner);
+    return true;
+  };
+  Coordinator::Creation creation{.token = token_of(who),
+                                 .idempotency_key = *idempotency_key,
+                                 .command = std::move(command),
+                                 .still_exists = std::move(still_exists)};
+  auto created = co_await api.coordinator().create(std::move(creation));
+  if (!created) co_return std::unexpected(created.error());
+  // A node re-registers with its own token at every start and stop, which is not worth logging.
+  if (!secret.empty()) log_change(request, "node " + created->response.subject + " was registered");
+  if (!secret.empty()) add_token(created->response, secret);
+  http::Response response = created_response(*created, "/api/v1/nodes/");
+  response.headers.emplace_back("Cache-Control", "no-store");
+  co_return response;
+}
+
+namespace {
+
+/// The sort order of a node list.
+enum class NodeOrder : std::uint8_t { id, least_healthy, busiest };
+
+std::optional<NodeOrder> parse_node_order(std::string_view name) {
+  if (name == "node_id") return NodeOrder::id;
+  if (name == "health") return NodeOrder::least_healthy;
+  if (name == "load") return NodeOrder::busiest;
+  return std::nullopt;
+}
+
+/// A node's sort key. The id breaks ties.
+using Position = std::pair<double, std::string_view>;
+
+Position position_of(const model::Node& node, NodeOrder order) {
+  switch (order) {
+    case NodeOrder::id:
+      break;
+    case NodeOrder::least_healthy:
+      return {node.health_score(), node.id().value};
+    case NodeOrder::busiest:
+      return {static_cast<double>(node.slots_free()) / node.registration.slots, node.id().value};
+  }
+  return {0, node.id().value};
+}
+
+/// Decodes a cursor, which is "NUMBER ID", or just the id if the list is sorted by id.
+std::optional<Position> read_position(std::string_view cursor, NodeOrder order) {
+  if (order == NodeOrder::id) return Position{0, cursor};
+  Position position;
+  const auto [end, error] =
+      std::from_chars(cursor.data(), cursor.data() + cursor.size(), position.first);
+  position.second = cursor.substr(static_cast<std::size_t>(end - cursor.data()));
+  if (error != std::errc() || !position.second.starts_with(' ')) return std::nullopt;
+  position.second.remove_prefix(1);
+  return position;
+}
+
+}  // namespace
+
+Async<Handled> list_nodes(State& api, Request& request) {
+  const auto query =
+      Query::parse(request, {kLimitName, kCursorName, "status", "region", "type", "sort"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto asked = page_of(*query);
+  if (!asked) co_return std::unexpected(asked.error());
+  const auto status = query->choice("status", model::parse_node_status);
+  if (!status) co_return std::unexpected(status.error());
+  const auto type = query->choice("type", model::parse_node_type);
+  if (!type) co_return std::unexpected(type.error());
+  const auto region = query->find("region");
+  const auto sort = query->choice("sort", parse_node_order);
+  if (!sort) co_return std::unexpected(sort.error());
+  const NodeOrder order = sort->value_or(NodeOrder::id);
+  std::optional<Position> after;
+  if (asked->cursor) {
+    after = read_position(*asked->cursor, order);
+    if (!after) co_return fail_field("?cursor", "is from a list with a different sort order");
+  }
+
+  std::vector<NodePtr> nodes = api.views().nodes.all();
+  std::uint64_t commit = 0;
+  std::erase_if(nodes, [&](const NodePtr& node) {
+    return (after && position_of(*node, order) <= *after) ||
+           (*status && node->status() != **status) ||
+           (*type && node->registration.type != **type) ||
+           (region && node->registration.region != *region);
+  });
+  bool more = nodes.size() > asked->limit;
+  const std::size_t shown = std::min(nodes.size(), asked->limit);
+  const auto middle = nodes.begin() + static_cast<std::ptrdiff_t>(shown);
+  std::ranges::partial_sort(nodes, middle, {},
+                            [order](const NodePtr& node) { return position_of(*node, order); });
+  nodes.resize(shown);
+  std::string items;
+  json::Writer writer(items);
+  writer.begin_array();
+  std::string last;
+  for (const NodePtr& node : nodes) {
+    commit = std::max(commit, node->commit);
+    writer.raw(render_node(*node));
+    const auto [rank, id] = position_of(*node, order);
+    last = order == NodeOrder::id ? std::string(id) : fmt::format("{} {}", rank, id);
+    if (items.size() < kPageBytes || node == nodes.back()) continue;
+    more = true;
+    break;
+  }
+  writer.end_array();
+  const Result<> durable = co_await api.coordinator().durable(commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  std::optional<std::string> next;
+  if (more) next = std::move(last);
+  co_return list_response(request, std::move(items), next);
+}
+
+Async<Handled> get_node(State& api, Request& request) {
+  const NodePtr node = find_node(api, request);
+  if (!node) co_return not_found("node");
+  const Result<> durable = co_await api.coordinator().durable(node->commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return json_response(render_node(*node));
+}
+
+Async<Handled> delete_node(State& api, Request& request) {
+  const NodeId id{std::string(request.param("id"))};
+  Coordinator::Command<bool> command = [id](Coordinator::Transaction& transaction) -> Result<bool> {
+    if (const Result<> removed = transaction.remove_node(id); !removed) {
+      return std::unexpected(removed.error());
+    }
+    return true;
+  };
+  const auto removed = co_await api.coordinator().apply(std::move(command));
+  if (!removed) co_return std::unexpected(removed.error());
+  log_change(request, "node " + id.value + " was removed");
+  co_return no_content();
+}
+
+Async<Handled> drain_node(State& api, Request& request) { return set_draining(api, request, true); }
+
+Async<Handled> undrain_node(State& api, Request& request) {
+  return set_draining(api, request, false);
+}
+
+Async<Handled> put_heartbeat(State& api, Request& request) {
+  const NodeId id{std::string(request.param("id"))};
+  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
+    co_return std::unexpected(own.error());
+  }
+  json::Document document;
+  const auto body = document.parse(request.body);
+  if (!body) co_return std::unexpected(body.error());
+  const auto beat = protocol::read_message<protocol::Heartbeat>(*body);
+  if (!beat) co_return std::unexpected(beat.error());
+
+  const auto reply = co_await server::handle_heartbeat(api.coordinator(), id, *beat);
+  if (!reply) co_return std::unexpected(reply.error());
+  co_return json_response(protocol::to_json(*reply));
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "results.hpp"
+
+#include "content/routes/content.hpp"
+#include "nodes/node_protocol.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
+
+namespace vcp::rest {
+
+using model::TaskPtr;
+using protocol::Fields;
+using server::Coordinator;
+
+namespace {
+
+void check_names(Fields& fields, ResultNames names, const ReportContext& known, SentReport& sent) {
+  if (!names.trace.empty()) fields.fail("trace", "must be null");
+  if (known.task) {
+    sent.report.task_id = known.task->to_string();
+    if (!names.task_id.empty() && names.task_id != sent.report.task_id) {
+      fields.fail("task_id", "belongs to another task");
+    }
+  } else if (!fields.has("task_id")) {
+    fields.fail("task_id", "missing");
+  } else {
+    sent.report.task_id = std::move(names.task_id);
+    if (!TaskId::parse(sent.report.task_id)) fields.fail("task_id", "is not a task id");
+  }
+  if (known.node) {
+    sent.node = *known.node;
+    if (!names.node_id.empty() && names.node_id != known.node->value) {
+      fields.fail("node_id", "belongs to another node");
+    }
+  } else {
+    if (!fields.has("node_id")) fields.fail("node_id", "missing");
+    sent.node.value = std::move(names.node_id);
+  }
+}
+
+Async<Result<TaskPtr>> settle(State& api, const http::Principal& who,
+                              server::PreparedReport prepared) {
+  const scheduler::Report* const report = &prepared.report;
+  Coordinator::Command<TaskPtr> command = [report](Coordinator::Transaction& transaction) {
+    return transaction.report(*report);
+  };
+  auto guarded = with_token_check(who, std::move(command));
+  co_return co_await api.coordinator().apply(std::move(guarded));
+}
+
+}  // namespace
+
+Result<SentReport> parse_report(json::Value body, const ReportContext& known) {
+  const auto read = [&known](Fields& fields) {
+    SentReport sent;
+    ResultNames names;
+    protocol::read_members(fields, names, sent.report);
+    check_names(fields, std::move(names), known, sent);
+    // For a zk_proof task, the public signals serve as the output.
+    if (sent.report.status == protocol::Status::ok && !fields.has("output") &&
+        !fields.has("public_signals")) {
+      fields.fail("output", "missing");
+    }
+    return sent;
+  };
+  return protocol::read_object(body, read, protocol::Strictness::nullable);
+}
+
+std::string render_report_response(const http::Principal& who, RunStatus reported,
+                                   const model::Task& task) {
+  model::TaskStatus told = task.status;
+  if (who.role == http::Role::node) {
+    told = reported == RunStatus::handed_back ? model::TaskStatus::pending
+                                              : model::TaskStatus::completed;
+  }
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object()
+      .member("task_id", task.id.text())
+      .member("status", to_string(told))
+      .end_object();
+  return body;
+}
+
+namespace {
+
+/// Parses a result for the task in the path, and checks that the caller may act for its node.
+Result<SentReport> read_report(const http::Request& request, std::string_view text) {
+  const auto id = TaskId::parse(request.param("id"));
+  if (!id) return not_found("task");
+  json::Document document;
+  const auto body = document.parse(text);
+  if (!body) return std::unexpected(body.error());
+  ReportContext known;
+  known.task = *id;
+  auto sent = parse_report(*body, known);
+  if (!sent) return sent;
+  if (const Result<> own = check_acts_for(request.principal, sent->node.value); !own) {
+    return std::unexpected(own.error());
+  }
+  return sent;
+}
+
+Async<Handled> accept_report(State& api, const http::Principal& who, SentReport sent,
+                             std::optional<server::ReceivedFiles> files) {
+  auto prepared = co_await server::prepare_report(api.coordinator(), std::move(sent.node),
+                                                  std::move(sent.report), std::move(files));
+  if (!prepared) co_return std::unexpected(prepared.error());
+  const RunStatus reported = prepared->report.outcome;
+  const auto task = co_await settle(api, who, std::move(*prepared));
+  if (!task) co_return std::unexpected(task.error());
+  co_return json_response(render_report_response(who, reported, **task));
+}
+
+/// Reads the first line of the body. Sets `rest` to any bytes that were read beyond it.
+Async<Result<std::string>> read_line(http::Exchange& exchange, std::string_view& rest) {
+  std::string line;
+  while (line.size() <= kMaxResultBytes) {
+    const auto part = co_await exchange.read();
+    if (!part) co_return std::unexpected(part.error());
+    if (part->empty()) {
+      co_return fail(Code::malformed, "the result must end with a newline, before its files");
+    }
+    const std::size_t end = part->find('\n');
+    line += part->substr(0, end);
+    if (end == std::string_view::npos) continue;
+    rest = part->substr(end + 1);
+    co_return line;
+  }
+  co_return fail(Code::too_large, "the result is too large, not counting its files");
+}
+
+/// The part of a request body that follows its first line.
+class RemainingBody final : public server::IncomingBytes {
+ public:
+  RemainingBody(http::Exchange& exchange, std::string_view read)
+      : exchange_(exchange), read_(read) {}
+
+  Async<Result<std::string_view>> next() override {
+    if (!read_.empty()) co_return std::exchange(read_, {});
+    co_return co_await exchange_.read();
+  }
+
+ private:
+  http::Exchange& exchange_;
+  std::string_view read_;  // bytes that were read together with the first line
+};
+
+Async<Handled> accept_report_with_files(State& api, http::Exchange& exchange) {
+  std::string_view behind;
+  const auto line = co_await read_line(exchange, behind);
+  if (!line) co_return std::unexpected(line.error());
+  auto sent = read_report(exchange.request(), *line);
+  if (!sent) co_return std::unexpected(sent.error());
+  RemainingBody rest(exchange, behind);
+  auto received = co_await server::receive_files(api.coordinator(), sent->node, sent->report, rest);
+  if (!received) co_return std::unexpected(received.error());
+  std::optional<server::ReceivedFiles> files(std::move(*received));
+  co_return co_await accept_report(api, exchange.request().principal, std::move(*sent),
+                                   std::move(files));
+}
+
+}  // namespace
+
+Async<Handled> post_result(State& api, http::Request& request) {
+  auto sent = read_report(request, request.body);
+  if (!sent) co_return std::unexpected(sent.error());
+  co_return co_await accept_report(api, request.principal, std::move(*sent), std::nullopt);
+}
+
+Async<void> post_result_files(State& api, http::Exchange& exchange) {
+  auto taken = co_await accept_report_with_files(api, exchange);
+  if (!taken) {
+    co_await send_problem(exchange, taken.error());
+    co_return;
+  }
+  const Result<> sent = co_await exchange.respond(std::move(*taken));
+  static_cast<void>(sent);  // a node that has disconnected will resend the result
+}
+
+}  // namespace vcp::rest

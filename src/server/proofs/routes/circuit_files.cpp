@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+// The files that nodes need to prove a circuit: the snarkjs proving key and the circom witness
+// generator.
+#include "circuits.hpp"
+#include "content/routes/content.hpp"
+#include "rest/catalogs.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "vcp/circom/witness.hpp"
+#include "vcp/zk/prover.hpp"
+
+namespace vcp::rest {
+
+using http::Exchange;
+using http::Role;
+using server::Circuit;
+using server::Coordinator;
+using server::StoredFile;
+
+namespace {
+
+using CircuitPtr = server::Catalog<Circuit>::Ptr;
+
+/// Describes one of the two files. `check` runs on the slow pool and records its findings in the
+/// circuit.
+struct FileKind {
+  std::string_view name;
+  std::string_view media_type;
+  std::optional<StoredFile> Circuit::* file;
+  Result<> (*check)(State& api, const Digest& content, Circuit& circuit);
+};
+
+Result<zk::Prover> open_prover(State& api, const Digest& proving_key) {
+  server::Coordinator& coordinator = api.coordinator();
+  const store::ContentStore& files = coordinator.contents().files();
+  if (const auto fetched = files.size(proving_key); !fetched)
+    return std::unexpected(fetched.error());
+  return zk::Prover::open(files.path(proving_key), api.services.spool_directory / "checked-zkeys",
+                          1, coordinator.random());
+}
+
+/// Rejects a witness generator whose witness size does not match the proving key, which means that
+/// it was compiled from a different version of the circuit. The proving key is known to be right,
+/// because it contains the circuit's verification key.
+Result<> check_fit(const std::string& witness_generator, const zk::Prover& prover) {
+  const auto values = circom::witness_values(witness_generator);
+  if (!values || *values == prover.witness_values()) return {};
+  return fail(Code::invalid,
+              "the witness generator belongs to another circuit, or to another version of this "
+              "one: its witnesses have " +
+                  std::to_string(*values) + " values, but the proving key needs " +
+                  std::to_string(prover.witness_values()) +
+                  ". The .wasm and the key's .r1cs must come from one compilation: use that .wasm, "
+                  "or make a new key from the current .r1cs");
+}
+
+Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) {
+  server::Coordinator& coordinator = api.coordinator();
+  const auto known = coordinator.proofs().load(circuit.digest);
+  if (!known) return std::unexpected(known.error());
+  const auto prover = open_prover(api, content);
+  if (!prover) return std::unexpected(prover.error());
+  if (!known->has(prover->verifying_key())) {
+    return fail(Code::invalid, "the proving key's verification key is not this circuit's");
+  }
+  const std::uint64_t bytes =
+      circuit.proving_key->size + prover->memory_bytes(1) + prover->witness_bytes();
+  circuit.proving_mb = static_cast<std::uint32_t>((bytes >> 20) + 1);
+  if (!circuit.witness_generator) return {};
+  const auto generator = coordinator.contents().files().read(circuit.witness_generator->digest);
+  return generator ? check_fit(*generator, *prover) : std::unexpected(generator.error());
+}
+
+Result<> check_witness_generator(State& api, const Digest& content, Circuit& circuit) {
+  if (circuit.function && circuit.function->witness_generator != content) {
+    return fail(
+        Code::invalid,
+        "this is not the witness generator that the circuit's manifest was made with. If that "
+        "manifest was registered by mistake, replace both: run vcp circuits add --replace, or "
+        "repeat this request with ?replace=true and then upload the right manifest");
+  }
+  const auto binary = api.coordinator().contents().files().read(content);
+  if (!binary) return std::unexpected(binary.error());
+  const auto info =
+      circom::inspect_calculator(*binary, {.module_bytes = api.services.limits.module_bytes});
+  if (!info) return fail(Code::invalid, info.error().message);
+  const Result<> valid = api.services.compiler.validate(*binary);
+  if (!valid || !circuit.proving_key) return valid;
+  const auto prover = open_prover(api, circuit.proving_key->digest);
+  return prover ? check_fit(*binary, *prover) : std::unexpected(prover.error());
+}
+
+constexpr FileKind kProvingKey{.name = "proving key",
+                               .media_type = "application/octet-stream",
+                               .file = &Circuit::proving_key,
+                               .check = check_proving_key};
+constexpr FileKind kWitnessGenerator{.name = "witness generator",
+                                     .media_type = "application/wasm",
+                                     .file = &Circuit::witness_generator,
+                                     .check = check_witness_generator};
+
+/// Attaches the file to the circuit, unless unfinished tasks need the current one. Returns whether
+/// the circuit changed.
+Result<bool> record(Coordinator::Transaction& transaction, const Circuit& checked,
+                    const FileKind& kind) {
+  const auto known = transaction.views.circuits.find(checked.owner, checked.digest);
+  if (!known) return not_found("circuit");
+  const auto& before = *known.*kind.file;
+  if (before == checked.*kind.file) return false;
+  if (before && transaction.scheduler.uses_content(known->owner, before->digest)) {
+    return fail(Code::conflict, "unfinished tasks need the current " + std::string(kind.name));
+  }
+  const Result<> may = transaction.views.may_store(known->owner, *(checked.*kind.file));
+  if (!may) return std::unexpected(may.error());
+  Circuit changed = *known;
+  changed.*kind.file = checked.*kind.file;
+  if (kind.file == &Circuit::proving_key) changed.proving_mb = checked.proving_mb;
+  transaction.put_circuit(std::move(changed));
+  return true;
+}
+
+/// Parses `?replace=`. A query without it is ignored, for backward compatibility.
+Result<bool> replaces_manifest(const http::Request& request, const FileKind& kind) {
+  if (kind.file != &Circuit::witness_generator || !request.query.contains("replace")) return false;
+  const auto query = Query::parse(request, {"replace"});
+  if (!query) return std::unexpected(query.error());
+  const std::string_view value = query->find("replace").value_or("false");
+  if (value != "true" && value != "false") return fail_field("?replace", "must be true or false");
+  return value == "true";
+}
+
+Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const FileKind& kind) {
+  const auto found = find_in_path(api.views().circuits, exchange.request(), "circuit");
+  if (!found) co_return std::unexpected(found.error());
+  if ((*found)->format != zk::Format::snarkjs) {
+    co_return fail(Code::conflict, "nodes can only prove snarkjs circuits, and this one is for " +
+                                       std::string(to_string((*found)->format)));
+  }
+  const auto replaces = replaces_manifest(exchange.request(), kind);
+  if (!replaces) co_return std::unexpected(replaces.error());
+  CheckPart anything = [](std::string_view) { return Result<>(); };
+  const auto received =
+      co_await receive_content(api, exchange, (*found)->owner, std::move(anything));
+  if (!received) co_return std::unexpected(received.error());
+
+  Circuit circuit = **found;
+  // A manifest and its generator refer to each other, so one of them must be replaced first. Only
+  // the check ignores the manifest: the stored one remains until a new one is uploaded.
+  if (*replaces) circuit.function.reset();
+  circuit.*kind.file = {.digest = received->pin.digest(), .size = received->size};
+  std::move_only_function<Result<bool>()> check = [&]() -> Result<bool> {
+    if (const Result<> good = kind.check(api, received->pin.digest(), circuit); !good) {
+      return std::unexpected(good.error());
+    }
+    return true;
+  };
+  const auto checked = co_await api.coordinator().pools().slow.run(std::move(check));
+  if (!checked) co_return std::unexpected(checked.error());
+  Coordinator::Command<bool> command = [&circuit, &kind](Coordinator::Transaction& transaction) {
+    return record(transaction, circuit, kind);
+  };
+  auto guarded = with_token_check(exchange.request().principal, std::move(command));
+  const auto fresh = co_await api.coordinator().apply(std::move(guarded));
+  if (!fresh) co_return std::unexpected(fresh.error());
+  const CircuitPtr now = api.views().circuits.find(circuit.owner, circuit.digest);
+  co_return json_response(render_circuit(now ? *now : circuit), *fresh ? 201 : 200);
+}
+
+Async<void> put_file(State& api, Exchange& exchange, const FileKind& kind) {
+  auto answer = co_await receive_file(api, exchange, kind);
+  http::Response response = answer ? std::move(*answer) : http::problem(answer.error());
+  const Result<> sent = co_await exchange.respond(std::move(response));
+  static_cast<void>(sent);
+}
+
+/// Finds the circuit if the caller may see it. A node must hold a lease that needs the file.
+Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request,
+                                        const FileKind& kind) {
+  if (request.principal.role != Role::node) {
+    co_return find_in_path(api.views().circuits, request, "circuit");
+  }
+  const auto digest = Digest::parse(request.param("id"));
+  if (!digest) co_return not_found("circuit");
+  for (CircuitPtr& circuit : api.views().circuits.find_all(*digest)) {
+    const auto& file = *circuit.*kind.file;
+    if (!file) continue;
+    const auto held = co_await holds_lease_for(api, request.principal.subject, file->digest);
+    if (!held) co_return std::unexpected(held.error());
+    if (*held) co_return std::move(circuit);
+  }
+  co_return not_found("circuit");
+}
+
+Async<void> get_file(State& api, Exchange& exchange, const FileKind& kind) {
+  const auto circuit = co_await find_readable(api, exchange.request(), kind);
+  if (!circuit) {
+    co_await send_problem(exchange, circuit.error());
+    co_return;
+  }
+  const auto file = **circuit.*kind.file;
+  if (!file) {
+    Error missing{.code = Code::not_found,
+                  .message = "the circuit has no " + std::string(kind.name)};
+    co_await send_problem(exchange, std::move(missing));
+    co_return;
+  }
+  ContentHead head{.media_type = kind.media_type};
+  co_await send_content(api, exchange, file->digest, file->size, std::move(head));
+}
+
+}  // namespace
+
+Async<void> put_proving_key(State& api, Exchange& exchange) {
+  return put_file(api, exchange, kProvingKey);
+}
+Async<void> get_proving_key(State& api, Exchange& exchange) {
+  return get_file(api, exchange, kProvingKey);
+}
+Async<void> put_witness_generator(State& api, Exchange& exchange) {
+  return put_file(api, exchange, kWitnessGenerator);
+}
+Async<void> get_witness_generator(State& api, Exchange& exchange) {
+  return get_file(api, exchange, kWitnessGenerator);
+}
+
+}  // namespace vcp::rest

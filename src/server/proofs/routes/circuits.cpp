@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "circuits.hpp"
+
+#include "content/routes/content.hpp"
+#include "proved_calls.hpp"
+#include "rest/catalogs.hpp"
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using server::Circuit;
+using server::Contents;
+using server::Coordinator;
+using server::StoredFile;
+using server::StoredResponse;
+
+namespace {
+
+/// A circuit as it appears in responses.
+struct CircuitResponse {
+  const Circuit& circuit;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const CircuitResponse& r) {
+  visit(std::string_view("groth16"), {.name = "protocol"});
+  visit(std::string_view("bn254"), {.name = "curve"});
+  describe(visit, r.circuit);
+  std::string function;
+  json::Writer writer(function);
+  if (r.circuit.function) write_function(writer, *r.circuit.function);
+  visit(function,
+        {.name = "function",
+         .help = "The WebAssembly function that the owner says the circuit was compiled from.",
+         .text = Text::json,
+         .empty = Empty::null});
+}
+
+/// A circuit that has been written to disk in canonical form, but not yet recorded.
+struct StoredCircuit {
+  Circuit record;
+  Contents::Pin pin;
+};
+
+/// Parses, validates and stores the circuit in the request body. Runs on a thread pool.
+Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
+  json::Document document;
+  const auto body = document.parse(request.body);
+  if (!body) return std::unexpected(body.error());
+  const auto circuit = api.coordinator().proofs().read(*body);
+  if (!circuit) return std::unexpected(circuit.error());
+  const Result<> may = check_storage(api, request.principal.owner, circuit->canonical());
+  if (!may) return std::unexpected(may.error());
+  auto pin = api.coordinator().contents().put(circuit->canonical());
+  if (!pin) return std::unexpected(pin.error());
+  return StoredCircuit{
+      .record = {.digest = circuit->id(),
+                 .owner = request.principal.owner,
+                 .size = circuit->canonical().size(),
+                 .format = circuit->format(),
+                 .public_signals = static_cast<std::uint32_t>(circuit->public_signals()),
+                 .created_at = api.now()},
+      .pin = std::move(*pin)};
+}
+
+}  // namespace
+
+std::vector<Schema> circuit_schemas() {
+  return {
+      {"Circuit", response_schema("Nodes can prove a snarkjs circuit that has both of its files.",
+                                  CircuitResponse{.circuit = {}})},
+      {"CircuitFile", response_schema("", StoredFile{})},
+      {"CircuitList", list_schema("Circuit")}};
+}
+
+std::string render_circuit(const Circuit& circuit) {
+  return protocol::to_json(CircuitResponse{circuit}, Empty::written);
+}
+
+Async<Handled> post_circuit(State& api, http::Request& request) {
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  std::move_only_function<Result<StoredCircuit>()> store = [&api, &request] {
+    return store_circuit(api, request);
+  };
+  auto stored = co_await api.coordinator().pools().quick.run(std::move(store));
+  Result<StoredCircuit>* const taken = &stored;
+  Coordinator::Command<Coordinator::Render> record =
+      [taken](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    // Report the error only now, so that a repeated request still gets the stored response.
+    if (!*taken) return std::unexpected(taken->error());
+    Circuit& circuit = (*taken)->record;
+    const auto known = transaction.views.circuits.find(circuit.owner, circuit.digest);
+    StoredResponse answer{.status = known ? 200U : 201U,
+                          .body = render_circuit(known ? *known : circuit),
+                          .subject = circuit.digest.to_string()};
+    if (!known) {
+      const Result<> may =
+          transaction.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1);
+      if (!may) return std::unexpected(may.error());
+      transaction.put_circuit(std::move(circuit));
+    }
+    return [answer = std::move(answer)] { return answer; };
+  };
+  Coordinator::Creation creation{.token = token_of(request.principal),
+                                 .idempotency_key = *idempotency_key,
+                                 .command = std::move(record)};
+  const auto created = co_await api.coordinator().create(std::move(creation));
+  if (!created) co_return std::unexpected(created.error());
+  co_return created_response(*created, "/api/v1/circuits/");
+}
+
+Async<Handled> list_circuits(State& api, http::Request& request) {
+  std::function<Result<std::string>(const Circuit&)> shown = render_circuit;
+  return list_catalog(api, request, api.views().circuits, std::move(shown));
+}
+
+Async<Handled> get_circuit(State& api, http::Request& request) {
+  const auto circuit = find_in_path(api.views().circuits, request, "circuit");
+  if (!circuit) co_return std::unexpected(circuit.error());
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return json_response(render_circuit(**circuit));
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+// On-demand proof verification. Parsing and pairings both run on the thread pool, as one job per
+// request. A batch is split into jobs of 500 proofs, with at most one job per pool thread at a
+// time, so that a large batch does not starve other requests.
+#include <algorithm>
+#include <atomic>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <vector>
+
+#include "content/routes/content.hpp"
+#include "rest/catalogs.hpp"
+#include "rest/handlers.hpp"
+#include "vcp/model/protocol/fields.hpp"
+
+namespace vcp::rest {
+
+using json::Value;
+using protocol::FieldErrors;
+using protocol::Fields;
+using server::CheckedProof;
+
+namespace {
+
+constexpr std::size_t kMaxTaskId = 128;
+constexpr std::size_t kMaxProofs = 10'000;
+constexpr std::size_t kProofsPerJob = 500;
+
+/// Loads the circuit named in the request, ready for verification.
+Result<zk::Circuit> load_circuit(State& api, const http::Principal& who, Fields& fields) {
+  const auto id = fields.digest("circuit_id");
+  const bool known = id && find_visible(api.views().circuits, who, *id);
+  if (known) return api.coordinator().proofs().load(*id);
+  if (!fields.has("circuit_id")) fields.fail("circuit_id", "missing");
+  if (id) fields.fail("circuit_id", "there is no such circuit");
+  return std::unexpected(fields.errors().result().error());
+}
+
+/// Parses the proof and its statement. The caller must already have read all other members.
+Result<zk::Presentation> parse_presentation(const zk::Circuit& circuit, const Value& object,
+                                            Fields& fields) {
+  static_cast<void>(fields.value("proof"));
+  static_cast<void>(fields.value(zk::statement_member(circuit.format())));
+  fields.finish();
+  auto presentation = zk::read_presentation(circuit, object);
+  if (!presentation) {
+    for (const FieldError& wrong : presentation.error().fields) {
+      fields.errors().add(wrong.pointer, wrong.detail);
+    }
+  }
+  if (const Result<> right = fields.errors().result(); !right) {
+    return std::unexpected(right.error());
+  }
+  return presentation;
+}
+
+Result<std::string> verify_one(State& api, const http::Request& request) {
+  json::Document document;
+  const auto body = document.parse(request.body);
+  if (!body) return std::unexpected(body.error());
+  FieldErrors errors;
+  Fields fields(*body, errors);
+  const auto task = fields.text("task_id", {0, kMaxTaskId});
+  const auto circuit = load_circuit(api, request.principal, fields);
+  if (!circuit) return std::unexpected(circuit.error());
+  const auto presentation = parse_presentation(*circuit, *body, fields);
+  if (!presentation) return std::unexpected(presentation.error());
+
+  const CheckedProof checked = api.coordinator().proofs().verify(*presentation);
+  if (const auto& misread = checked.outcome.misread) {
+    return fail_field(misread->pointer, misread->detail);
+  }
+  std::string response;
+  json::Writer writer(response);
+  writer.begin_object()
+      .member("valid", checked.outcome.valid)
+      .member("circuit_id", circuit->id().to_string());
+  if (task) writer.member("task_id", *task);
+  writer.member("verified_at", to_rfc3339(api.now()))
+      .member("verification_time_ms", checked.seconds * 1e3);
+  if (!checked.outcome.valid) writer.member("reason", checked.outcome.reason);
+  writer.end_object();
+  return response;
+}
+
+/// A batch of proofs, shared by the jobs that verify it. The values point into `document`.
+struct Batch {
+  json::Document document;
+  std::optional<zk::Circuit> circuit = {};
+  std::vector<Value> proofs = {};
+  std::vector<zk::Outcome> outcomes = {};  ///< one for each proof
+  std::atomic<std::size_t> taken = 0;      ///< the number of proofs claimed by jobs
+};
+
+Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) {
+  const auto body = batch.document.parse(request.body);
+  if (!body) return std::unexpected(body.error());
+  FieldErrors errors;
+  Fields fields(*body, errors);
+  const auto proofs = fields.value("proofs");
+  if (!proofs) {
+    fields.fail("proofs", "missing");
+  } else if (!proofs->is(json::Kind::array) || proofs->size() > kMaxProofs) {
+    fields.fail("proofs", "must be an array of at most 10000 proofs");
+  }
+  static_cast<void>(fields.value("circuit_id"));
+  fields.finish();
+  auto circuit = load_circuit(api, request.principal, fields);
+  if (!circuit) return std::unexpected(circuit.error());
+  if (const Result<> right = errors.result(); !right) return std::unexpected(right.error());
+  batch.circuit = std::move(*circuit);
+  for (const json::Item& item : *proofs) batch.proofs.push_back(item.value);
+  batch.outcomes.resize(batch.proofs.size());
+  return true;
+}
+
+/// Parses one proof of a batch. A parse error is recorded as a flaw, so that it affects no other
+/// proof.
+zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) {
+  FieldErrors errors;
+  Fields fields(item, errors);
+  auto presentation = parse_presentation(circuit, item, fields);
+  if (presentation) return std::move(*presentation);
+  return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};
+}
+
+/// Claims and verifies the next chunk of proofs. Returns false if none are left.
+Result<bool> verify_next(State& api, Batch& batch) {
+  const std::size_t first = batch.taken.fetch_add(kProofsPerJob);
+  if (first >= batch.proofs.size()) return false;
+  const std::size_t last = std::min(first + kProofsPerJob, batch.proofs.size());
+  std::vector<zk::Presentation> presentations;
+  presentations.reserve(last - first);
+  for (std::size_t i = first; i < last; ++i) {
+    presentations.push_back(present_or_flaw(*batch.circuit, batch.proofs[i]));
+  }
+  std::ranges::move(api.coordinator().proofs().verify_batch(presentations),
+                    batch.outcomes.begin() + static_cast<std::ptrdiff_t>(first));
+  return true;
+}
+
+/// Verifies all unclaimed proofs, running up to `jobs` jobs at a time.
+Async<Result<bool>> verify_rest(State& api, Batch& batch, std::size_t jobs) {
+  using asio::experimental::awaitable_operators::operator&&;
+  if (jobs > 1) {
+    const auto [one, others] =
+        co_await (verify_rest(api, batch, 1) && verify_rest(api, batch, jobs - 1));
+    co_return one ? others : one;
+  }
+  while (batch.taken < batch.proofs.size()) {
+    std::move_only_function<Result<bool>()> verify = [&api, &batch] {
+      return verify_next(api, batch);
+    };
+    const auto done = co_await api.coordinator().pools().quick.run(std::move(verify));
+    if (!done) {
+      batch.taken = batch.proofs.size();  // stop the other jobs
+      co_return done;
+    }
+  }
+  co_return true;
+}
+
+std::string render(const Batch& batch) {
+  std::string response;
+  json::Writer writer(response);
+  writer.begin_object().key("results").begin_array();
+  for (std::size_t i = 0; i < batch.outcomes.size(); ++i) {
+    const zk::Outcome& outcome = batch.outcomes[i];
+    writer.begin_object().member("index", i).member("valid", outcome.valid);
+    if (!outcome.valid) writer.member("reason", outcome.reason);
+    writer.end_object();
+  }
+  writer.end_array().end_object();
+  return response;
+}
+
+}  // namespace
+
+Async<Handled> post_proof(State& api, http::Request& request) {
+  std::move_only_function<Result<std::string>()> verify = [&api, &request] {
+    return verify_one(api, request);
+  };
+  auto response = co_await api.coordinator().pools().quick.run(std::move(verify));
+  if (!response) co_return std::unexpected(response.error());
+  co_return json_response(std::move(*response));
+}
+
+Async<Handled> post_proofs(State& api, http::Request& request) {
+  server::Pool& pool = api.coordinator().pools().quick;
+  Batch batch;
+  std::move_only_function<Result<bool>()> open = [&api, &request, &batch] {
+    return open_batch(api, request, batch);
+  };
+  auto done = co_await pool.run(std::move(open));
+  if (done) {
+    const std::size_t parts = (batch.proofs.size() + kProofsPerJob - 1) / kProofsPerJob;
+    done = co_await verify_rest(api, batch, std::min(parts, pool.threads()));
+  }
+  if (!done) co_return std::unexpected(done.error());
+  co_return json_response(render(batch));
+}
+
+/// Returns the proof that a task was accepted with, and the statement that it proves.
+Async<Handled> get_proof(State& api, http::Request& request) {
+  const auto id = Digest::parse(request.param("id"));
+  if (!id) co_return not_found("proof");
+  const auto task = api.views().tasks.find_proven(*id, visible_owner(request.principal));
+  if (!task) co_return std::unexpected(task.error());
+  const model::Evidence* evidence = *task ? (*task)->evidence() : nullptr;
+  if (!evidence) co_return not_found("proof");
+  const auto document = co_await read_payload(api, evidence->document);
+  if (!document) co_return std::unexpected(document.error());
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object()
+      .member("proof_id", id->to_string())
+      .member("task_id", (*task)->id.to_string());
+  // The document is a JSON object too, so splice its members into this one.
+  co_return json_response(body + "," + document->substr(1));
+}
+
+}  // namespace vcp::rest

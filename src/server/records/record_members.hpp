@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "codec.hpp"
+#include "records.hpp"
+#include "training/records.hpp"
+#include "vcp/base/description.hpp"
+
+/// The members of stored records, in their order on disk. Records that also appear in the API are
+/// described next to their definitions instead.
+namespace vcp::server {
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::SafetyPolicy> auto& r) {
+  visit(r.max_temperature_c, r.max_latency_ms, r.max_consecutive_errors);
+  visit(r.has_explicit_latency, {.since = 2});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Registration> auto& r) {
+  visit(r.id, r.owner, r.region, r.type, r.capabilities, r.slots, r.threads, r.labels,
+        r.safety_policy);
+  visit(r.engine, {.since = 2});
+  visit(r.joined_with, {.since = 2});
+  visit(r.features, {.since = 2});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Node> auto& r) {
+  visit(r.registration, r.registered_at, r.last_seen, r.draining, r.safe_mode, r.consecutive_errors,
+        r.completed, r.failed, r.disputed, r.valid_in_a_row);
+  visit(r.offline, {.since = 2});
+  visit(r.redeclared_at, {.since = 5});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Lease> auto& r) {
+  visit(r.node, r.epoch, r.rank, r.granted_at, r.trusted);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Evidence> auto& r) {
+  visit(r.id, r.document);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::WrittenFiles> auto& r) {
+  visit(r.files, r.sha256);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::TaskResult> auto& r) {
+  visit(r.output, r.output_sha256, r.log, r.log_truncated, r.exit_code, r.gas_used,
+        r.execution_time_ms, r.proof);
+  visit(r.written, {.since = 3});
+  visit(r.segment, {.since = 4});
+  visit(r.log_cut, {.since = 5});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::NodeResult> auto& r) {
+  visit(r.lease, r.outcome, r.detail, r.result, r.judgement);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::CoordinatorRun> auto& r) {
+  visit(r.rank, r.outcome, r.result);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Reused> auto& r) {
+  visit(r.task, r.receipt, r.engine);
+  visit(r.seed, {.since = 3});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Task> auto& r) {
+  visit(r.id, r.spec, r.status, r.created_at, r.updated_at, r.not_before, r.started, r.leases,
+        r.node_results, r.failures, r.plan, r.recheck, r.rechecked, r.assembled, r.reason, r.detail,
+        r.receipt);
+  visit(r.refusals, {.since = 2});
+  visit(r.aborted_run, {.since = 2});
+  visit(r.reused, {.since = 2});
+  visit(r.next, {.since = 4});
+  visit(r.coordinator_runs, {.since = 5});
+  visit(r.recounted, {.since = 5});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Set> auto& r) {
+  visit(r.id, r.spec, r.created_at, r.updated_at, r.given_up, r.submitted, r.completed, r.failed,
+        r.cancelled, r.busy_since, r.ended_before_busy);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Module> auto& r) {
+  visit(r.digest, r.owner, r.size, r.description, r.created_at);
+  visit(r.name, {.since = 3});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<StoredResponse> auto& r) {
+  visit(r.status, r.body, r.subject);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<IdempotencyRecord> auto& r) {
+  visit(r.request, r.expires_at, r.response);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<ContentRecord> auto& r) {
+  visit(r.size, r.references);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<EndedCounts> auto& r) {
+  visit(r.completed, r.failed, r.cancelled, r.forgotten);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Event::OfTask> auto& r) {
+  visit(r.task, r.status, r.owner);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Event::OfNode> auto& r) {
+  visit(r.node, r.status);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Event::OfRound> auto& r) {
+  visit(r.job, r.round, r.state, r.owner, r.metrics);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Event> auto& r) {
+  visit(r.at, r.subject);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlModel> auto& r) {
+  visit(r.round, r.file);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlJob> auto& r) {
+  visit(r.id, r.owner, r.terms, r.created_at, r.updated_at, r.state, r.reason, r.round, r.opened_at,
+        r.closes_at, r.extended, r.clip, r.models, r.optimizer, r.trainings);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlUpdate> auto& r) {
+  visit(r.client, r.round, r.file, r.num_samples, r.kind, r.norm, r.metrics, r.counted_in);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlRound::Member> auto& r) {
+  visit(r.client, r.num_samples, r.norm);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlRound> auto& r) {
+  visit(r.round, r.opened_at, r.closed_at, r.count, r.clients, r.metrics);
+}
+
+}  // namespace vcp::server

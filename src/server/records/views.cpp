@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "views.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <mutex>
+#include <unordered_set>
+
+#include "records.hpp"
+
+namespace vcp::server {
+namespace {
+
+using model::NodePtr;
+using model::Task;
+using model::TaskPtr;
+
+/// The maximum number of records that one call scans for matches.
+constexpr std::size_t kMaxScanned = 10'000;
+
+/// The maximum number of record bytes that one call reads from the store.
+constexpr std::size_t kMaxRead = 16 << 20;
+
+/// Estimates the size of a task's record from the parts that can take megabytes.
+std::size_t record_bytes(const Task& task) {
+  std::size_t bytes = 0;
+  const auto add = [&bytes](const auto& files) {
+    for (const auto& file : files) bytes += sizeof file + file.path.size();
+  };
+  if (task.spec->files) add(task.spec->files->list);
+  if (task.spec->borrowed) add(*task.spec->borrowed);
+  for (const model::NodeResult& node_result : task.node_results) {
+    bytes += node_result.result->log.size();
+    if (node_result.result->written) add(node_result.result->written->files.list);
+  }
+  return bytes;
+}
+
+class Stopwatch {
+ public:
+  [[nodiscard]] double seconds() const {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
+  }
+
+ private:
+  std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
+};
+
+template <class Ptr>
+CopyOut copy_out(std::string_view kind, const std::vector<Ptr>& copied, double seconds) {
+  return {.kind = kind,
+          .records = copied.size(),
+          .bytes = copied.size() * sizeof(Ptr),
+          .seconds = seconds};
+}
+
+/// A key that sorts after every id.
+const std::string kAfterIds(17, '\xff');
+
+/// A range of store keys that end with the ids of ended tasks.
+struct Source {
+  store::Table table;
+  std::string prefix;
+};
+
+/// Returns the key range that leaves the fewest tasks to scan for this filter.
+Source source_of(const TaskFilter& filter) {
+  using store::Table;
+  const std::string owner = filter.owner.value_or("");
+  if (!filter.tags.empty()) return {Table::by_tag, tag_prefix(owner, filter.tags.front())};
+  if (!filter.owner) return {Table::finished, ""};
+  const bool only_failed = filter.status == model::TaskStatus::failed;
+  return {only_failed ? Table::dead : Table::by_owner, owned_key(owner, "")};
+}
+
+}  // namespace
+
+// --- NodeRegistry
+
+NodePtr NodeRegistry::find(const NodeId& id) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = index_.find(id);
+  return found == index_.end() ? nullptr : nodes_[found->second];
+}
+
+std::vector<NodePtr> NodeRegistry::all() const {
+  const Stopwatch stopwatch;
+  std::vector<NodePtr> copy;
+  {
+    const std::shared_lock lock(mutex_);
+    copy = nodes_;
+  }
+  observe_(copy_out("nodes", copy, stopwatch.seconds()));
+  return copy;
+}
+
+void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
+                         std::span<const NodeId> removed) {
+  if (changes.empty() && removed.empty()) return;
+  const std::unique_lock lock(mutex_);
+  // A node that was removed and registered again in one batch appears in both lists.
+  for (const NodeId& id : removed) {
+    const auto found = index_.find(id);
+    if (found == index_.end()) continue;
+    const std::size_t hole = found->second;
+    index_.erase(found);
+    if (hole + 1 != nodes_.size()) {
+      nodes_[hole] = std::move(nodes_.back());
+      index_[nodes_[hole]->id()] = hole;
+    }
+    nodes_.pop_back();
+  }
+  for (const auto& change : changes) {
+    const auto [at, fresh] = index_.try_emplace(change.record->id(), nodes_.size());
+    if (fresh) {
+      nodes_.push_back(change.record);
+    } else {
+      nodes_[at->second] = change.record;
+    }
+  }
+}
+
+void NodeRegistry::assign(std::vector<NodePtr> nodes) {
+  std::unordered_map<NodeId, std::size_t> index;
+  for (std::size_t i = 0; i < nodes.size(); ++i) index.emplace(nodes[i]->id(), i);
+  const std::unique_lock lock(mutex_);
+  nodes_.swap(nodes);
+  index_.swap(index);
+}
+
+// --- TaskStore
+
+bool TaskFilter::admits(const Task& task) const {
+  return (!owner || task.spec->owner == *owner) && (!status || task.status == *status) &&
+         (!type || task.spec->type == *type) && (!module || task.spec->module == *module) &&
+         (!created_after || task.created_at > *created_after) &&
+         (!created_before || task.created_at < *created_before) &&
+         std::ranges::all_of(tags, [&task](const Tag& tag) { return has_tag(*task.spec, tag); });
+}
+
+Result<TaskPtr> TaskStore::find(const TaskId& id) const {
+  {
+    const std::shared_lock lock(mutex_);
+    const auto found = by_id_.find(id);
+    if (found != by_id_.end()) return found->second;
+  }
+  const auto stored = backend_.get(store::Table::finished, id.view());
+  if (!stored) return std::unexpected(stored.error());
+  if (!*stored) return nullptr;
+  auto task = decode_task(**stored);
+  if (!task) return std::unexpected(task.error());
+  return std::make_shared<const Task>(std::move(*task));
+}
+
+Result<TaskPtr> TaskStore::find_proven(const Digest& proof,
+                                       const std::optional<std::string>& owner) const {
+  const std::string first = proof_key(proof, owner ? owned_key(*owner, "") : "");
+  std::optional<TaskId> id;
+  const auto take = [&](std::string_view key, std::string_view) {
+    if (!key.starts_with(first)) return false;
+    id.emplace();
+    std::ranges::copy(key.substr(key.size() - id->bytes.size()), id->bytes.begin());
+    return false;
+  };
+  const Result<> scanned =
+      backend_.scan(store::Table::proofs, first, "", store::Order::ascending, take);
+  if (!scanned) return std::unexpected(scanned.error());
+  if (!id) return nullptr;
+  return find(*id);
+}
+
+Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId> before,
+                                 std::size_t limit) const {
+  // Scan memory first: a task that is evicted in the meantime is already in the store.
+  std::vector<Walk> walks;
+  walks.push_back(walk_memory(filter, before, limit));
+  if (!filter.status || is_final(*filter.status)) {
+    Result<Walk> stored = walk_store(filter, before, limit);
+    if (!stored) return std::unexpected(stored.error());
+    walks.push_back(std::move(*stored));
+  }
+
+  // The results are complete only from the newest id down to the highest id where a walk stopped.
+  std::optional<TaskId> cut;
+  TaskPage page;
+  for (Walk& walk : walks) {
+    if (!walk.exhausted && (!cut || walk.reached > *cut)) cut = walk.reached;
+    std::ranges::move(walk.tasks, std::back_inserter(page.tasks));
+  }
+  if (cut) std::erase_if(page.tasks, [&cut](const TaskPtr& task) { return task->id < *cut; });
+  // If both walks found a task, keep the in-memory record, because only it has the commit number.
+  std::ranges::sort(page.tasks, std::greater<>{},
+                    [](const TaskPtr& task) { return std::pair(task->id, task->commit); });
+  const auto doubles = std::ranges::unique(page.tasks, {}, &Task::id);
+  page.tasks.erase(doubles.begin(), doubles.end());
+  if (page.tasks.size() > limit) {
+    page.tasks.resize(limit);
+    page.next = page.tasks.back()->id;
+  } else {
+    page.next = cut;
+  }
+  return page;
+}
+
+Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first,
+                                    std::optional<model::TaskStatus> status,
+                                    std::size_t limit) const {
+  std::vector<TaskId> ids;
+  const auto take = [&ids](std::string_view, std::string_view id) {
+    std::ranges::copy(id, ids.emplace_back().bytes.begin());
+    return ids.size() < kMaxScanned;
+  };
+  const Result<> scanned =
+      backend_.scan(store::Table::set_tasks, place_key({set, first}),
+                    place_key({set, model::SetPosition::kNext}), store::Order::ascending, take);
+  if (!scanned) return std::unexpected(scanned.error());
+  SetPage page;
+  std::uint32_t index = first;
+  std::size_t read = 0;
+  for (const TaskId& id : ids) {
+    if (page.tasks.size() == limit || read > kMaxRead) break;
+    const Result<TaskPtr> task = find(id);
+    if (!task) return std::unexpected(task.error());
+    if (*task) read += record_bytes(**task);
+    if (*task && (!status || (*task)->status == *status)) page.tasks.push_back(*task);
+    ++index;
+  }
+  if (index < first + ids.size() || ids.size() == kMaxScanned) page.next = index;
+  return page;
+}
+
+TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
+                                       const std::optional<TaskId>& before,
+                                       std::size_t limit) const {
+  const Stopwatch stopwatch;
+  Walk all;
+  {
+    const std::shared_lock lock(mutex_);
+    for (const auto& [owner, tasks] : by_owner_) {
+      if (filter.owner && *filter.owner != owner) continue;
+      Walk walk = walk_owner(tasks, filter, before, limit);
+      if (!walk.exhausted && (all.exhausted || walk.reached > all.reached)) {
+        all.exhausted = false;
+        all.reached = walk.reached;
+      }
+      std::ranges::move(walk.tasks, std::back_inserter(all.tasks));
+    }
+  }
+  observe_(copy_out("tasks", all.tasks, stopwatch.seconds()));
+  return all;
+}
+
+/// Scans one owner's tasks in memory. The caller must hold the shared lock.
+TaskStore::Walk TaskStore::walk_owner(const Ids& tasks, const TaskFilter& filter,
+                                      const std::optional<TaskId>& before,
+                                      std::size_t limit) const {
+  Walk walk;
+  std::size_t examined = 0;
+  tasks.descend(before ? &*before : nullptr, [&](const TaskId& id) {
+    if (++examined > kMaxScanned || walk.tasks.size() > limit) {
+      walk.exhausted = false;
+      return false;
+    }
+    walk.reached = id;
+    const TaskPtr& task = by_id_.at(id);
+    if (filter.admits(*task)) walk.tasks.push_back(task);
+    return true;
+  });
+  return walk;
+}
+
+Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter,
+                                              const std::optional<TaskId>& before,
+                                              std::size_t limit) const {
+  Walk walk;
+  std::size_t examined = 0;
+  std::size_t read = 0;
+  Result<> damage;
+  const auto consider = [&](std::string_view id, std::string_view record) {
+    if (++examined > kMaxScanned || read > kMaxRead || walk.tasks.size() > limit) {
+      walk.exhausted = false;
+      return false;
+    }
+    auto task = decode_task(record);
+    if (!task) {
+      damage = std::unexpected(task.error());
+      return false;
+    }
+    std::ranges::copy(id, walk.reached.bytes.begin());
+    read += record.size();
+    if (filter.admits(*task)) {
+      walk.tasks.push_back(std::make_shared<const Task>(std::move(*task)));
+    }
+    return true;
+  };
+
+  const Source source = source_of(filter);
+  const auto visit = [&](std::string_view key, std::string_view value) {
+    const std::string_view id = key.substr(source.prefix.size());
+    if (source.table == store::Table::finished) return consider(id, value);
+    const auto record = backend_.get(store::Table::finished, id);
+    if (!record) damage = std::unexpected(record.error());
+    return record && (!*record || consider(id, **record));
+  };
+  const std::string end = source.prefix + (before ? std::string(before->view()) : kAfterIds);
+  const Result<> scanned =
+      backend_.scan(source.table, source.prefix, end, store::Order::descending, visit);
+  if (!damage) return std::unexpected(damage.error());
+  if (!scanned) return std::unexpected(scanned.error());
+  return walk;
+}
+
+void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint64_t durable) {
+  std::erase_if(deleted_, [durable](const auto& entry) { return entry.second <= durable; });
+  if (changes.empty()) return;
+  const std::unique_lock lock(mutex_);
+  for (const auto& change : changes) {
+    put(change.record);
+    if (is_final(change.record->status)) ended_.push_back(change.record);
+  }
+  while (ended_.size() > keep_ended_ && ended_.front()->commit <= durable) {
+    const TaskPtr task = std::move(ended_.front());
+    ended_.pop_front();
+    drop(task);
+  }
+}
+
+Result<bool> TaskStore::is_kept(const TaskId& id) const {
+  if (deleted_.contains(id)) return false;
+  if (by_id_.contains(id)) return true;  // Only the writer modifies the map: no lock needed.
+  const auto stored = backend_.get(store::Table::finished, id.view());
+  if (!stored) return std::unexpected(stored.error());
+  return stored->has_value();
+}
+
+void TaskStore::forget(std::span<const TaskId> ids, std::uint64_t commit) {
+  for (const TaskId& id : ids) deleted_.emplace(id, commit);
+  const std::unique_lock lock(mutex_);
+  std::unordered_set<TaskPtr> gone;
+  for (const TaskId& id : ids) {
+    if (const auto found = by_id_.find(id); found != by_id_.end()) gone.insert(found->second);
+  }
+  if (gone.empty()) return;
+  std::erase_if(ended_, [&gone](const TaskPtr& task) { return gone.contains(task); });
+  for (const TaskPtr& task : gone) drop(task);
+}
+
+void TaskStore::assign(const std::vector<TaskPtr>& active) {
+  const std::unique_lock lock(mutex_);
+  by_id_.clear();
+  by_owner_.clear();
+  ended_.clear();
+  for (const TaskPtr& task : active) put(task);
+}
+
+/// Adds or replaces a task in memory. The caller must hold the exclusive lock.
+void TaskStore::put(const TaskPtr& task) {
+  const bool fresh = by_id_.insert_or_assign(task->id, task).second;
+  if (fresh) by_owner_[task->spec->owner].insert(task->id);
+}
+
+/// Removes a task from memory. The caller must hold the exclusive lock.
+void TaskStore::drop(const TaskPtr& task) {
+  by_id_.erase(task->id);
+  const auto owned = by_owner_.find(task->spec->owner);
+  owned->second.erase(task->id);
+  if (owned->second.empty()) by_owner_.erase(owned);
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <shared_mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "records.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/id_sequence.hpp"
+#include "vcp/base/ids.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+#include "vcp/store/backend.hpp"
+
+/// The views that readers see. The writer changes a view in batches, under its exclusive lock.
+/// Readers hold the shared lock only while they copy pointers to immutable records.
+namespace vcp::server {
+
+/// The cost of copying records for one reader.
+struct CopyOut {
+  std::string_view kind;  ///< "nodes" or "tasks"
+  std::size_t records = 0;
+  std::size_t bytes = 0;  ///< the size of the copied pointers
+  double seconds = 0;     ///< including the wait for the lock
+};
+using ObserveCopy = std::function<void(const CopyOut&)>;
+
+class NodeRegistry {
+ public:
+  explicit NodeRegistry(ObserveCopy observe) : observe_(std::move(observe)) {}
+
+  [[nodiscard]] model::NodePtr find(const NodeId& id) const;
+
+  /// Returns all nodes, in no particular order.
+  [[nodiscard]] std::vector<model::NodePtr> all() const;
+
+  /// Applies a cycle's changes. Only the writer may call this.
+  void apply(std::span<const scheduler::Change<model::NodePtr>> changes,
+             std::span<const NodeId> removed);
+
+  /// Replaces all nodes. Only the writer may call this.
+  void assign(std::vector<model::NodePtr> nodes);
+
+ private:
+  ObserveCopy observe_;
+  mutable std::shared_mutex mutex_;
+  std::vector<model::NodePtr> nodes_;  // dense, so that copying is quick
+  std::unordered_map<NodeId, std::size_t> index_;
+};
+
+struct TaskFilter {
+  std::optional<std::string> owner = {};  ///< unset for all owners
+  std::optional<model::TaskStatus> status = {};
+  std::optional<model::TaskType> type = {};
+  std::optional<Digest> module = {};
+  std::optional<Time> created_after = {};
+  std::optional<Time> created_before = {};
+  std::vector<Tag> tags = {};  ///< a task must have all of these
+
+  [[nodiscard]] bool admits(const model::Task& task) const;
+};
+
+/// A page of tasks, newest first. Each call scans a limited number of records, so a page may have
+/// fewer tasks than requested and still not be the last.
+struct TaskPage {
+  std::vector<model::TaskPtr> tasks;
+  std::optional<TaskId> next;  ///< continue before this task
+};
+
+/// A page of a set's tasks, in index order. Like a TaskPage, it may be short without being last.
+struct SetPage {
+  std::vector<model::TaskPtr> tasks;
+  std::optional<std::uint32_t> next;  ///< continue at this index
+};
+
+/// All tasks: active and recently ended ones in memory, all ended ones in the store.
+class TaskStore {
+ public:
+  TaskStore(const store::Backend& backend, std::size_t keep_ended, ObserveCopy observe)
+      : backend_(backend), keep_ended_(keep_ended), observe_(std::move(observe)) {}
+
+  /// Returns the task, or null if it does not exist.
+  [[nodiscard]] Result<model::TaskPtr> find(const TaskId& id) const;
+
+  /// Returns a task that this proof completed, optionally limited to one owner, or null.
+  [[nodiscard]] Result<model::TaskPtr> find_proven(const Digest& proof,
+                                                   const std::optional<std::string>& owner) const;
+
+  [[nodiscard]] Result<TaskPage> list(const TaskFilter& filter, std::optional<TaskId> before,
+                                      std::size_t limit) const;
+
+  /// Returns up to `limit` of a set's tasks in order, starting at index `first` and optionally
+  /// filtered by status. Each call scans a limited number of tasks.
+  [[nodiscard]] Result<SetPage> list_set(const model::SetId& set, std::uint32_t first,
+                                         std::optional<model::TaskStatus> status,
+                                         std::size_t limit) const;
+
+  // Only the writer may call the following methods.
+
+  /// Applies a cycle's changes. Ended tasks written by commits up to `durable` may be evicted.
+  void apply(std::span<const scheduler::TaskChange> changes, std::uint64_t durable);
+
+  /// Removes ended tasks from memory. Readers still find them in the store until `commit`, which
+  /// deletes them, is durable.
+  void forget(std::span<const TaskId> ids, std::uint64_t commit);
+
+  /// Returns whether the task exists and no pending commit deletes it.
+  [[nodiscard]] Result<bool> is_kept(const TaskId& id) const;
+
+  /// Replaces all tasks in memory with `active`.
+  void assign(const std::vector<model::TaskPtr>& active);
+
+ private:
+  struct Walk {
+    std::vector<model::TaskPtr> tasks;
+    TaskId reached;  ///< the last task scanned
+    bool exhausted = true;
+  };
+  using Ids = IdSequence<TaskId>;
+
+  void put(const model::TaskPtr& task);
+  void drop(const model::TaskPtr& task);
+  [[nodiscard]] Walk walk_memory(const TaskFilter& filter, const std::optional<TaskId>& before,
+                                 std::size_t limit) const;
+  [[nodiscard]] Walk walk_owner(const Ids& tasks, const TaskFilter& filter,
+                                const std::optional<TaskId>& before, std::size_t limit) const;
+  [[nodiscard]] Result<Walk> walk_store(const TaskFilter& filter,
+                                        const std::optional<TaskId>& before,
+                                        std::size_t limit) const;
+
+  const store::Backend& backend_;
+  std::size_t keep_ended_;
+  ObserveCopy observe_;
+  mutable std::shared_mutex mutex_;
+  std::unordered_map<TaskId, model::TaskPtr> by_id_;
+  std::map<std::string, Ids, std::less<>> by_owner_;
+  std::deque<model::TaskPtr> ended_;  // ended tasks in memory, in the order they ended
+  std::unordered_map<TaskId, std::uint64_t> deleted_;  // deleting commits; writer only
+};
+
+}  // namespace vcp::server

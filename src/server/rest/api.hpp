@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "backup/backup.hpp"
+#include "engine/coordinator.hpp"
+#include "receipts/routes/witnessing.hpp"
+#include "training/jobs.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/http/principal.hpp"
+#include "vcp/http/route.hpp"
+#include "vcp/wasm/compiler.hpp"
+#include "vcp/wasm/module_info.hpp"
+
+namespace vcp::rest {
+
+/// Limits that the operator can change.
+struct Limits {
+  std::uint64_t body_bytes = 16ULL << 20;
+  std::uint64_t module_bytes = 64ULL << 20;
+  std::uint64_t batch_bytes = 256ULL << 20;
+  std::uint64_t blob_bytes = 1ULL << 30;
+  std::uint64_t fl_model_bytes = 4ULL << 30;  ///< for a federated learning model
+  std::uint64_t proving_key_bytes = 4ULL << 30;
+};
+
+/// The parts of the server that routes need.
+struct Services {
+  server::Coordinator& coordinator;
+  server::FlJobs& fl_jobs;
+  server::Backups& backups;
+  const wasm::Compiler& compiler;
+  std::filesystem::path spool_directory;  ///< for responses that clients have not read yet
+  Limits limits;
+  std::function<std::string()> metrics;  ///< renders the metrics in Prometheus text format
+  std::function<bool()> draining;
+  Witnessing witnessing;
+  /// The id of the node that runs inside this process; empty if there is none.
+  std::string own_node = {};
+};
+
+/// The REST API: parses requests, calls the coordinator and renders responses. Must outlive the
+/// HTTP server.
+class Api {
+ public:
+  explicit Api(Services services);
+  ~Api();
+
+  /// Returns all routes. Call it only once.
+  [[nodiscard]] std::vector<http::Route> routes();
+
+  [[nodiscard]] http::Authenticator authenticator() const;
+
+  /// Returns the OpenAPI 3.1 document, which is generated from the routes.
+  [[nodiscard]] const std::string& openapi() const;
+
+  struct State;
+
+ private:
+  std::unique_ptr<State> state_;
+};
+
+/// Creates the secret of a new token: 256 random bits as text.
+[[nodiscard]] std::string make_secret(Random& random);
+
+/// Creates the administrator's token when the server first starts. Its record is durable before the
+/// secret is returned.
+[[nodiscard]] Async<Result<std::string>> make_admin_token(server::Coordinator& coordinator);
+
+}  // namespace vcp::rest

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "handlers.hpp"
+#include "records/catalog.hpp"
+#include "responses.hpp"
+
+/// Code shared by the routes of catalogs, whose entries have an owner and are identified by digest.
+namespace vcp::rest {
+
+/// Returns the entry with this digest, or null if there is none that the caller may see.
+template <class T>
+[[nodiscard]] server::Catalog<T>::Ptr find_visible(const server::Catalog<T>& catalog,
+                                                   const http::Principal& who,
+                                                   const Digest& digest) {
+  auto entry = catalog.find(who.owner, digest);
+  if (!entry && who.role == http::Role::admin) entry = catalog.find(digest);
+  return entry;
+}
+
+/// Returns the entry whose digest or name is in the request path, if the caller may see it. `what`
+/// names the kind of entry in the error message.
+template <class T>
+[[nodiscard]] Result<typename server::Catalog<T>::Ptr> find_in_path(
+    const server::Catalog<T>& catalog, const http::Request& request, std::string_view what) {
+  const auto digest = Digest::parse(request.param("id"));
+  auto entry = digest ? find_visible(catalog, request.principal, *digest) : nullptr;
+  if constexpr (server::Catalog<T>::kHasNames) {
+    const std::string name(request.param("id"));
+    if (!digest) entry = catalog.find_named(request.principal.owner, name);
+  }
+  if (!entry) return not_found(what);
+  return entry;
+}
+
+/// Returns a check that invalidates a stored response once `owner` has deleted the catalog entry
+/// that the request created.
+template <class T>
+[[nodiscard]] server::Coordinator::StillExists exists_in_catalog(
+    server::Catalog<T> server::Views::* catalog, std::string owner) {
+  return [catalog, owner = std::move(owner)](server::Coordinator::Transaction& transaction,
+                                             const server::OriginalResponse& kept) {
+    const auto digest = Digest::parse(kept.response.subject);
+    return digest && (transaction.views.*catalog).find(owner, *digest);
+  };
+}
+
+/// Decodes a cursor into the owner and digest of the last entry on the previous page.
+[[nodiscard]] Result<std::optional<std::pair<std::string, Digest>>> parse_catalog_cursor(
+    const std::optional<std::string>& cursor);
+
+/// Returns a page of the entries that the caller may see, each rendered by `render`.
+template <class T>
+[[nodiscard]] Async<Handled> list_catalog(State& api, const http::Request& request,
+                                          const server::Catalog<T>& catalog,
+                                          std::function<Result<std::string>(const T&)> render) {
+  const auto query = Query::parse(request, {kLimitName, kCursorName});
+  if (!query) co_return std::unexpected(query.error());
+  const auto asked = page_of(*query);
+  if (!asked) co_return std::unexpected(asked.error());
+  const auto after = parse_catalog_cursor(asked->cursor);
+  if (!after) co_return std::unexpected(after.error());
+
+  auto entries = catalog.list(visible_owner(request.principal), *after, asked->limit + 1);
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+
+  std::optional<std::string> next;
+  if (entries.size() > asked->limit) {
+    entries.pop_back();
+    next = entries.back()->owner + std::string(entries.back()->digest.view());
+  }
+  std::string items;
+  json::Writer writer(items);
+  writer.begin_array();
+  for (const auto& entry : entries) {
+    const Result<std::string> rendered = render(*entry);
+    if (!rendered) co_return std::unexpected(rendered.error());
+    writer.raw(*rendered);
+    if (items.size() < kPageBytes || entry == entries.back()) continue;
+    next = entry->owner + std::string(entry->digest.view());
+    break;
+  }
+  writer.end_array();
+  co_return list_response(request, std::move(items), next);
+}
+
+}  // namespace vcp::rest

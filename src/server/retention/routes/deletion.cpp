@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: Apache-2.0
+// The routes that let owners free space. Each responds once all of its steps are durable.
+#include "retention/deletion.hpp"
+
+#include <algorithm>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "rest/responses.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using server::BlobDeletion;
+using server::Coordinator;
+using server::DeletedTasks;
+using server::EndedTask;
+using server::SetDeletion;
+
+namespace {
+
+constexpr std::size_t kDeletionPage = 1'000;
+
+// --- Responses
+
+struct TasksOutcome {
+  DeletedTasks ended;
+  std::uint64_t unfinished = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const TasksOutcome& r) {
+  visit(r.ended.deleted, {.name = "deleted"});
+  visit(r.unfinished, {.name = "unfinished", .help = "Kept because they have not ended."});
+  visit(r.ended.in_sets,
+        {.name = "in_sets", .help = "Kept because they can only be deleted with their sets."});
+  visit(r.ended.needed,
+        {.name = "needed", .help = "Kept because unfinished tasks are waiting for their files."});
+}
+
+struct SetsOutcome {
+  std::uint64_t deleted = 0;
+  std::uint64_t unfinished = 0;
+  std::uint64_t needed = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const SetsOutcome& r) {
+  visit(r.deleted, {.name = "deleted"});
+  visit(r.unfinished, {.name = "unfinished", .help = "Kept because they have not ended."});
+  visit(r.needed, {.name = "needed",
+                   .help = "Kept because unfinished tasks are waiting for their files, or because "
+                           "another request is changing them."});
+}
+
+struct BlobsOutcome {
+  std::uint64_t deleted = 0;
+  std::uint64_t bytes = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const BlobsOutcome& r) {
+  visit(r.deleted, {.name = "deleted"});
+  visit(r.bytes, {.name = "bytes", .help = "Their total size."});
+}
+
+// --- Requests
+
+/// Parses the query. Rejects filters in the body, since ignoring them would delete too much.
+Result<Query> deletion_query(const http::Request& request,
+                             std::initializer_list<std::string_view> known,
+                             std::string_view repeatable = {}) {
+  if (!request.body.empty() && request.body != "{}") {
+    return fail(Code::invalid, "this route takes its filters in the query, and has no body");
+  }
+  return Query::parse(request, known, repeatable);
+}
+
+/// Returns the owner that a bulk deletion applies to. Administrators see all owners, but must name
+/// another owner explicitly to delete its resources in bulk.
+Result<std::string> owner_to_free(const http::Principal& who, const Query& query) {
+  const std::string_view owner = query.find("owner").value_or(who.owner);
+  if (owner.empty()) return fail_field("?owner", "must not be empty");
+  if (!can_see(who, owner)) {
+    return fail(Code::forbidden, "only administrators can delete for another owner");
+  }
+  return std::string(owner);
+}
+
+/// The criteria that bulk deletions of tasks and of sets have in common.
+struct DeletionScope {
+  std::string owner;
+  std::optional<Time> ended_before;
+
+  /// Returns whether a task or set passes the `ended_before` filter, if there is one.
+  [[nodiscard]] bool admits(bool has_ended, Time updated_at) const {
+    return !ended_before || (has_ended && updated_at < *ended_before);
+  }
+};
+
+Result<DeletionScope> deletion_scope(const http::Principal& who, const Query& query,
+                                     std::initializer_list<std::string_view> filters) {
+  auto owner = owner_to_free(who, query);
+  if (!owner) return std::unexpected(owner.error());
+  const auto ended_before = query.time("ended_before");
+  if (!ended_before) return std::unexpected(ended_before.error());
+  const auto all = query.flag("all");
+  if (!all) return std::unexpected(all.error());
+  const auto is_given = [&query](std::string_view name) { return query.find(name).has_value(); };
+  if (!*all && !*ended_before && std::ranges::none_of(filters, is_given)) {
+    return fail_field("?all", "must be true to delete without a filter");
+  }
+  return DeletionScope{.owner = std::move(*owner), .ended_before = *ended_before};
+}
+
+Result<BlobDeletion::Filter> blob_filter_of(const http::Request& request) {
+  const auto query = deletion_query(request, {"which", "used_before", "dry_run", "owner"});
+  if (!query) return std::unexpected(query.error());
+  const std::string_view which = query->find("which").value_or("");
+  if (which != "orphaned" && which != "unused") {
+    return fail_field("?which", "must be orphaned or unused");
+  }
+  auto owner = owner_to_free(request.principal, *query);
+  if (!owner) return std::unexpected(owner.error());
+  const auto used_before = query->time("used_before");
+  if (!used_before) return std::unexpected(used_before.error());
+  const auto dry_run = query->flag("dry_run");
+  if (!dry_run) return std::unexpected(dry_run.error());
+  return BlobDeletion::Filter{.owner = std::move(*owner),
+                              .used_before = used_before->value_or(Time::max()),
+                              .only_orphaned = which == "orphaned",
+                              .dry_run = *dry_run};
+}
+
+// --- Steps
+
+template <class Deletion>
+Async<Result<>> run_steps(State& api, const http::Principal& who,
+                          std::shared_ptr<Deletion> deletion) {
+  while (!deletion->done()) {
+    Coordinator::Command<bool> step =
+        [deletion](Coordinator::Transaction& transaction) -> Result<bool> {
+      if (const Result<> done = deletion->step(transaction); !done)
+        return std::unexpected(done.error());
+      return true;
+    };
+    step = with_token_check(who, std::move(step));
+    const auto stepped = co_await api.coordinator().apply(std::move(step));
+    if (!stepped) co_return std::unexpected(stepped.error());
+  }
+  co_return Result<>();
+}
+
+Async<Result<DeletedTasks>> delete_in_one_cycle(State& api, const http::Principal& who,
+                                                std::vector<EndedTask> tasks) {
+  // The command looks up the tasks' index entries in the store, so those must be written first.
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+  Coordinator::Command<DeletedTasks> command =
+      [tasks = std::move(tasks)](Coordinator::Transaction& transaction) {
+        return server::delete_tasks(transaction, tasks);
+      };
+  command = with_token_check(who, std::move(command));
+  co_return co_await api.coordinator().apply(std::move(command));
+}
+
+/// The next batch of tasks, small enough to delete in one commit cycle.
+struct DeletionBatch {
+  std::vector<EndedTask> tasks;
+  std::uint64_t unfinished = 0;
+  std::optional<TaskId> next;  ///< continue before this task
+};
+
+/// Finds the next batch of tasks to delete. Blocks on disk I/O.
+Result<DeletionBatch> find_batch(const server::TaskStore& tasks, const server::TaskFilter& filter,
+                                 const DeletionScope& scope, const std::optional<TaskId>& before) {
+  const auto page = tasks.list(filter, before, kDeletionPage);
+  if (!page) return std::unexpected(page.error());
+  DeletionBatch batch{.tasks = {}, .next = page->next};
+  std::size_t weight = 0;
+  for (const model::TaskPtr& task : page->tasks) {
+    if (!scope.admits(is_final(task->status), task->updated_at)) continue;
+    if (!is_final(task->status)) {
+      ++batch.unfinished;
+      continue;
+    }
+    weight += batch.tasks.emplace_back(*task).weight();
+    if (weight < server::kMaxDeletedPerCycle) continue;
+    batch.next = task->id;
+    break;
+  }
+  return batch;
+}
+
+Async<Result<TasksOutcome>> delete_matching(State& api, const http::Principal& who,
+                                            server::TaskFilter filter, DeletionScope scope) {
+  filter.owner = scope.owner;
+  TasksOutcome outcome;
+  std::optional<TaskId> before;
+  do {
+    std::move_only_function<Result<DeletionBatch>()> find = [&api, filter, scope, before] {
+      return find_batch(api.views().tasks, filter, scope, before);
+    };
+    auto batch = co_await api.coordinator().pools().quick.run(std::move(find));
+    if (!batch) co_return std::unexpected(batch.error());
+    const auto counts = co_await delete_in_one_cycle(api, who, std::move(batch->tasks));
+    if (!counts) co_return std::unexpected(counts.error());
+    outcome.unfinished += batch->unfinished;
+    outcome.ended.deleted += counts->deleted;
+    outcome.ended.in_sets += counts->in_sets;
+    outcome.ended.needed += counts->needed;
+    before = batch->next;
+  } while (before);
+  co_return outcome;
+}
+
+Async<Result<>> delete_whole_set(State& api, const http::Principal& who, model::SetPtr set) {
+  const auto hold = hold_set(api, set->id);
+  if (!hold) co_return std::unexpected(hold.error());
+  const Result<> durable = co_await api.coordinator().durable(set->commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  auto deletion = std::make_shared<SetDeletion>(std::move(set));
+  co_return co_await run_steps(api, who, std::move(deletion));
+}
+
+/// Deletes the set if possible, and updates the counts in `outcome`.
+Async<Result<>> try_to_delete(State& api, const http::Principal& who, model::SetPtr set,
+                              SetsOutcome& outcome) {
+  if (!set->has_ended()) {
+    ++outcome.unfinished;
+    co_return Result<>();
+  }
+  const Result<> deleted = co_await delete_whole_set(api, who, std::move(set));
+  if (deleted) {
+    ++outcome.deleted;
+  } else if (deleted.error().code == Code::conflict) {
+    ++outcome.needed;
+  } else if (deleted.error().code != Code::not_found) {
+    co_return deleted;
+  }
+  co_return Result<>();
+}
+
+}  // namespace
+
+std::vector<Schema> deletion_schemas() {
+  return {{"DeletedTasks", response_schema("Numbers of tasks.", TasksOutcome{})},
+          {"DeletedSets", response_schema("Numbers of sets.", SetsOutcome{})},
+          {"DeletedBlobs", response_schema("", BlobsOutcome{})}};
+}
+
+Async<Handled> delete_task(State& api, http::Request& request) {
+  const auto found = find_task(api, request);
+  if (!found) co_return std::unexpected(found.error());
+  const model::Task& task = **found;
+  if (!is_final(task.status)) {
+    co_return fail(Code::conflict, "the task has not ended; cancel it or wait for it first");
+  }
+  std::vector<EndedTask> tasks;
+  tasks.emplace_back(task);
+  const auto counts = co_await delete_in_one_cycle(api, request.principal, std::move(tasks));
+  if (!counts) co_return std::unexpected(counts.error());
+  if (counts->in_sets > 0) {
+    co_return fail(Code::conflict, "the task can only be deleted with its set: `vcp sets rm " +
+                                       task.spec->set->set.to_string() + "`");
+  }
+  if (counts->needed > 0) {
+    co_return fail(Code::conflict, "unfinished tasks need the files of this task");
+  }
+  if (counts->deleted == 0) co_return not_found("task");
+  co_return no_content();
+}
+
+Async<Handled> delete_tasks(State& api, http::Request& request) {
+  const auto query = deletion_query(request,
+                                    {"all", "status", "task_type", "module_id", "name", "tag",
+                                     "created_after", "created_before", "ended_before", "owner"},
+                                    "tag");
+  if (!query) co_return std::unexpected(query.error());
+  auto scope = deletion_scope(
+      request.principal, *query,
+      {"status", "task_type", "module_id", "name", "tag", "created_after", "created_before"});
+  if (!scope) co_return std::unexpected(scope.error());
+  auto filter = task_filter_of(*query);
+  if (!filter) co_return std::unexpected(filter.error());
+  const auto outcome =
+      co_await delete_matching(api, request.principal, std::move(*filter), std::move(*scope));
+  if (!outcome) co_return std::unexpected(outcome.error());
+  co_return json_response(protocol::to_json(*outcome, Empty::written));
+}
+
+Async<Handled> delete_set(State& api, http::Request& request) {
+  auto set = find_set(api, request);
+  if (!set) co_return std::unexpected(set.error());
+  const Result<> deleted = co_await delete_whole_set(api, request.principal, std::move(*set));
+  if (!deleted) co_return std::unexpected(deleted.error());
+  co_return no_content();
+}
+
+Async<Handled> delete_sets(State& api, http::Request& request) {
+  const auto query = deletion_query(request, {"all", "name", "ended_before", "owner"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto scope = deletion_scope(request.principal, *query, {"name"});
+  if (!scope) co_return std::unexpected(scope.error());
+  const auto name = query->find("name");
+  if (name && name->empty()) co_return fail_field("?name", "must not be empty");
+
+  SetsOutcome outcome;
+  auto page = api.views().sets.list(scope->owner, std::nullopt, kDeletionPage);
+  for (; !page.empty();
+       page = api.views().sets.list(scope->owner, page.back()->id, kDeletionPage)) {
+    for (const model::SetPtr& set : page) {
+      if (name && set->spec.name != *name) continue;
+      if (!scope->admits(set->has_ended(), set->updated_at)) continue;
+      const Result<> tried = co_await try_to_delete(api, request.principal, set, outcome);
+      if (!tried) co_return std::unexpected(tried.error());
+    }
+  }
+  co_return json_response(protocol::to_json(outcome, Empty::written));
+}
+
+Async<Handled> delete_blobs(State& api, http::Request& request) {
+  auto filter = blob_filter_of(request);
+  if (!filter) co_return std::unexpected(filter.error());
+  const auto deletion = std::make_shared<BlobDeletion>(std::move(*filter));
+  const Result<> done = co_await run_steps(api, request.principal, deletion);
+  if (!done) co_return std::unexpected(done.error());
+  const BlobsOutcome outcome{.deleted = deletion->blobs(), .bytes = deletion->bytes()};
+  co_return json_response(protocol::to_json(outcome, Empty::written));
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: Apache-2.0
+// Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
+#include <algorithm>
+#include <charconv>
+#include <unordered_map>
+#include <vector>
+
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "rest/responses.hpp"
+#include "retention/deletion.hpp"
+#include "tasks/routes/submission.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using http::Request;
+using model::SetId;
+using model::SetPtr;
+using model::TaskPtr;
+using model::TaskStatus;
+using server::Coordinator;
+using server::SetPage;
+using server::StoredResponse;
+
+namespace {
+
+constexpr Duration kMaxSetWait{3'600'000};
+constexpr std::string_view kSets = "/api/v1/sets/";
+constexpr std::size_t kRetriedTogether = 500;
+
+/// A set as it appears in responses.
+struct SetResponse {
+  const model::Set& set;
+  Time now;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const SetResponse& r) {
+  const model::Set& set = r.set;
+  const auto left = set.time_left(r.now);
+  visit(set.id, {.name = "set_id"});
+  visit(set.spec.name, {.name = "name"});
+  visit(set.spec.owner, {.name = "owner", .schema = "Owner"});
+  visit(
+      set.status(),
+      {.name = "status",
+       .help = "`running` until every task has ended; `completed` only if all of them completed."});
+  visit(set.created_at, {.name = "created_at"});
+  visit(set.updated_at, {.name = "updated_at"});
+  visit(set.spec.on_failure, {.name = "on_failure"});
+  visit(
+      set.spec.tasks,
+      {.name = "tasks", .help = "How many tasks the set will have, or had when it was cancelled."});
+  visit(set.submitted, {.name = "submitted"});
+  visit(set.submitted - set.running - set.ended(), {.name = "pending"});
+  visit(set.running, {.name = "running"});
+  visit(set.completed, {.name = "completed"});
+  visit(set.failed, {.name = "failed"});
+  visit(set.cancelled, {.name = "cancelled"});
+  visit(left ? std::optional(static_cast<double>(left->count()) / 1'000) : std::nullopt,
+        {.name = "seconds_left", .help = "Assuming the pace so far; null until a task has ended."});
+  visit(set.given_up, {.name = "given_up",
+                       .help = "Why the remaining tasks were cancelled, if they were.",
+                       .empty = Empty::left_out});
+}
+
+std::string render_set(const model::Set& set, Time now) {
+  return protocol::to_json(SetResponse{.set = set, .now = now}, Empty::written);
+}
+
+Async<Handled> show(State& api, SetPtr set) {
+  const Result<> durable = co_await api.coordinator().durable(set->commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return json_response(render_set(*set, api.now()));
+}
+
+Async<Handled> show(State& api, Result<SetPtr> set) {
+  if (!set) co_return std::unexpected(set.error());
+  co_return co_await show(api, std::move(*set));
+}
+
+bool can_be_retried(const model::Task& task) {
+  return task.status == TaskStatus::failed || task.status == TaskStatus::cancelled;
+}
+
+/// A map from the id of each retried task to the id of its replacement.
+using Renewed = std::unordered_map<model::WorkId, model::WorkId>;
+
+/// Updates `spec.after` to wait for the replacements of retried tasks.
+void follow_renewed(model::TaskSpec& spec, const Renewed& renewed) {
+  if (spec.after.is_default()) return;
+  model::After after = *spec.after;
+  for (model::WorkId& id : after.work) {
+    const auto found = renewed.find(id);
+    if (found != renewed.end()) id = found->second;
+  }
+  spec.after = std::move(after);
+}
+
+/// Resubmits ended tasks of a set as one batch.
+Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<TaskPtr> tasks,
+                            Renewed& renewed) {
+  std::vector<Coordinator::Creation> creations;
+  for (const TaskPtr& task : tasks) {
+    auto submission = co_await submission_of(api, *task);
+    if (!submission) co_return std::unexpected(submission.error());
+    http::Principal owner = who;
+    owner.owner = task->spec->owner;
+    auto prepared = prepare_now(api, owner, *submission);
+    if (!prepared) prepared = co_await prepare(api, owner, std::move(*submission));
+    if (!*prepared) co_return std::unexpected(prepared->error());
+    (*prepared)->replaced_status = task->status;
+    Coordinator::Command<Coordinator::Render> command =
+        [prepared = std::move(**prepared), old = task->id,
+         &renewed](Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
+      follow_renewed(prepared.spec, renewed);
+      const auto made = submit(transaction, std::move(prepared));
+      if (!made) return std::unexpected(made.error());
+      server::note_replaced(transaction.batch, (*made)->spec->set->set, old);
+      renewed[{old.bytes}] = {(*made)->id.bytes};
+      return [id = (*made)->id] {
+        return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
+      };
+    };
+    creations.push_back(
+        {.token = token_of(who), .idempotency_key = {}, .command = std::move(command)});
+  }
+  if (creations.empty()) co_return Result<>{};
+  const auto outcomes = co_await api.coordinator().create_all(std::move(creations));
+  if (!outcomes) co_return std::unexpected(outcomes.error());
+  for (const auto& outcome : *outcomes) {
+    if (!outcome) co_return std::unexpected(outcome.error());
+  }
+  co_return Result<>{};
+}
+
+Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) {
+  Coordinator::Command<SetPtr> reopen = [id](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.reopen_set(transaction.now, id);
+  };
+  // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
+  const auto reopened = co_await api.coordinator().apply(std::move(reopen));
+  if (!reopened) co_return std::unexpected(reopened.error());
+  Renewed renewed;
+  for (std::optional<std::uint32_t> next = 0; next;) {
+    Result<SetPage> page = api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether);
+    if (!page) co_return std::unexpected(page.error());
+    next = page->next;
+    std::erase_if(page->tasks, [](const TaskPtr& task) { return !can_be_retried(*task); });
+    const Result<> retried = co_await retry_tasks(api, who, std::move(page->tasks), renewed);
+    if (!retried) co_return retried;
+  }
+  co_return Result<>();
+}
+
+/// Returns the stored response for the idempotency key. If there is none, renders the set and
+/// stores that response, or fails with `not_found` if `id` is empty.
+Async<Handled> respond_once(State& api, const http::Principal& who,
+                            const std::optional<server::IdempotencyKey>& idempotency_key,
+                            std::optional<SetId> id) {
+  Coordinator::Command<Coordinator::Render> command =
+      [id](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    SetPtr set = id ? transaction.scheduler.find_set(*id) : nullptr;
+    if (!set) return not_found("set");
+    return [set = std::move(set), now = transaction.now] {
+      return StoredResponse{
+          .status = 200, .body = render_set(*set, now), .subject = set->id.to_string()};
+    };
+  };
+  Coordinator::Creation creation{
+      .token = token_of(who), .idempotency_key = idempotency_key, .command = std::move(command)};
+  auto created = co_await api.coordinator().create(std::move(creation));
+  if (!created) co_return std::unexpected(created.error());
+  co_return json_response(std::move(created->response.body));
+}
+
+Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
+  if (!cursor) return 0;
+  const std::string& text = *cursor;
+  std::uint32_t index = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), index);
+  if (error != std::errc{} || end != text.data() + text.size()) {
+    return fail_field("?cursor", "is not a cursor from this list");
+  }
+  return index;
+}
+
+}  // namespace
+
+std::vector<Schema> set_schemas() {
+  return {{"SetRequest", request_schema("", model::SetSpec{})},
+          {"Set", response_schema("", SetResponse{.set = {}, .now = {}})},
+          {"SetList", list_schema("Set", "Newest first.")}};
+}
+
+Result<SetPtr> find_set(State& api, const Request& request) {
+  const auto id = SetId::parse(request.param("id"));
+  SetPtr set = id ? api.views().sets.find(*id) : nullptr;
+  if (!set || !can_see(request.principal, set->spec.owner)) return not_found("set");
+  return set;
+}
+
+Result<InFlightKeys::Hold> hold_set(State& api, const SetId& id) {
+  return api.keys.hold("set " + id.to_string(), "the set is already being retried or deleted");
+}
+
+Async<Handled> post_set(State& api, Request& request) {
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  json::Document document;
+  const auto body = document.parse(request.body);
+  if (!body) co_return std::unexpected(body.error());
+  auto spec = protocol::read_message<model::SetSpec>(*body);
+  if (!spec) co_return std::unexpected(spec.error());
+  spec->owner = request.principal.owner;
+  Coordinator::Command<Coordinator::Render> command =
+      [spec =
+           std::move(*spec)](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
+    const Result<> may = transaction.views.may_store(spec.owner, 0, 1);
+    if (!may) return std::unexpected(may.error());
+    return [set = transaction.scheduler.create_set(transaction.now, spec), now = transaction.now] {
+      return StoredResponse{
+          .status = 201, .body = render_set(*set, now), .subject = set->id.to_string()};
+    };
+  };
+  Coordinator::Creation creation{.token = token_of(request.principal),
+                                 .idempotency_key = *idempotency_key,
+                                 .command = std::move(command)};
+  const auto created = co_await api.coordinator().create(std::move(creation));
+  if (!created) co_return std::unexpected(created.error());
+  co_return created_response(*created, kSets);
+}
+
+Async<Handled> list_sets(State& api, Request& request) {
+  const auto query = Query::parse(request, {kLimitName, kCursorName});
+  if (!query) co_return std::unexpected(query.error());
+  const auto asked = page_of(*query);
+  if (!asked) co_return std::unexpected(asked.error());
+  std::optional<SetId> before;
+  if (asked->cursor) {
+    before = SetId::parse(*asked->cursor);
+    if (!before) co_return fail_field("?cursor", "is not a cursor from this list");
+  }
+  std::vector<SetPtr> sets =
+      api.views().sets.list(visible_owner(request.principal), before, asked->limit + 1);
+  std::optional<std::string> next;
+  if (sets.size() > asked->limit) {
+    sets.pop_back();
+    next = sets.back()->id.to_string();
+  }
+  std::string items;
+  json::Writer writer(items);
+  writer.begin_array();
+  std::uint64_t commit = 0;
+  for (const SetPtr& set : sets) {
+    commit = std::max(commit, set->commit);
+    writer.raw(render_set(*set, api.now()));
+  }
+  writer.end_array();
+  const Result<> durable = co_await api.coordinator().durable(commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return list_response(request, std::move(items), next);
+}
+
+Async<Handled> get_set(State& api, Request& request) {
+  const auto query = Query::parse(request, {"wait"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto wait = query->wait(kMaxSetWait);
+  if (!wait) co_return std::unexpected(wait.error());
+  auto set = find_set(api, request);
+  if (!set) co_return std::unexpected(set.error());
+  if (*wait > Duration::zero() && !(*set)->has_ended()) {
+    set = co_await api.coordinator().ended((*set)->id, *wait);
+    if (set && !*set) co_return not_found("set");
+  }
+  co_return co_await show(api, std::move(set));
+}
+
+Async<Handled> list_set_tasks(State& api, Request& request) {
+  const auto set = find_set(api, request);
+  if (!set) co_return std::unexpected(set.error());
+  const auto query = Query::parse(request, {kLimitName, kCursorName, "status"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto asked = page_of(*query);
+  if (!asked) co_return std::unexpected(asked.error());
+  const auto status = query->choice("status", model::parse_task_status);
+  if (!status) co_return std::unexpected(status.error());
+  const auto first = first_index(asked->cursor);
+  if (!first) co_return std::unexpected(first.error());
+  const auto page = api.views().tasks.list_set((*set)->id, *first, *status, asked->limit);
+  if (!page) co_return std::unexpected(page.error());
+
+  std::string items;
+  json::Writer writer(items);
+  writer.begin_array();
+  std::uint64_t commit = 0;
+  std::optional<std::uint32_t> next = page->next;
+  for (const TaskPtr& task : page->tasks) {
+    const auto shown = co_await render_with_output(api, task);
+    if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
+    if (!shown) co_return std::unexpected(shown.error());
+    commit = std::max(commit, task->commit);
+    writer.raw(*shown);
+    if (items.size() < kPageBytes || task == page->tasks.back()) continue;
+    next = task->spec->set->index + 1;
+    break;
+  }
+  writer.end_array();
+  const Result<> durable = co_await api.coordinator().durable(commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return list_response(request, std::move(items),
+                          next ? std::optional(std::to_string(*next)) : std::nullopt);
+}
+
+Async<Handled> cancel_set(State& api, Request& request) {
+  const auto set = find_set(api, request);
+  if (!set) co_return std::unexpected(set.error());
+  Coordinator::Command<SetPtr> command = [id = (*set)->id](Coordinator::Transaction& transaction) {
+    return transaction.scheduler.cancel_set(transaction.now, id);
+  };
+  auto cancelled = co_await api.coordinator().apply(std::move(command));
+  co_return co_await show(api, std::move(cancelled));
+}
+
+Async<Handled> retry_set(State& api, Request& request) {
+  const auto idempotency_key = idempotency_key_of(request);
+  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  std::optional<InFlightKeys::Hold> key;
+  if (*idempotency_key) {
+    auto held = api.keys.hold(**idempotency_key);
+    if (!held) co_return std::unexpected(held.error());
+    key.emplace(std::move(*held));
+    // A retry spans many commit cycles, so look for a stored response first and store ours last.
+    Handled earlier = co_await respond_once(api, request.principal, *idempotency_key, std::nullopt);
+    if (earlier || earlier.error().code != Code::not_found) co_return earlier;
+  }
+  const auto set = find_set(api, request);
+  if (!set) co_return std::unexpected(set.error());
+  const SetId id = (*set)->id;
+  const auto hold = hold_set(api, id);
+  if (!hold) co_return std::unexpected(hold.error());
+  const Result<> retried = co_await retry_members(api, request.principal, id);
+  if (!retried) co_return std::unexpected(retried.error());
+  co_return co_await respond_once(api, request.principal, *idempotency_key, id);
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// Routes for browsers: the web page at /, the API reference at /docs, and their static files.
+#include "page.hpp"
+
+#include <algorithm>
+
+#include "rest/handlers.hpp"
+#include "rest/routes.hpp"
+#include "web_files.hpp"
+
+namespace vcp::rest {
+
+using http::Request;
+using http::Response;
+
+namespace {
+
+constexpr std::string_view kHtml = "text/html; charset=utf-8";
+
+/// The Content-Security-Policy: load only our own files, and never interpret strings as markup.
+constexpr std::string_view kPolicy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types 'none'";
+
+std::string_view media_type_of(std::string_view path) {
+  if (path.ends_with(".html")) return kHtml;
+  if (path.ends_with(".css")) return "text/css; charset=utf-8";
+  if (path.ends_with(".svg")) return "image/svg+xml";
+  return "text/javascript; charset=utf-8";
+}
+
+Response file_response(std::string_view media_type, std::string content) {
+  return {.status = 200,
+          .content_type = media_type,
+          .body = std::move(content),
+          .headers = {{"Content-Security-Policy", std::string(kPolicy)},
+                      {"Cache-Control", "no-cache"},
+                      {"Referrer-Policy", "no-referrer"},
+                      {"X-Content-Type-Options", "nosniff"}}};
+}
+
+Route file_route(std::string_view pattern, const WebFile& file) {
+  return {.method = Method::get,
+          .pattern = pattern,
+          .roles = kPublic,
+          .etag = true,
+          .handler = http::Reply([&file](Request&) {
+            return file_response(media_type_of(file.path), std::string(file.content));
+          })};
+}
+
+const WebFile& find_file(std::string_view path) {
+  return *std::ranges::find(web_files(), path, &WebFile::path);
+}
+
+}  // namespace
+
+std::vector<Route> page_routes() {
+  std::vector<Route> routes;
+  for (const WebFile& file : web_files()) routes.push_back(file_route(file.path, file));
+  Route& front = routes.emplace_back(file_route("/", find_file("/web/index.html")));
+  front.for_browsers = true;
+  return routes;
+}
+
+std::string render_docs(std::span<const Route> routes) {
+  std::string list = "<noscript><ul>\n";
+  for (const Route& route : routes) {
+    list.append("<li><code>").append(route.pattern).append("</code> ");
+    list.append(route.summary).append("</li>\n");
+  }
+  list += "</ul></noscript>\n";
+  std::string page(find_file("/web/docs.html").content);
+  page.insert(page.rfind("</body>"), list);
+  return page;
+}
+
+Handled get_docs(State& api, Request&) { return file_response(kHtml, api.docs); }
+
+}  // namespace vcp::rest

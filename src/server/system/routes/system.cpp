@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <array>
+#include <vector>
+
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "rest/responses.hpp"
+#include "vcp/base/version.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using http::Request;
+using http::Response;
+using server::History;
+
+template <class Visitor>
+void describe(Visitor& visit, const WitnessStatus& r) {
+  visit(r.name, {.name = "name"});
+  visit(r.up, {.name = "up", .help = "Whether it cosigned the last checkpoint that it was sent."});
+  visit(r.alarm,
+        {.name = "alarm",
+         .help = "Whether it has reported a larger or different tree since the server started."});
+  visit(r.cosigned_leaves,
+        {.name = "cosigned_leaves", .help = "The size of the last tree that it cosigned."});
+}
+
+namespace {
+
+/// The response to a liveness or readiness probe.
+struct ProbeResponse {
+  std::string_view status = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ProbeResponse& r) {
+  static constexpr std::array<std::string_view, 2> kStatuses{"ok", "ready"};
+  visit(r.status, {.name = "status", .names = kStatuses});
+}
+
+struct HealthResponse {
+  Time now = {};
+  std::vector<WitnessStatus> witnesses = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const HealthResponse& r) {
+  visit(std::string_view("healthy"), {.name = "status"});
+  visit(kVersion, {.name = "version", .example = R"("0.1.0")"});
+  visit(r.now, {.name = "timestamp"});
+  visit(r.witnesses, {.name = "witnesses",
+                      .help = "The witnesses of the transparency log, if it has any.",
+                      .empty = Empty::left_out});
+}
+
+/// The caller's role and owner.
+struct WhoAmIResponse {
+  const http::Principal& who;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const WhoAmIResponse& r) {
+  visit(r.who.role, {.name = "role"});
+  visit(r.who.owner, {.name = "owner", .schema = "Owner"});
+}
+
+struct StatisticsResponse {
+  const server::Statistics& now;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const StatisticsResponse& r) {
+  const auto& [active, ended] = r.now;
+  const std::uint64_t running = active.running + active.verifying;
+  visit(active.all_nodes(), {.name = "total_nodes"});
+  visit(active.nodes[static_cast<std::size_t>(model::NodeStatus::online)],
+        {.name = "healthy_nodes", .help = "Nodes that are online."});
+  visit(active.pending + running + ended.completed + ended.failed + ended.cancelled,
+        {.name = "total_tasks", .help = "Includes cancelled tasks."});
+  visit(active.pending, {.name = "pending_tasks"});
+  visit(running, {.name = "running_tasks"});
+  visit(ended.completed, {.name = "completed_tasks"});
+  visit(ended.failed, {.name = "failed_tasks"});
+  visit(active.average_health(), {.name = "avg_health_score", .greatest = 100});
+  visit(active.cores,
+        {.name = "total_compute_capacity", .help = "Cores of all nodes that are not offline."});
+}
+
+template <class Body>
+Handled respond(const Body& body) {
+  return json_response(protocol::to_json(body, Empty::written));
+}
+
+}  // namespace
+
+std::vector<Schema> system_schemas() {
+  return {{"Status", response_schema("", ProbeResponse{})},
+          {"Health", response_schema("", HealthResponse{})},
+          {"WhoAmI", response_schema("", WhoAmIResponse{.who = {}})},
+          {"Statistics", response_schema("", StatisticsResponse{.now = {}})},
+          {"History", response_schema("", History::Series{})}};
+}
+
+Handled get_liveness(State&, Request&) { return respond(ProbeResponse{.status = "ok"}); }
+
+Handled get_readiness(State& api, Request&) {
+  if (const Result<> writable = api.coordinator().can_write(); !writable) {
+    return fail(Code::unavailable, writable.error().message);
+  }
+  if (api.services.draining()) return fail(Code::unavailable, "the server is shutting down");
+  return respond(ProbeResponse{.status = "ready"});
+}
+
+Handled get_health(State& api, Request&) {
+  return respond(HealthResponse{.now = api.now(), .witnesses = api.services.witnessing.status()});
+}
+
+Handled get_metrics(State& api, Request& request) {
+  std::string text = api.services.metrics();
+  append_usage_metrics(api, request.principal, text);
+  return Response{.status = 200,
+                  .content_type = "text/plain; version=0.0.4; charset=utf-8",
+                  .body = std::move(text)};
+}
+
+Handled get_openapi(State& api, Request&) { return json_response(api.openapi); }
+
+Handled get_whoami(State&, Request& request) {
+  return respond(WhoAmIResponse{.who = request.principal});
+}
+
+Async<Handled> get_statistics(State& api, Request&) {
+  const server::Statistics now = api.coordinator().statistics();
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return respond(StatisticsResponse{.now = now});
+}
+
+Async<Handled> get_history(State& api, Request&) {
+  const History::Series series = api.views().history.read(api.now());
+  const Result<> durable = co_await api.coordinator().durable_now();
+  if (!durable) co_return std::unexpected(durable.error());
+  co_return respond(series);
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+// Starts tasks whose predecessors have ended. Each large file that a predecessor wrote for such a
+// task is stored as separate content, so a node downloads it once however many tasks read it.
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <new>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "engine/loop.hpp"
+#include "nodes/node_protocol.hpp"
+#include "records/payload.hpp"
+#include "vcp/base/file_list.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::server {
+
+using model::BorrowedFiles;
+using model::Payload;
+using model::TaskFile;
+using model::TaskFiles;
+using model::TaskPtr;
+
+namespace {
+
+constexpr std::size_t kPart = 1 << 20;
+
+/// The number of a set's tasks that are read at a time.
+constexpr std::size_t kPage = 100;
+
+/// A receipt names at most this many tasks, which keeps it below 2 MB.
+constexpr std::size_t kMaxSources = kMaxTaskFiles;
+
+/// Collects all input files of a task, and pins new content until it is recorded. Small files share
+/// one payload. Blocks on disk I/O.
+class FileCollector {
+ public:
+  FileCollector(const TaskStore& tasks, Contents& contents) : tasks_(tasks), contents_(contents) {}
+
+  /// Adds the task's own files and those it borrows from its predecessors. Fails with `not_found`
+  /// if a file is missing, and with `invalid` if there are too many files or a path is invalid.
+  Result<> add_borrowed(const model::TaskSpec& spec, const SetRegistry& sets) try {
+    if (!spec.borrowed) return {};
+    if (spec.files) files_ = *spec.files;
+    known_ = files_.contents.size();
+    files_.contents.emplace_back();
+    // Each task or set is read once, because a record can list thousands of files.
+    std::map<model::WorkId, Wanted> by_lender;
+    for (const BorrowedFiles& wanted : *spec.borrowed) by_lender[wanted.from].push_back(&wanted);
+    for (const auto& [id, wanted] : by_lender) {
+      const bool is_set = sets.find({id.bytes}) != nullptr;
+      const Result<> added = is_set ? add_set(id, wanted) : add_task(id, wanted);
+      if (!added) return added;
+    }
+    std::ranges::sort(files_.list, {}, &TaskFile::path);
+    return keep_small();
+  } catch (const std::bad_alloc&) {
+    // Return an error so that the caller retries. Otherwise the task would stay pending.
+    return fail(Code::unavailable, "out of memory");
+  }
+
+  [[nodiscard]] const TaskFiles& files() const { return files_; }
+
+  /// Returns the tasks that files were requested from, including tasks that wrote none.
+  [[nodiscard]] model::Lineage lineage() const {
+    model::Lineage lineage{.sources_omitted = sources_omitted_};
+    for (const auto& [task, receipt] : sources_) lineage.sources.push_back({task, receipt});
+    return lineage;
+  }
+
+  /// Returns the payloads that the task did not have before.
+  [[nodiscard]] std::span<const Payload> fresh() const {
+    return std::span(files_.contents).subspan(known_);
+  }
+
+ private:
+  using Wanted = std::vector<const BorrowedFiles*>;
+
+  Result<> add_task(const model::WorkId& id, const Wanted& wanted) {
+    const Result<TaskPtr> found = tasks_.find({id.bytes});
+    if (!found) return std::unexpected(found.error());
+    const TaskPtr& lender = *found;
+    if (lender && lender->next && !lender->spec->keep_state) {
+      return fail(Code::not_found, "task " + id.to_string() +
+                                       " was continued; its files are those of the run " +
+                                       lender->spec->set->set.to_string());
+    }
+    if (lender) add_source(*lender);
+    for (const BorrowedFiles* const files : wanted) {
+      if (const Result<> added = add_of_task(lender, *files); !added) return added;
+    }
+    return {};
+  }
+
+  Result<> add_of_task(const TaskPtr& lender, const BorrowedFiles& wanted) {
+    if (wanted.from_path.empty()) return add_all(lender, wanted.path);
+    const TaskFile* const file = lender ? lender->written_file(wanted.from_path) : nullptr;
+    if (file != nullptr) return add_file(*lender, *file, wanted.path);
+    return fail(Code::not_found, "task " + wanted.from.to_string() + " left no file " +
+                                     json::quote(wanted.from_path));
+  }
+
+  Result<> add_set(const model::WorkId& id, const Wanted& wanted) {
+    for (std::optional<std::uint32_t> next = 0; next;) {
+      const auto page = tasks_.list_set({id.bytes}, *next, {}, kPage);
+      if (!page) return std::unexpected(page.error());
+      for (const TaskPtr& task : page->tasks) {
+        if (const Result<> added = add_of_set(task, wanted); !added) return added;
+      }
+      next = page->next;
+    }
+    return {};
+  }
+
+  Result<> add_of_set(const TaskPtr& task, const Wanted& wanted) {
+    if (task->next) return {};  // the next segment has its files
+    add_source(*task);
+    const model::TaskResult* const result = task->result();
+    if (result == nullptr || !result->written || result->written->files.list.empty()) return {};
+    const bool is_run = task->spec->segments.has_value();
+    const std::string below = is_run ? "" : "/" + std::to_string(task->spec->set->index);
+    for (const BorrowedFiles* const files : wanted) {
+      if (const Result<> added = add_all(task, files->path + below); !added) return added;
+    }
+    return {};
+  }
+
+  void add_source(const model::Task& lender) {
+    if (sources_.contains(lender.id)) return;
+    if (sources_.size() == kMaxSources) {
+      ++sources_omitted_;
+    } else {
+      sources_[lender.id] = lender.receipt ? std::optional(*lender.receipt) : std::nullopt;
+    }
+  }
+
+  Result<> add_all(const TaskPtr& lender, const std::string& folder) {
+    const model::TaskResult* const result = lender ? lender->result() : nullptr;
+    if (result == nullptr || !result->written) return {};
+    for (const TaskFile& file : result->written->files.list) {
+      if (const Result<> added = add_file(*lender, file, folder + "/" + file.path); !added) {
+        return added;
+      }
+    }
+    return {};
+  }
+
+  Result<> add_file(const model::Task& lender, const TaskFile& written, std::string path) {
+    if (files_.list.size() == kMaxTaskFiles) {
+      return fail(Code::invalid, "it would have more than " + std::to_string(kMaxTaskFiles) +
+                                     " files, including those from other tasks");
+    }
+    if (const std::string_view flaw = path_problem(path); !flaw.empty()) {
+      return fail(Code::invalid, "the path " + json::quote(path) + " " + std::string(flaw));
+    }
+    const Payload& content = lender.result()->written->files.contents[written.content];
+    TaskFile file{.path = std::move(path), .size = written.size, .sha256 = written.sha256};
+    const Result<> added = written.size > kMaxRecordBytes ? add_large(written, content, file)
+                                                          : add_small(written, content, file);
+    if (added) files_.list.push_back(std::move(file));
+    return added;
+  }
+
+  Result<> add_small(const TaskFile& written, const Payload& content, TaskFile& file) {
+    const auto bytes = read_payload(content, contents_.files(), written.offset, written.size);
+    if (!bytes) return std::unexpected(bytes.error());
+    Payload& shared = files_.contents[known_];
+    file.content = static_cast<std::uint32_t>(known_);
+    file.offset = shared.bytes.size();
+    shared.bytes += *bytes;
+    return {};
+  }
+
+  Result<> keep_small() {
+    Payload& shared = files_.contents[known_];
+    shared.size = shared.bytes.size();
+    if (shared.size <= kMaxRecordBytes) return {};
+    auto pin = contents_.put(std::exchange(shared.bytes, {}));
+    if (!pin) return std::unexpected(pin.error());
+    shared.content = pin->digest();
+    pins_.push_back(std::move(*pin));
+    return {};
+  }
+
+  Result<> add_large(const TaskFile& written, const Payload& content, TaskFile& file) {
+    auto pin = extract(written, *content.content);
+    if (!pin) return std::unexpected(pin.error());
+    file.content = static_cast<std::uint32_t>(files_.contents.size());
+    files_.contents.push_back({.bytes = {}, .content = pin->digest(), .size = written.size});
+    pins_.push_back(std::move(*pin));
+    return {};
+  }
+
+  /// Extracts `file` from `content` and stores it as separate content.
+  Result<Contents::Pin> extract(const TaskFile& file, const Digest& content) {
+    if (auto known = contents_.pin(file.sha256)) return known;  // already stored separately
+    auto writer = contents_.create();
+    if (!writer) return std::unexpected(writer.error());
+    for (std::uint64_t done = 0; done < file.size;) {
+      const auto length =
+          static_cast<std::size_t>(std::min<std::uint64_t>(file.size - done, kPart));
+      const auto part = contents_.files().read(content, file.offset + done, length);
+      if (!part) return std::unexpected(part.error());
+      if (part->empty()) return fail(Code::corrupt, file.path + " is too short on disk");
+      if (const Result<> appended = writer->append(*part); !appended) {
+        return std::unexpected(appended.error());
+      }
+      done += part->size();
+    }
+    auto pin = contents_.finish(std::move(*writer));
+    if (pin && pin->digest() != file.sha256) {
+      return fail(Code::corrupt, file.path + " is damaged on disk");
+    }
+    return pin;
+  }
+
+  const TaskStore& tasks_;
+  Contents& contents_;
+  TaskFiles files_;
+  std::size_t known_ = 0;  // the task's original payload count; also indexes the small files
+  std::vector<Contents::Pin> pins_;
+  std::map<TaskId, std::optional<Digest>> sources_;  // with their receipts
+  std::uint64_t sources_omitted_ = 0;
+};
+
+/// Returns whether retrying cannot fix the error.
+bool is_permanent(const Error& error) {
+  return error.code == Code::not_found || error.code == Code::invalid;
+}
+
+}  // namespace
+
+void Loop::begin(TaskPtr task, unsigned failures) {
+  services_.pools.quick.post([this, task = std::move(task), failures] {
+    auto all = std::make_unique<FileCollector>(services_.views.tasks, services_.contents);
+    const Result<> done = all->add_borrowed(*task->spec, services_.views.sets);
+    if (!done && !is_permanent(done.error())) {
+      if (failures == 0) {
+        spdlog::warn("cannot prepare the files of task {}; will retry: {}", task->id.to_string(),
+                     done.error().message);
+      }
+      return retry_later(failures + 1, [this, task, failures] { begin(task, failures + 1); });
+    }
+    enqueue([this, id = task->id, all = std::move(all), done](Result<CommitCycle*> cycle) {
+      if (!cycle) return;
+      Transaction& transaction = (*cycle)->transaction;
+      if (!done) {
+        const auto cancelled = scheduler_.cancel(transaction.now, id, done.error().message);
+        return static_cast<void>(cancelled);  // the task may have ended in the meantime
+      }
+      const TaskPtr begun = scheduler_.begin(transaction.now, id, all->files(), all->lineage());
+      if (!begun) return;
+      for (const Payload& content : all->fresh()) {
+        if (content.content) transaction.refer(begun->spec->owner, *content.content, content.size);
+      }
+      if (begun->spec->reuse) transaction.complete_by_reuse(*begun);
+    });
+  });
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "reuse.hpp"
+
+#include <algorithm>
+
+#include "records/record_members.hpp"
+#include "vcp/base/big_endian.hpp"
+#include "vcp/base/json.hpp"
+
+namespace vcp::server {
+
+using model::TaskSpec;
+using model::VerificationMode;
+using store::Table;
+
+namespace {
+
+bool can_be_shared(const TaskSpec& spec) {
+  return !spec.training && !spec.segments && spec.type != model::TaskType::zk_proof &&
+         spec.verification.mode != VerificationMode::proof;
+}
+
+/// Returns whether the verification `had` is at least as strong as `wanted`.
+bool is_as_strong(const model::Verification& had, const model::Verification& wanted) {
+  if (had.mode != wanted.mode || had.distinct_owners < wanted.distinct_owners) return false;
+  switch (wanted.mode) {
+    case VerificationMode::quorum:
+      return had.agree >= wanted.agree && had.adaptive <= wanted.adaptive &&
+             had.referee >= wanted.referee;
+    case VerificationMode::recheck:
+      return had.probability >= wanted.probability;
+    case VerificationMode::automatic:
+      return had.max_wrong <= wanted.max_wrong;
+    default:
+      return true;
+  }
+}
+
+/// Returns the provenance of a task's result, given its stored receipt.
+model::Reused to_reused(const model::Task& task, std::string_view record) {
+  model::Reused reused{.task = task.id, .receipt = *task.receipt, .engine = ""};
+  json::Document document;
+  const auto receipt = document.parse(record.substr(sizeof(std::uint64_t)));
+  if (!receipt) return reused;
+  if (const auto engine = receipt->find("engine")) reused.engine = engine->as_string().value_or("");
+  if (const auto seed = receipt->find("seed")) reused.seed = seed->as_uint64();
+  return reused;
+}
+
+/// Encodes the spec in the oldest record version that has all the members it uses. The digest is a
+/// key in the store, so it must not change when later releases add members.
+std::string stable_record(const TaskSpec& essence) {
+  return essence.keeps_files() || essence.seed ? encode_record<3>(essence)
+                                               : encode_record<2>(essence);
+}
+
+/// Results in the mode `proof` are never reused, so its keys can index the coordinator's own runs.
+constexpr VerificationMode kOwnRuns = VerificationMode::proof;
+
+std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
+  if (!can_be_shared(spec)) return {};
+  TaskSpec essence;  // only the members that affect the result
+  essence.module = spec.module;
+  essence.function = spec.function;
+  essence.args = spec.args;
+  essence.argv = spec.argv;
+  essence.env = spec.env;
+  essence.input.content = spec.input.content ? *spec.input.content : sha256(spec.input.bytes);
+  essence.requirements.min_nodes = spec.requirements.min_nodes;
+  essence.limits = spec.limits;
+  essence.verification.mode = mode;
+  essence.parameters = spec.parameters;
+  essence.seed = spec.seed;  // without a seed, any randomness is acceptable
+  if (spec.files) {
+    model::TaskFiles files;
+    for (const model::TaskFile& file : spec.files->list) {
+      files.list.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
+    }
+    essence.files = std::move(files);
+  }
+  return owned_key(spec.owner, sha256(stable_record(essence)).view());
+}
+
+/// Returns the task that the reuse index has under `key`, or null.
+Result<model::TaskPtr> task_at(const store::Backend& backend, const TaskStore& tasks,
+                               const std::string& key) {
+  const auto known = backend.get(Table::equal, key);
+  if (!known) return std::unexpected(known.error());
+  TaskId id;
+  if (!*known || (*known)->size() != id.bytes.size()) return nullptr;
+  std::ranges::copy(**known, id.bytes.begin());
+  return tasks.find(id);
+}
+
+/// Returns the node that produced a result, or null if it was removed, even if its id was reused.
+model::NodePtr author(const scheduler::Scheduler& scheduler, const model::NodeResult& node_result) {
+  model::NodePtr node = scheduler.find_node(node_result.lease.node);
+  return node && node->registered_at <= node_result.lease.granted_at ? node : nullptr;
+}
+
+/// Returns the constraints that the submitter stated, without those derived from the task.
+BoxedDefault<model::Constraints> stated_constraints(const TaskSpec& spec) {
+  model::Constraints stated = *spec.requirements.constraints;
+  stated.features.clear();
+  return stated;
+}
+
+/// Returns whether the accepted results come from nodes on which `wanted` could have been placed.
+bool ran_where_allowed(const model::Task& task, const TaskSpec& wanted, const TaskStore& tasks,
+                       const scheduler::Scheduler& scheduler) {
+  const BoxedDefault<model::Constraints> allowed = stated_constraints(wanted);
+  if (allowed.is_default()) return true;
+  // Only the constraints of the task that actually ran count, because release 0.2.0 ignored
+  // constraints when reusing results.
+  const model::TaskPtr original =
+      task.reused ? tasks.find(task.reused->task).value_or(nullptr) : nullptr;
+  const model::Task* const run = task.reused ? original.get() : &task;
+  if (run != nullptr && stated_constraints(*run->spec) == allowed) return true;
+  return std::ranges::all_of(task.node_results, [&](const model::NodeResult& node_result) {
+    if (node_result.judgement != model::Judgement::accepted) return true;
+    const model::NodePtr node = author(scheduler, node_result);
+    return node && node->redeclared_at <= node_result.lease.granted_at &&
+           scheduler::meets(*node, allowed);
+  });
+}
+
+/// Returns whether the result relies on a node that was caught returning a wrong result. A removed
+/// node counts as well, because its track record is lost and dishonest nodes tend to be removed.
+bool relies_on_suspect_node(const model::Task& task, const scheduler::Scheduler& scheduler) {
+  return !task.rechecked &&
+         std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
+           if (node_result.judgement != model::Judgement::accepted) return false;
+           const model::NodePtr node = author(scheduler, node_result);
+           return !node || node->disputed > 0;
+         });
+}
+
+std::optional<std::uint64_t> seed_of(const model::Task& task) {
+  return task.reused ? task.reused->seed : task.spec->randomness();
+}
+
+/// Returns whether the coordinator's run of `checked` contradicts one result of `task`.
+bool refutes(const model::Task& checked, const model::Task& task,
+             const model::NodeResult& node_result) {
+  // With different seeds, both results may be correct. In that case only an earlier result is
+  // refuted, so that the task is not rerun forever.
+  const bool same_seed = seed_of(task) && seed_of(task) == seed_of(checked);
+  if (!same_seed && checked.updated_at < node_result.lease.granted_at) return false;
+  if (const model::CoordinatorRun* own = checked.coordinator_run(node_result.lease.rank)) {
+    return !model::depends_on_engine(own->outcome) &&
+           (own->outcome != node_result.outcome || !own->result->matches(*node_result.result));
+  }
+  const model::NodeResult* right =
+      checked.rechecked ? checked.accepted(node_result.lease.rank) : nullptr;
+  return right != nullptr && !right->result->matches(*node_result.result);
+}
+
+bool refutes(const model::Task& checked, const model::Task& task) {
+  return !task.rechecked &&
+         std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
+           return node_result.judgement == model::Judgement::accepted &&
+                  refutes(checked, task, node_result);
+         });
+}
+
+}  // namespace
+
+Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
+                        const model::Task& task) {
+  if (task.rechecked) return false;
+  // Release 0.2.0 indexed rechecked tasks only under their own modes.
+  for (const auto mode : {kOwnRuns, VerificationMode::recheck, VerificationMode::automatic}) {
+    const auto checked = task_at(backend, tasks, key_in_mode(*task.spec, mode));
+    if (!checked) return std::unexpected(checked.error());
+    if (*checked && refutes(**checked, task)) return true;
+  }
+  return false;
+}
+
+std::string equality_key(const TaskSpec& spec) { return key_in_mode(spec, spec.verification.mode); }
+
+std::string own_run_key(const model::Task& task) {
+  const bool ran = !task.reused && (task.rechecked || !task.coordinator_runs->empty());
+  return ran ? key_in_mode(*task.spec, kOwnRuns) : std::string();
+}
+
+std::vector<const model::Payload*> payloads_of(const model::Task& task) {
+  std::vector<const model::Payload*> all;
+  for (const model::NodeResult& node_result : task.node_results) {
+    for (const model::Payload* payload : node_result.result->payloads()) all.push_back(payload);
+  }
+  if (task.assembled && task.assembled->output.content) all.push_back(&task.assembled->output);
+  return all;
+}
+
+void add_refuted(const store::Backend& backend, const TaskStore& tasks, const model::Task& checked,
+                 std::vector<std::string>& keys) {
+  if (!can_be_shared(*checked.spec)) return;
+  for (const auto mode : {VerificationMode::none, VerificationMode::quorum,
+                          VerificationMode::recheck, VerificationMode::automatic}) {
+    std::string key = key_in_mode(*checked.spec, mode);
+    const auto task = task_at(backend, tasks, key);
+    // If there is no task, a pending deletion may have just reassigned the entry to another one.
+    if (!task || !*task || refutes(checked, **task)) keys.push_back(std::move(key));
+  }
+}
+
+Result<std::optional<EqualTask>> find_equal(const store::Backend& backend, const TaskStore& tasks,
+                                            const scheduler::Scheduler& scheduler,
+                                            const TaskSpec& spec) {
+  const std::string key = equality_key(spec);
+  if (key.empty()) return std::nullopt;
+  const auto task = task_at(backend, tasks, key);
+  if (!task) return std::unexpected(task.error());
+  if (!*task || !(*task)->receipt ||
+      !is_as_strong((*task)->spec->verification, spec.verification) ||
+      !ran_where_allowed(**task, spec, tasks, scheduler) ||
+      relies_on_suspect_node(**task, scheduler)) {
+    return std::nullopt;
+  }
+  const auto refuted = is_refuted(backend, tasks, **task);
+  if (!refuted) return std::unexpected(refuted.error());
+  if (*refuted) return std::nullopt;
+  if ((*task)->reused) return EqualTask{.task = *task, .reused = *(*task)->reused};
+  const auto receipt = backend.get(Table::receipts, (*task)->id.view());
+  if (!receipt) return std::unexpected(receipt.error());
+  if (!*receipt || (*receipt)->size() < sizeof(std::uint64_t)) return std::nullopt;
+  return EqualTask{.task = *task, .reused = to_reused(**task, **receipt)};
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include "explanation.hpp"
+#include "render.hpp"
+#include "rest/handlers.hpp"
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "rest/responses.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using model::Node;
+using model::NodePtr;
+using model::Task;
+using server::Coordinator;
+
+namespace {
+
+struct Suitable {
+  std::uint64_t nodes = 0;      ///< nodes that could run the task
+  std::uint64_t with_room = 0;  ///< nodes that could start it now
+};
+
+bool refuses(const Node& node, const Task& task) {
+  return task.refusals && std::ranges::find(*task.refusals, node.id(), &model::Attempt::node) !=
+                              task.refusals->end();
+}
+
+Suitable suitable(const std::vector<NodePtr>& nodes, const Task& task) {
+  Suitable counted;
+  for (const NodePtr& node : nodes) {
+    if (!is_suitable(*node, *task.spec) || refuses(*node, task)) continue;
+    ++counted.nodes;
+    if (busy_reason(*node, *task.spec).empty()) ++counted.with_room;
+  }
+  return counted;
+}
+
+/// A constraint and the number of nodes that it rules out on its own.
+struct Removal {
+  std::string_view constraint = {};
+  std::uint64_t nodes = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const Removal& r) {
+  visit(r.constraint, {.name = "constraint"});
+  visit(r.nodes,
+        {.name = "nodes_removed", .help = "How many nodes this constraint rules out on its own."});
+}
+
+std::vector<Removal> removals(const std::vector<NodePtr>& nodes, const model::TaskSpec& spec) {
+  std::vector<Removal> all;
+  const auto add = [&](std::string_view constraint, auto passes) {
+    const auto removed =
+        std::ranges::count_if(nodes, [&](const NodePtr& node) { return !passes(*node); });
+    all.push_back({.constraint = constraint, .nodes = static_cast<std::uint64_t>(removed)});
+  };
+  add("status", scheduler::accepts_work);
+  add("free_slots", [&](const Node& node) { return scheduler::has_room(node, spec); });
+  add("memory_mb", [&](const Node& node) { return scheduler::has_memory(node, spec); });
+  for (const scheduler::ConstraintCheck& constraint : scheduler::constraints()) {
+    add(constraint.name,
+        [&](const Node& node) { return constraint.passes(node, *spec.requirements.constraints); });
+  }
+  return all;
+}
+
+struct ExplanationResponse {
+  const Task& task;
+  const scheduler::WaitStatus& wait_status;
+  const std::vector<NodePtr>& nodes;
+  std::uint64_t eligible = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ExplanationResponse& r) {
+  const scheduler::WaitStatus& wait_status = r.wait_status;
+  std::vector<model::WorkId> before;
+  for (const TaskId& id : wait_status.tasks_before) before.push_back({id.bytes});
+  for (const model::SetId& id : wait_status.sets_before) before.push_back({id.bytes});
+  std::vector<std::string_view> preparing;
+  for (const model::Lease& lease : r.task.leases) {
+    if (is_preparing(wait_status, lease)) preparing.push_back(lease.node.value);
+  }
+  const bool is_reserving = wait_status.waiting_for == scheduler::WaitReason::reservation;
+  visit(r.task.status, {.name = "status", .schema = "TaskStatus"});
+  visit(
+      wait_status.waiting_for,
+      {.name = "waiting_for",
+       .help = "`eligible_nodes`: no node meets the requirements. `free_slots`: all suitable nodes "
+               "are busy. `turn`: other tasks are ahead of it. `other_tasks`: those in `after` "
+               "must end first. `quota`: its owner already runs as many tasks as allowed. "
+               "`reservation`: nodes are being kept free for a task that needs several, this one "
+               "or another. `back_off`: it will be retried at `not_before`. `result`: it is "
+               "running. `verification`: its result is being verified. `nothing`: it has ended."});
+  visit(explain(r.task, wait_status, r.nodes),
+        {.name = "explanation", .help = "The reason in a sentence."});
+  visit(r.nodes.size(), {.name = "nodes_total"});
+  visit(r.eligible, {.name = "nodes_eligible"});
+  visit(removals(r.nodes, *r.task.spec), {.name = "constraints"});
+  visit(wait_status.position,
+        {.name = "position",
+         .help = "While pending: how many tasks, of any owner, are ahead in the queue."});
+  visit(before, {.name = "after",
+                 .help = "The tasks and sets that must still end first.",
+                 .empty = Empty::left_out});
+  visit(wait_status.until, {.name = "not_before",
+                            .help = "After a failure: when the task will be retried.",
+                            .empty = Empty::left_out});
+  visit(is_reserving ? &wait_status.nodes_reserved : nullptr,
+        {.name = "nodes_reserved",
+         .help = "While nodes are being reserved for a task that needs several: how many are "
+                 "reserved so far.",
+         .empty = Empty::left_out});
+  visit(preparing, {.name = "preparing",
+                    .help = "Nodes that have the task but are still downloading or compiling. Its "
+                            "time limit has not started there. Left out if there are none.",
+                    .empty = Empty::left_out,
+                    .schema = "NodeId"});
+  visit(r.task.refusals, {.name = "refused_by",
+                          .help = "Nodes that can never run the task. They do not count as "
+                                  "eligible. Left out if there are none.",
+                          .empty = Empty::left_out,
+                          .schema = "TaskAttempt"});
+  visit(r.task.failures, {.name = "attempts",
+                          .help = "Earlier runs without a usable result, newest last.",
+                          .schema = "TaskAttempt"});
+}
+
+}  // namespace
+
+Schema explanation_schema() {
+  Task task;
+  task.spec = std::make_shared<const model::TaskSpec>();
+  const ExplanationResponse response{.task = task, .wait_status = {}, .nodes = {}};
+  return {"Explanation", response_schema("", response)};
+}
+
+Async<Handled> explain_task(State& api, http::Request& request) {
+  const auto found = find_task(api, request);
+  if (!found) co_return std::unexpected(found.error());
+  const Task task = visible(**found);
+  const std::vector<NodePtr> nodes = api.views().nodes.all();
+
+  const Suitable counted = suitable(nodes, task);
+  Coordinator::Command<scheduler::WaitStatus> ask = [id = task.id, counted](
+                                                        Coordinator::Transaction& transaction) {
+    return transaction.scheduler.wait_status(transaction.now, id, counted.nodes, counted.with_room);
+  };
+  const auto wait_status = co_await api.coordinator().apply(std::move(ask));
+  if (!wait_status) co_return std::unexpected(wait_status.error());
+
+  const Result<> durable = co_await api.coordinator().durable(task.commit);
+  if (!durable) co_return std::unexpected(durable.error());
+  const ExplanationResponse response{
+      .task = task, .wait_status = *wait_status, .nodes = nodes, .eligible = counted.nodes};
+  co_return json_response(protocol::to_json(response, Empty::written));
+}
+
+}  // namespace vcp::rest

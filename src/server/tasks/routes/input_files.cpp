@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "input_files.hpp"
+
+#include <algorithm>
+#include <map>
+#include <unordered_map>
+#include <unordered_set>
+
+#include "nodes/node_protocol.hpp"
+
+namespace vcp::rest {
+
+using http::Principal;
+using model::BorrowedFiles;
+using model::TaskFile;
+using server::Contents;
+
+namespace {
+
+/// A builder for a task's input files. The first payload holds all inline files; the rest are
+/// blobs.
+class GivenFiles {
+ public:
+  explicit GivenFiles(const server::Catalog<server::Blob>& blobs) : blobs_(blobs) {}
+
+  Result<> add(const std::string& owner, GivenFile given, const std::string& pointer) {
+    if (!given.blob) {
+      add_bytes(std::move(given.path), given.text ? *given.text : *given.bytes);
+      return {};
+    }
+    const auto blob = blobs_.find(owner, *given.blob);
+    if (!blob) return fail_field(pointer + "/blob_id", "there is no such blob");
+    const auto [content, fresh] =
+        known_.try_emplace(blob->digest, static_cast<std::uint32_t>(files_.contents.size()));
+    if (fresh) {
+      files_.contents.push_back({.bytes = {}, .content = blob->digest, .size = blob->size});
+    }
+    files_.list.push_back({.path = std::move(given.path),
+                           .content = content->second,
+                           .size = blob->size,
+                           .sha256 = blob->digest});
+    return {};
+  }
+
+  [[nodiscard]] bool empty() const { return files_.list.empty(); }
+
+  [[nodiscard]] model::TaskFiles take() {
+    std::ranges::sort(files_.list, {}, &TaskFile::path);
+    return std::move(files_);
+  }
+
+ private:
+  void add_bytes(std::string path, const std::string& bytes) {
+    model::Payload& sent = files_.contents.front();
+    files_.list.push_back({.path = std::move(path),
+                           .content = 0,
+                           .offset = sent.size,
+                           .size = bytes.size(),
+                           .sha256 = sha256(bytes)});
+    sent.bytes += bytes;
+    sent.size = sent.bytes.size();
+  }
+
+  const server::Catalog<server::Blob>& blobs_;
+  std::unordered_map<Digest, std::uint32_t> known_;  // each blob's index in `files_.contents`
+  model::TaskFiles files_{.list = {}, .contents = std::vector<model::Payload>(1)};
+};
+
+/// Checks that `task`, or a set if `task` is null, can provide the file. An empty `path` means all
+/// of its files.
+Result<> check_lender(const model::TaskPtr& task, const std::string& path,
+                      const std::string& pointer) {
+  if (!task) {
+    if (path.empty()) return {};
+    return fail_field(pointer + "/from_path",
+                      "is only allowed for files from a task, not from a set");
+  }
+  if (!task->spec->keeps_files()) {
+    return fail_field(pointer + "/from", "keeps no files: it was submitted without files_bytes");
+  }
+  if (path.empty() || !is_final(task->status) || task->written_file(path) != nullptr) return {};
+  return fail_field(pointer + "/from_path", "the task left no such file");
+}
+
+/// Finds the task that files come from. Returns null if `id` names a set.
+Result<model::TaskPtr> find_lender(State& api, const std::string& owner, const model::WorkId& id,
+                                   const std::string& pointer) {
+  const auto set = api.views().sets.find({id.bytes});
+  auto task = set ? Result<model::TaskPtr>() : api.views().tasks.find({id.bytes});
+  if (!task) return task;
+  const bool is_known =
+      set ? set->spec.owner == owner : *task != nullptr && (*task)->spec->owner == owner;
+  if (!is_known) return fail_field(pointer + "/from", "there is no such task or set");
+  return task;
+}
+
+model::WorkId lender_id(const GivenFile& file) {
+  return model::WorkId::parse(*file.from).value_or(model::WorkId());
+}
+
+/// Checks the files that come from other tasks. Each of those tasks is read only once, because its
+/// record can list thousands of files.
+Result<> check_borrowed(State& api, const std::string& owner, const std::vector<GivenFile>& files) {
+  std::map<model::WorkId, std::vector<std::size_t>> by_lender;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (files[i].from) by_lender[lender_id(files[i])].push_back(i);
+  }
+  for (const auto& [id, indexes] : by_lender) {
+    const auto lender = find_lender(api, owner, id, json::pointer("/files", indexes.front()));
+    if (!lender) return std::unexpected(lender.error());
+    for (const std::size_t i : indexes) {
+      Result<> good = check_lender(*lender, files[i].from_path, json::pointer("/files", i));
+      if (!good) return good;
+    }
+  }
+  return {};
+}
+
+/// Makes the task wait for the tasks and sets whose files it reads.
+void borrow(std::vector<BorrowedFiles> files, model::TaskSpec& spec) {
+  if (files.empty()) return;
+  model::After after = *spec.after;
+  std::unordered_set<model::WorkId> known(after.work.begin(), after.work.end());
+  for (const BorrowedFiles& each : files) {
+    if (known.insert(each.from).second) after.work.push_back(each.from);
+  }
+  spec.after = std::move(after);
+  spec.borrowed = std::move(files);
+}
+
+}  // namespace
+
+Result<> resolve_files(State& api, const Principal& who, Submission& submission) {
+  if (Result<> good = check_borrowed(api, who.owner, submission.files); !good) return good;
+  GivenFiles files(api.views().blobs);
+  std::vector<BorrowedFiles> borrowed;
+  for (std::size_t i = 0; i < submission.files.size(); ++i) {
+    GivenFile& given = submission.files[i];
+    const std::string pointer = json::pointer("/files", i);
+    if (given.from) {
+      const model::WorkId from = lender_id(given);
+      borrowed.push_back(
+          {.path = std::move(given.path), .from = from, .from_path = std::move(given.from_path)});
+    } else if (const Result<> added = files.add(who.owner, std::move(given), pointer); !added) {
+      return added;
+    }
+  }
+  if (!files.empty()) submission.spec.files = files.take();
+  borrow(std::move(borrowed), submission.spec);
+  return {};
+}
+
+Result<std::vector<Contents::Pin>> store_files(Contents& contents, model::TaskFiles& files) {
+  std::vector<Contents::Pin> pins;
+  for (model::Payload& content : files.contents) {
+    if (!content.content && content.bytes.size() <= server::kMaxRecordBytes) continue;
+    auto pin = content.content ? contents.pin(*content.content) : contents.put(content.bytes);
+    if (!pin) return std::unexpected(pin.error());
+    content.content = pin->digest();
+    content.bytes.clear();
+    pins.push_back(std::move(*pin));
+  }
+  return pins;
+}
+
+Result<> check_files(const State& api, const wasm::ModuleInfo& info, const model::TaskSpec& spec) {
+  const bool has_files = spec.files || spec.borrowed;
+  if (!has_files && !spec.keeps_files()) return {};
+  if (info.abi != wasm::Abi::wasi_command) {
+    return has_files ? fail_field("/files", "only WASI programs can read files")
+                     : fail_field("/limits/files_bytes", "only WASI programs can write files");
+  }
+  const std::uint64_t most = api.services.limits.blob_bytes;
+  if (spec.limits.files_bytes <= most) return {};
+  return fail_field("/limits/files_bytes",
+                    "this server keeps at most " + std::to_string(most) + " bytes for a task");
+}
+
+}  // namespace vcp::rest

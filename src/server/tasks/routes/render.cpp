@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+// The responses that describe tasks, and their schemas.
+#include "render.hpp"
+
+#include <ranges>
+
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using model::Task;
+using model::TaskSpec;
+
+namespace {
+
+/// One run of a task. Its output, log and files are shown only if `output` is set.
+struct RunResponse {
+  const model::TaskResult* result = nullptr;
+  const std::string* output = nullptr;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const RunResponse& r) {
+  const model::TaskResult& run = *r.result;
+  const bool is_text = r.output && is_utf8(*r.output);
+  visit(r.output, {.name = "output", .text = Text::base64, .empty = Empty::left_out});
+  visit(is_text ? r.output : nullptr,
+        {.name = "output_text", .help = "The output, if it is UTF-8.", .empty = Empty::left_out});
+  visit(run.output_sha256, {.name = "output_sha256"});
+  visit(r.output ? &run.log : nullptr,
+        {.name = "log",
+         .help = "Standard error. If it exceeds 64 KiB, only its start and end are kept.",
+         .empty = Empty::left_out});
+  visit(run.log_truncated, {.name = "log_truncated",
+                            .help = "Whether part of the log is missing: at `log_cut` if that is "
+                                    "present, otherwise at the end."});
+  visit(r.output && run.log_cut ? &*run.log_cut : nullptr,
+        {.name = "log_cut",
+         .help = "Where the middle of `log` is missing. Older nodes keep only the start.",
+         .empty = Empty::left_out});
+  visit(run.exit_code, {.name = "exit_code"});
+  visit(run.gas_used, {.name = "gas_used"});
+  visit(run.execution_time_ms, {.name = "execution_time_ms"});
+  const model::WrittenFiles* const written = run.written ? &*run.written : nullptr;
+  visit(written ? &written->sha256 : nullptr,
+        {.name = "files_sha256",
+         .help = "For a task with `files_bytes`: the hash of its file list, as in receipts.",
+         .empty = Empty::left_out});
+  visit(written && r.output ? &written->files.list : nullptr,
+        {.name = "files",
+         .help = "The files that the program left in `/out`.",
+         .empty = Empty::left_out,
+         .schema = "TaskFile"});
+}
+
+/// The result of one rank of a gang.
+struct PartResponse {
+  std::uint32_t rank = 0;
+  std::string_view node = {};
+  RunResponse run = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const PartResponse& r) {
+  visit(r.rank, {.name = "rank"});
+  visit(r.node, {.name = "node_id", .schema = "NodeId"});
+  describe(visit, r.run);
+}
+
+struct ResultResponse {
+  RunResponse whole = {};
+  std::vector<PartResponse> parts = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ResultResponse& r) {
+  describe(visit, r.whole);
+  visit(r.parts, {.name = "parts",
+                  .help = "Only if several nodes ran the task: the result of each rank, in order. "
+                          "`output` is then their outputs concatenated.",
+                  .empty = Empty::left_out,
+                  .schema = "TaskPart"});
+}
+
+std::optional<ResultResponse> result_of(const Task& task, const Outputs* outputs) {
+  const model::TaskResult* const run = task.last_run();
+  if (!run) return std::nullopt;
+  ResultResponse result{.whole = {.result = run, .output = outputs ? &outputs->whole : nullptr}};
+  for (std::uint32_t rank = 0; task.assembled && rank < task.spec->requirements.min_nodes; ++rank) {
+    const model::NodeResult* const answer = task.accepted(rank);
+    if (!answer) continue;
+    result.parts.push_back({.rank = rank,
+                            .node = answer->lease.node.value,
+                            .run = {.result = answer->result.get(),
+                                    .output = outputs ? &outputs->parts.at(rank) : nullptr}});
+  }
+  return result;
+}
+
+/// A node's result and the judgement on it.
+struct NodeResultResponse {
+  const model::NodeResult* answer = nullptr;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const NodeResultResponse& r) {
+  const model::NodeResult& answer = *r.answer;
+  visit(answer.lease.node, {.name = "node_id"});
+  visit(answer.lease.epoch, {.name = "epoch"});
+  visit(answer.lease.rank, {.name = "rank"});
+  visit(answer.outcome, {.name = "status"});
+  visit(answer.result->output_sha256, {.name = "output_sha256"});
+  visit(answer.result->exit_code, {.name = "exit_code"});
+  visit(answer.result->gas_used, {.name = "gas_used"});
+  visit(answer.judgement, {.name = "judgement"});
+  visit(answer.result->written ? &answer.result->written->sha256 : nullptr,
+        {.name = "files_sha256", .empty = Empty::left_out});
+}
+
+/// The requested verification and, in `auto` mode, the method that was chosen.
+struct VerificationResponse {
+  const model::Verification& asked;
+  const model::Plan* plan = nullptr;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const VerificationResponse& r) {
+  describe(visit, r.asked);
+  visit(r.plan ? &r.plan->verification : nullptr,
+        {.name = "plan",
+         .help = "auto: the method that was chosen; null until the first node is known.",
+         .when = r.asked.mode == model::VerificationMode::automatic});
+  visit(r.plan ? &r.plan->wrong : nullptr, {.name = "estimated_wrong", .empty = Empty::left_out});
+  const auto& proof = r.asked.proof;
+  visit(proof && proof->call && proof->call->is_private() ? &proof->call->commitment : nullptr,
+        {.name = "commitment",
+         .help = "proof: the commitment to the private arguments, if there are any.",
+         .empty = Empty::left_out});
+}
+
+struct FailureResponse {
+  const Task* task = nullptr;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FailureResponse& r) {
+  visit(*r.task->reason, {.name = "reason", .schema = "FailureReason"});
+  visit(r.task->detail, {.name = "detail"});
+  visit(r.task->failures, {.name = "attempts",
+                           .help = "The leases that ended without a usable result.",
+                           .schema = "TaskAttempt"});
+}
+
+struct TaskResponse {
+  const Task& task;
+  const Outputs* outputs = nullptr;
+};
+
+/// Returns the nodes that are running the task or whose results have not been rejected.
+std::vector<std::string_view> assigned(const Task& task) {
+  std::vector<std::string_view> nodes;
+  for (const model::Lease& lease : task.leases) nodes.push_back(lease.node.value);
+  for (const model::NodeResult& answer : task.node_results) {
+    if (answer.is_viable()) nodes.push_back(answer.lease.node.value);
+  }
+  return nodes;
+}
+
+template <class Visitor>
+void describe(Visitor& visit, const TaskResponse& r) {
+  const Task& task = r.task;
+  const TaskSpec& spec = *task.spec;
+  const model::Evidence* const proof = task.evidence();
+  const model::After* const after = spec.after.is_default() ? nullptr : &*spec.after;
+  const auto answers = std::views::transform(
+      task.node_results,
+      [](const model::NodeResult& answer) { return NodeResultResponse{&answer}; });
+  visit(task.id, {.name = "task_id", .schema = "TaskId"});
+  visit(spec.type, {.name = "task_type", .schema = "TaskType"});
+  visit(task.status, {.name = "status", .schema = "TaskStatus"});
+  visit(spec.owner, {.name = "owner", .schema = "Owner"});
+  visit(spec.module, {.name = "module_id"});
+  visit(assigned(task),
+        {.name = "assigned_nodes",
+         .help = "The nodes that are running the task, or those whose result ended it.",
+         .schema = "NodeId"});
+  visit(task.created_at, {.name = "created_at"});
+  visit(task.updated_at, {.name = "updated_at"});
+  visit(task.started, {.name = "attempts", .help = "How many leases have been granted."});
+  visit(spec.priority, {.name = "priority", .greatest = 9});
+  visit(task.progress, {.name = "progress",
+                        .help = "As last reported by the node that runs the task.",
+                        .greatest = 1});
+  visit(result_of(task, r.outputs), {.name = "result", .schema = "TaskResult"});
+  visit(proof ? &proof->id : nullptr,
+        {.name = "proof_id", .help = "The proof with which the result was accepted."});
+  visit(VerificationResponse{.asked = spec.verification, .plan = task.plan ? &*task.plan : nullptr},
+        {.name = "verification", .help = "As submitted."});
+  visit(answers, {.name = "answers",
+                  .help = "What each node returned, and whether it was accepted.",
+                  .schema = "TaskAnswer"});
+  visit(task.receipt, {.name = "receipt_id",
+                       .help = "The SHA-256 of the receipt, which is its entry in the log; null "
+                               "until the task completes."});
+  visit(task.reason ? std::optional(FailureResponse{&task}) : std::nullopt,
+        {.name = "failure", .schema = "TaskFailure"});
+  visit(spec, protocol::Shown{});
+  visit(task.reused ? &task.reused->task : nullptr,
+        {.name = "reused_from",
+         .help = "The identical task whose result was reused. This task did not run.",
+         .empty = Empty::left_out});
+  const model::TaskResult* const run = task.result();
+  const model::Segment* const reached = run && run->segment ? &*run->segment
+                                        : spec.segment      ? &*spec.segment
+                                                            : nullptr;
+  visit(reached ? &reached->progress : nullptr,
+        {.name = "run_progress",
+         .help = "Only with `segments`: the first line of `/state/progress`.",
+         .empty = Empty::left_out});
+  visit(task.next ? &*task.next : nullptr,
+        {.name = "next_segment",
+         .help = "The task that continues this one. It has the files.",
+         .empty = Empty::left_out,
+         .schema = "TaskId"});
+  visit(spec.set ? &spec.set->set : nullptr,
+        {.name = "set_id", .help = "The set that the task belongs to.", .empty = Empty::left_out});
+  visit(spec.set ? &spec.set->index : nullptr,
+        {.name = "set_index", .help = "Its index in the set.", .empty = Empty::left_out});
+  visit(after ? &after->work : nullptr,
+        {.name = "after",
+         .help = "The tasks and sets that must end before this task runs.",
+         .empty = Empty::left_out});
+  visit(after ? &after->on_failure : nullptr, {.name = "after_failure", .empty = Empty::left_out});
+}
+
+}  // namespace
+
+std::vector<Schema> task_response_schemas() {
+  model::NodeResult answer;
+  answer.result = std::make_shared<const model::TaskResult>();
+  Task task;
+  task.spec = std::make_shared<const TaskSpec>();
+  task.reason = RunStatus::trap;
+  const RunResponse run{.result = answer.result.get()};
+  return {{"TaskInfo", response_schema("", TaskResponse{.task = task})},
+          {"TaskResult",
+           response_schema("Lists omit `output`, `output_text`, `log`, `log_cut` and `files`. A "
+                           "failed task can have a "
+                           "result too, for its `log`; only `exit_code` failures keep the output.",
+                           ResultResponse{.whole = run})},
+          {"TaskFile", response_schema("", model::TaskFile{})},
+          {"TaskPart", response_schema("", PartResponse{.run = run})},
+          {"TaskAnswer", response_schema("", NodeResultResponse{&answer})},
+          {"TaskAttempt", response_schema("", model::Attempt{})},
+          {"TaskFailure", response_schema("", FailureResponse{&task})}};
+}
+
+Task visible(Task task) {
+  if (!task.spec->training || !task.spec->training->anonymous) return task;
+  task.leases.clear();
+  task.node_results.clear();
+  task.failures.clear();
+  task.aborted_run.reset();
+  return task;
+}
+
+std::string render_task(const Task& task, const Outputs* outputs) {
+  const auto to_text = [outputs](const Task& shown) {
+    return protocol::to_json(TaskResponse{.task = shown, .outputs = outputs}, Empty::written);
+  };
+  const bool anonymous = task.spec->training && task.spec->training->anonymous;
+  return anonymous ? to_text(visible(task)) : to_text(task);
+}
+
+bool has_output(const Task& task) {
+  return task.result() &&
+         (task.status == model::TaskStatus::completed || task.reason == RunStatus::exit_code);
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+// Streams a running task's standard error from its node to clients.
+#include <algorithm>
+#include <memory>
+
+#include "content/routes/content.hpp"
+#include "render.hpp"
+#include "rest/event_stream.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using model::Task;
+using server::LiveLogs;
+
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr Duration kMaxLogsWait{60'000};
+constexpr std::uint64_t kMaxFollowSeconds = 30ULL * 24 * 3'600;
+
+/// The starting byte offset and maximum duration of a stream.
+struct Extent {
+  std::uint64_t from = 0;
+  std::chrono::seconds lasts{0};
+};
+
+Result<Extent> extent_of(const http::Request& request) {
+  const auto query = Query::parse(request, {"for", "from"});
+  if (!query) return std::unexpected(query.error());
+  const auto lasts = query->integer("for", 0, kMaxFollowSeconds, kMaxFollowSeconds);
+  if (!lasts) return std::unexpected(lasts.error());
+  const auto from = query->integer("from", 0, LiveLogs::kMaxBytes, 0);
+  if (!from) return std::unexpected(from.error());
+  const auto last_id = last_event_id(request);
+  if (!last_id) return std::unexpected(last_id.error());
+  return Extent{.from = last_id->value_or(*from), .lasts = std::chrono::seconds(*lasts)};
+}
+
+/// The event stream of one task. Each event's id is the number of log bytes delivered so far.
+class TaskStream {
+ public:
+  TaskStream(State& api, http::Exchange& exchange, TaskId task, const Extent& extent)
+      : api_(api),
+        exchange_(exchange),
+        task_(task),
+        begin_(extent.from),
+        until_(SteadyClock::now() + extent.lasts) {}
+
+  /// Starts following the log, unless the task has ended. Fails if too many logs are being
+  /// followed.
+  Result<> begin(const Task& task) {
+    if (is_final(task.status)) return {};
+    auto follower = api_.coordinator().live_logs().follow(task, {wake_, &wake_->signal});
+    if (!follower) return std::unexpected(follower.error());
+    follower_ = std::move(*follower);
+    return {};
+  }
+
+  Async<void> run() {
+    const bool started = co_await start_events(exchange_, wake_);
+    if (!started) co_return;
+    bool open = true;
+    while (open) {
+      wake_->signal.reset();
+      if (wake_->closing) co_return;
+      open = co_await step();
+    }
+  }
+
+ private:
+  /// Sends any new log output, or waits for more. Returns false once the stream has ended.
+  Async<bool> step() {
+    const auto found = api_.views().tasks.find(task_);
+    if (!found || !*found) co_return co_await drop("the task was deleted");
+    if (!check_token(api_, exchange_.request().principal)) {
+      co_return co_await drop("the token was revoked or has expired");
+    }
+    const Task& task = **found;
+    if (is_final(task.status)) co_return co_await finish(task);
+    const std::string more = follower_->read(task, position());
+    if (!more.empty()) {
+      const std::string event = log_event(more);
+      co_return co_await send(event);
+    }
+    if (SteadyClock::now() >= until_) co_return false;
+    const auto due = last_sent_ + kKeepAlive;
+    if (SteadyClock::now() >= due) {
+      const std::string comment = ": keep-alive\n\n";
+      co_return co_await send(comment);
+    }
+    std::shared_ptr<Signal> signal(wake_, &wake_->signal);
+    co_await wait_until(std::move(signal), std::min(until_, due));
+    co_return true;
+  }
+
+  Async<bool> finish(const Task& task) {
+    const Result<> durable = co_await api_.coordinator().durable(task.commit);
+    if (!durable) co_return co_await drop(durable.error().message);
+    const Task shown = visible(task);
+    const model::TaskResult* const run = shown.last_run();
+    const model::TaskResult none{};
+    std::string text = rest_of_log(run ? *run : none);
+    std::string data;
+    json::Writer writer(data);
+    writer.begin_object().member("status", to_string(task.status));
+    if (run && run->log_truncated && !run->log.empty()) writer.member("log_truncated", true);
+    writer.end_object();
+    append_block(text, "end", data);
+    const bool sent = co_await send(text);
+    static_cast<void>(sent);
+    co_return false;
+  }
+
+  /// Returns whether the client's bytes are a prefix of the final log. They may instead have come
+  /// from a run that was not accepted.
+  [[nodiscard]] bool continues_in(const model::TaskResult& run) const {
+    const std::string& log = run.log;
+    if (position() > log.size() || log.compare(begin_, sent_.size(), sent_) != 0) return false;
+    // The tail after a cut is sent in one event. A client that has only some bytes beyond the cut
+    // received them while the program was running, so they belong to the omitted middle.
+    return !run.log_cut || position() <= run.log_cut->offset || begin_ == log.size();
+  }
+
+  /// Returns the events that complete the client's log.
+  std::string rest_of_log(const model::TaskResult& run) {
+    const bool starts_over = !continues_in(run);
+    if (starts_over) {
+      begin_ = 0;
+      sent_.clear();
+    }
+    const std::string_view log = run.log;
+    const std::size_t cut = run.log_cut ? run.log_cut->offset : log.size();
+    std::string events;
+    if (starts_over || position() < cut) events = log_event(log.substr(0, cut).substr(position()));
+    if (run.log_cut && position() == cut) {
+      events += log_event(log.substr(cut), run.log_cut->omitted_bytes);
+    }
+    return events;
+  }
+
+  /// Returns the event for the next part of the log. `omitted` counts the bytes missing before it.
+  std::string log_event(std::string_view part, std::uint64_t omitted = 0) {
+    std::string data;
+    json::Writer writer(data);
+    writer.begin_object().member("from", position()).member("text", part);
+    if (omitted > 0) writer.member("omitted_bytes", omitted);
+    writer.end_object();
+    sent_ += part;
+    std::string text = "id: " + std::to_string(position()) + "\n";
+    append_block(text, "log", data);
+    return text;
+  }
+
+  /// Ends the stream, telling the client why if it is still reading.
+  Async<bool> drop(std::string_view reason) {
+    const std::string text = dropped_event(reason);
+    const bool sent = co_await send(text);
+    static_cast<void>(sent);
+    co_return false;
+  }
+
+  Async<bool> send(const std::string& text) {
+    const Result<> sent = co_await exchange_.write(text);
+    last_sent_ = SteadyClock::now();
+    co_return sent.has_value();
+  }
+
+  /// Returns the offset of the next log byte to send.
+  [[nodiscard]] std::size_t position() const { return begin_ + sent_.size(); }
+
+  State& api_;
+  http::Exchange& exchange_;
+  const TaskId task_;
+  std::size_t begin_;  ///< the offset at which this stream started
+  std::string sent_;   ///< the log bytes sent since then
+  const SteadyClock::time_point until_;
+  std::shared_ptr<StreamWakeup> wake_ = std::make_shared<StreamWakeup>();
+  std::unique_ptr<LiveLogs::Follower> follower_;  ///< null if the task had already ended
+  SteadyClock::time_point last_sent_ = SteadyClock::now();
+};
+
+}  // namespace
+
+Async<void> get_task_events(State& api, http::Exchange& exchange) {
+  const auto task = find_task(api, exchange.request());
+  const auto extent = task ? extent_of(exchange.request()) : std::unexpected(task.error());
+  if (!extent) {
+    Error error = extent.error();
+    co_await send_problem(exchange, std::move(error));
+    co_return;
+  }
+  TaskStream stream(api, exchange, (*task)->id, *extent);
+  if (const Result<> begun = stream.begin(**task); !begun) {
+    Error error = begun.error();
+    co_await send_problem(exchange, std::move(error));
+    co_return;
+  }
+  co_await stream.run();
+}
+
+Async<Handled> post_logs(State& api, http::Request& request) {
+  NodeId id{std::string(request.param("id"))};
+  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
+    co_return std::unexpected(own.error());
+  }
+  const auto query = Query::parse(request, {"wait"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto wait = query->wait(kMaxLogsWait);
+  if (!wait) co_return std::unexpected(wait.error());
+  json::Document document;
+  const auto body = document.parse(request.body);
+  if (!body) co_return std::unexpected(body.error());
+  auto sent = protocol::read_message<protocol::LogParts>(*body);
+  if (!sent) co_return std::unexpected(sent.error());
+  if (!api.views().nodes.find(id)) co_return not_found("node");
+
+  protocol::FollowedLogs response;
+  response.followed =
+      co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent->parts), *wait);
+  if (const Result<> authorized = check_token(api, request.principal); !authorized) {
+    co_return std::unexpected(authorized.error());
+  }
+  co_return json_response(protocol::to_json(response));
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+// Handlers for the input files of tasks and the output files that they leave in /out.
+#include <algorithm>
+
+#include "content/routes/content.hpp"
+#include "records/payload.hpp"
+#include "render.hpp"
+#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/tar.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using model::TaskFile;
+using model::TaskPtr;
+
+namespace {
+
+constexpr std::uint32_t kMode = 0644;
+
+/// Returns the task named in the path. Fails with `conflict` if it has no output files.
+Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
+  auto task = find_task(api, request);
+  if (!task) return task;
+  if (!(*task)->spec->keeps_files()) return fail(Code::conflict, "the task keeps no files");
+  if ((*task)->next && !(*task)->spec->keep_state) {
+    return fail(Code::conflict, "the next segment has the files: " + (*task)->next->to_string());
+  }
+  if (!has_output(**task)) {
+    return fail(Code::conflict,
+                "the task has no files: it is " + std::string(to_string((*task)->status)));
+  }
+  return task;
+}
+
+const model::TaskFiles& files_of(const model::Task& task) { return task.result()->written->files; }
+
+/// A task and either its output files or its input files.
+struct ChosenFiles {
+  TaskPtr task;
+  const model::TaskFiles* files = nullptr;
+};
+
+Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
+  static const model::TaskFiles kNoFiles;
+  const auto task = find_task(api, request);
+  if (!task) return std::unexpected(task.error());
+  const model::TaskSpec& spec = *(*task)->spec;
+  if (spec.borrowed)
+    return fail(Code::conflict, "the task has not received all of its input files");
+  if ((*task)->next && !spec.keep_state && spec.set->index > 0) {
+    return fail(Code::conflict, "the run has continued, so the state of this segment is gone");
+  }
+  return ChosenFiles{.task = *task, .files = spec.files ? &*spec.files : &kNoFiles};
+}
+
+/// Finds the task's input files if `?given=true`, and otherwise its output files.
+Result<ChosenFiles> choose_files(State& api, const http::Request& request) {
+  // A query without `given` is ignored here, since it may only hold cache-busting parameters.
+  if (request.query.contains("given")) {
+    const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
+    if (!query) return std::unexpected(query.error());
+    const std::string_view given = query->find("given").value_or("false");
+    if (given == "true") return find_given_files(api, request);
+    if (given != "false") return fail_field("?given", "must be true or false");
+  }
+  const auto task = find_task_with_files(api, request);
+  if (!task) return std::unexpected(task.error());
+  return ChosenFiles{.task = *task, .files = &files_of(**task)};
+}
+
+/// A tar archive of a task's files, generated as it is sent.
+class Archive {
+ public:
+  Archive(const store::ContentStore& store, TaskPtr task) : store_(store), task_(std::move(task)) {}
+
+  [[nodiscard]] std::uint64_t size() const {
+    std::uint64_t bytes = tar::kEndBytes;
+    for (const TaskFile& file : files_of(*task_).list) {
+      bytes += header(file).size() + file.size + tar::padding(file.size);
+    }
+    return bytes;
+  }
+
+  /// Returns the next part, or an empty string at the end. Blocks on disk I/O.
+  [[nodiscard]] Result<std::string> next() {
+    std::string part;
+    while (part.size() < kPart && !ended_) {
+      if (const Result<> added = add_to(part); !added) return std::unexpected(added.error());
+    }
+    return part;
+  }
+
+ private:
+  static constexpr std::size_t kPart = 1 << 20;
+
+  [[nodiscard]] std::string header(const TaskFile& file) const {
+    return tar::header(file.path, file.size, task_->updated_at, kMode);
+  }
+
+  [[nodiscard]] Result<> add_to(std::string& part) {
+    const model::TaskFiles& files = files_of(*task_);
+    if (next_ == files.list.size()) {
+      part.append(tar::kEndBytes, '\0');
+      ended_ = true;
+      return {};
+    }
+    const TaskFile& file = files.list[next_];
+    if (sent_ == 0) part += header(file);
+    const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(file.size - sent_, kPart));
+    const auto bytes =
+        server::read_payload(files.contents[file.content], store_, file.offset + sent_, length);
+    if (!bytes) return std::unexpected(bytes.error());
+    if (bytes->size() != length) return fail(Code::corrupt, file.path + " is too short on disk");
+    hash_.update(*bytes);
+    part += *bytes;
+    sent_ += length;
+    return sent_ == file.size ? end_file(file, part) : Result<>();
+  }
+
+  [[nodiscard]] Result<> end_file(const TaskFile& file, std::string& part) {
+    if (std::exchange(hash_, Sha256()).finish() != file.sha256) {
+      return fail(Code::corrupt, file.path + " is damaged on disk");
+    }
+    part.append(tar::padding(file.size), '\0');
+    sent_ = 0;
+    ++next_;
+    return {};
+  }
+
+  const store::ContentStore& store_;
+  TaskPtr task_;
+  std::size_t next_ = 0;    // the index of the current file
+  std::uint64_t sent_ = 0;  // the bytes of that file sent so far
+  Sha256 hash_;
+  bool ended_ = false;
+};
+
+}  // namespace
+
+Async<Handled> list_files(State& api, http::Request& request) {
+  const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
+  if (!query) co_return std::unexpected(query.error());
+  const auto asked = page_of(*query);
+  if (!asked) co_return std::unexpected(asked.error());
+  const auto chosen = choose_files(api, request);
+  if (!chosen) co_return std::unexpected(chosen.error());
+  const Result<> durable = co_await api.coordinator().durable(chosen->task->commit);
+  if (!durable) co_return std::unexpected(durable.error());
+
+  const std::vector<TaskFile>& all = chosen->files->list;
+  const auto begin = asked->cursor
+                         ? std::ranges::upper_bound(all, *asked->cursor, {}, &TaskFile::path)
+                         : all.begin();
+  const auto count =
+      std::min<std::ptrdiff_t>(all.end() - begin, static_cast<std::ptrdiff_t>(asked->limit));
+  const std::span<const TaskFile> page(begin, begin + count);
+  std::string items;
+  json::Writer writer(items);
+  protocol::write_value(writer, page, Text::any, Empty::written);
+  std::optional<std::string> next;
+  if (begin + count != all.end()) next = page.back().path;
+  co_return list_response(request, std::move(items), next);
+}
+
+Async<void> get_file(State& api, http::Exchange& exchange) {
+  const auto chosen = choose_files(api, exchange.request());
+  if (!chosen) {
+    co_await send_problem(exchange, chosen.error());
+    co_return;
+  }
+  const model::TaskFiles& files = *chosen->files;
+  const TaskFile* const file = files.find(exchange.request().param("path"));
+  if (file == nullptr) {
+    co_await send_problem(exchange, not_found("file").error());
+    co_return;
+  }
+  if (const Result<> durable = co_await api.coordinator().durable(chosen->task->commit); !durable) {
+    co_await send_problem(exchange, durable.error());
+    co_return;
+  }
+  ContentHead head{.media_type = "application/octet-stream"};
+  const model::Payload& content = files.contents[file->content];
+  if (content.content) {
+    const StoredBytes bytes{.content = *content.content,
+                            .offset = file->offset,
+                            .size = file->size,
+                            .sha256 = file->sha256};
+    co_await send_content(api, exchange, bytes, std::move(head));
+  } else {
+    co_await send_bytes(exchange, content.bytes.substr(file->offset, file->size), file->sha256,
+                        std::move(head));
+  }
+}
+
+Async<void> get_files_archive(State& api, http::Exchange& exchange) {
+  const auto task = find_task_with_files(api, exchange.request());
+  if (!task) {
+    co_await send_problem(exchange, task.error());
+    co_return;
+  }
+  if (const Result<> durable = co_await api.coordinator().durable((*task)->commit); !durable) {
+    co_await send_problem(exchange, durable.error());
+    co_return;
+  }
+  http::Response head{.status = 200, .content_type = "application/x-tar", .body = {}};
+  Archive archive(api.coordinator().contents().files(), *task);
+  const Result<> started = co_await exchange.start(std::move(head), archive.size());
+  if (!started) co_return;
+  // If we stop early, the client notices that the body is shorter than its Content-Length.
+  while (check_token(api, exchange.request().principal)) {
+    std::move_only_function<Result<std::string>()> read = [&archive] { return archive.next(); };
+    const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
+    if (!part)
+      spdlog::error("cannot send the files of a task: {}", unreadable(part.error()).message);
+    if (!part || part->empty()) co_return;
+    const Result<> written = co_await exchange.write(*part);
+    if (!written) co_return;
+  }
+}
+
+}  // namespace vcp::rest

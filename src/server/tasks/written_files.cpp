@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "written_files.hpp"
+
+#include <algorithm>
+
+#include "nodes/node_protocol.hpp"
+#include "vcp/base/file_list.hpp"
+#include "vcp/base/json.hpp"
+
+namespace vcp::server {
+
+namespace {
+
+using store::ContentStore;
+
+/// Validates a node's file list: paths must be valid and sorted, and sizes total at most `most`.
+Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFile>& written,
+                                           std::uint64_t most) {
+  std::vector<ListedFile> files;
+  std::uint64_t left = most;
+  for (const auto& [path, size] : written) {
+    const std::string pointer = json::pointer("/files", files.size()) + "/path";
+    if (const std::string_view flaw = path_problem(path); !flaw.empty()) {
+      return fail_field(pointer, std::string(flaw));
+    }
+    if (!files.empty() && files.back().path >= path) {
+      return fail_field(pointer, "must come after the previous path in byte order");
+    }
+    if (size > left) {
+      return fail_field("/files",
+                        "are larger than the task's limit of " + std::to_string(most) + " bytes");
+    }
+    left -= size;
+    files.push_back({.path = path, .size = size, .sha256 = {}});
+  }
+  return files;
+}
+
+/// Stores the received bytes: in memory if they fit in the task's record, and on disk otherwise.
+class PayloadSink {
+ public:
+  [[nodiscard]] static Result<PayloadSink> begin(Contents& contents, std::uint64_t size) {
+    PayloadSink kept(contents);
+    kept.payload_.size = size;
+    if (size <= kMaxRecordBytes) return kept;
+    auto writer = contents.create();
+    if (!writer) return std::unexpected(writer.error());
+    kept.writer_.emplace(std::move(*writer));
+    return kept;
+  }
+
+  [[nodiscard]] Result<> append(std::string_view bytes) {
+    if (writer_) return writer_->append(bytes);
+    payload_.bytes += bytes;
+    return {};
+  }
+
+  /// Returns the payload. If it is on disk, also sets `pin`.
+  [[nodiscard]] Result<model::Payload> finish(std::optional<Contents::Pin>& pin) {
+    if (writer_) {
+      auto finished = contents_->finish(std::move(*writer_));
+      if (!finished) return std::unexpected(finished.error());
+      payload_.content = finished->digest();
+      pin.emplace(std::move(*finished));
+    }
+    return std::move(payload_);
+  }
+
+ private:
+  explicit PayloadSink(Contents& contents) : contents_(&contents) {}
+
+  Contents* contents_;
+  model::Payload payload_;
+  std::optional<ContentStore::Writer> writer_;
+};
+
+model::WrittenFiles to_written(const std::vector<ListedFile>& files, model::Payload content) {
+  model::WrittenFiles written{.files = {}, .sha256 = sha256(to_json(files))};
+  std::uint64_t offset = 0;
+  for (const ListedFile& file : files) {
+    written.files.list.push_back({.path = file.path,
+                                  .content = 0,
+                                  .offset = offset,
+                                  .size = file.size,
+                                  .sha256 = file.sha256});
+    offset += file.size;
+  }
+  written.files.contents.push_back(std::move(content));
+  return written;
+}
+
+/// Returns whether the node already has a result for this lease. A node that missed the response
+/// sends its result again.
+bool has_reported(const model::Task& task, const NodeId& node, Epoch epoch) {
+  return std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
+    return node_result.lease.epoch == epoch && node_result.lease.node == node;
+  });
+}
+
+Async<Result<>> skip(IncomingBytes& bytes) {
+  while (true) {
+    const auto part = co_await bytes.next();
+    if (!part) co_return std::unexpected(part.error());
+    if (part->empty()) co_return Result<>();
+  }
+}
+
+}  // namespace
+
+Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeId& node,
+                                           const protocol::Report& report, IncomingBytes& bytes) {
+  const auto id = TaskId::parse(report.task_id);
+  const auto task = id ? coordinator.views().tasks.find(*id) : Result<model::TaskPtr>();
+  if (!task) co_return std::unexpected(task.error());
+  if (!*task) co_return fail(Code::not_found, "no such task");
+  if (!holds(**task, node, report.epoch) && !has_reported(**task, node, report.epoch)) {
+    co_return fail(Code::conflict, "the node does not hold this lease");
+  }
+  const model::TaskSpec& spec = *(*task)->spec;
+  if (!spec.keeps_files()) co_return fail_field("/files", "the task keeps no files");
+  auto listed = check_list(report.files, spec.limits.files_bytes);
+  if (!listed) co_return std::unexpected(listed.error());
+  std::uint64_t size = 0;
+  for (const ListedFile& file : *listed) size += file.size;
+
+  // Small files stay in the task's record, so they cannot be content that the owner has already.
+  const Views& views = coordinator.views();
+  const Result<> may = size > kMaxRecordBytes ? views.may_receive(spec.owner, size)
+                                              : views.may_store(spec.owner, size);
+  if (!may) {
+    const Result<> skipped = co_await skip(bytes);
+    if (!skipped) co_return std::unexpected(skipped.error());
+    co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = may.error().message};
+  }
+  if (const Result<> room = coordinator.has_room(size); !room) {
+    co_return std::unexpected(room.error());
+  }
+  std::move_only_function<Result<PayloadSink>()> begin = [&coordinator, size] {
+    return PayloadSink::begin(coordinator.contents(), size);
+  };
+  auto kept = co_await coordinator.pools().quick.run(std::move(begin));
+  if (!kept) co_return std::unexpected(kept.error());
+  FileHasher hasher(std::move(*listed));
+  for (std::uint64_t left = size;;) {
+    const auto part = co_await bytes.next();
+    if (!part) co_return std::unexpected(part.error());
+    if (part->empty()) break;
+    if (part->size() > left) co_return fail_field("/files", "have fewer bytes than were sent");
+    left -= part->size();
+    hasher.update(*part);
+    // Appending only copies to memory or the page cache, so it is not worth using the pool.
+    const Result<> appended = kept->append(*part);
+    if (!appended) co_return std::unexpected(appended.error());
+  }
+  if (!hasher.done()) co_return fail_field("/files", "have more bytes than were sent");
+
+  ReceivedFiles received;
+  std::move_only_function<Result<model::Payload>()> finish = [&kept, &received] {
+    return kept->finish(received.pin);
+  };
+  auto content = co_await coordinator.pools().quick.run(std::move(finish));
+  if (!content) co_return std::unexpected(content.error());
+  if (content->content) {
+    const Result<> fits = views.may_store(spec.owner, StoredFile{*content->content, size});
+    if (!fits) co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = fits.error().message};
+  }
+  received.files = to_written(hasher.take(), std::move(*content));
+  co_return received;
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// The responses and schemas of federated learning.
+#include "render.hpp"
+
+#include <array>
+#include <cmath>
+
+#include "rest/member_schemas.hpp"
+#include "rest/openapi_schemas.hpp"
+#include "terms.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using server::FlJob;
+using server::FlJobView;
+using server::FlRound;
+using server::FlState;
+using server::FlTerms;
+using server::FlUpdate;
+
+namespace {
+
+/// The update counts of the open round.
+struct Cohort {
+  std::uint64_t accepted = 0;
+  std::uint64_t least = 0;
+  std::uint64_t target = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const Cohort& r) {
+  visit(r.accepted, {.name = "accepted"});
+  visit(r.least, {.name = "min_clients"});
+  visit(r.target, {.name = "target_clients"});
+}
+
+struct FlJobResponse {
+  const FlJobView& view;
+  std::optional<fl::Privacy> privacy = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlJobResponse& r) {
+  const FlJob& job = *r.view.job;
+  const FlTerms& terms = job.terms;
+  const fl::PrivacyPlan* const plan = r.view.plan.get();
+  const bool runs = job.state == FlState::running;
+  const bool is_open = runs || job.state == FlState::paused;
+  visit(job.id, {.name = "job_id"});
+  visit(terms.name, {.name = "name"});
+  visit(job.owner, {.name = "owner", .schema = "Owner"});
+  visit(job.state, {.name = "state", .schema = "FlState"});
+  visit(job.reason, {.name = "reason",
+                     .help = "Why the job is paused, or was completed before its last round.",
+                     .empty = Empty::null});
+  visit(job.round, {.name = "round",
+                    .help = "The round that trains from the newest model. 0 before the first "
+                            "model; at the end, one more than the last round."});
+  visit(terms.rounds, {.name = "rounds"});
+  visit(terms.strategy, {.name = "strategy", .schema = "FlStrategy"});
+  visit(terms.min_clients, {.name = "min_clients"});
+  visit(terms.target_clients, {.name = "target_clients"});
+  visit(static_cast<double>(terms.round_timeout_ms) / 1'000, {.name = "round_timeout_sec"});
+  visit(terms.max_samples, {.name = "max_samples_per_client"});
+  visit(terms.max_update_bytes, {.name = "max_update_bytes"});
+  visit(terms.trainer, {.name = "client", .schema = "FlTrainer"});
+  visit(Cohort{.accepted = r.view.accepted, .least = terms.least(), .target = terms.target()},
+        {.name = "cohort",
+         .help = "How many updates the open round has, how many it needs by its timeout, and how "
+                 "many close it immediately."});
+  visit(r.privacy,
+        {.name = "privacy",
+         .help = "As submitted, with the `noise_multiplier` in use and this round's `clip`."});
+  visit(r.view.epsilon_after(job.rounds_done()),
+        {.name = "epsilon_spent", .help = "The total over all closed rounds."});
+  visit(plan ? plan->budget() : std::nullopt, {.name = "epsilon_budget"});
+  visit(plan ? std::optional(plan->affordable_rounds()) : std::nullopt,
+        {.name = "affordable_rounds",
+         .help = "For a private job: how many rounds fit in its budget. The job is completed after "
+                 "them."});
+  visit(is_open ? std::optional(job.opened_at) : std::nullopt, {.name = "opened_at"});
+  visit(runs ? std::optional(job.closes_at) : std::nullopt, {.name = "closes_at"});
+  visit(job.extended,
+        {.name = "extended",
+         .help = "Whether the open round's timeout has been extended. This happens at most once."});
+  visit(job.models.empty() ? 0 : job.models.front().round,
+        {.name = "first_model_kept",
+         .help = "The oldest round whose model can still be downloaded."});
+  visit(job.created_at, {.name = "created_at"});
+  visit(job.updated_at, {.name = "updated_at"});
+}
+
+/// The sender of an update: either a client of the job or a node of the mesh.
+struct Sender {
+  std::string_view name;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const Sender& r) {
+  const auto node = server::node_of(r.name);
+  visit(node ? std::string_view(node->value) : r.name, {.name = "client_id"});
+  visit(node.has_value(), {.name = "node",
+                           .help = "Whether the client is a node of the mesh.",
+                           .empty = Empty::left_out});
+}
+
+struct FlMember {
+  FlRound::Member member = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlMember& r) {
+  const double norm = r.member.norm;
+  describe(visit, Sender{r.member.client});
+  visit(r.member.num_samples, {.name = "num_samples"});
+  visit(std::isfinite(norm) ? std::optional(norm) : std::nullopt,
+        {.name = "norm",
+         .help = "The L2 norm of the difference from the round's model; null if not finite."});
+}
+
+struct FlRoundResponse {
+  const FlJobView& view;
+  const FlRound& round;
+};
+
+std::string_view state_of(const FlJobView& view, const FlRound& round) {
+  if (round.closed_at != Time{}) return "closed";
+  if (view.closing) return "aggregating";
+  return view.job->state == FlState::paused ? "paused" : "open";
+}
+
+template <class Visitor>
+void describe(Visitor& visit, const FlRoundResponse& r) {
+  static constexpr std::array<std::string_view, 4> kStates{"open", "aggregating", "paused",
+                                                           "closed"};
+  const FlRound& round = r.round;
+  const auto& parameters = r.view.job->terms.strategy.parameters;
+  const auto mu = parameters.find("mu");
+  const bool is_closed = round.closed_at != Time{};
+  const bool is_private = r.view.plan != nullptr;
+  visit(r.view.job->id, {.name = "job_id"});
+  visit(round.round, {.name = "round"});
+  visit(state_of(r.view, round), {.name = "state", .names = kStates});
+  visit(round.opened_at, {.name = "opened_at"});
+  visit(is_closed ? std::optional(round.closed_at) : std::nullopt, {.name = "closed_at"});
+  visit(round.count, {.name = "client_count"});
+  std::optional<std::vector<FlMember>> clients;
+  if (!is_private) clients.emplace(round.clients.begin(), round.clients.end());
+  visit(clients, {.name = "clients", .empty = Empty::left_out});
+  visit(is_private ? nullptr : &round.metrics,
+        {.name = "metrics",
+         .help = "What clients reported, averaged over samples.",
+         .empty = Empty::left_out});
+  visit(mu == parameters.end() ? std::nullopt : std::optional(mu->second),
+        {.name = "mu",
+         .help = "FedProx: the weight of the client's proximal term.",
+         .empty = Empty::left_out});
+  visit(r.view.epsilon_after(is_closed ? round.round : round.round - 1), {.name = "epsilon_spent"});
+}
+
+struct FlUpdateResponse {
+  const FlJob& job;
+  const FlUpdate& update;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlUpdateResponse& r) {
+  visit(r.job.id, {.name = "job_id"});
+  visit(r.update.round, {.name = "round"});
+  describe(visit, Sender{r.update.client});
+  visit(r.update.num_samples, {.name = "num_samples"});
+  visit(r.update.kind, {.name = "kind"});
+}
+
+constexpr std::string_view kTrainer =
+    "Lets nodes of the mesh take part. In each round, as many of them as are still needed run this "
+    "module, a `wasi-command`. It reads the global model from standard input and the node's data "
+    "from /data. Its output is the update, with `num_samples` in the metadata.";
+
+constexpr std::string_view kPrivacy =
+    "Central differential privacy for clients. With `noise_multiplier` alone there is no budget. "
+    "With `epsilon` alone, the noise is chosen so that all rounds fit. With both, `epsilon` is the "
+    "budget.";
+
+}  // namespace
+
+std::vector<Schema> fl_schemas() {
+  const FlJobView job{.job = std::make_shared<FlJob>(), .plan = {}};
+  return {{"FlJobRequest", request_schema("", FlRequest{})},
+          {"FlTrainer", request_schema(kTrainer, server::FlTrainer{})},
+          {"FlStrategy", request_schema("The name of an aggregation rule, together with its "
+                                        "parameters. Responses include the defaults.",
+                                        fl::Strategy{})},
+          {"FlPrivacy", request_schema(kPrivacy, fl::Privacy{})},
+          {"FlJob", response_schema("", FlJobResponse{.view = job})},
+          {"FlJobList", list_schema("FlJob")},
+          {"FlRound", response_schema("Private jobs show neither `clients` nor `metrics`.",
+                                      FlRoundResponse{.view = job, .round = {}})},
+          {"FlUpdate", response_schema("", FlUpdateResponse{.job = *job.job, .update = {}})},
+          {"FlState", names_schema(names_of(FlState{}))},
+          {"FlClient", request_schema("", server::FlClient{})}};
+}
+
+std::string render_fl_job(const FlJobView& view) {
+  FlJobResponse response{.view = view};
+  if (view.plan) {
+    response.privacy = view.job->terms.privacy;
+    response.privacy->clip = view.job->clip;
+    response.privacy->noise_multiplier = view.plan->noise_multiplier();
+  }
+  return protocol::to_json(response, Empty::written);
+}
+
+std::string render_fl_round(const FlJobView& view, const FlRound& round) {
+  return protocol::to_json(FlRoundResponse{.view = view, .round = round}, Empty::written);
+}
+
+std::string render_fl_update(const FlJob& job, const FlUpdate& update) {
+  return protocol::to_json(FlUpdateResponse{.job = job, .update = update}, Empty::written);
+}
+
+}  // namespace vcp::rest

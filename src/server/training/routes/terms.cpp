@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Parses the request for a job. The record descriptions validate individual members; this file
+// checks the rules that involve several.
+#include "terms.hpp"
+
+#include <cmath>
+
+#include "vcp/model/protocol/member_reader.hpp"
+
+namespace vcp::rest {
+
+using protocol::Fields;
+using server::FlTerms;
+
+namespace {
+
+/// Adds the field errors of `error`, whose pointers are relative to the member `part`.
+void add(Fields& fields, std::string_view part, const Error& error) {
+  for (const FieldError& field : error.fields) {
+    fields.errors().add(fields.pointer(part) + field.pointer, field.detail);
+  }
+}
+
+void check_strategy(Fields& fields, FlTerms& terms) {
+  if (terms.strategy.name.empty()) return;  // already reported
+  auto validated = fl::validate_strategy(terms.strategy, terms.min_clients);
+  if (!validated) return add(fields, "strategy", validated.error());
+  terms.strategy = std::move(*validated);
+  if (terms.target() > server::kMaxFlClients) {
+    fields.errors().add(json::pointer(fields.pointer("strategy"), "buffer_size"),
+                        "must be at most " + std::to_string(server::kMaxFlClients));
+  }
+}
+
+FlRequest read_job(Fields& fields, const Limits& limits) {
+  FlRequest asked;
+  FlTerms& terms = asked.terms;
+  protocol::read_members(fields, asked);
+  terms.round_timeout_ms = static_cast<std::uint64_t>(std::llround(asked.round_timeout_sec * 1e3));
+  if (terms.target_clients == 0) terms.target_clients = terms.min_clients;
+  if (terms.target_clients < terms.min_clients) {
+    fields.fail("target_clients", "must not be below min_clients");
+  }
+  if (terms.max_update_bytes == 0) terms.max_update_bytes = limits.fl_model_bytes;
+  if (terms.max_update_bytes > limits.fl_model_bytes) {
+    fields.fail("max_update_bytes", "must be at most " + std::to_string(limits.fl_model_bytes));
+  }
+  check_strategy(fields, terms);
+  if (!terms.privacy || !fields.errors().empty()) return asked;
+  auto plan = fl::PrivacyPlan::make(*terms.privacy, terms.strategy, terms.rounds);
+  if (plan) {
+    asked.plan = std::move(*plan);
+  } else {
+    add(fields, "privacy", plan.error());
+  }
+  return asked;
+}
+
+}  // namespace
+
+Result<FlRequest> parse_fl_job(json::Value body, const Limits& limits) {
+  return protocol::read_object(body,
+                               [&limits](Fields& fields) { return read_job(fields, limits); });
+}
+
+bool is_client_id(std::string_view text) {
+  return !text.empty() && text.size() <= 64 && protocol::consists_of_name_characters(text, "_-.");
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+# Only the files under test are compiled, because the whole program takes long with sanitizers.
+set(tested signal_callback.cpp
+           commands/completion.cpp
+           sweep/csv.cpp
+           sweep/csv_values.cpp
+           output/curve.cpp
+           files/files.cpp
+           id_kinds.cpp
+           files/output_file.cpp
+           output/progress.cpp
+           submit/submission.cpp
+           sweep/sweep.cpp)
+list(TRANSFORM tested PREPEND "${CMAKE_SOURCE_DIR}/src/cli/")
+vcp_sources(tests)
+vcp_test_program(cli SOURCES ${tests} ${tested} LINKS vcp::client vcp::terminal CLI11::CLI11)
+target_include_directories(test_cli PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+# Black-box tests of the real programs. Every test_SUBJECT.py is the ctest entry api.SUBJECT, so that
+# none can be forgotten. By hand:
+#   python3 -m pytest tests/e2e --bin-dir build/release/bin [-k NAME] [-x]
+
+# These download packages, compile other programs, drive a browser or wait for long timers.
+set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
+         installed javascript litewitness lost_commits manual_slow outages page startup_matrix
+         timeouts wheel witnesses_takeover)
+# These kill processes or fill disks, which takes too long with sanitizers.
+set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
+set(needs_postgresql client_failover database_faults database_settings lost_commits outages ownership
+                     service startup_matrix takeover witnesses_takeover)
+set(also_with_tls circuits cli fl_nodes)
+# These boot machines. They share one ctest entry, so that the packages are made once.
+set(systemd systemd manual_operations)
+
+# api_test(NAME LABELS label... SUBJECTS subject... [OPTIONS option...])
+function(api_test name)
+  cmake_parse_arguments(arg "" "" "LABELS;SUBJECTS;OPTIONS" ${ARGN})
+  list(TRANSFORM arg_SUBJECTS REPLACE "(.+)" "*/test_\\1.py")
+  file(GLOB files ${arg_SUBJECTS})
+  add_test(NAME api.${name}
+           COMMAND Python3::Interpreter -B -m pytest -q ${files} ${arg_OPTIONS}
+                   --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+  # The limit only ends a test that hangs; the tests bound their own waits.
+  set(timeout 1200)
+  if(VCP_SANITIZE OR arg_LABELS MATCHES "slow|systemd")
+    set(timeout 3600)
+  endif()
+  set_tests_properties(api.${name} PROPERTIES TIMEOUT ${timeout} LABELS "api;${arg_LABELS}")
+endfunction()
+
+file(GLOB subjects CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */test_*.py)
+list(TRANSFORM subjects REPLACE "^.*/test_(.+)\\.py$" "\\1")
+list(REMOVE_ITEM subjects ${systemd})
+if(NOT VCP_WITH_POSTGRESQL)
+  list(REMOVE_ITEM subjects ${needs_postgresql})
+endif()
+if(VCP_SANITIZED) # Sanitizers reserve terabytes, which no limit on memory allows.
+  list(REMOVE_ITEM subjects restricted)
+endif()
+
+foreach(subject IN LISTS subjects)
+  set(labels "")
+  foreach(label slow durability)
+    if(subject IN_LIST ${label})
+      list(APPEND labels ${label})
+    endif()
+  endforeach()
+  api_test(${subject} LABELS ${labels} SUBJECTS ${subject})
+  if(subject IN_LIST also_with_tls)
+    api_test(${subject}.tls LABELS ${labels} SUBJECTS ${subject} OPTIONS --tls)
+  endif()
+endforeach()
+
+# Both run `cmake --install`, which writes scratch files into the build directory.
+set_tests_properties(api.installed api.manual_slow PROPERTIES RESOURCE_LOCK install)
+
+if(VCP_WITH_POSTGRESQL)
+  # With a database in place of the store. All other tests may run like this too, by hand.
+  api_test(postgresql LABELS slow OPTIONS --postgresql
+           SUBJECTS tasks leases results sets segments files retention receipts)
+endif()
+if(VCP_WITH_SYSTEMD AND VCP_WITH_POSTGRESQL)
+  api_test(systemd LABELS systemd SUBJECTS ${systemd})
+endif()
+
+add_test(NAME scripts.progress
+         COMMAND Python3::Interpreter -B -m doctest "${PROJECT_SOURCE_DIR}/scripts/progress.py")

@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The pages of the manual whose examples need an interpreter, snarkjs, pip or a C++ compiler."""
+
+import shlex
+import sys
+
+import pytest
+
+from harness import models
+from harness.interpreters import javascript_interpreter, python_interpreter
+from harness.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
+from harness.snarkjs import powers_of_tau, snarkjs_program
+from manual import contents
+from manual.pages import ROOT
+from manual.reader import FILES, Reader
+
+WHEELS = [*FOR_THE_PACKAGE, "scikit-learn==1.9.1", "scipy==1.17.1"]
+
+
+@pytest.fixture
+def reader(programs, start_daemon, start_node, tmp_path):
+    return Reader(programs, start_daemon(), start_node, tmp_path)
+
+
+def give_wheels(reader):
+    """Lets the page's `pip install` take pinned versions from the cache, without a network."""
+    place = CACHE / "manual-wheels"
+    installed(place, WHEELS, [sys.executable, "-m", "venv", "venv"],
+              [place / "venv/bin/pip", "download", "--quiet", "--dest", "wheels", *WHEELS])
+    reader.env |= {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(place / "wheels"),
+                   "PIP_COMPILE": "0"}
+
+
+def give_python_interpreter(reader):
+    interpreter = python_interpreter()
+    reader.has("clients/python/src/ambient_vcp/python.wasm", interpreter)
+    reader.env["VCP_PYTHON"] = str(interpreter)  # Only Debian 12's tools give the pinned bytes.
+    return interpreter
+
+
+def test_every_slow_page_has_a_test():
+    source = (ROOT / "tests/e2e/docs/test_manual_slow.py").read_text()
+    assert [page for page in contents.SLOW if f'reader.follow("{page}"' not in source] == []
+
+
+def test_the_readme_of_the_python_package(reader):
+    give_python_interpreter(reader)
+    reader.has_python_package()
+    reader.has("wordcount.wasm", reader.checkout / "build/release/examples/wordcount.wasm")
+    reader.follow("clients/python/README.md")
+
+
+def test_the_command_line(reader):
+    give_python_interpreter(reader)
+    reader.has("build/javascript/js.wasm", javascript_interpreter())
+    reader.has_programs("report", "fit", "split", "compare")
+    reader.has("fit.py", FILES / "fit.py")
+    reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body)
+    reader.follow("docs/cli.md")
+
+
+def test_python(reader):
+    give_wheels(reader)
+    interpreter = give_python_interpreter(reader)
+    succeed(reader.checkout / "build/release/bin/vcp", "modules", "add", interpreter,
+            "--name", "python", env=reader.env)
+    reader.has_programs("fit")
+    reader.has("fit.py", FILES / "fit.py")
+
+    # The repository to install from.
+    for arguments in (["init"], ["add", "clients"], ["commit", "-m", "Begin"]):
+        succeed("git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org", *arguments,
+                cwd=reader.checkout, env=reader.env)
+    reader.replacements["/srv/ambient-vcp"] = reader.checkout
+    reader.follow("docs/python.md")
+
+
+def test_federated_learning(reader, start_node):
+    give_wheels(reader)
+    data = reader.checkout / "digits"
+    reader.has("digits/digits.csv", "".join(f"{digit}{f',{digit}' * 64}\n" for digit in range(10)))
+    reader.replacements["/srv/digits"] = data
+    reader.env["OPENBLAS_NUM_THREADS"] = "1"  # The clients are threads already.
+    reader.has("join.token", reader.daemon.token("join"))
+    reader.has("first.safetensors", models.model(**{
+        "hidden.weight": [[0.01] * 32] * 64, "hidden.bias": [0] * 32,
+        "out.weight": [[0.01] * 10] * 32, "out.bias": [0] * 10}))
+
+    def start_the_other_machine(block):
+        if block.marker == "keeps running":
+            start_node(reader.daemon, node_id="other", args=["--fl-data", f"digits={data}"])
+
+    reader.follow("docs/federated-learning.md", after_block=start_the_other_machine)
+
+
+def test_proving(reader):
+    reader.add_to_path(snarkjs_program().parent)
+    reader.has_circuit()
+    reader.has("input.json", '{"a": 3, "b": 11}')
+    reader.follow("docs/proving.md")
+
+
+def test_circuits(reader):
+    reader.add_to_path(snarkjs_program().parent)
+    reader.has("powers.ptau", powers_of_tau())
+    reader.follow("docs/circuits.md")
+
+
+def test_the_libraries(reader):
+    reader.follow("docs/library.md")
+
+
+def link_command_of_vcp(build):
+    """Returns the words of the command with which CMake links vcp, and the directory to run it."""
+    if (build / "build.ninja").exists():
+        line = succeed("ninja", "-C", build, "-t", "commands", "-s", "bin/vcp")
+        return shlex.split(next(part for part in line.split("&&") if " -o " in part)), build
+    directory = build / "src/cli"
+    return shlex.split((directory / "CMakeFiles/vcp.dir/link.txt").read_text()), directory
+
+
+def test_the_sandbox(reader, programs):
+    def compile_program(block):
+        if block.argument == "sandbox.cpp":
+            words, directory = link_command_of_vcp(programs.bin_dir.parent)
+            words[words.index("-o") + 1] = str(reader.checkout / "sandbox")
+            compiler, *options = [word for word in words
+                                  if not word.endswith(".o") and "dependency-file" not in word]
+            succeed(compiler, "-std=c++23", "-I", ROOT / "include",
+                    reader.checkout / block.argument, *options, "-O0", cwd=directory)
+
+    reader.follow("docs/wasm.md", after_block=compile_program)

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Stores that earlier versions wrote, and what their servers answered last.
+
+After a release, and before the store's format rises, with the programs that write the old one:
+    python3 tests/e2e/harness/stores.py BIN_DIR tests/e2e/stores/NAME.tar.gz
+"""
+
+import json
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+
+from harness import models, modules, tasks, zk  # noqa: E402
+from harness.expect import ok, status  # noqa: E402
+from harness.node import FakeNode  # noqa: E402
+from harness.programs import Daemon, Programs  # noqa: E402
+
+BYTES = "application/octet-stream"
+BLOB = b"blob" * 5000
+LISTS = ["tasks", "tasks/dead", "sets", "nodes", "modules", "circuits", "tokens", "fl/jobs"]
+
+
+def fill(daemon):
+    """Something of every kind that a store holds."""
+    client = daemon.submitter()
+    node = FakeNode(daemon, "node", slots=8)
+    module = tasks.upload(client, modules.echo())
+    tasks.park(client, module)
+    status(client.post(f"tasks/{tasks.park(client, module)['task_id']}/cancel"), 200)
+    blob = ok(client.send("POST", "blobs", BYTES, BLOB), 201)["blob_id"]
+    tasks.park(client, module, input_blob=blob, files=[{"path": "data/in", "blob_id": blob}],
+               name="named", tags={"project": "sample"})
+    of = ok(client.post("sets", json={"tasks": 2, "name": "two"}), 201)["set_id"]
+    tasks.park(client, module, set_id=of, set_index=0, parameters={"alpha": "0.1"})
+    for outcome in ("ok", "trap"):
+        lease = node.leased(client, module_id=module)
+        status(node.result(lease, bytes(9000), status=outcome, log="said"), 200)
+    node.leased(client, module_id=module)  # still under way
+    zk.provable(client)
+    job = models.Job(client, models.model(w=[1, 2]), min_clients=1, rounds=2)
+    status(job.update(1, "client", models.model(w=[3, 4])), 202)
+    job.reach(2)
+
+
+def answers(daemon):
+    """What the administrator reads of all that is there, by path."""
+    found = {path: ok(daemon.admin.get(f"{path}?limit=1000"))["items"] for path in LISTS}
+    for task in found["tasks"]:
+        path = f"tasks/{task['task_id']}"
+        found[path] = ok(daemon.admin.get(path))
+        if found[path]["status"] == "completed":
+            found[f"{path}/receipt"] = ok(daemon.admin.get(f"{path}/receipt"))
+    return found
+
+
+def make(bin_dir, archive):
+    """Fills a new store by the programs, and packs it when they have ended."""
+    programs = Programs(bin_dir)
+    with tempfile.TemporaryDirectory() as work:
+        daemon = Daemon(programs, Path(work) / "vcpd").start()
+        try:
+            fill(daemon)
+            daemon.restart()
+            last = answers(daemon)
+            daemon.terminate()
+        finally:
+            programs.end(daemon)
+        (daemon.data_dir / "answers.json").write_text(json.dumps(last, indent=1) + "\n")
+        with tarfile.open(archive, "w:gz") as packed:
+            packed.add(daemon.data_dir, "data")
+
+
+if __name__ == "__main__":
+    make(*sys.argv[1:])

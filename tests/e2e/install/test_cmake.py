@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The project configures as other CMake projects do. `scripts/test --step cmake` also builds it."""
+
+import json
+import shlex
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+OPTIONAL_LIBRARIES = ("libpq", "libsystemd", "libtcmalloc_minimal")
+
+
+def configure(build, *options):
+    return subprocess.run(
+        ["cmake", "-S", ROOT, "-B", build, "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", *options],
+        capture_output=True, text=True, timeout=3000, check=False)
+
+
+def flags_of_the_server(build, *options):
+    done = configure(build, *options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    commands = json.loads((build / "compile_commands.json").read_text())
+    return next(shlex.split(entry["command"]) for entry in commands
+                if entry["file"].endswith("src/server/main.cpp"))
+
+
+def hiding_optional_libraries(directory):
+    """Returns the option that gives CMake a pkg-config which does not find them."""
+    wrapper = directory / "pkg-config"
+    patterns = "|".join(f"*{name}*" for name in OPTIONAL_LIBRARIES)
+    wrapper.write_text(f'#!/bin/sh\ncase "$*" in {patterns}) exit 1;; esac\nexec pkg-config "$@"\n')
+    wrapper.chmod(0o755)
+    return f"-DPKG_CONFIG_EXECUTABLE={wrapper}"
+
+
+def test_the_default_build_is_optimised_and_tolerates_warnings(tmp_path):
+    flags = flags_of_the_server(tmp_path)
+    assert "-O2" in flags
+    assert "-Werror" not in flags
+
+
+def test_warnings_are_errors_in_the_presets(tmp_path):
+    assert "-Werror" in flags_of_the_server(tmp_path, "--preset", "debug")
+
+
+def test_the_programs_need_no_test_tools_and_no_optional_libraries(tmp_path):
+    hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+              for name in ("GTest", "benchmark", "nlohmann_json", "Python3")]
+    flags = flags_of_the_server(
+        tmp_path / "build", hiding_optional_libraries(tmp_path), *hidden, "-DBUILD_TESTING=OFF",
+        "-DVCP_WITH_POSTGRESQL=OFF", "-DVCP_WITH_SYSTEMD=OFF", "-DVCP_WITH_TCMALLOC=OFF",
+        "-DCMAKE_BUILD_TYPE=Release")
+    assert "-DNDEBUG" in flags
+
+
+def test_a_missing_optional_library_is_reported_with_its_option(tmp_path):
+    done = configure(tmp_path / "build", hiding_optional_libraries(tmp_path))
+    assert done.returncode != 0
+    assert "-DVCP_WITH_POSTGRESQL=OFF" in done.stderr
+
+
+def test_a_misspelt_build_type_gets_a_warning(tmp_path):
+    done = configure(tmp_path, "-DBUILD_TESTING=OFF", "-DCMAKE_BUILD_TYPE=Relase")
+    assert "build type Relase is unknown" in done.stderr
+
+
+def test_installation_follows_the_chosen_directories(tmp_path):
+    flags_of_the_server(tmp_path, "-DBUILD_TESTING=OFF", "-DCMAKE_INSTALL_LIBDIR=lib64",
+                        "-DCMAKE_INSTALL_BINDIR=programs", "-DCMAKE_INSTALL_INCLUDEDIR=headers")
+    scripts = "".join(path.read_text() for path in tmp_path.rglob("cmake_install.cmake"))
+    for directory in ("lib64", "lib64/cmake/AmbientVCP", "programs", "headers/vcp/client"):
+        assert f'"${{CMAKE_INSTALL_PREFIX}}/{directory}"' in scripts
+    assert '"${CMAKE_INSTALL_PREFIX}/lib"' not in scripts

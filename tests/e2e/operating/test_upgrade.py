@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Stores that earlier releases wrote: opened whole, used, and never half migrated."""
+
+import hashlib
+import json
+import random
+import tarfile
+import time
+from pathlib import Path
+
+import pytest
+
+from harness import tasks
+from harness.expect import ok, output_of
+from harness.stores import BLOB, answers
+
+STORES = sorted((Path(__file__).parents[1] / "stores").glob("*.tar.gz"))
+
+KEEP = ["--retain-ended-days", 0]  # the stores grow old
+
+# What the passing of time or a restart changes.
+VOLATILE = {"status", "updated_at", "last_seen", "health_score", "expires_at", "closes_at",
+            "extended"}
+
+
+@pytest.fixture(params=STORES, ids=lambda path: path.name.removesuffix(".tar.gz"))
+def store(request, tmp_path):
+    """The data directory of a release, and what its server answered last."""
+    with tarfile.open(request.param) as packed:
+        packed.extractall(tmp_path)
+    return tmp_path / "data", json.loads((tmp_path / "data" / "answers.json").read_text())
+
+
+def assert_kept(before, now, where):
+    """All members of `before` are there `now`, with the same values; there may be new ones."""
+    if isinstance(before, dict):
+        for name, value in before.items():
+            assert name in now, f"{where}.{name} is gone"
+            if name not in VOLATILE:
+                assert_kept(value, now[name], f"{where}.{name}")
+    elif isinstance(before, list):
+        assert len(now) == len(before), where
+        for index, value in enumerate(before):
+            assert_kept(value, now[index], f"{where}[{index}]")
+    else:
+        assert now == before, where
+
+
+def test_everything_is_there(start_daemon, store):
+    data_dir, before = store
+    assert_kept(before, answers(start_daemon(data_dir=data_dir, args=KEEP)), "")
+
+
+def test_what_was_under_way_goes_on(start_daemon, start_node, store):
+    data_dir, before = store
+    daemon = start_daemon(data_dir=data_dir, args=KEEP)
+    client = daemon.submitter()
+    start_node(daemon)
+    task = tasks.body(before["modules"][0]["module_id"],
+                      input_blob=f"sha256:{hashlib.sha256(BLOB).hexdigest()}")
+    assert output_of(ok(client.post("tasks?wait=30", json=task, timeout=60), 201)) == BLOB
+
+
+def test_a_backup_of_it_has_everything(start_daemon, programs, store, tmp_path):
+    data_dir, before = store
+    daemon = start_daemon(data_dir=data_dir, args=KEEP)
+    saved = programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
+                         "backup", tmp_path / "all.tar")
+    assert saved.returncode == 0, saved
+    with tarfile.open(tmp_path / "all.tar") as packed:
+        packed.extractall(tmp_path / "restored")
+    restored = answers(start_daemon(data_dir=tmp_path / "restored", args=KEEP))
+    restored["tokens"] = before["tokens"]  # there is one more, the new administrator's
+    for path, answer in before.items():
+        if path.endswith("/receipt"):
+            assert restored[path]["receipt"] == answer["receipt"]
+            restored[path] = answer  # its evidence is of another log
+    assert_kept(before, restored, "")
+
+
+def test_a_start_that_is_killed_at_any_moment_leaves_a_store_that_opens(make_daemon, store):
+    data_dir, before = store
+    moments = random.Random(6)
+    for _ in range(6):
+        daemon = make_daemon(data_dir=data_dir, args=KEEP)
+        daemon.launch_only()
+        time.sleep(moments.uniform(0, 0.15))
+        daemon.kill()
+    assert_kept(before, answers(make_daemon(data_dir=data_dir, args=KEEP).start()), "")

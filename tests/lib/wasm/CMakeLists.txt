@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: Apache-2.0
+vcp_test(
+  wasm
+  main.cpp
+  sandbox.cpp
+  command.cpp
+  data_directory.cpp
+  run/assembly_script_test.cpp
+  files/beneath_test.cpp
+  compile/cache_test.cpp
+  compile/compiler_test.cpp
+  decode/data_segments_test.cpp
+  run/determinism_test.cpp
+  wasi/escape_test.cpp
+  run/exceptions_test.cpp
+  run/execute_test.cpp
+  files/file_tree_test.cpp
+  wasi/files_test.cpp
+  run/gas_test.cpp
+  run/hostile_test.cpp
+  decode/inspect_test.cpp
+  wasi/own_files_test.cpp
+  run/scalar_test.cpp
+  run/session_test.cpp
+  wasi/wasi_test.cpp)
+target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
+
+# Under a limit on the address space, memories have the compact layout. Sanitizers cannot run there.
+if(NOT VCP_SANITIZED)
+  add_test(NAME unit.wasm_compact
+           COMMAND sh -c "ulimit -v 8000000 && exec \"$@\"" sh $<TARGET_FILE:test_wasm> --gtest_brief=1
+                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*)
+  set_tests_properties(unit.wasm_compact PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
+endif()
+
+vcp_test_program(wasi_suite LONG LINKS vcp::wasm
+                 SOURCES main.cpp sandbox.cpp command.cpp data_directory.cpp wasi/wasi_suite_test.cpp)
+target_include_directories(test_wasi_suite PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+
+if(NOT TARGET examples)
+  vcp_missing_test(wasm.examples "the examples need clang and wasi-libc: see examples/build")
+else()
+  target_sources(test_wasm PRIVATE examples_test.cpp)
+  target_compile_definitions(test_wasm PRIVATE "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
+  add_dependencies(test_wasm examples)
+
+  # A program that reads files as C programs do.
+  set(program "${CMAKE_CURRENT_BINARY_DIR}/columns.wasm")
+  add_custom_command(
+    OUTPUT "${program}"
+    COMMAND "${WASM_CLANG}" --target=wasm32-wasi -O2 -s -Wall -Wextra -Werror -o "${program}"
+            "${CMAKE_CURRENT_SOURCE_DIR}/columns.c"
+    DEPENDS columns.c
+    VERBATIM)
+  target_sources(test_wasm PRIVATE wasi/libc_test.cpp "${program}")
+  target_compile_definitions(test_wasm PRIVATE "VCP_COLUMNS_PROGRAM=\"${program}\"")
+endif()
+
+vcp_fuzz(wasm_module ../../fuzz/lib/wasm_module.cpp LINKS vcp::wasm)
+if(TARGET fuzz_wasm_module)
+  target_include_directories(fuzz_wasm_module PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+endif()

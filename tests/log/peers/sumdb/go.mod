@@ -1,5 +1,0 @@
-module ambient-vcp/tests/log/peers/sumdb
-
-go 1.18
-
-require golang.org/x/mod v0.17.0

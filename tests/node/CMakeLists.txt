@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+# Witness generators are compiled as in the tests of wasm, whose main and sandbox these share.
+vcp_test(node)
+target_sources(test_node PRIVATE ../lib/wasm/main.cpp ../lib/wasm/sandbox.cpp
+                                 "${CMAKE_SOURCE_DIR}/src/node/program/activity.cpp")
+target_compile_definitions(test_node
+                           PRIVATE VCP_ZK_DATA_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/lib/zk/data")
