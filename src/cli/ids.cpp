@@ -7,6 +7,7 @@
 #include "files/files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -39,7 +40,7 @@ Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProg
   if (bytes && !bytes->starts_with(std::string_view("\0asm", 4))) {
     bytes = wasm::Compiler(compiler).wat_to_wasm(*bytes);
   }
-  if (!bytes) return std::unexpected(bytes.error());
+  VCP_TRY(bytes);
   return sha256(*bytes).to_string();
 }
 
@@ -62,14 +63,12 @@ Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
     list += "?created_after=" + client::percent_encode(to_rfc3339(span->from)) +
             "&created_before=" + client::percent_encode(to_rfc3339(span->until));
   }
-  const auto items = session.list(list, kMaxSearchedIds);
-  if (!items) return std::unexpected(items.error());
+  VCP_TRY_ASSIGN(const auto items, session.list(list, kMaxSearchedIds));
   std::vector<std::string> found;
-  for (const std::string& item : *items) {
+  for (const std::string& item : items) {
     json::Document document;
-    const auto object = read(document, item);
-    if (!object) return std::unexpected(object.error());
-    std::string id = text_at(*object, kind.member);
+    VCP_TRY_ASSIGN(const auto object, read(document, item));
+    std::string id = text_at(object, kind.member);
     if (without_prefix(id).starts_with(without_prefix(id_prefix))) found.push_back(std::move(id));
   }
   return found;
@@ -98,16 +97,15 @@ Result<std::string> resolve_id(Session& session, const IdKind& kind, const std::
 }  // namespace
 
 Result<std::string> find_id(Session& session, const IdKind& kind, const std::string& typed) {
-  auto found = search(session, kind, typed);
-  if (!found) return std::unexpected(found.error());
-  if (found->empty()) {
+  VCP_TRY_ASSIGN(auto found, search(session, kind, typed));
+  if (found.empty()) {
     return fail(Code::not_found, "there is no " + name_of(kind) + " '" + typed + "'");
   }
-  if (found->size() == 1) return std::move(found->front());
-  std::string message = std::to_string(found->size()) + " ids begin with '" + typed + "':";
-  for (std::size_t i = 0; i < std::min(found->size(), kMaxListedMatches); ++i)
-    message += "\n  " + (*found)[i];
-  if (found->size() > kMaxListedMatches) message += "\n  ...";
+  if (found.size() == 1) return std::move(found.front());
+  std::string message = std::to_string(found.size()) + " ids begin with '" + typed + "':";
+  for (std::size_t i = 0; i < std::min(found.size(), kMaxListedMatches); ++i)
+    message += "\n  " + found[i];
+  if (found.size() > kMaxListedMatches) message += "\n  ...";
   return fail(Code::invalid, std::move(message));
 }
 
@@ -116,11 +114,10 @@ Result<> complete_ids(Session& session, CLI::App& verb, const wasm::CompilerProg
     const IdKind* const kind = id_kind(option->get_type_name());
     if (kind == nullptr || option->count() == 0) continue;
     const std::string typed = option->results().front();
-    auto id = resolve_id(session, *kind, typed, compiler);
-    if (!id) return std::unexpected(std::move(id.error()));
-    if (*id == typed) continue;
+    VCP_TRY_ASSIGN(auto id, resolve_id(session, *kind, typed, compiler));
+    if (id == typed) continue;
     option->clear();
-    option->add_result(*std::move(id));
+    option->add_result(std::move(id));
     option->run_callback();
   }
   return {};

@@ -17,6 +17,7 @@
 #include "session.hpp"
 #include "submit/run.hpp"
 #include "vcp/base/system/output.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/config/config.hpp"
@@ -69,7 +70,7 @@ vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& set
   const char* const variable = std::getenv("VCP_TOKEN");
   vcp::Result<std::string> token = vcp::client::find_token(variable == nullptr ? "" : variable);
   if (!settings.token_file.empty()) token = vcp::client::read_token_file(settings.token_file);
-  if (!token) return std::unexpected(token.error());
+  VCP_TRY(token);
   return vcp::cli::Session::open({.server = settings.server,
                                   .ca_file = settings.ca_file,
                                   .token = *token,
@@ -99,11 +100,9 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
     std::cerr << app.help();  // Lists the subcommands of the last command that was parsed.
     return Exit::usage;
   }
-  auto session = open_session(settings, vcp::client::SessionOptions().attempts);
-  if (!session) return std::unexpected(session.error());
-  const auto completed = vcp::cli::complete_ids(**session, *command->app, compiler);
-  if (!completed) return std::unexpected(completed.error());
-  return command->run(**session);
+  VCP_TRY_ASSIGN(auto session, open_session(settings, vcp::client::SessionOptions().attempts));
+  VCP_TRY(vcp::cli::complete_ids(*session, *command->app, compiler));
+  return command->run(*session);
 }
 
 /// Prints completions for a shell, one per line: the word, a tab and a description. Errors are

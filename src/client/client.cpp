@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/session.hpp"
 
 namespace vcp::client {
@@ -27,9 +28,8 @@ std::string text_of(const json::Value& object, std::string_view name) {
 /// Returns the string member `name` of a JSON response body.
 Result<std::string> text_in(std::string_view response, std::string_view name) {
   json::Document document;
-  const auto object = document.parse(response, 2 * json::Document::kMaxDepth);
-  if (!object) return std::unexpected(object.error());
-  std::string text = text_of(*object, name);
+  VCP_TRY_ASSIGN(const auto object, document.parse(response, 2 * json::Document::kMaxDepth));
+  std::string text = text_of(object, name);
   if (text.empty()) {
     return fail(Code::malformed, "the server's response has no " + std::string(name));
   }
@@ -39,12 +39,11 @@ Result<std::string> text_in(std::string_view response, std::string_view name) {
 /// Fails with the task's status and failure reason unless the task has completed.
 Result<> check_completed(std::string_view task) {
   json::Document document;
-  const auto object = document.parse(task, 2 * json::Document::kMaxDepth);
-  if (!object) return std::unexpected(object.error());
-  const std::string status = text_of(*object, "status");
+  VCP_TRY_ASSIGN(const auto object, document.parse(task, 2 * json::Document::kMaxDepth));
+  const std::string status = text_of(object, "status");
   if (status == "completed") return {};
   std::string message = "the task is " + status;
-  const auto failure = object->find("failure");
+  const auto failure = object.find("failure");
   if (failure && failure->is(json::Kind::object)) {
     message += ": " + text_of(*failure, "reason") + ": " + text_of(*failure, "detail");
   }
@@ -63,11 +62,10 @@ class Client::Impl {
     const bool is_binary = module.starts_with(std::string_view("\0asm", 4));
     const auto added =
         session_->post("/modules", module, is_binary ? "application/wasm" : "text/wat", kTimeout);
-    const auto module_id = added ? text_in(*added, "module_id") : added;
-    if (!module_id) return module_id;
+    VCP_TRY_ASSIGN(const auto module_id, added ? text_in(*added, "module_id") : added);
     std::string submission;
     json::Writer writer(submission);
-    writer.begin_object().member("task_type", "wasm_execution").member("module_id", *module_id);
+    writer.begin_object().member("task_type", "wasm_execution").member("module_id", module_id);
     writer.key("requirements")
         .begin_object()
         .member("min_nodes", 1)
@@ -77,23 +75,18 @@ class Client::Impl {
       writer.key("input").base64(input);
     } else {
       const auto blob = session_->post("/blobs", input, "application/octet-stream", kTimeout);
-      const auto blob_id = blob ? text_in(*blob, "blob_id") : blob;
-      if (!blob_id) return blob_id;
-      writer.member("input_blob", *blob_id);
+      VCP_TRY_ASSIGN(const auto blob_id, blob ? text_in(*blob, "blob_id") : blob);
+      writer.member("input_blob", blob_id);
     }
     writer.end_object();
     const auto task = session_->post("/tasks", submission, "application/json");
-    const auto task_id = task ? text_in(*task, "task_id") : task;
-    if (!task_id) return task_id;
-    const std::string path = "/tasks/" + *task_id;
+    VCP_TRY_ASSIGN(const auto task_id, task ? text_in(*task, "task_id") : task);
+    const std::string path = "/tasks/" + task_id;
     while (true) {
       const auto state = session_->get(path + "?wait=30", kTimeout);
-      const auto status = state ? text_in(*state, "status") : state;
-      if (!status) return status;
-      if (*status == "pending" || *status == "running" || *status == "verifying") continue;
-      if (const Result<> completed = check_completed(*state); !completed) {
-        return std::unexpected(completed.error());
-      }
+      VCP_TRY_ASSIGN(const auto status, state ? text_in(*state, "status") : state);
+      if (status == "pending" || status == "running" || status == "verifying") continue;
+      VCP_TRY(check_completed(*state));
       return session_->get(path + "/output");
     }
   }
@@ -108,10 +101,10 @@ Client& Client::operator=(Client&&) noexcept = default;
 Client::~Client() = default;
 
 Result<Client> Client::open(std::string_view url, const Options& options) {
-  auto session = Session::open(
-      {.server = std::string(url), .ca_file = options.ca_file, .token = options.token});
-  if (!session) return std::unexpected(std::move(session.error()));
-  return Client(std::make_unique<Impl>(std::move(*session)));
+  VCP_TRY_ASSIGN(auto session, Session::open({.server = std::string(url),
+                                              .ca_file = options.ca_file,
+                                              .token = options.token}));
+  return Client(std::make_unique<Impl>(std::move(session)));
 }
 
 Result<std::string> Client::get(std::string_view path) {

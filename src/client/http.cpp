@@ -11,6 +11,7 @@
 #include "takeover_probe.hpp"
 #include "transfer.hpp"
 #include "trust.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/response.hpp"
 
 namespace vcp::client {
@@ -81,9 +82,8 @@ class Http::Impl {
 
   Result<> trust() {
     if (authorities_ != nullptr) return {};
-    auto authorities = load_authorities(ca_file_);
-    if (!authorities) return std::unexpected(std::move(authorities.error()));
-    authorities_ = std::move(*authorities);
+    VCP_TRY_ASSIGN(auto authorities, load_authorities(ca_file_));
+    authorities_ = std::move(authorities);
     return {};
   }
 
@@ -133,12 +133,11 @@ class Http::Impl {
       std::string next;
       auto response = co_await send_to(to, request, sink, probe, next);
       if (!response || next.empty()) co_return response;
-      auto followed = follow(server, next, request.verb, response->status);
-      if (!followed) co_return std::unexpected(std::move(followed.error()));
+      VCP_CO_TRY_ASSIGN(auto followed, follow(server, next, request.verb, response->status));
       if (redirects == kMaxRedirects) {
         co_return fail(Code::invalid, server.origin() + " redirects too many times");
       }
-      to = std::move(*followed);
+      to = std::move(followed);
       target = target_of(next);
       request.target = target;
     }
@@ -166,7 +165,7 @@ class Http::Impl {
       return fail(Code::invalid, server.origin() + " redirects to " + redirect +
                                      ": if that is the coordinator, use its URL");
     }
-    if (auto trusted = trust(); !trusted) return std::unexpected(std::move(trusted.error()));
+    VCP_TRY(trust());
     return to;
   }
 
@@ -189,7 +188,7 @@ Result<std::unique_ptr<Http>> Http::open(asio::io_context& io, std::vector<Url> 
   const bool tls = std::ranges::any_of(servers, &Url::tls);
   auto impl = std::make_unique<Impl>(io.get_executor(), std::move(servers), ca_file);
   if (tls) {
-    if (auto trusted = impl->trust(); !trusted) return std::unexpected(std::move(trusted.error()));
+    VCP_TRY(impl->trust());
   }
   return std::unique_ptr<Http>(new Http(std::move(impl)));
 }

@@ -6,6 +6,7 @@
 
 #include "resumption.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/blocking.hpp"
 #include "vcp/client/url.hpp"
@@ -27,13 +28,11 @@ Retries retries_for(std::size_t servers, int attempts) {
 }  // namespace
 
 Result<std::unique_ptr<Session>> Session::open(const SessionOptions& options) {
-  auto servers = parse_urls(options.server);
-  if (!servers) return std::unexpected(std::move(servers.error()));
-  const Retries retries = retries_for(servers->size(), options.attempts);
+  VCP_TRY_ASSIGN(auto servers, parse_urls(options.server));
+  const Retries retries = retries_for(servers.size(), options.attempts);
   std::unique_ptr<Session> session(new Session());
-  auto http = Http::open(session->io_, std::move(*servers), options.ca_file);
-  if (!http) return std::unexpected(std::move(http.error()));
-  session->http_ = std::move(*http);
+  VCP_TRY_ASSIGN(auto http, Http::open(session->io_, std::move(servers), options.ca_file));
+  session->http_ = std::move(http);
   session->api_ = std::make_unique<Api>(session->io_, *session->http_, options.token,
                                         session->random_, retries);
   return session;
@@ -60,9 +59,8 @@ Result<Response> Session::call(const Request& request, const Sink* sink) {
 
 Result<std::string> Session::body_of(Request request) {
   request.max_body_bytes = kMaxBodyBytes;
-  auto response = call(request);
-  if (!response) return std::unexpected(std::move(response.error()));
-  return std::move(response->body);
+  VCP_TRY_ASSIGN(auto response, call(request));
+  return std::move(response.body);
 }
 
 Result<std::string> Session::get(std::string target, std::chrono::seconds timeout) {
@@ -94,8 +92,7 @@ Result<std::string> Session::put(std::string target, std::string_view body,
 }
 
 Result<> Session::remove(std::string target, std::chrono::seconds timeout) {
-  auto response = call({.verb = Verb::del, .target = std::move(target), .timeout = timeout});
-  if (!response) return std::unexpected(std::move(response.error()));
+  VCP_TRY(call({.verb = Verb::del, .target = std::move(target), .timeout = timeout}));
   return {};
 }
 
@@ -104,8 +101,7 @@ Result<> Session::download(std::string target, const Sink& sink, std::chrono::se
   const Request request{
       .target = std::move(target), .timeout = timeout, .max_body_bytes = max_bytes};
   if (http_->server_count() > 1) return download_resuming(request, sink);
-  auto response = call(request, &sink);
-  if (!response) return std::unexpected(std::move(response.error()));
+  VCP_TRY(call(request, &sink));
   return {};
 }
 
@@ -138,15 +134,13 @@ Result<std::vector<std::string>> Session::list(std::string target, std::size_t l
   target += target.find('?') == std::string::npos ? '?' : '&';
   do {
     std::size_t page_size = std::min(limit - items.size(), kLargestPage);
-    auto body = get(target + "limit=" + std::to_string(page_size) + cursor);
-    if (!body) return std::unexpected(std::move(body.error()));
+    VCP_TRY_ASSIGN(auto body, get(target + "limit=" + std::to_string(page_size) + cursor));
     json::Document document;
-    auto page = document.parse(*body, 2 * json::Document::kMaxDepth);
-    if (!page) return std::unexpected(std::move(page.error()));
-    auto page_items = page->find("items");
+    VCP_TRY_ASSIGN(auto page, document.parse(body, 2 * json::Document::kMaxDepth));
+    auto page_items = page.find("items");
     if (!page_items) return fail(Code::malformed, "the server's response is not a list");
     for (const auto& [name, item] : *page_items) items.emplace_back(item.source());
-    auto next = page->find("next_cursor");
+    auto next = page.find("next_cursor");
     auto text = next ? next->as_string() : std::nullopt;
     cursor = text ? "&cursor=" + percent_encode(*text) : std::string();
   } while (!cursor.empty() && items.size() < limit);

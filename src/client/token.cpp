@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::client {
 
@@ -31,9 +32,8 @@ std::string find_token(std::string_view text) {
 }
 
 Result<std::string> read_token_file(const std::string& path) {
-  const Result<std::string> text = read_text_file(path, kMaxFileBytes);
-  if (!text) return text;
-  std::string token = find_token(*text);
+  VCP_TRY_ASSIGN(const std::string text, read_text_file(path, kMaxFileBytes));
+  std::string token = find_token(text);
   if (token.empty()) return fail(Code::invalid, path + ": contains no token");
   return token;
 }

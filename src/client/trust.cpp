@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::client {
 
@@ -56,7 +57,7 @@ Result<Authorities> load_authorities(const std::string& ca_file) {
   X509_STORE_set_default_paths(authorities.get());  // honours SSL_CERT_FILE and SSL_CERT_DIR
   const Result<> added = ca_file.empty() ? Result<>() : add_certificates(ca_file, *authorities);
   ERR_clear_error();
-  if (!added) return std::unexpected(added.error());
+  VCP_TRY(added);
   return authorities;
 }
 

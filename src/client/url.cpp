@@ -5,6 +5,8 @@
 #include <charconv>
 #include <optional>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::client {
 
 namespace {
@@ -101,9 +103,8 @@ Result<std::vector<Url>> parse_urls(std::string_view text) {
     std::string_view one = text.substr(0, end);
     while (one.starts_with(' ')) one.remove_prefix(1);
     while (one.ends_with(' ')) one.remove_suffix(1);
-    Result<Url> url = parse_url(one);
-    if (!url) return std::unexpected(std::move(url.error()));
-    urls.push_back(std::move(*url));
+    VCP_TRY_ASSIGN(Url url, parse_url(one));
+    urls.push_back(std::move(url));
     if (end == text.size()) return urls;
     text.remove_prefix(end + 1);
   }

@@ -18,6 +18,7 @@
 #include "leases/workers.hpp"
 #include "outage_tracker.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"
 
@@ -187,8 +188,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
           [this] { log_sharing_.notify(); }) {}
 
 Async<Result<>> Agent::Impl::run() {
-  auto registered = co_await register_node();
-  if (!registered) co_return registered;
+  VCP_CO_TRY(co_await register_node());
   if (stop_requested_) {
     co_await leave();
     co_return Result<>();
@@ -577,13 +577,12 @@ AgentSummary Agent::Impl::summary() const {
 Result<std::unique_ptr<Agent>> Agent::create(asio::io_context& io, AgentOptions options, Link& link,
                                              Execute execute, Machine& machine, const Clock& clock,
                                              Random& random) {
-  auto cache = DiskCache::open(options.cache_directory, options.cache_bytes);
-  if (!cache) return std::unexpected(std::move(cache.error()));
+  VCP_TRY_ASSIGN(auto cache, DiskCache::open(options.cache_directory, options.cache_bytes));
   for (const std::string_view feature : protocol::kFeatures) {
     options.registration.features.emplace_back(feature);
   }
   auto impl = std::make_unique<Impl>(io, std::move(options), link, std::move(execute), machine,
-                                     clock, random, std::move(*cache));
+                                     clock, random, std::move(cache));
   return std::unique_ptr<Agent>(new Agent(std::move(impl)));
 }
 

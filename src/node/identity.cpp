@@ -5,6 +5,7 @@
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 
 namespace vcp::node {
@@ -25,15 +26,12 @@ Result<> write_line(const fs::path& path, const std::string& line) {
 
 Result<Identity> Identity::open(fs::path data_dir) {
   Identity identity(std::move(data_dir));
-  auto name = first_line(identity.data_dir_ / kNameFile);
-  if (!name) return std::unexpected(std::move(name.error()));
-  auto token = first_line(identity.data_dir_ / kTokenFile);
-  if (!token) return std::unexpected(std::move(token.error()));
-  auto nonce = first_line(identity.data_dir_ / kNonceFile);
-  if (!nonce) return std::unexpected(std::move(nonce.error()));
-  identity.name_ = std::move(*name);
-  identity.token_ = std::move(*token);
-  identity.nonce_ = std::move(*nonce);
+  VCP_TRY_ASSIGN(auto name, first_line(identity.data_dir_ / kNameFile));
+  VCP_TRY_ASSIGN(auto token, first_line(identity.data_dir_ / kTokenFile));
+  VCP_TRY_ASSIGN(auto nonce, first_line(identity.data_dir_ / kNonceFile));
+  identity.name_ = std::move(name);
+  identity.token_ = std::move(token);
+  identity.nonce_ = std::move(nonce);
   return identity;
 }
 
@@ -60,8 +58,7 @@ void Identity::forget_name() {
 }
 
 Result<> Identity::save_token(std::string token) {
-  auto written = write_line(data_dir_ / kTokenFile, token);
-  if (!written) return written;
+  VCP_TRY(write_line(data_dir_ / kTokenFile, token));
   token_ = std::move(token);
   nonce_.clear();
   ::unlink((data_dir_ / kNonceFile).c_str());
@@ -71,8 +68,7 @@ Result<> Identity::save_token(std::string token) {
 Result<std::string> Identity::registration_key(std::string_view body, Random& random) {
   if (nonce_.empty()) {
     std::string nonce = client::make_idempotency_key(random);
-    auto written = write_line(data_dir_ / kNonceFile, nonce);
-    if (!written) return std::unexpected(std::move(written.error()));
+    VCP_TRY(write_line(data_dir_ / kNonceFile, nonce));
     nonce_ = std::move(nonce);
   }
   return sha256(nonce_ + std::string(body)).hex();

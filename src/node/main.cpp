@@ -18,6 +18,7 @@
 #include "program/settings.hpp"
 #include "program/status.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/node/agent.hpp"
@@ -62,83 +63,75 @@ void warn_of_missing_sensors(const node::Settings& settings) {
 }
 
 Result<> enter_data_dir(const node::Settings& settings) {
-  const auto directory = settings.data_dir.empty()
-                             ? node::default_data_dir(settings.node_id)
-                             : Result<std::filesystem::path>(settings.data_dir);
-  if (!directory) return std::unexpected(directory.error());
+  VCP_TRY_ASSIGN(const auto directory, settings.data_dir.empty()
+                                           ? node::default_data_dir(settings.node_id)
+                                           : Result<std::filesystem::path>(settings.data_dir));
   return vcp::ownership::enter_data_dir(
-      *directory, {"content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
-                   "node.token", "registration.nonce", node::Recorder::kFile});
+      directory, {"content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
+                  "node.token", "registration.nonce", node::Recorder::kFile});
 }
 
 Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
              vcp::node::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program) {
-  if (const Result<> entered = enter_data_dir(settings); !entered) return entered;
+  VCP_TRY(enter_data_dir(settings));
   keep_freed_memory();
   warn_of_missing_sensors(settings);
-  auto coordinators = vcp::client::parse_urls(settings.coordinator);
-  if (!coordinators) return std::unexpected(coordinators.error());
-  auto join_token = settings.token_file.empty() ? Result<std::string>("")
-                                                : vcp::client::read_token_file(settings.token_file);
-  if (!join_token) return std::unexpected(join_token.error());
-  auto data_dir = node::lock_node_dir(settings.data_dir, settings.node_id);
-  if (!data_dir) return std::unexpected(data_dir.error());
-  options.cache_directory = *data_dir / "content";
+  VCP_TRY_ASSIGN(auto coordinators, vcp::client::parse_urls(settings.coordinator));
+  VCP_TRY_ASSIGN(auto join_token, settings.token_file.empty()
+                                      ? Result<std::string>("")
+                                      : vcp::client::read_token_file(settings.token_file));
+  VCP_TRY_ASSIGN(auto data_dir, node::lock_node_dir(settings.data_dir, settings.node_id));
+  options.cache_directory = data_dir / "content";
 
-  auto data = node::training_data(settings);
-  if (!data) return std::unexpected(data.error());
+  VCP_TRY_ASSIGN(auto data, node::training_data(settings));
 
   options.memory_mb =
       vcp::wasm::memory_for_tasks_mb(options.memory_mb, options.registration.threads);
   options.registration.capabilities.memory_gb = static_cast<double>(options.memory_mb) / 1024;
 
-  auto engine = vcp::wasm::Engine::create();
-  if (!engine) return std::unexpected(engine.error());
-  options.registration.engine = engine->name();
+  VCP_TRY_ASSIGN(auto engine, vcp::wasm::Engine::create());
+  options.registration.engine = engine.name();
   const vcp::wasm::CacheOptions cache_options{
-      .directory = *data_dir / "compiled",
+      .directory = data_dir / "compiled",
       .disk_bytes = options.cache_bytes,
       .compilations = static_cast<int>(std::min(options.registration.threads, 2U)),
       .shape = {.module_bytes = settings.max_module_mb << 20}};
   const vcp::wasm::Compiler compiler(compiler_program,
                                      {.cpu = std::chrono::seconds(settings.max_compile_sec)});
-  auto modules = vcp::wasm::ModuleCache::open(*engine, compiler, cache_options);
-  if (!modules) return std::unexpected(modules.error());
+  VCP_TRY_ASSIGN(auto modules, vcp::wasm::ModuleCache::open(engine, compiler, cache_options));
   const vcp::wasm::SandboxUse use{.threads = options.registration.threads,
-                                  .directories = data->directories};
-  if (auto tested = vcp::wasm::test_sandbox(*engine, compiler, use); !tested) return tested;
+                                  .directories = data.directories};
+  VCP_TRY(vcp::wasm::test_sandbox(engine, compiler, use));
 
   asio::io_context io(1);
   vcp::SystemClock clock;
   vcp::SystemRandom random;
   auto link = vcp::node::HttpLink::open(io,
-                                        {.coordinators = std::move(*coordinators),
+                                        {.coordinators = std::move(coordinators),
                                          .ca_file = settings.ca_file,
                                          .node_id = settings.node_id,
                                          .host_name = node::default_node_id(),
-                                         .join_token = *join_token,
-                                         .data_dir = *data_dir},
+                                         .join_token = join_token,
+                                         .data_dir = data_dir},
                                         random);
-  if (!link) return std::unexpected(link.error());
-  auto proofs = vcp::node::Proofs::open(*engine, compiler,
-                                        {.compiled = cache_options,
-                                         .checked_keys = *data_dir / "checked-zkeys",
-                                         .threads = options.registration.threads},
-                                        random);
-  if (!proofs) return std::unexpected(proofs.error());
-  node::Recorder recorder(*data_dir, settings.coordinator, clock);
+  VCP_TRY(link);
+  VCP_TRY_ASSIGN(auto proofs, vcp::node::Proofs::open(engine, compiler,
+                                                      {.compiled = cache_options,
+                                                       .checked_keys = data_dir / "checked-zkeys",
+                                                       .threads = options.registration.threads},
+                                                      random));
+  node::Recorder recorder(data_dir, settings.coordinator, clock);
   auto execute = vcp::node::with_training(
-      (*proofs)->after(vcp::node::wasm_execute(*engine, *modules, options.cache_directory)),
-      std::move(*data),
+      proofs->after(vcp::node::wasm_execute(engine, modules, options.cache_directory)),
+      std::move(data),
       [&link](const auto& round, std::string_view update, const std::stop_token& stop) {
         return (*link)->send_update(round, update, stop);
       });
-  auto agent =
-      vcp::node::Agent::create(io, std::move(options), **link,
-                               recorder.recording(std::move(execute)), machine, clock, random);
-  if (!agent) return std::unexpected(agent.error());
-  Result<> served = node::serve(io, **agent, recorder);
-  if (served && (*agent)->summary().running > 0) {
+  VCP_TRY_ASSIGN(auto agent, vcp::node::Agent::create(io, std::move(options), **link,
+                                                      recorder.recording(std::move(execute)),
+                                                      machine, clock, random));
+  Result<> served = node::serve(io, *agent, recorder);
+  if (served && agent->summary().running > 0) {
     recorder.close();
     // Don't wait for a task that could not be interrupted, such as one that is being compiled.
     std::quick_exit(0);

@@ -6,6 +6,7 @@
 #include "lifecycle.hpp"
 #include "replication/quorum.hpp"
 #include "state.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -348,11 +349,9 @@ Result<TaskPtr> Scheduler::submit(Time now, TaskSpec&& spec, std::optional<TaskS
                 "owner " + spec.owner + " has " + std::to_string(owner.pending) +
                     " pending tasks; the limit is " + std::to_string(owner.policy.max_pending));
   }
-  if (const Result<> good = state.check_order(spec); !good) return std::unexpected(good.error());
+  VCP_TRY(state.check_order(spec));
   if (spec.segments && !spec.set) state.begin_run(spec);
-  if (const Result<> taken = state.claim_set_position(spec, replaced); !taken) {
-    return std::unexpected(taken.error());
-  }
+  VCP_TRY(state.claim_set_position(spec, replaced));
   require_features(spec);
   TaskEntry& entry = state.make_task(std::move(spec));
   TaskPtr task = entry.record;
@@ -368,9 +367,7 @@ Result<TaskPtr> Scheduler::submit_reused(Time now, TaskSpec&& spec, const Task& 
                                          Reused reused, std::optional<TaskStatus> replaced) {
   State& state = *state_;
   state.set_time(now);
-  if (const Result<> taken = state.claim_set_position(spec, replaced); !taken) {
-    return std::unexpected(taken.error());
-  }
+  VCP_TRY(state.claim_set_position(spec, replaced));
   TaskEntry& entry = state.make_task(std::move(spec));
   state.copy_results(entry, equal, std::move(reused));
   return entry.record;

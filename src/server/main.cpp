@@ -22,6 +22,7 @@
 #include "system/routes/metrics.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/output.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/http/tls.hpp"
@@ -46,13 +47,13 @@ daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings) {
 /// Carries out --new-log-key or --new-log, and prints the new verifier keys.
 Result<> change_log_keys(const daemon_::Settings& settings) {
   if (settings.new_log_key) {
-    if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
+    VCP_TRY(daemon_::make_data_dir(settings.data_dir));
   }
   const std::string database = daemon_::is_shared(settings) ? settings.store : "";
-  const auto keys = settings.new_log ? daemon_::begin_new_log(guard_options(settings), database)
-                                     : daemon_::add_log_key(guard_options(settings));
-  if (!keys) return std::unexpected(keys.error());
-  std::cout << daemon_::verifier_lines(*keys);
+  VCP_TRY_ASSIGN(const auto keys, settings.new_log
+                                      ? daemon_::begin_new_log(guard_options(settings), database)
+                                      : daemon_::add_log_key(guard_options(settings)));
+  std::cout << daemon_::verifier_lines(keys);
   return vcp::finish_output(std::cout);
 }
 
@@ -83,16 +84,13 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
                                      {.cpu = std::chrono::seconds(settings.max_compile_sec)});
 
   // This must happen before anything that could remove content or sign a checkpoint.
-  auto keys = guard.claim(store, lead);
-  if (!keys) return std::unexpected(keys.error());
+  VCP_TRY_ASSIGN(auto keys, guard.claim(store, lead));
 
-  auto files = vcp::store::ContentStore::open(data_dir / "content", random,
-                                              lead ? &lead->contents() : nullptr);
-  if (!files) return std::unexpected(files.error());
+  VCP_TRY_ASSIGN(auto files, vcp::store::ContentStore::open(data_dir / "content", random,
+                                                            lead ? &lead->contents() : nullptr));
 
-  auto recheck =
-      daemon_::Recheck::create(compiler, data_dir / "rechecked", limits.module_bytes, *files);
-  if (!recheck) return std::unexpected(recheck.error());
+  VCP_TRY_ASSIGN(auto recheck, daemon_::Recheck::create(compiler, data_dir / "rechecked",
+                                                        limits.module_bytes, files));
 
   if (lead) {
     server_options.unavailable = [lead](std::string_view path) -> std::optional<std::string> {
@@ -100,65 +98,63 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
       return "this coordinator does not lead any more";
     };
   }
-  options.receipts.keys = std::move(*keys);
-  options.receipts.engine = (*recheck)->engine();
+  options.receipts.keys = std::move(keys);
+  options.receipts.engine = recheck->engine();
   options.receipts.publisher = [&guard](auto next) { guard.progress().offer(std::move(next)); };
 
   asio::io_context io;
   options.rerun = [&](const auto& task, std::uint32_t rank, const std::stop_token& stop) {
-    return (*recheck)->run(task, rank, stop);
+    return recheck->run(task, rank, stop);
   };
-  auto coordinator =
-      vcp::server::Coordinator::open(io, store, *files, clock, random, options, metrics.observer());
-  if (!coordinator) return std::unexpected(coordinator.error());
-  const std::jthread publisher = guard.progress().publish((*coordinator)->receipts(), store);
+  VCP_TRY_ASSIGN(auto coordinator, vcp::server::Coordinator::open(io, store, files, clock, random,
+                                                                  options, metrics.observer()));
+  const std::jthread publisher = guard.progress().publish(coordinator->receipts(), store);
 
   for (const vcp::log::SignerKey& key : options.receipts.keys) {
     spdlog::info("the log of receipts is signed by {}", key.verifier().to_string());
   }
 
-  auto fl_jobs = vcp::server::FlJobs::open(**coordinator, store, io, daemon_::fl_options(settings));
-  if (!fl_jobs) return std::unexpected(fl_jobs.error());
+  VCP_TRY_ASSIGN(auto fl_jobs,
+                 vcp::server::FlJobs::open(*coordinator, store, io, daemon_::fl_options(settings)));
 
-  auto backups =
-      vcp::server::Backups::open(**coordinator, store, io, options.receipts, data_dir / "backup");
-  if (!backups) return std::unexpected(backups.error());
+  VCP_TRY_ASSIGN(auto backups, vcp::server::Backups::open(*coordinator, store, io, options.receipts,
+                                                          data_dir / "backup"));
 
-  const auto witnesses =
-      daemon_::Witnesses::start(configuration.witnesses, (*coordinator)->receipts(),
-                                [lead] { return lead == nullptr || lead->holds(); });
-  if (!witnesses) return std::unexpected(witnesses.error());
+  VCP_TRY_ASSIGN(const auto witnesses,
+                 daemon_::Witnesses::start(configuration.witnesses, coordinator->receipts(),
+                                           [lead] { return lead == nullptr || lead->holds(); }));
 
-  daemon_::Lifecycle lifecycle(io, **coordinator, configuration.supervisor);
+  daemon_::Lifecycle lifecycle(io, *coordinator, configuration.supervisor);
   const auto render_metrics = [&] {
     std::string text =
-        metrics.render(**coordinator, **fl_jobs, lifecycle.connections(), (*witnesses)->status());
+        metrics.render(*coordinator, *fl_jobs, lifecycle.connections(), witnesses->status());
     if (shared) text += daemon_::lead_metrics(true, shared->position());
     return text;
   };
-  vcp::rest::Api api({.coordinator = **coordinator,
-                      .fl_jobs = **fl_jobs,
-                      .backups = **backups,
+  vcp::rest::Api api({.coordinator = *coordinator,
+                      .fl_jobs = *fl_jobs,
+                      .backups = *backups,
                       .compiler = compiler,
                       .spool_directory = data_dir,
                       .limits = limits,
                       .metrics = render_metrics,
                       .draining = [&] { return lifecycle.draining(); },
-                      .witnessing = (*witnesses)->services(),
+                      .witnessing = witnesses->services(),
                       .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId)
                                                            : std::string()});
   auto authenticate = settings.insecure_no_auth
                           ? daemon_::allow_anonymous_admin(api.authenticator())
                           : api.authenticator();
-  auto server = vcp::http::Server::listen(
-      io, server_options, api.routes(), std::move(authenticate),
-      [&metrics](const vcp::http::Observation& request) { metrics.observe(request); });
-  if (!server) return std::unexpected(server.error());
+  VCP_TRY_ASSIGN(auto server, vcp::http::Server::listen(
+                                  io, server_options, api.routes(), std::move(authenticate),
+                                  [&metrics](const vcp::http::Observation& request) {
+                                    metrics.observe(request);
+                                  }));
 
   std::unique_ptr<daemon_::LocalNode> local_node;
   if (settings.local_slots > 0) {
     auto made = daemon_::LocalNode::create(
-        io, **coordinator, compiler,
+        io, *coordinator, compiler,
         {.slots = settings.local_slots,
          .memory_mb = settings.local_memory_mb,
          .disk_mb = settings.local_disk_mb,
@@ -166,13 +162,13 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
          .data_dir = data_dir / "local-node",
          .grace = lead ? std::optional(daemon_::kLeaderGrace) : std::nullopt},
         clock, random);
-    if (!made) return std::unexpected(made.error());
+    VCP_TRY(made);
     local_node = std::move(*made);
   }
 
-  return lifecycle.serve({.server = **server,
+  return lifecycle.serve({.server = *server,
                           .local_agent = local_node ? &local_node->agent() : nullptr,
-                          .witnesses = **witnesses,
+                          .witnesses = *witnesses,
                           .admin_token_file = data_dir / "admin.token",
                           .io_threads = daemon_::io_threads(settings),
                           .drain_timeout = std::chrono::milliseconds(settings.drain_timeout_ms),
@@ -182,44 +178,39 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
 /// Alternates between standing by and leading until a stop is requested.
 Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
   const daemon_::Settings& settings = configuration.settings;
-  auto store = guard.open_shared(settings.store, configuration.supervisor.stop_token());
-  if (!store) return std::unexpected(store.error());
+  VCP_TRY_ASSIGN(auto store,
+                 guard.open_shared(settings.store, configuration.supervisor.stop_token()));
   while (true) {
-    const auto lead =
-        daemon_::stand_by(**store, configuration.server, settings.url, configuration.supervisor);
-    if (!lead) return std::unexpected(lead.error());
-    if (!*lead) return {};
-    const auto ended = serve(configuration, guard, (*lead)->records(), store->get(), lead->get());
+    VCP_TRY_ASSIGN(const auto lead, daemon_::stand_by(*store, configuration.server, settings.url,
+                                                      configuration.supervisor));
+    if (!lead) return {};
+    const auto ended = serve(configuration, guard, lead->records(), store.get(), lead.get());
     // If the database failed while the mesh was loading, the next term tries again.
     const bool deposed = ended ? *ended == daemon_::StopReason::lost_leadership
-                               : (*lead)->records().outage().has_value();
+                               : lead->records().outage().has_value();
     if (deposed) continue;
-    if (!ended) return std::unexpected(ended.error());
+    VCP_TRY(ended);
     return {};
   }
 }
 
 Result<> run(const Configuration& configuration) {
   const daemon_::Settings& settings = configuration.settings;
-  if (auto made = daemon_::make_data_dir(settings.data_dir); !made) return made;
-  const auto guard = daemon_::MeshGuard::create(guard_options(settings));
-  if (!guard) return std::unexpected(guard.error());
-  if (daemon_::is_shared(settings)) return share(configuration, **guard);
-  auto store = (*guard)->open_local();
-  if (!store) return std::unexpected(store.error());
-  const auto ended = serve(configuration, **guard, **store, nullptr, nullptr);
-  if (!ended) return std::unexpected(ended.error());
+  VCP_TRY(daemon_::make_data_dir(settings.data_dir));
+  VCP_TRY_ASSIGN(const auto guard, daemon_::MeshGuard::create(guard_options(settings)));
+  if (daemon_::is_shared(settings)) return share(configuration, *guard);
+  VCP_TRY_ASSIGN(auto store, guard->open_local());
+  VCP_TRY(serve(configuration, *guard, *store, nullptr, nullptr));
   return {};
 }
 
 /// Moves the mesh between the data directory and the database.
 Result<> move(const daemon_::Settings& settings) {
-  const auto guard = daemon_::MeshGuard::create(guard_options(settings));
-  if (!guard) return std::unexpected(guard.error());
-  const Result<vcp::Digest> moved = settings.move_in ? daemon_::move_in(**guard, settings.store)
-                                                     : daemon_::move_out(**guard, settings.store);
-  if (!moved) return std::unexpected(moved.error());
-  std::cout << "moved; the digest of all records is " << moved->to_string() << '\n';
+  VCP_TRY_ASSIGN(const auto guard, daemon_::MeshGuard::create(guard_options(settings)));
+  VCP_TRY_ASSIGN(const vcp::Digest moved, settings.move_in
+                                              ? daemon_::move_in(*guard, settings.store)
+                                              : daemon_::move_out(*guard, settings.store));
+  std::cout << "moved; the digest of all records is " << moved.to_string() << '\n';
   return vcp::finish_output(std::cout);
 }
 
@@ -227,9 +218,8 @@ Result<> move(const daemon_::Settings& settings) {
 /// of a renewal.
 Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOptions& witnesses) {
   if (server.tls) {
-    auto certificate = vcp::http::Certificate::load(*server.tls);
-    if (!certificate) return std::unexpected(certificate.error());
-    server.certificate = std::move(*certificate);
+    VCP_TRY_ASSIGN(auto certificate, vcp::http::Certificate::load(*server.tls));
+    server.certificate = std::move(certificate);
   }
   return daemon_::open_witness_clients(witnesses);
 }

@@ -7,6 +7,7 @@
 #include "files/output_file.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/tar.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -26,7 +27,7 @@ class SealedFile {
     const std::size_t writable = held_back_.size() - tar::kSealBytes;
     const std::string_view before = std::string_view(held_back_).substr(0, writable);
     hash_.update(before);
-    if (const Result<> written = file_.write(before); !written) return written;
+    VCP_TRY(file_.write(before));
     held_back_.erase(0, writable);
     return {};
   }
@@ -37,7 +38,7 @@ class SealedFile {
     if (!remark) return fail(Code::io, "the backup is incomplete: the server's log says why");
     Result<> written = file_.write(held_back_);
     if (written) written = file_.finish();
-    if (!written) return std::unexpected(written.error());
+    VCP_TRY(written);
     return std::move(*remark);
   }
 
@@ -50,12 +51,10 @@ class SealedFile {
 Result<Exit> back_up(Session& session, const std::string& path) {
   SealedFile file(path);
   const auto sink = [&file](std::string_view part) { return file.write(part); };
-  const Result<> received =
-      session.download("/backup", sink, kBackupTimeout, std::numeric_limits<std::uint64_t>::max());
-  if (!received) return std::unexpected(received.error());
-  const Result<std::string> remark = file.finish();
-  if (!remark) return std::unexpected(remark.error());
-  if (!remark->empty()) std::cerr << "vcp: " << *remark << '\n';
+  VCP_TRY(
+      session.download("/backup", sink, kBackupTimeout, std::numeric_limits<std::uint64_t>::max()));
+  VCP_TRY_ASSIGN(const std::string remark, file.finish());
+  if (!remark.empty()) std::cerr << "vcp: " << remark << '\n';
   return Exit::success;
 }
 

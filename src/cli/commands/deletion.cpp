@@ -16,6 +16,7 @@
 
 #include "output/print.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -98,10 +99,9 @@ std::string counted(std::uint64_t count, const std::string& noun) {
 /// Summarises the response to a bulk deletion.
 Result<std::string> summarize_deletion(const std::string& response, const std::string& noun) {
   json::Document document;
-  const auto counts = read(document, response);
-  if (!counts) return std::unexpected(counts.error());
-  std::string text = "Deleted " + counted(integer_at(*counts, "deleted"), noun);
-  if (counts->find("bytes")) text += " with " + counted(integer_at(*counts, "bytes"), "byte");
+  VCP_TRY_ASSIGN(const auto counts, read(document, response));
+  std::string text = "Deleted " + counted(integer_at(counts, "deleted"), noun);
+  if (counts.find("bytes")) text += " with " + counted(integer_at(counts, "bytes"), "byte");
   text += ".\n";
   constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kReasons{{
       {"unfinished", "not ended yet"},
@@ -109,7 +109,7 @@ Result<std::string> summarize_deletion(const std::string& response, const std::s
       {"needed", "needed by unfinished tasks"},
   }};
   for (const auto& [member, reason] : kReasons) {
-    const std::uint64_t kept = integer_at(*counts, member);
+    const std::uint64_t kept = integer_at(counts, member);
     if (kept > 0) text.append("Kept " + counted(kept, noun) + ": ").append(reason).append(".\n");
   }
   return text;
@@ -119,9 +119,8 @@ Result<Exit> remove_many(Session& session, const Removal& removal, std::string q
   add_filter(query, removal, "owner");
   const auto response = session.post(removal.path() + "/delete?" + query, {}, {}, kDeletionTimeout);
   if (!response || removal.json) return print_object(response, true);
-  const auto summary = summarize_deletion(*response, removal.noun);
-  if (!summary) return std::unexpected(summary.error());
-  return print(*summary);
+  VCP_TRY_ASSIGN(const auto summary, summarize_deletion(*response, removal.noun));
+  return print(summary);
 }
 
 Result<Exit> remove_one(Session& session, const Removal& removal, const std::string& query = {}) {
@@ -134,12 +133,10 @@ Result<Exit> remove_one(Session& session, const Removal& removal, const std::str
 Result<Exit> remove_blob(Session& session, const Removal& removal) {
   std::string owner = removal.owner;
   if (!removal.has("--owner")) {
-    const auto response = session.get("/whoami");
-    if (!response) return std::unexpected(response.error());
+    VCP_TRY_ASSIGN(const auto response, session.get("/whoami"));
     json::Document document;
-    const auto who = read(document, *response);
-    if (!who) return std::unexpected(who.error());
-    owner = text_at(*who, "owner");
+    VCP_TRY_ASSIGN(const auto who, read(document, response));
+    owner = text_at(who, "owner");
   }
   return remove_one(session, removal, "?owner=" + client::percent_encode(owner));
 }

@@ -10,6 +10,7 @@
 #include "files/files.hpp"
 #include "output/curve.hpp"
 #include "output/print.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -60,27 +61,24 @@ Result<std::string> start(Session& session, const std::string& id, const std::st
 }
 
 Result<Exit> create(Session& session, const FlArguments& arguments) {
-  const auto body = read_json_file(arguments.file, kMaxJobBytes);
-  if (!body) return std::unexpected(body.error());
+  VCP_TRY_ASSIGN(const auto body, read_json_file(arguments.file, kMaxJobBytes));
   std::string model;
   if (!arguments.model.empty()) {
-    auto bytes = read_file(arguments.model, kMaxModelBytes);
-    if (!bytes) return std::unexpected(bytes.error());
-    model = std::move(*bytes);
+    VCP_TRY_ASSIGN(auto bytes, read_file(arguments.model, kMaxModelBytes));
+    model = std::move(bytes);
   }
-  auto job = session.post("/fl/jobs", *body, "application/json");
-  if (!job) return std::unexpected(job.error());
+  auto job = session.post("/fl/jobs", body, "application/json");
+  VCP_TRY(job);
   json::Document document;
-  const auto made = read(document, *job);
-  if (!made) return std::unexpected(made.error());
-  const std::string id = text_at(*made, "job_id");
+  VCP_TRY_ASSIGN(const auto made, read(document, *job));
+  const std::string id = text_at(made, "job_id");
   if (!arguments.model.empty()) {
     auto started = start(session, id, model);
-    if (!started) return std::unexpected(started.error());
-    warn_if_budget_short(*made);
+    VCP_TRY(started);
+    warn_if_budget_short(made);
     return print_member(started, "job_id", arguments.json);
   }
-  warn_if_budget_short(*made);
+  warn_if_budget_short(made);
   return print_member(job, "job_id", arguments.json);
 }
 
@@ -114,27 +112,23 @@ void add_round(const json::Value& round, TrainingView& training) {
 
 /// Fetches the job's state and the rounds that have closed since the last call.
 Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& training) {
-  auto response = session.get(job_path(arguments.id));
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(auto response, session.get(job_path(arguments.id)));
   json::Document document;
-  const auto job = read(document, *response);
-  if (!job) return std::unexpected(job.error());
-  const std::string state = text_at(*job, "state");
-  const std::uint64_t open = integer_at(*job, "round");
-  training.line = text_at(*job, "name") + ": " + state + ", " +
+  VCP_TRY_ASSIGN(const auto job, read(document, response));
+  const std::string state = text_at(job, "state");
+  const std::uint64_t open = integer_at(job, "round");
+  training.line = text_at(job, "name") + ": " + state + ", " +
                   std::to_string(std::max<std::uint64_t>(open, 1) - 1) + " of " +
-                  text_at(*job, "rounds") + " rounds done, " + text_at(*job, "cohort.accepted") +
-                  " of " + text_at(*job, "cohort.target_clients") + " updates";
-  training.reason = text_at(*job, "reason");
+                  text_at(job, "rounds") + " rounds done, " + text_at(job, "cohort.accepted") +
+                  " of " + text_at(job, "cohort.target_clients") + " updates";
+  training.reason = text_at(job, "reason");
   if (!training.reason.empty()) training.line += "\n" + training.reason;
   while (training.closed + 1 < open) {
-    auto text =
-        session.get(job_path(arguments.id) + "/rounds/" + std::to_string(training.closed + 1));
-    if (!text) return std::unexpected(text.error());
+    VCP_TRY_ASSIGN(auto text, session.get(job_path(arguments.id) + "/rounds/" +
+                                          std::to_string(training.closed + 1)));
     json::Document parsed;
-    const auto round = read(parsed, *text);
-    if (!round) return std::unexpected(round.error());
-    add_round(*round, training);
+    VCP_TRY_ASSIGN(const auto round, read(parsed, text));
+    add_round(round, training);
     ++training.closed;
   }
   training.state = state;
@@ -163,16 +157,13 @@ Result<Exit> watch(Session& session, const FlArguments& arguments) {
   wait_when_unreachable(session,
                         "job " + arguments.id + " continues, and vcp is waiting to reconnect");
   while (true) {
-    if (const auto polled = poll_job(session, arguments, training); !polled) {
-      return std::unexpected(polled.error());
-    }
-    if (const auto printed = print(news(training, on_terminal)); !printed) return printed;
+    VCP_TRY(poll_job(session, arguments, training));
+    VCP_TRY(print(news(training, on_terminal)));
     if (training.state == "completed" || training.state == "paused") break;
     training.news.clear();
     std::this_thread::sleep_for(kJobRefresh);
   }
-  const auto printed = print(on_terminal ? "" : training.line + "\n");
-  if (!printed) return printed;
+  VCP_TRY(print(on_terminal ? "" : training.line + "\n"));
   const bool did_all = training.state == "completed" && training.reason.empty();
   return did_all ? Exit::success : Exit::failure;
 }

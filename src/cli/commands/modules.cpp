@@ -10,6 +10,7 @@
 #include "output/print.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -32,10 +33,9 @@ std::string path_of(const ModuleArguments& arguments) {
 
 Result<std::string> upload(Session& session, const std::string& path,
                            const std::string& query = "") {
-  auto bytes = read_file(path, kMaxModuleBytes);
-  if (!bytes) return bytes;
-  bool is_binary = bytes->starts_with(std::string_view("\0asm", 4));
-  return session.post("/modules" + query, *bytes, is_binary ? "application/wasm" : "text/wat");
+  VCP_TRY_ASSIGN(auto bytes, read_file(path, kMaxModuleBytes));
+  bool is_binary = bytes.starts_with(std::string_view("\0asm", 4));
+  return session.post("/modules" + query, bytes, is_binary ? "application/wasm" : "text/wat");
 }
 
 Result<std::string> add(Session& session, const ModuleArguments& arguments) {

@@ -10,6 +10,7 @@
 #include "submit/task_log.hpp"
 #include "submit/waiting.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -64,10 +65,9 @@ Result<Exit> explain(Session& session, const TaskArguments& arguments) {
   auto response = session.get(path_of(arguments) + "/explain");
   if (!response || arguments.json) return print_object(response, arguments.json);
   json::Document document;
-  auto object = read(document, *response);
-  if (!object) return std::unexpected(std::move(object.error()));
-  std::string text = describe(*object, "constraints").render();
-  if (auto constraints = object->find("constraints")) {
+  VCP_TRY_ASSIGN(auto object, read(document, *response));
+  std::string text = describe(object, "constraints").render();
+  if (auto constraints = object.find("constraints")) {
     Table table({"CONSTRAINT", "NODES REMOVED"});
     for (const auto& [name, constraint] : *constraints) {
       table.add({text_at(constraint, "constraint"), text_at(constraint, "nodes_removed")});
@@ -78,9 +78,8 @@ Result<Exit> explain(Session& session, const TaskArguments& arguments) {
 }
 
 Result<Exit> wait(Session& session, const TaskArguments& arguments) {
-  auto task = session.get(path_of(arguments));
-  if (!task) return std::unexpected(task.error());
-  return deliver(session, std::move(*task), arguments.json, arguments.file);
+  VCP_TRY_ASSIGN(auto task, session.get(path_of(arguments)));
+  return deliver(session, std::move(task), arguments.json, arguments.file);
 }
 
 Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) {
@@ -98,13 +97,11 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
                          return {text_at(file, "path"), text_at(file, "size")};
                        }});
   }
-  const auto response = session.get(path_of(arguments));
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response, session.get(path_of(arguments)));
   json::Document document;
-  const auto task = read(document, *response);
-  if (!task) return std::unexpected(task.error());
+  VCP_TRY_ASSIGN(const auto task, read(document, response));
   ResultFolder folder(arguments.file);
-  const Result<> fetched = fetch_files(session, *task, folder);
+  const Result<> fetched = fetch_files(session, task, folder);
   // Keep earlier results, so that the files of several tasks can be collected in one folder.
   return to_exit(fetched ? folder.finish(EarlierResults::keep) : fetched);
 }

@@ -7,6 +7,7 @@
 #include "command.hpp"
 #include "node_columns.hpp"
 #include "proofs/key_reader.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -18,20 +19,16 @@ constexpr std::size_t kMaxNodes = 1000;
 constexpr std::chrono::seconds kTopRefresh{2};
 
 Result<std::string> picture(Session& session) {
-  auto response = session.get("/cluster/stats");
-  if (!response) return response;
+  VCP_TRY_ASSIGN(auto response, session.get("/cluster/stats"));
   json::Document document;
-  auto stats = read(document, *response);
-  if (!stats) return std::unexpected(std::move(stats.error()));
-  auto nodes = session.list("/nodes", kMaxNodes);
-  if (!nodes) return std::unexpected(std::move(nodes.error()));
-  auto table = table_of(*nodes, node_columns());
-  if (!table) return table;
-  return "nodes: " + text_at(*stats, "healthy_nodes") + " healthy of " +
-         text_at(*stats, "total_nodes") + "   tasks: " + text_at(*stats, "pending_tasks") +
-         " pending, " + text_at(*stats, "running_tasks") + " running, " +
-         text_at(*stats, "completed_tasks") + " completed, " + text_at(*stats, "failed_tasks") +
-         " failed\n\n" + *table;
+  VCP_TRY_ASSIGN(auto stats, read(document, response));
+  VCP_TRY_ASSIGN(auto nodes, session.list("/nodes", kMaxNodes));
+  VCP_TRY_ASSIGN(auto table, table_of(nodes, node_columns()));
+  return "nodes: " + text_at(stats, "healthy_nodes") + " healthy of " +
+         text_at(stats, "total_nodes") + "   tasks: " + text_at(stats, "pending_tasks") +
+         " pending, " + text_at(stats, "running_tasks") + " running, " +
+         text_at(stats, "completed_tasks") + " completed, " + text_at(stats, "failed_tasks") +
+         " failed\n\n" + table;
 }
 
 /// Refreshes the overview until the user presses q. Keeps running through a temporary outage.
@@ -43,15 +40,14 @@ Result<Exit> watch(Session& session) {
       return std::unexpected(std::move(text.error()));
     }
     const std::string seen = text ? *text : text.error().message + "\n";
-    if (auto shown = print(screen(seen, "q: quit")); !shown) return shown;
+    VCP_TRY(print(screen(seen, "q: quit")));
     if (keys.next(kTopRefresh) == 'q') return Exit::success;
   }
 }
 
 Result<Exit> print_once(Session& session) {
-  auto text = picture(session);
-  if (!text) return std::unexpected(std::move(text.error()));
-  return print(*text);
+  VCP_TRY_ASSIGN(auto text, picture(session));
+  return print(text);
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -63,10 +64,9 @@ Result<std::string> read_file(const std::string& path, std::size_t max_bytes) {
 }
 
 Result<std::string> read_json_file(const std::string& path, std::size_t max_bytes) {
-  auto bytes = read_file(path, max_bytes);
-  if (!bytes) return bytes;
+  VCP_TRY_ASSIGN(auto bytes, read_file(path, max_bytes));
   std::string converted;
-  return std::string(as_utf8(*bytes, converted));
+  return std::string(as_utf8(bytes, converted));
 }
 
 bool has_standard_input() {

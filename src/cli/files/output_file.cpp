@@ -11,6 +11,8 @@
 #include <system_error>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::cli {
 
 namespace {
@@ -70,13 +72,13 @@ Result<> OutputFile::open() {
 }
 
 Result<> OutputFile::write(std::string_view bytes) {
-  if (auto opened = open(); !opened) return opened;
+  VCP_TRY(open());
   if (!write_fully(descriptor_, bytes)) return failed();
   return {};
 }
 
 Result<> OutputFile::finish() {
-  if (auto opened = open(); !opened) return opened;
+  VCP_TRY(open());
   if (descriptor_ == STDOUT_FILENO) return {};
   if (!unfinished_.empty() && ::fchmod(descriptor_, mode_) != 0) return failed();
   // Without the sync, a power cut could leave an empty file under the new name.
@@ -101,7 +103,7 @@ bool write_fully(int descriptor, std::string_view bytes) {
 
 Result<> write_file(const std::string& path, std::string_view bytes, mode_t mode) {
   OutputFile file(path, mode);
-  if (auto written = file.write(bytes); !written) return written;
+  VCP_TRY(file.write(bytes));
   return file.finish();
 }
 

@@ -9,6 +9,7 @@
 
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/tar.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -41,8 +42,7 @@ class TarExtractor {
 
   Result<> take(std::string_view part) {
     while (!part.empty() && !done()) {
-      const Result<> taken = in_file_ ? take_content(part) : take_header(part);
-      if (!taken) return taken;
+      VCP_TRY(in_file_ ? take_content(part) : take_header(part));
     }
     return {};
   }
@@ -70,7 +70,7 @@ class TarExtractor {
 
   Result<> begin_file() {
     const ListedFile& file = files_[next_];
-    if (Result<> begun = folder_.begin_file(prefix_ + file.path); !begun) return begun;
+    VCP_TRY(folder_.begin_file(prefix_ + file.path));
     in_file_ = true;
     return file.size == 0 ? end_file() : Result<>();
   }
@@ -103,13 +103,12 @@ class TarExtractor {
 
 Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFolder& folder) {
   constexpr std::uint64_t kCopiedBytes = std::uint64_t{1} << 20;
-  if (Result<> begun = folder.begin_file(files.path(index)); !begun) return begun;
+  VCP_TRY(folder.begin_file(files.path(index)));
   std::string part(std::min(kCopiedBytes, files.size(index)), '\0');
   for (std::uint64_t offset = 0; offset < files.size(index);) {
-    const auto count = files.read(index, offset, part);
-    if (!count) return std::unexpected(count.error());
-    if (Result<> written = folder.write({part.data(), *count}); !written) return written;
-    offset += *count;
+    VCP_TRY_ASSIGN(const auto count, files.read(index, offset, part));
+    VCP_TRY(folder.write({part.data(), count}));
+    offset += count;
   }
   return folder.end_file();
 }
@@ -128,23 +127,21 @@ Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& fo
                                    text_at(task, "status") +
                                    ", and files are kept only with --out-mb or --out");
   }
-  auto files = listed_in(task);
-  if (!files) return std::unexpected(files.error());
-  if (files->empty()) return {};
-  TarExtractor extractor(std::move(*files), folder, prefix);
+  VCP_TRY_ASSIGN(auto files, listed_in(task));
+  if (files.empty()) return {};
+  TarExtractor extractor(std::move(files), folder, prefix);
   const std::string target =
       "/tasks/" + client::percent_encode(text_at(task, "task_id")) + "/files.tar";
-  const Result<> received = session.download(
+  VCP_TRY(session.download(
       target, [&extractor](std::string_view part) { return extractor.take(part); },
-      kDownloadTimeout, std::numeric_limits<std::uint64_t>::max());
-  if (!received) return received;
+      kDownloadTimeout, std::numeric_limits<std::uint64_t>::max()));
   return extractor.done() ? Result<>()
                           : fail(Code::io, "the download ended before all files were received");
 }
 
 Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder) {
   for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
-    if (Result<> copied = copy_output(*outcome.files, i, folder); !copied) return copied;
+    VCP_TRY(copy_output(*outcome.files, i, folder));
   }
   const bool worked = outcome.status == wasm::Status::ok;
   return folder.finish(worked ? EarlierResults::remove : EarlierResults::keep);

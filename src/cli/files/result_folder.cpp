@@ -14,6 +14,7 @@
 #include "output/warning.hpp"
 #include "output_file.hpp"
 #include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -63,7 +64,7 @@ Result<> ResultFolder::begin_file(const std::string& path) {
     return fail(Code::invalid,
                 "a file that the program wrote is left out: its path " + std::string(flaw));
   }
-  if (Result<> opened = open(); !opened) return opened;
+  VCP_TRY(open());
   if (written_.empty()) save_record();
   file_path_ = avoid_record_name(path);
   file_hash_ = Sha256();
@@ -104,7 +105,7 @@ Result<> ResultFolder::write_file(const std::string& path, std::string_view byte
 }
 
 Result<> ResultFolder::finish(EarlierResults earlier) {
-  if (Result<> opened = open(); !opened) return opened;
+  VCP_TRY(open());
   const bool had_results = !earlier_.files.empty();
   if (earlier == EarlierResults::remove) remove_earlier("");
   if (had_results || !written_.empty()) save_record();
@@ -125,7 +126,7 @@ Result<> ResultFolder::finish(EarlierResults earlier) {
 
 Result<> ResultFolder::open() {
   if (root_) return {};
-  if (Result<> made = make_folder(path_); !made) return made;
+  VCP_TRY(make_folder(path_));
   // The user named the folder itself, so it may be a link.
   root_ = OwnedDescriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!root_) return failed();

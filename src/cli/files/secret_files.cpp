@@ -15,6 +15,7 @@
 #include "output_file.hpp"
 #include "proofs/file_kinds.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -122,12 +123,11 @@ Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
     if (would_lose_salt(stem + file.ending, file.bytes)) salted.push_back(file.ending);
   }
   if (!salted.empty()) {
-    const auto kept = set_aside(stem, files);
-    if (!kept) return std::unexpected(kept.error());
+    VCP_TRY_ASSIGN(const auto kept, set_aside(stem, files));
     for (const std::string& ending : salted) {
       // This fails for a file owned by another user, which then keeps its mode.
-      static_cast<void>(restrict_to_owner(*kept + ending));
-      std::cerr << "vcp: the earlier salt is kept in " << *kept << ending << '\n';
+      static_cast<void>(restrict_to_owner(kept + ending));
+      std::cerr << "vcp: the earlier salt is kept in " << kept << ending << '\n';
     }
   }
   Result<> written = write_secret(stem + secret.ending, secret.bytes);

@@ -5,6 +5,7 @@
 
 #include "files/output_file.hpp"
 #include "vcp/base/system/output.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
@@ -27,9 +28,8 @@ Result<std::string> table_of(const std::vector<std::string>& items, const Column
   Table table(columns.header);
   for (const std::string& item : items) {
     json::Document document;
-    auto object = read(document, item);
-    if (!object) return std::unexpected(std::move(object.error()));
-    table.add(columns.row(*object));
+    VCP_TRY_ASSIGN(auto object, read(document, item));
+    table.add(columns.row(object));
   }
   return table.render();
 }
@@ -52,7 +52,7 @@ void add_list(CLI::App& group, const std::string& help, Commands& commands,
 }
 
 Result<Exit> print(std::string_view text) {
-  if (auto written = finish_output(std::cout); !written) return std::unexpected(written.error());
+  VCP_TRY(finish_output(std::cout));
   OutputFile output("-");  // Unlike a stream, this reports why a write failed.
   return to_exit(output.write(text));
 }
@@ -67,30 +67,26 @@ Result<Exit> save(Session& session, std::string target, const std::string& path)
 
 Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
                         const Columns& columns) {
-  auto items = session.list(target, arguments.limit);
-  if (!items) return std::unexpected(std::move(items.error()));
-  if (arguments.json) return print(items_json(*items) + "\n");
-  auto table = table_of(*items, columns);
-  if (!table) return std::unexpected(std::move(table.error()));
-  return print(*table);
+  VCP_TRY_ASSIGN(auto items, session.list(target, arguments.limit));
+  if (arguments.json) return print(items_json(items) + "\n");
+  VCP_TRY_ASSIGN(auto table, table_of(items, columns));
+  return print(table);
 }
 
 Result<Exit> print_object(const Result<std::string>& response, bool as_json) {
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY(response);
   if (as_json) return print(*response + "\n");
   json::Document document;
-  auto object = read(document, *response);
-  if (!object) return std::unexpected(std::move(object.error()));
-  return print(describe(*object, "output").render());  // The output is long and in base64.
+  VCP_TRY_ASSIGN(auto object, read(document, *response));
+  return print(describe(object, "output").render());  // The output is long and in base64.
 }
 
 Result<Exit> print_member(const Result<std::string>& response, std::string_view member,
                           bool as_json) {
   if (!response || as_json) return print_object(response, as_json);
   json::Document document;
-  auto object = read(document, *response);
-  if (!object) return std::unexpected(std::move(object.error()));
-  const std::string text = text_at(*object, member);
+  VCP_TRY_ASSIGN(auto object, read(document, *response));
+  const std::string text = text_at(object, member);
   auto printed = print(text + "\n");
   // The resource has been created regardless, so the user needs its id.
   if (!printed && member.ends_with("_id")) printed.error().message += "; its id is " + text;
@@ -98,7 +94,7 @@ Result<Exit> print_member(const Result<std::string>& response, std::string_view 
 }
 
 Result<Exit> to_exit(Result<> done) {
-  if (!done) return std::unexpected(std::move(done.error()));
+  VCP_TRY(done);
   return Exit::success;
 }
 

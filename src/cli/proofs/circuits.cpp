@@ -8,6 +8,7 @@
 #include "output/print.hpp"
 #include "setup.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/zk/files.hpp"
@@ -31,13 +32,10 @@ struct CircuitArguments {
 
 /// Uploads a verification key. Validates it locally first, so that an unsafe key is never sent.
 Result<std::string> upload_key(Session& session, const std::string& path) {
-  const auto key = read_file(path, kMaxVerifyingKeyBytes);
-  if (!key) return key;
-  auto verifiers = zk::ReceiptVerifiers::make();
-  if (!verifiers) return std::unexpected(std::move(verifiers.error()));
-  const auto body = zk::circuit_body(*key, std::move(*verifiers));
-  if (!body) return body;
-  return session.post("/circuits", *body, "application/json");
+  VCP_TRY_ASSIGN(const auto key, read_file(path, kMaxVerifyingKeyBytes));
+  VCP_TRY_ASSIGN(auto verifiers, zk::ReceiptVerifiers::make());
+  VCP_TRY_ASSIGN(const auto body, zk::circuit_body(key, std::move(verifiers)));
+  return session.post("/circuits", body, "application/json");
 }
 
 /// Uploads one of a circuit's files. Does nothing if `path` is empty.
@@ -45,10 +43,9 @@ Result<> upload_circuit_file(Session& session, const std::string& id, std::strin
                              const std::string& path,
                              std::string_view media_type = "application/octet-stream") {
   if (path.empty()) return {};
-  const auto bytes = read_file(path, kMaxProvingKeyBytes);
-  if (!bytes) return std::unexpected(bytes.error());
+  VCP_TRY_ASSIGN(const auto bytes, read_file(path, kMaxProvingKeyBytes));
   const auto given = session.put(
-      "/circuits/" + client::percent_encode(id) + "/" + std::string(kind), *bytes, media_type);
+      "/circuits/" + client::percent_encode(id) + "/" + std::string(kind), bytes, media_type);
   if (given) return {};
   return fail(given.error().code, path + ": " + given.error().message);
 }
@@ -60,13 +57,12 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
                  {"--witness-generator", arguments.witness_generator, FileKind::wasm},
                  {"--manifest", arguments.manifest, FileKind::manifest}}};
   // Check the files first: a witness or a salt given by mistake must not reach the server.
-  if (const Result<> good = files.check_inputs(); !good) return std::unexpected(good.error());
+  VCP_TRY(files.check_inputs());
   const auto circuit = upload_key(session, arguments.key);
-  if (!circuit) return std::unexpected(circuit.error());
+  VCP_TRY(circuit);
   json::Document document;
-  const auto made = read(document, *circuit);
-  if (!made) return std::unexpected(made.error());
-  const std::string id = text_at(*made, "circuit_id");
+  VCP_TRY_ASSIGN(const auto made, read(document, *circuit));
+  const std::string id = text_at(made, "circuit_id");
   // When replacing, the generator goes first, because the key is checked against the server's.
   const std::string& generator = arguments.witness_generator;
   Result<> given;
@@ -77,7 +73,7 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
     given = upload_circuit_file(session, id, "witness-generator", generator);
   if (given)
     given = upload_circuit_file(session, id, "manifest", arguments.manifest, "application/json");
-  if (!given) return std::unexpected(given.error());
+  VCP_TRY(given);
   return print_member(circuit, "circuit_id", arguments.json);
 }
 

@@ -12,6 +12,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
 namespace vcp::cli {
@@ -61,9 +62,8 @@ Result<CallText> read_committed_call(const wasm2r1cs::ProvedFunction& function,
   if (arguments.input.empty()) {
     return fail(Code::invalid, "the circuit's function takes bytes: give --input FILE");
   }
-  const auto bytes = read_file(arguments.input, kMaxInlineInputBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  return CallText{.input = *bytes};
+  VCP_TRY_ASSIGN(const auto bytes, read_file(arguments.input, kMaxInlineInputBytes));
+  return CallText{.input = bytes};
 }
 
 /// Saves the opening in the format of GET /tasks/{id}/opening.
@@ -83,28 +83,22 @@ Result<Exit> commit_to_arguments(const CommitArguments& arguments) {
   if (arguments.out.empty() && !arguments.salt.are_given()) {
     return usage_error("give --out FILE to keep a new salt, or --salt or --salt-file to use yours");
   }
-  const auto manifest = read_manifest_file(arguments.manifest);
-  if (!manifest) return std::unexpected(manifest.error());
-  if (manifest->function.private_arguments.empty()) {
+  VCP_TRY_ASSIGN(const auto manifest, read_manifest_file(arguments.manifest));
+  if (manifest.function.private_arguments.empty()) {
     return fail(Code::invalid, "the circuit has no private arguments: compile it with --private");
   }
-  const wasm2r1cs::ProvedFunction& function = manifest->function;
-  const auto given = read_given_salt(arguments.salt, function);
-  if (!given) return std::unexpected(given.error());
-  const auto text = read_committed_call(function, arguments, *given);
-  if (!text) return std::unexpected(text.error());
-  const auto call =
-      wasm2r1cs::Call::read(function, fill_public_arguments(function, text->args), text->input);
-  if (!call) return std::unexpected(call.error());
+  const wasm2r1cs::ProvedFunction& function = manifest.function;
+  VCP_TRY_ASSIGN(const auto given, read_given_salt(arguments.salt, function));
+  VCP_TRY_ASSIGN(const auto text, read_committed_call(function, arguments, given));
+  VCP_TRY_ASSIGN(
+      const auto call,
+      wasm2r1cs::Call::read(function, fill_public_arguments(function, text.args), text.input));
   SystemRandom random;
-  const Result<zk::Fr> salt =
-      *given ? check_salt(**given, function, *call) : wasm2r1cs::random_salt(random);
-  if (!salt) return std::unexpected(salt.error());
-  const std::string commitment = call->commitment(*salt).value().to_decimal();
-  const Result<> saved = arguments.out.empty()
-                             ? Result<>()
-                             : save_opening(arguments.out, commitment, *salt, text->args);
-  if (!saved) return std::unexpected(saved.error());
+  VCP_TRY_ASSIGN(const zk::Fr salt,
+                 given ? check_salt(*given, function, call) : wasm2r1cs::random_salt(random));
+  const std::string commitment = call.commitment(salt).value().to_decimal();
+  VCP_TRY(arguments.out.empty() ? Result<>()
+                                : save_opening(arguments.out, commitment, salt, text.args));
   return print(commitment + "\n");
 }
 
@@ -135,20 +129,18 @@ void declare_salt(CLI::App& verb, SaltArguments& arguments) {
 }
 
 Result<Manifest> read_manifest_file(const std::string& path) {
-  auto text = read_json_file(path, kMaxManifestBytes);
-  if (!text) return std::unexpected(text.error());
-  auto function = wasm2r1cs::read_manifest(*text);
+  VCP_TRY_ASSIGN(auto text, read_json_file(path, kMaxManifestBytes));
+  auto function = wasm2r1cs::read_manifest(text);
   if (!function) return fail(Code::invalid, path + ": " + function.error().message);
-  return Manifest{.text = std::move(*text), .function = std::move(*function)};
+  return Manifest{.text = std::move(text), .function = std::move(*function)};
 }
 
 Result<ExpectedCommitment> ExpectedCommitment::read(std::string_view number,
                                                     const std::string& manifest_path) {
   const auto commitment = wasm2r1cs::read_field_element(number);
   if (!commitment) return fail(Code::invalid, "--commitment " + commitment.error().message);
-  const auto manifest = read_manifest_file(manifest_path);
-  if (!manifest) return std::unexpected(manifest.error());
-  const auto index = wasm2r1cs::commitment_signal(manifest->function);
+  VCP_TRY_ASSIGN(const auto manifest, read_manifest_file(manifest_path));
+  const auto index = wasm2r1cs::commitment_signal(manifest.function);
   if (!index) {
     return fail(Code::invalid,
                 manifest_path + ": the circuit has no private arguments, and so no commitment");
@@ -156,7 +148,7 @@ Result<ExpectedCommitment> ExpectedCommitment::read(std::string_view number,
   ExpectedCommitment expected;
   expected.commitment_ = commitment->to_decimal();
   expected.index_ = *index;
-  expected.signals_ = manifest->function.public_signals();
+  expected.signals_ = manifest.function.public_signals();
   return expected;
 }
 

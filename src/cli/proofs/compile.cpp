@@ -9,6 +9,7 @@
 #include "files/output_file.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/module_info.hpp"
 #include "vcp/wasm2r1cs/compile.hpp"
 
@@ -29,23 +30,20 @@ Result<Exit> compile(const CompileArguments& arguments) {
       .outputs = {{"NAME.r1cs", out + ".r1cs", FileKind::r1cs},
                   {"NAME.witness.wasm", out + ".witness.wasm", FileKind::wasm},
                   {"NAME.json", out + ".json", FileKind::manifest}}};
-  if (const Result<> free = files.check_outputs(); !free) return std::unexpected(free.error());
+  VCP_TRY(files.check_outputs());
   // This executable can act as the compiler, because its main() calls CompilerProgram::enter().
   const wasm::Compiler compiler(wasm::CompilerProgram::at("/proc/self/exe"));
   auto binary = read_file(arguments.module, wasm::ShapeLimits{}.module_bytes);
   if (binary && !wasm::is_binary(*binary)) binary = compiler.wat_to_wasm(*binary);
-  if (!binary) return std::unexpected(std::move(binary.error()));
-  const auto made = wasm2r1cs::compile(*binary, arguments.options, compiler);
-  if (!made) return std::unexpected(made.error());
+  VCP_TRY(binary);
+  VCP_TRY_ASSIGN(const auto made, wasm2r1cs::compile(*binary, arguments.options, compiler));
   for (const auto& [ending, bytes] :
-       {std::pair(".r1cs", &made->r1cs), std::pair(".witness.wasm", &made->witness_generator),
-        std::pair(".json", &made->manifest)}) {
-    if (auto written = write_file(out + ending, *bytes, 0666); !written) {
-      return std::unexpected(std::move(written.error()));
-    }
+       {std::pair(".r1cs", &made.r1cs), std::pair(".witness.wasm", &made.witness_generator),
+        std::pair(".json", &made.manifest)}) {
+    VCP_TRY(write_file(out + ending, *bytes, 0666));
   }
-  for (const std::string& warning : made->warnings) print_warning(warning);
-  return print(std::to_string(made->constraints) + " constraints\n");
+  for (const std::string& warning : made.warnings) print_warning(warning);
+  return print(std::to_string(made.constraints) + " constraints\n");
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "proving.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/zk/files.hpp"
 
@@ -86,41 +87,35 @@ using SharedVerifiers = std::shared_ptr<const zk::ReceiptVerifiers>;
 
 Result<Exit> verify_many(const ProofArguments& arguments, std::string_view key,
                          const SharedVerifiers& verifiers) {
-  const auto proofs = read_file(arguments.batch, kMaxFileBytes);
-  if (!proofs) return std::unexpected(proofs.error());
+  VCP_TRY_ASSIGN(const auto proofs, read_file(arguments.batch, kMaxFileBytes));
   SystemRandom random;
-  const auto outcomes = zk::verify_batch_file(key, *proofs, verifiers, random);
-  if (!outcomes) return std::unexpected(outcomes.error());
-  return print_outcomes(*outcomes, arguments.json);
+  VCP_TRY_ASSIGN(const auto outcomes, zk::verify_batch_file(key, proofs, verifiers, random));
+  return print_outcomes(outcomes, arguments.json);
 }
 
 Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
                         const SharedVerifiers& verifiers) {
   std::optional<ExpectedCommitment> expected;
   if (arguments.commitment) {
-    auto given = ExpectedCommitment::read(*arguments.commitment, arguments.manifest);
-    if (!given) return std::unexpected(given.error());
-    expected = std::move(*given);
+    VCP_TRY_ASSIGN(auto given, ExpectedCommitment::read(*arguments.commitment, arguments.manifest));
+    expected = std::move(given);
   }
-  const auto proof = read_file(arguments.proof, kMaxFileBytes);
-  if (!proof) return std::unexpected(proof.error());
-  const auto statement = read_file(arguments.statement, kMaxFileBytes);
-  if (!statement) return std::unexpected(statement.error());
-  auto outcome =
-      zk::verify_files({.key = key, .proof = *proof, .statement = *statement}, verifiers);
+  VCP_TRY_ASSIGN(const auto proof, read_file(arguments.proof, kMaxFileBytes));
+  VCP_TRY_ASSIGN(const auto statement, read_file(arguments.statement, kMaxFileBytes));
+  auto outcome = zk::verify_files({.key = key, .proof = proof, .statement = statement}, verifiers);
   if (!outcome || !outcome->valid) {
     // A seal and a journal cannot be told apart by their content, so try the other order. Even if
     // that verifies, fail: the user would then read the public signals from the wrong file.
     const auto swapped =
-        zk::verify_files({.key = key, .proof = *statement, .statement = *proof}, verifiers);
+        zk::verify_files({.key = key, .proof = statement, .statement = proof}, verifiers);
     if (swapped && swapped->valid) {
       return fail(Code::invalid, "PROOF and PUBLIC are swapped: " + arguments.statement +
                                      " is the proof, and goes before " + arguments.proof);
     }
   }
-  if (!outcome) return std::unexpected(outcome.error());
+  VCP_TRY(outcome);
   if (outcome->valid && expected) {
-    outcome->reason = expected->find_flaw(*statement);
+    outcome->reason = expected->find_flaw(statement);
     outcome->valid = outcome->reason.empty();
     if (outcome->valid) {
       std::cerr << "vcp: note: the key decides which program was proved, and is not compared with "
@@ -143,10 +138,8 @@ Result<Exit> verify_proof(const ProofArguments& arguments) {
                                        {"--batch", arguments.batch, FileKind::batch},
                                        {"--manifest", arguments.manifest, FileKind::manifest}}};
   const auto verdict = files.run([&]() -> Result<Exit> {
-    const auto key = read_file(arguments.key, kMaxFileBytes);
-    if (!key) return std::unexpected(key.error());
-    return batch ? verify_many(arguments, *key, *verifiers)
-                 : verify_one(arguments, *key, *verifiers);
+    VCP_TRY_ASSIGN(const auto key, read_file(arguments.key, kMaxFileBytes));
+    return batch ? verify_many(arguments, key, *verifiers) : verify_one(arguments, key, *verifiers);
   });
   return verdict ? *verdict : unreadable(verdict.error());
 }
@@ -159,25 +152,22 @@ struct GetArguments {
 
 /// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
 Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
-  const auto response = session.get("/tasks/" + arguments.task);
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response, session.get("/tasks/" + arguments.task));
   json::Document document;
-  const auto task = read(document, *response);
-  if (!task) return std::unexpected(task.error());
-  const std::string id = text_at(*task, "proof_id");
+  VCP_TRY_ASSIGN(const auto task, read(document, response));
+  const std::string id = text_at(task, "proof_id");
   if (id.empty()) return fail(Code::not_found, "task " + arguments.task + " has no proof");
   const auto evidence = session.get("/proofs/" + id);
   if (!evidence || (arguments.proof.empty() && arguments.statement.empty())) {
     return print_object(evidence, true);
   }
   json::Document parsed;
-  const auto proof = read(parsed, *evidence);
-  if (!proof) return std::unexpected(proof.error());
+  VCP_TRY_ASSIGN(const auto proof, read(parsed, *evidence));
   Result<> written;
   if (!arguments.proof.empty()) {
-    written = write_file(arguments.proof, text_at(*proof, "proof"), 0666);
+    written = write_file(arguments.proof, text_at(proof, "proof"), 0666);
   }
-  const std::string signals = text_at(*proof, "public_signals");
+  const std::string signals = text_at(proof, "public_signals");
   if (!written || arguments.statement.empty()) return to_exit(std::move(written));
   if (!signals.empty()) return to_exit(write_file(arguments.statement, signals, 0666));
   // A zkVM proof has no public signals: its statement is the task's output.

@@ -19,6 +19,7 @@
 #include "vcp/base/check.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/model/protocol/node.hpp"
 #include "vcp/terminal/fields.hpp"
@@ -41,31 +42,27 @@ std::string with_salt(std::string body, const std::optional<Fr>& salt) {
 
 /// Submits a task, and returns it once it has completed.
 Result<std::string> run_proved(Session& session, const std::string& body, const std::string& name) {
-  const auto made = session.post("/tasks", body, "application/json");
-  if (!made) return made;
-  auto ended = wait_for_end(session, *made);
-  if (!ended) return ended;
+  VCP_TRY_ASSIGN(const auto made, session.post("/tasks", body, "application/json"));
+  auto ended = wait_for_end(session, made);
+  VCP_TRY(ended);
   json::Document document;
-  const auto task = read(document, *ended);
-  if (!task) return std::unexpected(task.error());
-  if (text_at(*task, "status") == "completed") return ended;
-  std::string detail = text_at(*task, "failure.detail");
+  VCP_TRY_ASSIGN(const auto task, read(document, *ended));
+  if (text_at(task, "status") == "completed") return ended;
+  std::string detail = text_at(task, "failure.detail");
   // A compiled generator never produces a witness that its circuit rejects, so the key is wrong.
   if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
   return fail(Code::invalid,
-              "task " + text_at(*task, "task_id") + " " + text_at(*task, "status") + ": " + detail);
+              "task " + text_at(task, "task_id") + " " + text_at(task, "status") + ": " + detail);
 }
 
 /// Fetches the salt of the task's commitment. Returns zero if there are no private arguments.
 Result<Fr> fetch_salt(Session& session, const wasm2r1cs::ProvedFunction& function,
                       const std::string& task_id) {
   if (function.private_arguments.empty()) return Fr();
-  const auto opening = session.get("/tasks/" + task_id + "/opening");
-  if (!opening) return std::unexpected(opening.error());
+  VCP_TRY_ASSIGN(const auto opening, session.get("/tasks/" + task_id + "/opening"));
   json::Document document;
-  const auto members = read(document, *opening);
-  if (!members) return std::unexpected(members.error());
-  const auto salt = Fr::from_decimal(text_at(*members, "salt"));
+  VCP_TRY_ASSIGN(const auto members, read(document, opening));
+  const auto salt = Fr::from_decimal(text_at(members, "salt"));
   if (!salt) return fail(Code::malformed, "the server's response has no salt");
   return *salt;
 }
@@ -76,13 +73,12 @@ Result<> check_proof(const std::string& key, const json::Value& proof,
   const auto signals = proof.find("public_signals");
   const auto points = proof.find("proof");
   if (!signals || !points) return fail(Code::malformed, "the server's response has no proof");
-  auto verifiers = zk::ReceiptVerifiers::make();
-  if (!verifiers) return std::unexpected(std::move(verifiers.error()));
-  const auto outcome =
+  VCP_TRY_ASSIGN(auto verifiers, zk::ReceiptVerifiers::make());
+  VCP_TRY_ASSIGN(
+      const auto outcome,
       zk::verify_files({.key = key, .proof = points->source(), .statement = signals->source()},
-                       std::move(*verifiers));
-  if (!outcome) return std::unexpected(outcome.error());
-  if (!outcome->valid) return fail(Code::invalid, "the proof is invalid: " + outcome->reason);
+                       std::move(verifiers)));
+  if (!outcome.valid) return fail(Code::invalid, "the proof is invalid: " + outcome.reason);
   std::vector<std::string> found;
   for (const auto& item : *signals) found.push_back(item.value.as_string().value_or(""));
   if (std::ranges::equal(found, expected, {}, {}, &Fr::to_decimal)) return {};
@@ -126,18 +122,16 @@ Result<> check_circuit_name(const std::string& name, const std::string& input,
 Result<std::optional<Fr>> choose_salt(const SaltArguments& arguments,
                                       const wasm2r1cs::ProvedFunction& function,
                                       const wasm2r1cs::Call& call) {
-  const auto given = read_given_salt(arguments, function);
-  if (!given) return std::unexpected(given.error());
-  if (!*given) return std::nullopt;
-  const auto salt = check_salt(**given, function, call);
-  if (!salt) return std::unexpected(salt.error());
-  if ((*given)->is_bare()) {
-    print_warning((*given)->source +
+  VCP_TRY_ASSIGN(const auto given, read_given_salt(arguments, function));
+  if (!given) return std::nullopt;
+  VCP_TRY_ASSIGN(const auto salt, check_salt(*given, function, call));
+  if (given->is_bare()) {
+    print_warning(given->source +
                   " cannot be checked. It must be the secret salt, not the "
                   "public commitment, which will be " +
-                  call.commitment(*salt).value().to_decimal());
+                  call.commitment(salt).value().to_decimal());
   }
-  return *salt;
+  return salt;
 }
 
 /// Returns all input signals of a call, as a witness generator reads them.
@@ -162,24 +156,19 @@ struct CallToProve {
 Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const json::Value& task) {
   const auto output = from_base64(text_at(task, "result.output"));
   if (!output) return fail(Code::malformed, "the server's response has no valid output");
-  const Result<Fr> salt =
-      asked.salt ? *asked.salt : fetch_salt(session, asked.function, text_at(task, "task_id"));
-  if (!salt) return std::unexpected(salt.error());
-  const auto expected = asked.call.public_signals(asked.call.commitment(*salt), *output);
-  if (!expected) return std::unexpected(expected.error());
+  VCP_TRY_ASSIGN(
+      const Fr salt,
+      asked.salt ? *asked.salt : fetch_salt(session, asked.function, text_at(task, "task_id")));
+  VCP_TRY_ASSIGN(const auto expected,
+                 asked.call.public_signals(asked.call.commitment(salt), *output));
 
-  const auto response = session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id")));
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response,
+                 session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id"))));
   json::Document document;
-  const auto proof = read(document, *response);
-  if (!proof) return std::unexpected(proof.error());
-  if (auto good = check_proof(asked.key, *proof, *expected); !good) {
-    return std::unexpected(good.error());
-  }
-  const std::string inputs = all_signals(asked.function, asked.call, asked.input, *salt);
-  if (auto saved = save_files(asked.name, asked.key, *proof, inputs); !saved) {
-    return std::unexpected(std::move(saved.error()));
-  }
+  VCP_TRY_ASSIGN(const auto proof, read(document, response));
+  VCP_TRY(check_proof(asked.key, proof, expected));
+  const std::string inputs = all_signals(asked.function, asked.call, asked.input, salt);
+  VCP_TRY(save_files(asked.name, asked.key, proof, inputs));
   std::cerr << "vcp: proved by task " << plain_text(text_at(task, "task_id")) << '\n';
   return print(asked.function.takes_bytes ? *output : *output + "\n");
 }
@@ -188,42 +177,31 @@ Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const js
 
 Result<Exit> submit_proved(Session& session, Submission submission, const std::string& module_id,
                            const Input& input, const std::string& name, const SaltArguments& salt) {
-  if (auto good = check_circuit_name(name, submission.input, salt.file.value_or("")); !good) {
-    return std::unexpected(good.error());
-  }
-  const auto manifest = read_manifest_file(name + ".json");
-  if (!manifest) return std::unexpected(manifest.error());
-  const wasm2r1cs::ProvedFunction& function = manifest->function;
+  VCP_TRY(check_circuit_name(name, submission.input, salt.file.value_or("")));
+  VCP_TRY_ASSIGN(const auto manifest, read_manifest_file(name + ".json"));
+  const wasm2r1cs::ProvedFunction& function = manifest.function;
   if (!input.blob_id.empty()) return fail(Code::invalid, "the input is too long to be proved");
   const std::string bytes = input.bytes.value_or(submission.inputs);
-  const auto call = wasm2r1cs::Call::read(function, submission.args, bytes);
-  if (!call) return std::unexpected(call.error());
-  const auto given = choose_salt(salt, function, *call);
-  if (!given) return std::unexpected(given.error());
-  const auto zkey = read_file(name + ".zkey", kMaxProvingKeyBytes);
-  if (!zkey) return std::unexpected(zkey.error());
-  const auto key = zk::export_key(*zkey);
+  VCP_TRY_ASSIGN(const auto call, wasm2r1cs::Call::read(function, submission.args, bytes));
+  VCP_TRY_ASSIGN(const auto given, choose_salt(salt, function, call));
+  VCP_TRY_ASSIGN(const auto zkey, read_file(name + ".zkey", kMaxProvingKeyBytes));
+  const auto key = zk::export_key(zkey);
   if (!key) return fail(key.error().code, name + ".zkey: " + key.error().message);
-  const auto circuit =
-      register_circuit(session, {.name = name, .manifest = *manifest, .zkey = *zkey, .key = *key},
-                       all_signals(function, *call, bytes, Fr()));
-  if (!circuit) return std::unexpected(circuit.error());
+  VCP_TRY_ASSIGN(
+      const auto circuit,
+      register_circuit(session, {.name = name, .manifest = manifest, .zkey = zkey, .key = *key},
+                       all_signals(function, call, bytes, Fr())));
 
-  submission.proved_under = *circuit;
+  submission.proved_under = circuit;
   submission.keeps_private = !function.private_arguments.empty();
-  const auto ended =
-      run_proved(session, with_salt(submission_body(submission, module_id, input), *given), name);
-  if (!ended) return std::unexpected(ended.error());
+  VCP_TRY_ASSIGN(
+      const auto ended,
+      run_proved(session, with_salt(submission_body(submission, module_id, input), given), name));
   json::Document document;
-  const auto task = read(document, *ended);
-  if (!task) return std::unexpected(task.error());
-  const CallToProve asked{.name = name,
-                          .function = function,
-                          .call = *call,
-                          .input = bytes,
-                          .key = *key,
-                          .salt = *given};
-  return deliver_proved(session, asked, *task);
+  VCP_TRY_ASSIGN(const auto task, read(document, ended));
+  const CallToProve asked{
+      .name = name, .function = function, .call = call, .input = bytes, .key = *key, .salt = given};
+  return deliver_proved(session, asked, task);
 }
 
 }  // namespace vcp::cli

@@ -17,6 +17,7 @@
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/circom/witness.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/zk/prover.hpp"
@@ -39,23 +40,16 @@ struct ProveArguments {
 };
 
 Result<Exit> prove(const ProveArguments& arguments) {
-  const auto cache = cache_directory();
-  if (!cache) return std::unexpected(cache.error());
-  const auto wtns = read_file(arguments.wtns, kMaxWitnessBytes);
-  if (!wtns) return std::unexpected(wtns.error());
+  VCP_TRY_ASSIGN(const auto cache, cache_directory());
+  VCP_TRY_ASSIGN(const auto wtns, read_file(arguments.wtns, kMaxWitnessBytes));
   SystemRandom random;
-  const auto prover = zk::Prover::open(arguments.zkey, *cache / "zkeys", arguments.threads, random);
-  if (!prover) return std::unexpected(prover.error());
-  const auto proven = prover->prove(*wtns, arguments.threads, random);
-  if (!proven) return std::unexpected(proven.error());
-  const std::string signals = zk::to_snarkjs_json(proven->signals);
-  if (auto written = write_file(arguments.statement, signals, 0666); !written) {
-    return std::unexpected(std::move(written.error()));
-  }
-  const std::string proof = zk::to_snarkjs_json(proven->proof);
-  if (auto written = write_file(arguments.proof, proof, 0666); !written) {
-    return std::unexpected(std::move(written.error()));
-  }
+  VCP_TRY_ASSIGN(const auto prover,
+                 zk::Prover::open(arguments.zkey, cache / "zkeys", arguments.threads, random));
+  VCP_TRY_ASSIGN(const auto proven, prover.prove(wtns, arguments.threads, random));
+  const std::string signals = zk::to_snarkjs_json(proven.signals);
+  VCP_TRY(write_file(arguments.statement, signals, 0666));
+  const std::string proof = zk::to_snarkjs_json(proven.proof);
+  VCP_TRY(write_file(arguments.proof, proof, 0666));
   return Exit::success;
 }
 
@@ -79,44 +73,35 @@ struct WitnessArguments {
 /// Compiles a witness calculator to machine code, or loads it from the cache.
 Result<std::shared_ptr<const wasm::CompiledModule>> load_calculator(
     const std::string& path, const wasm::CompilerProgram& program) {
-  const auto cache = cache_directory();
-  if (!cache) return std::unexpected(cache.error());
-  const auto binary = read_file(path, wasm::ShapeLimits{}.module_bytes);
-  if (!binary) return std::unexpected(binary.error());
-  if (const auto info = circom::inspect_calculator(*binary); !info) {
+  VCP_TRY_ASSIGN(const auto cache, cache_directory());
+  VCP_TRY_ASSIGN(const auto binary, read_file(path, wasm::ShapeLimits{}.module_bytes));
+  if (const auto info = circom::inspect_calculator(binary); !info) {
     return fail(info.error().code, path + ": " + info.error().message);
   }
-  auto engine = wasm::Engine::create();
-  if (!engine) return std::unexpected(std::move(engine.error()));
-  auto modules =
-      wasm::ModuleCache::open(*engine, wasm::Compiler(program),
-                              {.directory = *cache / "calculators", .host = circom::imports()});
-  if (!modules) return std::unexpected(std::move(modules.error()));
-  return modules->get(sha256(*binary), *binary);
+  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(engine, wasm::Compiler(program),
+                                                       {.directory = cache / "calculators",
+                                                        .host = circom::imports()}));
+  return modules.get(sha256(binary), binary);
 }
 
 Result<circom::Witness> run_calculator(const WitnessArguments& arguments, std::string_view inputs,
                                        const wasm::CompilerProgram& program) {
-  const auto calculator = load_calculator(arguments.calculator, program);
-  if (!calculator) return std::unexpected(calculator.error());
+  VCP_TRY_ASSIGN(const auto calculator, load_calculator(arguments.calculator, program));
   const wasm::CallLimits limits{.gas = UINT64_MAX,
                                 .memory_bytes = arguments.memory_mb << 20,
                                 .output_bytes = kMaxWitnessBytes,
                                 .time = std::chrono::seconds(arguments.seconds)};
-  return circom::calculate_witness(**calculator, inputs, limits);
+  return circom::calculate_witness(*calculator, inputs, limits);
 }
 
 Result<Exit> calculate(const WitnessArguments& arguments, const wasm::CompilerProgram& program) {
-  const auto inputs = read_file(arguments.inputs, kMaxSignalsBytes);
-  if (!inputs) return std::unexpected(inputs.error());
-  const auto witness = run_calculator(arguments, *inputs, program);
-  if (!witness) return std::unexpected(witness.error());
-  warn_if_weak_salt(*inputs);
+  VCP_TRY_ASSIGN(const auto inputs, read_file(arguments.inputs, kMaxSignalsBytes));
+  VCP_TRY_ASSIGN(const auto witness, run_calculator(arguments, inputs, program));
+  warn_if_weak_salt(inputs);
   std::cerr << with_cut_shown(
-      {.text = witness->log, .cut_at = witness->log_cut_at, .omitted = witness->log_omitted});
-  if (auto written = write_secret(arguments.wtns, witness->wtns); !written) {
-    return std::unexpected(std::move(written.error()));
-  }
+      {.text = witness.log, .cut_at = witness.log_cut_at, .omitted = witness.log_omitted});
+  VCP_TRY(write_secret(arguments.wtns, witness.wtns));
   return Exit::success;
 }
 
@@ -168,15 +153,13 @@ Result<bool> can_prove(const std::string& calculator, const std::string& zkey,
                        std::string_view inputs) {
   WitnessArguments arguments;
   arguments.calculator = calculator;
-  const auto witness =
-      run_calculator(arguments, inputs, wasm::CompilerProgram::at("/proc/self/exe"));
-  if (!witness) return std::unexpected(witness.error());
-  const auto cache = cache_directory();
-  if (!cache) return std::unexpected(cache.error());
+  VCP_TRY_ASSIGN(const auto witness,
+                 run_calculator(arguments, inputs, wasm::CompilerProgram::at("/proc/self/exe")));
+  VCP_TRY_ASSIGN(const auto cache, cache_directory());
   SystemRandom random;
-  const auto prover = zk::Prover::open(zkey, *cache / "zkeys", usable_processors(), random);
+  const auto prover = zk::Prover::open(zkey, cache / "zkeys", usable_processors(), random);
   if (!prover) return fail(prover.error().code, zkey + ": " + prover.error().message);
-  const auto proven = prover->prove(witness->wtns, usable_processors(), random);
+  const auto proven = prover->prove(witness.wtns, usable_processors(), random);
   if (!proven && proven.error().code != Code::invalid) return std::unexpected(proven.error());
   return proven.has_value();
 }

@@ -8,6 +8,7 @@
 #include "proving.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -70,9 +71,8 @@ Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
     if (is_mismatch) given.error().message += "\nvcp: " + wrong_key_advice(circuit.name);
     return given;
   }
-  const auto fits = can_prove(calculator.file, key.file, signals);
-  if (!fits) return std::unexpected(fits.error());
-  if (!*fits) return fail(Code::invalid, wrong_key_advice(circuit.name));
+  VCP_TRY_ASSIGN(const auto fits, can_prove(calculator.file, key.file, signals));
+  if (!fits) return fail(Code::invalid, wrong_key_advice(circuit.name));
   calculator.route += "?replace=true";
   given = upload_in_order(session, {calculator, key, manifest});
   if (given) {
@@ -92,16 +92,12 @@ std::string wrong_key_advice(const std::string& name) {
 
 Result<std::string> register_circuit(Session& session, const LocalCircuit& circuit,
                                      std::string_view signals) {
-  const auto generator = read_generator(circuit);
-  if (!generator) return std::unexpected(generator.error());
-  const auto response = session.post("/circuits", circuit.key, "application/json");
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto generator, read_generator(circuit));
+  VCP_TRY_ASSIGN(const auto response, session.post("/circuits", circuit.key, "application/json"));
   json::Document document;
-  const auto known = read(document, *response);
-  if (!known) return std::unexpected(known.error());
-  const Result<> given = upload_circuit_files(session, circuit, *known, *generator, signals);
-  if (!given) return std::unexpected(given.error());
-  return text_at(*known, "circuit_id");
+  VCP_TRY_ASSIGN(const auto known, read(document, response));
+  VCP_TRY(upload_circuit_files(session, circuit, known, generator, signals));
+  return text_at(known, "circuit_id");
 }
 
 }  // namespace vcp::cli

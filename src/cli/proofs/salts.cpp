@@ -12,6 +12,7 @@
 #include "output/warning.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
@@ -68,13 +69,12 @@ std::optional<CallText> find_salted_call(const json::Value& file,
 Result<GivenSalt> read_salt_file(const std::string& path,
                                  const wasm2r1cs::ProvedFunction& function) {
   if (path.empty()) return fail(Code::invalid, "--salt-file: the name is empty");
-  const auto text = read_text_file(path, kMaxSaltFileBytes);
-  if (!text) return std::unexpected(text.error());
+  VCP_TRY_ASSIGN(const auto text, read_text_file(path, kMaxSaltFileBytes));
   GivenSalt given{
-      .source = "the salt in " + path, .salt = std::string(trim_whitespace(*text)), .file = path};
+      .source = "the salt in " + path, .salt = std::string(trim_whitespace(text)), .file = path};
   if (!given.salt.starts_with('{')) return given;
   json::Document document;
-  const auto object = document.parse(*text);
+  const auto object = document.parse(text);
   if (!object) return fail(Code::invalid, path + ": " + object.error().message);
   if (!object->find("salt")) return fail(Code::invalid, path + ": has no member \"salt\"");
   given.salt = text_at(*object, "salt");
@@ -131,9 +131,8 @@ Result<std::optional<GivenSalt>> read_given_salt(const SaltArguments& arguments,
                                                  const wasm2r1cs::ProvedFunction& function) {
   if (arguments.number) return GivenSalt{.source = "--salt", .salt = *arguments.number};
   if (!arguments.file) return std::nullopt;
-  auto given = read_salt_file(*arguments.file, function);
-  if (!given) return std::unexpected(given.error());
-  return std::move(*given);
+  VCP_TRY_ASSIGN(auto given, read_salt_file(*arguments.file, function));
+  return given;
 }
 
 Result<zk::Fr> check_salt(const GivenSalt& given, const wasm2r1cs::ProvedFunction& function,
@@ -150,9 +149,7 @@ Result<zk::Fr> check_salt(const GivenSalt& given, const wasm2r1cs::ProvedFunctio
     return fail(Code::invalid,
                 "the commitment in " + given.file + " does not match these private arguments");
   }
-  if (const Result<> secret = check_not_a_commitment(given, *salt); !secret) {
-    return std::unexpected(secret.error());
-  }
+  VCP_TRY(check_not_a_commitment(given, *salt));
   if (hides_other_arguments(given, function, call)) {
     print_warning(
         given.source +

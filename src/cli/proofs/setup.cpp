@@ -14,6 +14,7 @@
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/cgroup.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/mapped_file.hpp"
 #include "vcp/zk/setup.hpp"
 
@@ -41,46 +42,37 @@ Result<> keep_finished_key(const std::string& path) {
   if (!is_regular_argument(path)) return {};
   const auto file = zk::MappedFile::open(path);
   if (!file || !zk::export_key(file->bytes())) return {};
-  const auto kept = keep_copy(path);
-  if (!kept) return std::unexpected(kept.error());
-  std::cerr << "vcp: the earlier key, which has contributions, is kept in " << *kept << '\n';
+  VCP_TRY_ASSIGN(const auto kept, keep_copy(path));
+  std::cerr << "vcp: the earlier key, which has contributions, is kept in " << kept << '\n';
   return {};
 }
 
 /// Writes the key, and prints the hash that participants compare.
 Result<Exit> save_key(const Result<zk::NewKey>& made, const SetupArguments& arguments) {
-  if (!made) return std::unexpected(made.error());
-  const Result<> kept = is_in_place(arguments) ? Result<>() : keep_finished_key(arguments.out);
-  if (!kept) return std::unexpected(kept.error());
-  if (auto written = write_file(arguments.out, made->zkey, 0666); !written) {
-    return std::unexpected(std::move(written.error()));
-  }
+  VCP_TRY(made);
+  VCP_TRY(is_in_place(arguments) ? Result<>() : keep_finished_key(arguments.out));
+  VCP_TRY(write_file(arguments.out, made->zkey, 0666));
   return print(to_hex(made->hash) + "\n");
 }
 
 Result<Exit> set_up(const SetupArguments& arguments) {
-  const auto circuit = zk::MappedFile::open(arguments.in);
-  if (!circuit) return std::unexpected(circuit.error());
-  const auto tau = zk::MappedFile::open(arguments.ptau);
-  if (!tau) return std::unexpected(tau.error());
+  VCP_TRY_ASSIGN(const auto circuit, zk::MappedFile::open(arguments.in));
+  VCP_TRY_ASSIGN(const auto tau, zk::MappedFile::open(arguments.ptau));
   SystemRandom random;
-  return save_key(zk::set_up(circuit->bytes(), tau->bytes(), arguments.threads, random), arguments);
+  return save_key(zk::set_up(circuit.bytes(), tau.bytes(), arguments.threads, random), arguments);
 }
 
 Result<Exit> contribute(const SetupArguments& arguments) {
-  const auto key = zk::MappedFile::open(arguments.in);
-  if (!key) return std::unexpected(key.error());
+  VCP_TRY_ASSIGN(const auto key, zk::MappedFile::open(arguments.in));
   SystemRandom random;
-  return save_key(zk::contribute(key->bytes(), arguments.name, arguments.threads, random),
+  return save_key(zk::contribute(key.bytes(), arguments.name, arguments.threads, random),
                   arguments);
 }
 
 Result<Exit> export_key(const SetupArguments& arguments) {
-  const auto file = zk::MappedFile::open(arguments.in);
-  if (!file) return std::unexpected(file.error());
-  const auto key = zk::export_key(file->bytes());
-  if (!key) return std::unexpected(key.error());
-  return to_exit(write_file(arguments.out, *key, 0666));
+  VCP_TRY_ASSIGN(const auto file, zk::MappedFile::open(arguments.in));
+  VCP_TRY_ASSIGN(const auto key, zk::export_key(file.bytes()));
+  return to_exit(write_file(arguments.out, key, 0666));
 }
 
 Result<Exit> run_set_up(const SetupArguments& arguments) {

@@ -18,6 +18,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
@@ -129,9 +130,8 @@ void write_hashed(json::Writer& writer, std::string_view name, std::string_view 
 }
 
 Result<> write_hashed_file(json::Writer& writer, std::string_view name, const std::string& path) {
-  const auto bytes = read_file(path, kMaxInputBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  write_hashed(writer, name, *bytes);
+  VCP_TRY_ASSIGN(const auto bytes, read_file(path, kMaxInputBytes));
+  write_hashed(writer, name, bytes);
   return {};
 }
 
@@ -187,9 +187,8 @@ Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& 
   for (std::string& id : sources) id = canonical_task_id(id);
   if (!sources.empty()) write_text_list(writer, "sources", sources);
   if (!asked.files.empty() || has_no_sources) {
-    const auto files = map_files(asked.files);
-    if (!files) return std::unexpected(files.error());
-    writer.key("files").raw(to_json(list_local_files(*files)));
+    VCP_TRY_ASSIGN(const auto files, map_files(asked.files));
+    writer.key("files").raw(to_json(list_local_files(files)));
   }
   if (asked.input) return write_hashed_file(writer, "input", *asked.input);
   if (asked.inputs) write_hashed(writer, "input", trimmed_json(*asked.inputs).value());
@@ -209,15 +208,13 @@ Result<> write_expected_result(json::Writer& writer, const ExpectationArguments&
                                const json::Value& receipt) {
   if (received.exit_code) writer.member("exit_code", received.exit_code);
   if (received.out) {
-    const auto files = list_received_files(*received.out);
-    if (!files) return std::unexpected(files.error());
-    const std::string list = to_json(*files);
+    VCP_TRY_ASSIGN(const auto files, list_received_files(*received.out));
+    const std::string list = to_json(files);
     writer.key("output_files").raw(list).key("file_contents").raw(list);
   }
   if (!received.output) return {};
-  const auto output = read_file(*received.output, kMaxInputBytes);
-  if (!output) return std::unexpected(output.error());
-  write_hashed(writer, "output", without_printed_newline(*output, receipt));
+  VCP_TRY_ASSIGN(const auto output, read_file(*received.output, kMaxInputBytes));
+  write_hashed(writer, "output", without_printed_newline(output, receipt));
   return {};
 }
 
@@ -256,7 +253,7 @@ Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
   result.begin_object();
   if (written) written = write_expected_result(result, arguments, receipt);
   result.end_object();
-  if (!written) return std::unexpected(std::move(written.error()));
+  VCP_TRY(written);
   return log::Expectation{.asked = std::move(asked), .received = std::move(received)};
 }
 

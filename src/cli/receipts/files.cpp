@@ -9,6 +9,7 @@
 
 #include "files/output_file.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -52,14 +53,13 @@ Result<LocalFile> download_given_file(Session& session, const json::Value& recei
       target + "?given=true", [&out](std::string_view part) { return out.write(part); },
       kStateDownloadTimeout, file.size + kMaxProblemBytes);
   if (saved) saved = out.finish();
-  if (!saved) return std::unexpected(std::move(saved.error()));
-  auto content = zk::MappedFile::open(place);
-  if (!content) return std::unexpected(std::move(content.error()));
-  if (sha256(content->bytes()) != file.sha256) {
+  VCP_TRY(saved);
+  VCP_TRY_ASSIGN(auto content, zk::MappedFile::open(place));
+  if (sha256(content.bytes()) != file.sha256) {
     return fail(Code::corrupt,
                 "the server's " + json::quote(file.path) + " does not match the receipt");
   }
-  return LocalFile{.path = file.path, .source = place, .content = std::move(*content)};
+  return LocalFile{.path = file.path, .source = place, .content = std::move(content)};
 }
 
 }  // namespace
@@ -85,11 +85,10 @@ Result<std::vector<ListedFile>> list_given_files(Session& session, const std::st
   std::vector<ListedFile> files;
   for (const std::string& item : *items) {
     json::Document document;
-    const auto file = read(document, item);
-    if (!file) return std::unexpected(file.error());
-    files.push_back({.path = text_at(*file, "path"),
-                     .size = integer_at(*file, "size"),
-                     .sha256 = Digest::parse(text_at(*file, "sha256")).value_or(Digest{})});
+    VCP_TRY_ASSIGN(const auto file, read(document, item));
+    files.push_back({.path = text_at(file, "path"),
+                     .size = integer_at(file, "size"),
+                     .sha256 = Digest::parse(text_at(file, "sha256")).value_or(Digest{})});
   }
   return files;
 }
@@ -98,23 +97,21 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
                                                const std::vector<std::string>& arguments,
                                                const std::filesystem::path& folder) {
   auto files = map_files(arguments);
-  if (!files) return files;
+  VCP_TRY(files);
   const std::vector<ListedFile> local = list_local_files(*files);
   if (files_match_receipt(receipt, local)) return files;
   if (receipt.find("clock_ns") && receipt.find("files")) {
-    const auto given = list_given_files(session, text_at(receipt, "task_id"));
-    if (!given) return std::unexpected(given.error());
-    if (!files_match_receipt(receipt, *given)) {
+    VCP_TRY_ASSIGN(const auto given, list_given_files(session, text_at(receipt, "task_id")));
+    if (!files_match_receipt(receipt, given)) {
       return fail(Code::corrupt,
                   "the server's list of the segment's files does not match the receipt");
     }
-    for (const ListedFile& file : *given) {
+    for (const ListedFile& file : given) {
       if (std::ranges::binary_search(local, file.path, {}, &ListedFile::path)) continue;
       // Use numbered names, so that paths from the server never reach the local file system.
       const std::filesystem::path place = folder / ("given-" + std::to_string(files->size()));
-      auto fetched = download_given_file(session, receipt, file, place);
-      if (!fetched) return std::unexpected(std::move(fetched.error()));
-      files->push_back(std::move(*fetched));
+      VCP_TRY_ASSIGN(auto fetched, download_given_file(session, receipt, file, place));
+      files->push_back(std::move(fetched));
     }
     std::ranges::sort(*files, {}, &LocalFile::path);
     if (files_match_receipt(receipt, list_local_files(*files))) return files;

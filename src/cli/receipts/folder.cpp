@@ -11,6 +11,7 @@
 #include "files/result_record.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 #include "vcp/zk/mapped_file.hpp"
@@ -60,9 +61,8 @@ Result<std::vector<ListedFile>> list_received_files(const std::string& folder) t
     if (files.size() == kMaxTaskFiles) {
       return fail(Code::invalid, "--out: " + folder + " has more files than a task can write");
     }
-    const auto content = zk::MappedFile::open(entry.path());
-    if (!content) return std::unexpected(content.error());
-    const std::string_view bytes = content->bytes();
+    VCP_TRY_ASSIGN(const auto content, zk::MappedFile::open(entry.path()));
+    const std::string_view bytes = content.bytes();
     files.push_back({.path = std::move(path), .size = bytes.size(), .sha256 = sha256(bytes)});
   }
   std::ranges::sort(files, {}, &ListedFile::path);

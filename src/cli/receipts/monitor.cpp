@@ -17,6 +17,7 @@
 #include "output/print.hpp"
 #include "receipts.hpp"
 #include "trust.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -32,9 +33,8 @@ struct MonitorArguments {
 
 log::ReadTile tiles_of(Session& session) {
   return [&session](const log::TilePath& path) -> Result<log::Tile> {
-    const auto bytes = session.get_at_root("/log/" + to_string(path));
-    if (!bytes) return std::unexpected(bytes.error());
-    return log::Tile::parse(*bytes);
+    VCP_TRY_ASSIGN(const auto bytes, session.get_at_root("/log/" + to_string(path)));
+    return log::Tile::parse(bytes);
   };
 }
 
@@ -43,9 +43,8 @@ Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
                                                  const log::TrustPolicy& policy) {
   std::error_code error;
   if (!std::filesystem::exists(file, error)) return std::nullopt;
-  const auto note = read_file(file, log::kMaxNoteBytes);
-  if (!note) return std::unexpected(note.error());
-  const auto opened = log::open_checkpoint(*note, policy.keys);
+  VCP_TRY_ASSIGN(const auto note, read_file(file, log::kMaxNoteBytes));
+  const auto opened = log::open_checkpoint(note, policy.keys);
   if (!opened) return fail(opened.error().code, file + ": " + opened.error().message);
   return opened->checkpoint;
 }
@@ -68,45 +67,39 @@ void keep_fork(const Error& error, const std::string& note, const std::string& s
 Result<std::string> find_unwitnessed(Session& session, const log::Checkpoint& seen,
                                      const log::TrustPolicy& policy, const std::string& state) {
   if (policy.witnesses.empty() || seen.tree.size == 0) return std::string();
-  const auto note = session.get_at_root("/log/checkpoint?witnessed=true");
-  if (!note) return std::unexpected(note.error());
-  const auto opened = log::open_checkpoint(*note, policy.keys);
-  if (!opened) return std::unexpected(opened.error());
-  Result<std::string> shortfall = find_witness_shortfall(*note, policy);
-  if (!shortfall) return shortfall;
-  if (const std::uint64_t size = opened->checkpoint.tree.size; size < seen.tree.size) {
+  VCP_TRY_ASSIGN(const auto note, session.get_at_root("/log/checkpoint?witnessed=true"));
+  VCP_TRY_ASSIGN(const auto opened, log::open_checkpoint(note, policy.keys));
+  Result<std::string> shortfall = find_witness_shortfall(note, policy);
+  VCP_TRY(shortfall);
+  if (const std::uint64_t size = opened.checkpoint.tree.size; size < seen.tree.size) {
     return "they have cosigned only " + std::to_string(size) + " of its " +
            std::to_string(seen.tree.size) + " leaves";
   }
-  const Result<> grown = log::check_growth(seen, opened->checkpoint, tiles_of(session));
+  const Result<> grown = log::check_growth(seen, opened.checkpoint, tiles_of(session));
   if (grown) return shortfall;
-  keep_fork(grown.error(), *note, state);
+  keep_fork(grown.error(), note, state);
   return std::unexpected(grown.error());
 }
 
 /// Checks the log once: the new checkpoint must be signed, witnessed and consistent with the last.
 Result<> check_log_once(Session& session, const MonitorArguments& arguments,
                         const log::TrustPolicy& policy) {
-  const auto seen = last_seen(arguments.state, policy);
-  if (!seen) return std::unexpected(seen.error());
-  const auto note = session.get_at_root("/log/checkpoint");
-  if (!note) return std::unexpected(note.error());
-  const auto opened = log::open_checkpoint(*note, policy.keys);
-  if (!opened) return std::unexpected(opened.error());
-  const log::Checkpoint& next = opened->checkpoint;
-  Result<> good = *seen ? log::check_growth(**seen, next, tiles_of(session)) : Result<>();
-  if (!good) keep_fork(good.error(), *note, arguments.state);
+  VCP_TRY_ASSIGN(const auto seen, last_seen(arguments.state, policy));
+  VCP_TRY_ASSIGN(const auto note, session.get_at_root("/log/checkpoint"));
+  VCP_TRY_ASSIGN(const auto opened, log::open_checkpoint(note, policy.keys));
+  const log::Checkpoint& next = opened.checkpoint;
+  Result<> good = seen ? log::check_growth(*seen, next, tiles_of(session)) : Result<>();
+  if (!good) keep_fork(good.error(), note, arguments.state);
   // Save it before waiting, so that a later fork is detected even while the witnesses are down.
-  if (good) good = write_file(arguments.state, *note, 0666);
+  if (good) good = write_file(arguments.state, note, 0666);
   if (good) {
     good = await_witnesses(
         arguments.trust, [&] { return find_unwitnessed(session, next, policy, arguments.state); });
   }
-  if (!good) return good;
-  const std::uint64_t before = *seen ? (*seen)->tree.size : 0;
-  const auto printed = print(next.origin + ": " + std::to_string(next.tree.size) + " leaves, " +
-                             std::to_string(next.tree.size - before) + " new, consistent\n");
-  if (!printed) return std::unexpected(printed.error());
+  VCP_TRY(good);
+  const std::uint64_t before = seen ? seen->tree.size : 0;
+  VCP_TRY(print(next.origin + ": " + std::to_string(next.tree.size) + " leaves, " +
+                std::to_string(next.tree.size - before) + " new, consistent\n"));
   return {};
 }
 
@@ -116,10 +109,9 @@ bool is_outage(const Error& error) {
 }
 
 Result<Exit> monitor_log(Session& session, const MonitorArguments& arguments) {
-  const auto policy = read_policy(session, arguments.trust);
-  if (!policy) return std::unexpected(policy.error());
+  VCP_TRY_ASSIGN(const auto policy, read_policy(session, arguments.trust));
   while (true) {
-    const Result<> checked = check_log_once(session, arguments, *policy);
+    const Result<> checked = check_log_once(session, arguments, policy);
     if (!checked && (arguments.once || !is_outage(checked.error()))) {
       return std::unexpected(checked.error());
     }

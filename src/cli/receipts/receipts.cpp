@@ -13,6 +13,7 @@
 #include "submit/run_segments.hpp"
 #include "trust.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
@@ -35,9 +36,7 @@ log::FetchReceipt recording_links(Session& session, std::size_t evidence_bytes,
     auto linked = links_from_server(session)(task);
     if (!linked || !*linked) return linked;
     json::Document document;
-    if (const auto object = read(document, **linked); !object) {
-      return std::unexpected(object.error());
-    }
+    VCP_TRY(read(document, **linked));
     if (size + (*linked)->size() > log::kMaxReceiptBytes) return std::nullopt;
     size += (*linked)->size() + 1;
     chain.push_back(**linked);
@@ -58,37 +57,31 @@ std::string with_chain(const json::Value& evidence, const std::vector<std::strin
 
 /// Returns `id`, or the last segment if it is the id of a run.
 Result<std::string> task_with_result(Session& session, const std::string& id) {
-  const auto segments = list_segments(session, id);
-  if (!segments) return std::unexpected(segments.error());
-  if (segments->empty()) return id;
-  if (const Result<> ended = require_run_result(*segments); !ended) {
-    return std::unexpected(ended.error());
-  }
-  return segments->back().task_id;
+  VCP_TRY_ASSIGN(const auto segments, list_segments(session, id));
+  if (segments.empty()) return id;
+  VCP_TRY(require_run_result(segments));
+  return segments.back().task_id;
 }
 
 Result<Exit> get_receipt(Session& session, const GetReceiptArguments& arguments) {
   const auto policy = read_policy(session, arguments.trust, /*quiet=*/true);
-  if (!policy) return std::unexpected(policy.error());
-  const auto task = task_with_result(session, arguments.task);
-  if (!task) return std::unexpected(task.error());
-  const auto evidence = fetch_receipt(session, *task, arguments.trust, *policy);
-  if (!evidence) return std::unexpected(evidence.error());
+  VCP_TRY(policy);
+  VCP_TRY_ASSIGN(const auto task, task_with_result(session, arguments.task));
+  VCP_TRY_ASSIGN(const auto evidence, fetch_receipt(session, task, arguments.trust, *policy));
   json::Document document;
-  const auto object = read(document, *evidence);
-  if (!object) return std::unexpected(object.error());
-  const json::Value receipt = object->find("receipt").value_or(*object);
+  VCP_TRY_ASSIGN(const auto object, read(document, evidence));
+  const json::Value receipt = object.find("receipt").value_or(object);
   const bool has_chain = !arguments.no_chain && (!text_at(receipt, "previous").empty() ||
                                                  !text_at(receipt, "sources").empty());
   std::vector<std::string> chain;
   const auto report = run_receipt_check(
-      *evidence, *policy, expect_task(*task),
-      has_chain ? recording_links(session, evidence->size(), chain) : links_among({}));
+      evidence, *policy, expect_task(task),
+      has_chain ? recording_links(session, evidence.size(), chain) : links_among({}));
   if (!report && report.error().code != Code::invalid) return std::unexpected(report.error());
 
   // A receipt that fails its check is evidence against the server, so it is still printed.
-  Result<Exit> printed = print((has_chain ? with_chain(*object, chain) : *evidence) + "\n");
-  if (receipt_wants_next(receipt)) print_segment_note(session, *task);
+  Result<Exit> printed = print((has_chain ? with_chain(object, chain) : evidence) + "\n");
+  if (receipt_wants_next(receipt)) print_segment_note(session, task);
   if (report) return printed;
   if (has_log_key(arguments.trust) || !policy->witnesses.empty()) {
     return std::unexpected(report.error());

@@ -21,6 +21,7 @@
 #include "trust.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -88,27 +89,23 @@ class Replayer {
         program_(program) {}
 
   Result<Exit> replay() {
-    const auto segments = list_segments(session_, arguments_.task);
-    if (!segments) return std::unexpected(segments.error());
-    return segments->empty() ? replay_task() : replay_run(*segments);
+    VCP_TRY_ASSIGN(const auto segments, list_segments(session_, arguments_.task));
+    return segments.empty() ? replay_task() : replay_run(segments);
   }
 
  private:
   Result<Exit> replay_task() {
-    const auto own = check_with_chain(arguments_.task);
-    if (!own) return std::unexpected(own.error());
-    const CheckedReceipt& checked = **own;
+    VCP_TRY_ASSIGN(const auto own, check_with_chain(arguments_.task));
+    const CheckedReceipt& checked = *own;
     if (checked.receipt().find("clock_ns")) {
       print_segment_note(session_, checked.task(), /*or_last=*/true);
     }
     Result<std::optional<RunSegment>> after = std::nullopt;
     if (receipt_wants_next(checked.receipt())) after = find_next_segment(session_, checked.task());
-    if (!after) return std::unexpected(after.error());
-    const auto next = check_next(checked, *after);
-    if (!next) return std::unexpected(next.error());
-    const auto rerun = rerun_up_to(checked, arguments_.files, *after, next->get());
-    if (!rerun) return std::unexpected(rerun.error());
-    return print_verdict("", *rerun);
+    VCP_TRY(after);
+    VCP_TRY_ASSIGN(const auto next, check_next(checked, *after));
+    VCP_TRY_ASSIGN(const auto rerun, rerun_up_to(checked, arguments_.files, *after, next.get()));
+    return print_verdict("", rerun);
   }
 
   /// Replays the completed segments in order, up to the first difference.
@@ -117,7 +114,7 @@ class Replayer {
       return std::unexpected(require_run_result({segments.front()}).error());
     }
     Result<CheckedPtr> own = check_with_chain(segments.front().task_id);
-    if (!own) return std::unexpected(own.error());
+    VCP_TRY(own);
     const bool is_whole = text_at((*own)->receipt(), "previous").empty() &&
                           integer_at((*own)->receipt(), "clock_ns") == 0;
     std::size_t skipped = 0;
@@ -126,7 +123,7 @@ class Replayer {
       std::optional<RunSegment> after;
       if (number < segments.size()) after = segments[number];
       Result<CheckedPtr> next = check_next(**own, after);
-      if (!next) return std::unexpected(next.error());
+      VCP_TRY(next);
       // Later segments have the same files with a different state, and fetch them from the server.
       const auto files = number == 1 ? arguments_.files : std::vector<std::string>();
       const auto rerun = rerun_up_to(**own, files, after, next->get());
@@ -142,7 +139,7 @@ class Replayer {
       has_ended = !receipt_wants_next((*own)->receipt());
       own = std::move(next);
     }
-    if (auto ended = require_run_result(segments); !ended) return std::unexpected(ended.error());
+    VCP_TRY(require_run_result(segments));
     if (!has_ended) return fail(Code::corrupt, "the run's last receipt asks for another segment");
     if (!is_whole) return fail(Code::invalid, "the run continues another, which was not replayed");
     if (skipped == 0) return Exit::success;
@@ -152,22 +149,19 @@ class Replayer {
   }
 
   Result<CheckedPtr> check(const std::string& task, const log::FetchReceipt& links) {
-    auto evidence = fetch_receipt(session_, task, arguments_.trust, policy_);
-    if (!evidence) return std::unexpected(evidence.error());
-    auto report = run_receipt_check(*evidence, policy_, expect_task(task), links);
-    if (!report) return std::unexpected(report.error());
+    VCP_TRY_ASSIGN(auto evidence, fetch_receipt(session_, task, arguments_.trust, policy_));
+    VCP_TRY_ASSIGN(auto report, run_receipt_check(evidence, policy_, expect_task(task), links));
     auto checked = std::make_unique<CheckedReceipt>();
-    checked->evidence = std::move(*evidence);
-    checked->report = std::move(*report);
-    const auto root = read(checked->document, checked->report.verified.receipt);
-    if (!root) return std::unexpected(root.error());
-    checked->root = *root;
+    checked->evidence = std::move(evidence);
+    checked->report = std::move(report);
+    VCP_TRY_ASSIGN(const auto root, read(checked->document, checked->report.verified.receipt));
+    checked->root = root;
     return checked;
   }
 
   Result<CheckedPtr> check_with_chain(const std::string& task) {
     Result<CheckedPtr> checked = check(task, links_from_server(session_));
-    if (!checked) return checked;
+    VCP_TRY(checked);
     // The replay itself verifies this task, so its own assurance level does not matter.
     const log::ReceiptReport& report = (*checked)->report;
     if (report.links > 0 || report.weakest.level == log::Assurance::unknown) {
@@ -180,7 +174,7 @@ class Replayer {
   Result<CheckedPtr> check_next(const CheckedReceipt& own, const std::optional<RunSegment>& after) {
     if (!after || !after->is_completed()) return nullptr;
     Result<CheckedPtr> next = check(after->task_id, links_among({{own.task(), own.evidence}}));
-    if (!next) return next;
+    VCP_TRY(next);
     // Receipts from release 0.2.0 do not name the previous segment.
     const json::Value& receipt = (*next)->receipt();
     const bool follows =
@@ -218,14 +212,13 @@ class Replayer {
 
 Result<Exit> replay_command(Session& session, const ReplayArguments& arguments,
                             const wasm::CompilerProgram& program) {
-  auto policy = read_policy(session, arguments.trust);
-  if (!policy) return std::unexpected(policy.error());
+  VCP_TRY_ASSIGN(auto policy, read_policy(session, arguments.trust));
   std::error_code error;
   std::string directory = (std::filesystem::temp_directory_path(error) / "vcp-replay-XXXXXX");
   if (error || ::mkdtemp(directory.data()) == nullptr) {
     return fail(Code::io, "cannot create a temporary directory");
   }
-  Result<Exit> exit = Replayer(session, arguments, std::move(*policy), directory, program).replay();
+  Result<Exit> exit = Replayer(session, arguments, std::move(policy), directory, program).replay();
   std::filesystem::remove_all(directory, error);
   return exit;
 }

@@ -16,6 +16,7 @@
 #include "files/files.hpp"
 #include "submit/task_files.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/terminal/fields.hpp"
@@ -112,18 +113,17 @@ Result<Replay> read_replay(json::Value receipt) {
 Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_view input,
                            std::span<const LocalFile> files, const std::string& directory,
                            const wasm::CompilerProgram& program) {
-  auto engine = wasm::Engine::create();
-  if (!engine) return std::unexpected(engine.error());
-  if (engine->name() != replay.engine) {
-    std::cerr << "vcp: it ran on " << strip_controls(replay.engine) << ", this is "
-              << engine->name() << ": gas is not compared\n";
+  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  if (engine.name() != replay.engine) {
+    std::cerr << "vcp: it ran on " << strip_controls(replay.engine) << ", this is " << engine.name()
+              << ": gas is not compared\n";
     replay.gas_used.reset();
   }
-  auto modules =
-      wasm::ModuleCache::open(*engine, wasm::Compiler(program),
-                              {.directory = directory, .shape = {.module_bytes = kMaxModuleBytes}});
-  if (!modules) return std::unexpected(modules.error());
-  const node::Execute execute = node::wasm_execute(*engine, *modules, directory);
+  VCP_TRY_ASSIGN(auto modules,
+                 wasm::ModuleCache::open(
+                     engine, wasm::Compiler(program),
+                     {.directory = directory, .shape = {.module_bytes = kMaxModuleBytes}}));
+  const node::Execute execute = node::wasm_execute(engine, modules, directory);
   Replayed replayed;
   node::Report& all = replayed.report;
   const std::uint32_t ranks = replay.lease.size;
@@ -167,9 +167,8 @@ Result<Rerun> compare_replay(const Replay& claimed, const Replayed& replayed) {
              .verdict = "the same: output " + output + ", " + gas + " gas",
              .clock_ns = found.clock_ns.value_or(0)};
   if (!claimed.written_sha256.empty()) {
-    auto files = node::hashed_files(found);
-    if (!files) return std::unexpected(files.error());
-    same.written = std::move(*files);
+    VCP_TRY_ASSIGN(auto files, node::hashed_files(found));
+    same.written = std::move(files);
     const std::string hash = sha256(to_json(same.written)).to_string();
     if (hash != claimed.written_sha256) return rerun_differs("files", hash, claimed.written_sha256);
   }
@@ -200,7 +199,7 @@ Result<std::string> download_for_replay(Session& session, const std::string& tar
     bytes += part;
     return {};
   });
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   if (sha256(bytes).to_string() == hash) return bytes;
   return fail(Code::corrupt, "the server's " + what + " is not the one in the receipt");
 }
@@ -210,25 +209,22 @@ Result<std::string> download_for_replay(Session& session, const std::string& tar
 Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                          const std::vector<std::string>& files, const std::string& directory,
                          const wasm::CompilerProgram& program) {
-  auto claimed = read_replay(receipt);
-  if (!claimed) return std::unexpected(claimed.error());
-  const auto given = files_to_replay(session, receipt, files, directory);
-  if (!given) return std::unexpected(given.error());
-  const std::string module_id = claimed->lease.module_id.to_string();
-  const auto module =
-      download_for_replay(session, "/modules/" + module_id + "/content", "module", module_id);
-  if (!module) return std::unexpected(module.error());
+  VCP_TRY_ASSIGN(auto claimed, read_replay(receipt));
+  VCP_TRY_ASSIGN(const auto given, files_to_replay(session, receipt, files, directory));
+  const std::string module_id = claimed.lease.module_id.to_string();
+  VCP_TRY_ASSIGN(
+      const auto module,
+      download_for_replay(session, "/modules/" + module_id + "/content", "module", module_id));
   const std::string task = client::percent_encode(text_at(receipt, "task_id"));
-  const auto input = download_for_replay(session, "/tasks/" + task + "/input", "input",
-                                         text_at(receipt, "input.sha256"));
-  if (!input) return std::unexpected(input.error());
+  VCP_TRY_ASSIGN(const auto input, download_for_replay(session, "/tasks/" + task + "/input",
+                                                       "input", text_at(receipt, "input.sha256")));
   // The module cache needs its own directory, with the same private mode.
   std::error_code ignored;
   std::filesystem::create_directory(directory + "/run", directory, ignored);
-  const auto found = run_again(*claimed, *module, *input, *given, directory + "/run", program);
-  if (!found) return std::unexpected(found.error());
-  Result<Rerun> rerun = compare_replay(*claimed, *found);
-  if (rerun) rerun->given = list_local_files(*given);
+  VCP_TRY_ASSIGN(const auto found,
+                 run_again(claimed, module, input, given, directory + "/run", program));
+  Result<Rerun> rerun = compare_replay(claimed, found);
+  if (rerun) rerun->given = list_local_files(given);
   return rerun;
 }
 

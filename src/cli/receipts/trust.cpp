@@ -16,6 +16,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -51,9 +52,8 @@ Result<std::vector<Key>> read_keys_option(std::string_view flag, const std::stri
   std::error_code ignored;
   std::string where = std::string(flag) + ": ";
   if (value == "-" || std::filesystem::exists(value, ignored)) {
-    const auto text = read_file(value, kMaxLogKeyBytes);
-    if (!text) return std::unexpected(text.error());
-    keys = parse_public_keys(*text, parse);
+    VCP_TRY_ASSIGN(const auto text, read_file(value, kMaxLogKeyBytes));
+    keys = parse_public_keys(text, parse);
     where += value + ": ";
   } else if (keys.error().code == Code::malformed) {
     where += "neither a file nor a key: ";
@@ -76,13 +76,12 @@ Result<std::vector<log::VerifierKey>> read_log_keys(Session& session, const std:
     }
     return read_keys_option(kLogKeyVariable, *variable, log::parse_verifier_keys);
   }
-  const auto text = session.get_at_root("/log/key");
-  if (!text) return std::unexpected(text.error());
+  VCP_TRY_ASSIGN(const auto text, session.get_at_root("/log/key"));
   if (!quiet) {
     std::cerr << "vcp: no --key given: trusting the key that the server names\n"
-              << escape_controls(*text);
+              << escape_controls(text);
   }
-  return log::parse_verifier_keys(*text);
+  return log::parse_verifier_keys(text);
 }
 
 std::string receipt_target(const std::string& task) {
@@ -91,9 +90,8 @@ std::string receipt_target(const std::string& task) {
 
 Result<std::string> checkpoint_in(const std::string& evidence) {
   json::Document document;
-  const auto object = read(document, evidence);
-  if (!object) return std::unexpected(object.error());
-  return text_at(*object, "checkpoint");
+  VCP_TRY_ASSIGN(const auto object, read(document, evidence));
+  return text_at(object, "checkpoint");
 }
 
 /// Lists the witnesses that have not cosigned a checkpoint with any of their keys.
@@ -141,9 +139,9 @@ Result<log::TrustPolicy> read_policy(Session& session, const TrustArguments& arg
                                      bool quiet) {
   log::TrustPolicy policy{.keys = {}, .required = arguments.required};
   for (const std::string& witness : arguments.witnesses) {
-    const auto keys = read_keys_option("--witness", witness, log::parse_witness_keys);
-    if (!keys) return std::unexpected(keys.error());
-    policy.witnesses.insert(policy.witnesses.end(), keys->begin(), keys->end());
+    VCP_TRY_ASSIGN(const auto keys,
+                   read_keys_option("--witness", witness, log::parse_witness_keys));
+    policy.witnesses.insert(policy.witnesses.end(), keys.begin(), keys.end());
   }
   const std::size_t listed = log::count_witnesses(policy.witnesses);
   if (policy.required_witnesses() > listed) {
@@ -151,18 +149,16 @@ Result<log::TrustPolicy> read_policy(Session& session, const TrustArguments& arg
                                    " are required, but --witness names only " +
                                    std::to_string(listed) + " distinct ones");
   }
-  auto keys = read_log_keys(session, arguments.key, quiet);
-  if (!keys) return std::unexpected(std::move(keys.error()));
-  policy.keys = std::move(*keys);
+  VCP_TRY_ASSIGN(auto keys, read_log_keys(session, arguments.key, quiet));
+  policy.keys = std::move(keys);
   return policy;
 }
 
 Result<std::string> find_witness_shortfall(const std::string& checkpoint,
                                            const log::TrustPolicy& policy) {
-  const auto count = log::count_cosigners(checkpoint, policy);
-  if (!count) return std::unexpected(count.error());
-  if (*count >= policy.required_witnesses()) return std::string();
-  return std::to_string(*count) + " of the " + std::to_string(policy.required_witnesses()) +
+  VCP_TRY_ASSIGN(const auto count, log::count_cosigners(checkpoint, policy));
+  if (count >= policy.required_witnesses()) return std::string();
+  return std::to_string(count) + " of the " + std::to_string(policy.required_witnesses()) +
          " required" + name_missing_witnesses(checkpoint, policy);
 }
 
@@ -171,12 +167,11 @@ Result<> await_witnesses(const TrustArguments& arguments,
   using Steady = std::chrono::steady_clock;
   const Steady::time_point deadline = Steady::now() + std::chrono::seconds(arguments.wait_sec);
   while (true) {
-    const Result<std::string> shortfall = find_shortfall();
-    if (!shortfall) return std::unexpected(shortfall.error());
-    if (shortfall->empty()) return {};
+    VCP_TRY_ASSIGN(const std::string shortfall, find_shortfall());
+    if (shortfall.empty()) return {};
     if (Steady::now() >= deadline) {
       return fail(Code::timed_out, "too few witnesses cosigned the checkpoint within " +
-                                       std::to_string(arguments.wait_sec) + " s: " + *shortfall);
+                                       std::to_string(arguments.wait_sec) + " s: " + shortfall);
     }
     std::this_thread::sleep_for(kWitnessPollInterval);
   }
@@ -186,15 +181,13 @@ Result<std::string> fetch_receipt(Session& session, const std::string& task,
                                   const TrustArguments& arguments, const log::TrustPolicy& policy) {
   std::string evidence;
   const Result<> cosigned = await_witnesses(arguments, [&]() -> Result<std::string> {
-    auto response = session.get(receipt_target(task) + "?witnessed=true");
-    if (!response) return std::unexpected(std::move(response.error()));
-    evidence = std::move(*response);
+    VCP_TRY_ASSIGN(auto response, session.get(receipt_target(task) + "?witnessed=true"));
+    evidence = std::move(response);
     if (policy.witnesses.empty()) return std::string();
-    const auto checkpoint = checkpoint_in(evidence);
-    if (!checkpoint) return std::unexpected(checkpoint.error());
-    return find_witness_shortfall(*checkpoint, policy);
+    VCP_TRY_ASSIGN(const auto checkpoint, checkpoint_in(evidence));
+    return find_witness_shortfall(checkpoint, policy);
   });
-  if (!cosigned) return std::unexpected(cosigned.error());
+  VCP_TRY(cosigned);
   return evidence;
 }
 

@@ -20,6 +20,7 @@
 #include "receipts.hpp"
 #include "submit/run_segments.hpp"
 #include "trust.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
@@ -176,18 +177,15 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
     return usage_error("only one of the receipt, --input and --output can be standard input");
   }
   if (!has_log_key(arguments.trust)) return usage_error("--key is required, or VCP_LOG_KEY");
-  const auto policy = read_policy(session, arguments.trust);
-  if (!policy) return std::unexpected(policy.error());
-  const auto saved = read_json_file(arguments.file, log::kMaxReceiptBytes);
-  if (!saved) return std::unexpected(saved.error());
+  VCP_TRY_ASSIGN(const auto policy, read_policy(session, arguments.trust));
+  VCP_TRY_ASSIGN(const auto saved, read_json_file(arguments.file, log::kMaxReceiptBytes));
   json::Document document;
-  const auto object = read(document, *saved);
+  const auto object = read(document, saved);
   if (!object) return fail(Code::invalid, "evidence: " + object.error().message);
   const json::Value receipt = object->find("receipt").value_or(*object);
   const SavedChain chain = read_saved_chain(*object);
-  const auto expectation = read_expectation(given, receipt);
-  if (!expectation) return std::unexpected(expectation.error());
-  auto report = run_receipt_check(*saved, *policy, *expectation, links_from_file(chain));
+  VCP_TRY_ASSIGN(const auto expectation, read_expectation(given, receipt));
+  auto report = run_receipt_check(saved, policy, expectation, links_from_file(chain));
   if (!report) return explain_failed_check(std::move(report.error()), given, receipt);
 
   const log::VerifiedReceipt& verified = report->verified;
@@ -198,7 +196,7 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
   Result<Exit> exit = met ? print(passed + "\n") : std::unexpected(met.error());
   print_names("matches", report->compared);
   print_names("not compared", report->not_compared);
-  print_assurance(*report, *policy);
+  print_assurance(*report, policy);
   return exit;
 }
 

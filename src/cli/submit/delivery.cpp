@@ -13,6 +13,7 @@
 #include "run_segments.hpp"
 #include "task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "waiting.hpp"
 
@@ -44,7 +45,7 @@ Result<> write_results(Session& session, const json::Value& task, ResultFolder& 
     if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
     return folder.finish(EarlierResults::keep);
   }
-  if (Result<> fetched = fetch_files(session, task, folder); !fetched) return fetched;
+  VCP_TRY(fetch_files(session, task, folder));
   return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
 }
 
@@ -53,42 +54,41 @@ Result<> write_results(Session& session, const json::Value& task, ResultFolder& 
 Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
                      const std::string& folder, const std::set<std::string>& inputs) {
   PrintedLog log(STDERR_FILENO);
-  const auto ended = wait_for_end(session, std::move(submitted), as_json ? nullptr : &log);
-  if (!ended) return std::unexpected(ended.error());
+  VCP_TRY_ASSIGN(const auto ended,
+                 wait_for_end(session, std::move(submitted), as_json ? nullptr : &log));
   json::Document document;
-  auto task = read(document, *ended);
-  if (!task) return std::unexpected(std::move(task.error()));
-  const bool completed = text_at(*task, "status") == "completed";
-  const std::string reason = text_at(*task, "failure.reason");
-  const auto result = task->find("result");
+  VCP_TRY_ASSIGN(auto task, read(document, ended));
+  const bool completed = text_at(task, "status") == "completed";
+  const std::string reason = text_at(task, "failure.reason");
+  const auto result = task.find("result");
   const bool has_result = result && result->is(json::Kind::object);
   if (as_json) {
-    if (auto printed = print(*ended + "\n"); !printed) return printed;
+    VCP_TRY(print(ended + "\n"));
   } else if (has_result) {
-    std::cerr << log.next(shown_log(*task)) << std::flush;
+    std::cerr << log.next(shown_log(task)) << std::flush;
     if (completed || reason == "exit_code") {
-      if (const auto written = write_output(session, *task); !written) {
+      if (const auto written = write_output(session, task); !written) {
         return fail(written.error().code, written.error().message + "; `vcp tasks output " +
-                                              text_at(*task, "task_id") + "` writes it again");
+                                              text_at(task, "task_id") + "` writes it again");
       }
     }
   }
   if (!folder.empty()) {
     ResultFolder results(folder, inputs);
-    if (const Result<> written = write_results(session, *task, results); !written) {
+    if (const Result<> written = write_results(session, task, results); !written) {
       return fail(written.error().code, written.error().message + "; `vcp tasks files " +
-                                            text_at(*task, "task_id") +
+                                            text_at(task, "task_id") +
                                             " -o FOLDER` fetches the files again");
     }
   }
   if (completed) return Exit::success;
-  const std::string detail = text_at(*task, "failure.detail");
-  std::cerr << "vcp: task " << text_at(*task, "task_id") << ' ' << text_at(*task, "status");
+  const std::string detail = text_at(task, "failure.detail");
+  std::cerr << "vcp: task " << text_at(task, "task_id") << ' ' << text_at(task, "status");
   if (!reason.empty()) std::cerr << ": " << reason;
   if (!detail.empty()) std::cerr << ": " << detail;
   if (const auto flag = flag_for(reason); !flag.empty())
     std::cerr << "; to allow more, use " << flag;
-  if (task_wants_next(*task)) {
+  if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }
   std::cerr << '\n';

@@ -15,6 +15,7 @@
 #include "task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/kept_log.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/engine.hpp"
@@ -44,18 +45,17 @@ struct RunArguments {
 Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
                                                          const std::string& path,
                                                          const wasm::CompilerProgram& program) {
-  const auto cache = cache_directory();
-  if (!cache) return std::unexpected(cache.error());
+  VCP_TRY_ASSIGN(const auto cache, cache_directory());
   auto binary = read_file(path, wasm::ShapeLimits{}.module_bytes);
-  if (!binary) return std::unexpected(binary.error());
+  VCP_TRY(binary);
   const wasm::Compiler compiler(program);
   if (!wasm::is_binary(*binary)) {
     binary = compiler.wat_to_wasm(*binary);
-    if (!binary) return std::unexpected(binary.error());
+    VCP_TRY(binary);
   }
-  auto modules = wasm::ModuleCache::open(engine, compiler, {.directory = *cache / "compiled"});
-  if (!modules) return std::unexpected(std::move(modules.error()));
-  return modules->get(sha256(*binary), *binary);
+  VCP_TRY_ASSIGN(auto modules,
+                 wasm::ModuleCache::open(engine, compiler, {.directory = cache / "compiled"}));
+  return modules.get(sha256(*binary), *binary);
 }
 
 /// Reads `--input`, or else standard input if it is redirected and the program can read it.
@@ -72,11 +72,10 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& fo
   const KeptLog log{
       .text = outcome.log, .cut_at = outcome.log_cut_at, .omitted = outcome.log_omitted};
   std::cerr << with_cut_shown(log) << std::flush;
-  if (auto printed = print(outcome.output); !printed) return printed;
+  VCP_TRY(print(outcome.output));
   if (!folder.empty()) {
     ResultFolder results(folder, inputs);
-    const Result<> copied = copy_files(outcome, results);
-    if (!copied) return std::unexpected(copied.error());
+    VCP_TRY(copy_files(outcome, results));
   }
   if (outcome.status == wasm::Status::ok) return Exit::success;
   std::cerr << "vcp: " << to_string(outcome.status) << ": " << outcome.detail << '\n';
@@ -88,20 +87,16 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     return usage_error(arguments.module +
                        " is not a program: use `vcp sets submit` for such a file");
   }
-  auto engine = wasm::Engine::create();
-  if (!engine) return std::unexpected(engine.error());
-  const auto module = load(*engine, arguments.module, program);
-  if (!module) return std::unexpected(module.error());
-  const auto input = read_input(arguments, (*module)->info());
-  if (!input) return std::unexpected(input.error());
-  const auto files = map_files(arguments.files);
-  if (!files) return std::unexpected(files.error());
-  if (const Result<> fine = check_no_files_in_out(*files); !fine) {
+  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  VCP_TRY_ASSIGN(const auto module, load(engine, arguments.module, program));
+  VCP_TRY_ASSIGN(const auto input, read_input(arguments, module->info()));
+  VCP_TRY_ASSIGN(const auto files, map_files(arguments.files));
+  if (const Result<> fine = check_no_files_in_out(files); !fine) {
     return usage_error(fine.error().message);
   }
 
   wasm::Invocation invocation{.argv = arguments.argv,
-                              .input = *input,
+                              .input = input,
                               .seed = node::program_seed(std::to_string(arguments.seed)),
                               .limits = {.gas = arguments.gas,
                                          .memory_bytes = arguments.memory_mb << 20,
@@ -115,14 +110,14 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.env.emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
   }
   std::ranges::sort(invocation.env);  // as the coordinator does
-  const std::vector<wasm::InputFile> inputs = inputs_of(*files);
+  const std::vector<wasm::InputFile> inputs = inputs_of(files);
   invocation.files = inputs;
   if (!arguments.out.empty()) {
     invocation.output_directory = {.storage = fs::temp_directory_path(),
                                    .bytes = arguments.out_mb << 20};
   }
-  return deliver_outcome(engine->execute(**module, invocation), arguments.out,
-                         sources_of(*files, arguments.input));
+  return deliver_outcome(engine.execute(*module, invocation), arguments.out,
+                         sources_of(files, arguments.input));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <string_view>
 
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -38,16 +39,15 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
   for (const std::size_t limit : {std::size_t{1}, kMaxRunSegments}) {
     const auto items = session.list(target, limit);
     if (!items && items.error().code == Code::not_found) return std::vector<RunSegment>();
-    if (!items) return std::unexpected(items.error());
+    VCP_TRY(items);
     segments.clear();
     for (const std::string& item : *items) {
       json::Document document;
-      const auto task = read(document, item);
-      if (!task) return std::unexpected(task.error());
-      if (!task->find("segments")) break;
-      segments.push_back({.task_id = text_at(*task, "task_id"),
-                          .status = text_at(*task, "status"),
-                          .wants_next = task_wants_next(*task)});
+      VCP_TRY_ASSIGN(const auto task, read(document, item));
+      if (!task.find("segments")) break;
+      segments.push_back({.task_id = text_at(task, "task_id"),
+                          .status = text_at(task, "status"),
+                          .wants_next = task_wants_next(task)});
     }
     if (segments.empty()) {
       return fail(Code::invalid, "set " + id + " is not a run of segments: name one of its tasks");
@@ -57,16 +57,13 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
 }
 
 Result<std::optional<RunSegment>> find_next_segment(Session& session, const std::string& task) {
-  const auto response = session.get("/tasks/" + client::percent_encode(task));
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response, session.get("/tasks/" + client::percent_encode(task)));
   json::Document document;
-  const auto object = read(document, *response);
-  if (!object) return std::unexpected(object.error());
+  VCP_TRY_ASSIGN(const auto object, read(document, response));
   // The task's `next_segment` may have failed and been retried under another id.
-  const auto segments = list_segments(session, text_at(*object, "set_id"));
-  if (!segments) return std::unexpected(segments.error());
-  const auto own = std::ranges::find(*segments, task, &RunSegment::task_id);
-  if (std::distance(own, segments->end()) < 2) return std::nullopt;
+  VCP_TRY_ASSIGN(const auto segments, list_segments(session, text_at(object, "set_id")));
+  const auto own = std::ranges::find(segments, task, &RunSegment::task_id);
+  if (std::distance(own, segments.end()) < 2) return std::nullopt;
   return *std::next(own);
 }
 

@@ -15,6 +15,7 @@
 #include "submission.hpp"
 #include "task_files.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
@@ -70,27 +71,22 @@ Result<Program> find_program(Session& session, const Submission& submission) {
   if (Digest::parse(module) && !takes_standard_input(submission)) {
     return Program{.module_id = module};
   }
-  const auto response = find_module(session, module);
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response, find_module(session, module));
   json::Document document;
-  const auto found = read(document, *response);
-  if (!found) return std::unexpected(found.error());
-  return Program{.module_id = text_at(*found, "module_id"), .can_read = can_read(*found)};
+  VCP_TRY_ASSIGN(const auto found, read(document, response));
+  return Program{.module_id = text_at(found, "module_id"), .can_read = can_read(found)};
 }
 
 Result<Input> read_input(Session& session, const Submission& submission, const Program& program) {
   const bool implied = program.can_read && takes_standard_input(submission);
   if (submission.input.empty() && !implied) return Input();
-  auto bytes =
-      implied ? read_standard_input(kMaxInputBytes) : read_file(submission.input, kMaxInputBytes);
-  if (!bytes) return std::unexpected(std::move(bytes.error()));
-  if (bytes->size() <= kMaxInlineInputBytes) return Input{.bytes = std::move(*bytes)};
-  auto response = session.post("/blobs", *bytes, "application/octet-stream");
-  if (!response) return std::unexpected(std::move(response.error()));
+  VCP_TRY_ASSIGN(auto bytes, implied ? read_standard_input(kMaxInputBytes)
+                                     : read_file(submission.input, kMaxInputBytes));
+  if (bytes.size() <= kMaxInlineInputBytes) return Input{.bytes = std::move(bytes)};
+  VCP_TRY_ASSIGN(auto response, session.post("/blobs", bytes, "application/octet-stream"));
   json::Document document;
-  auto blob = read(document, *response);
-  if (!blob) return std::unexpected(std::move(blob.error()));
-  return Input{.blob_id = text_at(*blob, "blob_id")};
+  VCP_TRY_ASSIGN(auto blob, read(document, response));
+  return Input{.blob_id = text_at(blob, "blob_id")};
 }
 
 /// Adds the first argument to `files` if it is a local file and the module was given by name. A
@@ -104,11 +100,10 @@ Result<> add_script(Submission& submission, std::vector<LocalFile>& files) {
       !std::filesystem::is_regular_file(submission.argv.front(), ignored)) {
     return {};
   }
-  auto script = map_files({submission.argv.front()});
-  if (!script) return std::unexpected(script.error());
-  submission.argv.front() = script->front().path;
-  if (std::ranges::find(files, script->front().path, &LocalFile::path) == files.end()) {
-    files.push_back(std::move(script->front()));
+  VCP_TRY_ASSIGN(auto script, map_files({submission.argv.front()}));
+  submission.argv.front() = script.front().path;
+  if (std::ranges::find(files, script.front().path, &LocalFile::path) == files.end()) {
+    files.push_back(std::move(script.front()));
   }
   return {};
 }
@@ -122,35 +117,27 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
     return usage_error(conflict);
   }
   if (!arguments.out.empty()) {
-    if (const Result<> made = make_folder(arguments.out); !made) {
-      return std::unexpected(made.error());
-    }
+    VCP_TRY(make_folder(arguments.out));
   }
-  const auto program = find_program(session, arguments.submission);
-  if (!program) return std::unexpected(program.error());
-  const auto input = read_input(session, arguments.submission, *program);
-  if (!input) return std::unexpected(input.error());
+  VCP_TRY_ASSIGN(const auto program, find_program(session, arguments.submission));
+  VCP_TRY_ASSIGN(const auto input, read_input(session, arguments.submission, program));
   if (arguments.prove) {
-    return submit_proved(session, arguments.submission, program->module_id, *input,
-                         *arguments.prove, arguments.salt);
+    return submit_proved(session, arguments.submission, program.module_id, input, *arguments.prove,
+                         arguments.salt);
   }
 
-  auto files = map_files(arguments.submission.files);
-  if (!files) return std::unexpected(files.error());
-  if (const Result<> added = add_script(arguments.submission, *files); !added) {
-    return std::unexpected(added.error());
-  }
-  const Result<> fine = arguments.submission.out_mb ? check_no_files_in_out(*files) : Result<>();
+  VCP_TRY_ASSIGN(auto files, map_files(arguments.submission.files));
+  VCP_TRY(add_script(arguments.submission, files));
+  const Result<> fine = arguments.submission.out_mb ? check_no_files_in_out(files) : Result<>();
   if (!fine) return usage_error(fine.error().message);
-  const auto sent = send_files(session, *files);
-  if (!sent) return std::unexpected(sent.error());
+  VCP_TRY_ASSIGN(const auto sent, send_files(session, files));
 
   // Submit without waiting, so that the task's id is known from the start.
-  const std::string body = submission_body(arguments.submission, program->module_id, *input, *sent);
+  const std::string body = submission_body(arguments.submission, program.module_id, input, sent);
   const auto response = session.post("/tasks", body, "application/json");
   if (!response || arguments.no_wait) return print_member(response, "task_id", arguments.json);
   return deliver(session, *response, arguments.json, arguments.out,
-                 sources_of(*files, arguments.submission.input));
+                 sources_of(files, arguments.submission.input));
 }
 
 }  // namespace

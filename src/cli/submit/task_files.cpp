@@ -7,6 +7,7 @@
 #include "files/result_record.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -64,9 +65,8 @@ Result<> add(PathMapping file, std::vector<LocalFile>& files) {
     return fail(Code::invalid, "--file: there are more than " + std::to_string(kMaxTaskFiles) +
                                    " files: put them into an archive");
   }
-  auto content = zk::MappedFile::open(file.source);
-  if (!content) return std::unexpected(std::move(content.error()));
-  files.push_back({std::move(file.path), std::move(file.source), std::move(*content)});
+  VCP_TRY_ASSIGN(auto content, zk::MappedFile::open(file.source));
+  files.push_back({std::move(file.path), std::move(file.source), std::move(content)});
   return {};
 }
 
@@ -84,8 +84,7 @@ Result<> add_folder(const PathMapping& folder, std::span<const PathMapping> all,
                                           path + "=" + entry.path().string());
     }
     if (below.filename() == kResultRecordName) continue;
-    Result<> added = add({.path = path, .source = entry.path()}, files);
-    if (!added) return added;
+    VCP_TRY(add({.path = path, .source = entry.path()}, files));
   }
   return {};
 }
@@ -95,8 +94,7 @@ Result<std::string> upload_blob(Session& session, std::string_view bytes) {
   // deleted as orphaned before the submission arrives.
   std::string id = sha256(bytes).to_string();
   if (session.get("/blobs/" + id + "?renew=true")) return id;
-  const auto response = session.post("/blobs", bytes, "application/octet-stream");
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY(session.post("/blobs", bytes, "application/octet-stream"));
   return id;
 }
 
@@ -118,9 +116,7 @@ Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& argumen
   std::vector<LocalFile> files;
   for (const PathMapping& named : all) {
     if (!fs::exists(named.source)) return file_error(named.source, "does not exist");
-    Result<> added =
-        fs::is_directory(named.source) ? add_folder(named, all, files) : add(named, files);
-    if (!added) return std::unexpected(std::move(added.error()));
+    VCP_TRY(fs::is_directory(named.source) ? add_folder(named, all, files) : add(named, files));
   }
   std::ranges::sort(files, {}, &LocalFile::path);
   const auto twice = std::ranges::adjacent_find(files, {}, &LocalFile::path);
@@ -156,9 +152,8 @@ Result<std::vector<SentFile>> send_files(Session& session, std::span<const Local
       room -= bytes.size();
       continue;
     }
-    auto blob = upload_blob(session, bytes);
-    if (!blob) return std::unexpected(std::move(blob.error()));
-    entry.blob_id = std::move(*blob);
+    VCP_TRY_ASSIGN(auto blob, upload_blob(session, bytes));
+    entry.blob_id = std::move(blob);
   }
   return sent;
 }

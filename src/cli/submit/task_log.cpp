@@ -12,6 +12,7 @@
 #include "output/progress.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/utf8_text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
@@ -95,7 +96,7 @@ Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
       unread.erase(0, end + 1);
       if (line.starts_with(kId)) id = line.substr(kId.size());
       if (!line.starts_with(kData)) continue;
-      if (const Result<> read = read_event(line.substr(kData.size())); !read) return read;
+      VCP_TRY(read_event(line.substr(kData.size())));
       if (!id.empty()) position_ = id;
       has_update = true;
     }
@@ -103,26 +104,24 @@ Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
   };
   const std::string target =
       target_ + "for=" + std::to_string(at_most.count()) + "&from=" + position_;
-  const auto followed = session_.download(target, take, kStreamTimeout);
-  if (!followed) return std::unexpected(followed.error());
+  VCP_TRY(session_.download(target, take, kStreamTimeout));
   return ended_;
 }
 
 Result<> TaskLog::read_event(std::string_view data) {
   json::Document document;
-  const auto event = read(document, data);
-  if (!event) return std::unexpected(event.error());
-  if (event->find("text")) {
-    if (text_at(*event, "from") == "0") log_ = {};
-    if (const std::uint64_t omitted = integer_at(*event, "omitted_bytes"); omitted > 0) {
+  VCP_TRY_ASSIGN(const auto event, read(document, data));
+  if (event.find("text")) {
+    if (text_at(event, "from") == "0") log_ = {};
+    if (const std::uint64_t omitted = integer_at(event, "omitted_bytes"); omitted > 0) {
       log_.cut_at = log_.text.size();
       log_.omitted = omitted;
     }
-    log_.text += text_at(*event, "text");
+    log_.text += text_at(event, "text");
   }
-  if (event->find("status")) {
+  if (event.find("status")) {
     ended_ = true;
-    truncated_ = text_at(*event, "log_truncated") == "true";
+    truncated_ = text_at(event, "log_truncated") == "true";
   }
   return {};
 }
@@ -145,12 +144,12 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
   PrintedLog printed(STDOUT_FILENO);
   if (!follow) {
     std::string all;
-    const auto ended = log.follow(seconds(0), [&all](const std::string& text) -> Result<> {
-      all = text;
-      return {};
-    });
-    if (!ended) return std::unexpected(ended.error());
-    if (*ended) return print(printed.next(all));
+    VCP_TRY_ASSIGN(const auto ended,
+                   log.follow(seconds(0), [&all](const std::string& text) -> Result<> {
+                     all = text;
+                     return {};
+                   }));
+    if (ended) return print(printed.next(all));
     return fail(Code::conflict, "the task has not ended; --follow shows its log as it grows");
   }
 

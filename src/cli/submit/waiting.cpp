@@ -9,6 +9,7 @@
 
 #include "output/progress.hpp"
 #include "signal_callback.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -77,13 +78,12 @@ std::string detach_hint_for(const TaskState& task) {
 
 Result<TaskState> state_of(const std::string& task) {
   json::Document document;
-  auto object = read(document, task);
-  if (!object) return std::unexpected(std::move(object.error()));
-  return TaskState{.id = text_at(*object, "task_id"),
-                   .status = text_at(*object, "status"),
-                   .stage = stage_of(*object),
-                   .run = object->find("segments") ? text_at(*object, "set_id") : std::string(),
-                   .done = share_done(*object)};
+  VCP_TRY_ASSIGN(auto object, read(document, task));
+  return TaskState{.id = text_at(object, "task_id"),
+                   .status = text_at(object, "status"),
+                   .stage = stage_of(object),
+                   .run = object.find("segments") ? text_at(object, "set_id") : std::string(),
+                   .done = share_done(object)};
 }
 
 std::string reason_of(const json::Value& explanation) {
@@ -108,7 +108,7 @@ namespace {
 /// Waits for one task, or one segment of a run.
 Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog* printed) {
   auto state = state_of(task);
-  if (!state) return std::unexpected(std::move(state.error()));
+  VCP_TRY(state);
   if (state->ended()) return task;
   const std::string detach_hint = detach_hint_for(*state);
   const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
@@ -137,7 +137,7 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
     if (!answer) return fail(answer.error().code, answer.error().message + "\n" + detach_hint);
     task = *std::move(answer);
     state = state_of(task);
-    if (!state) return std::unexpected(std::move(state.error()));
+    VCP_TRY(state);
     if (state->ended()) return task;
     progress.show(state->stage, state->done,
                   ask_for_reason(session, state->id, progress.visible()));
@@ -149,19 +149,17 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
 Result<std::string> wait_for_end(Session& session, std::string task, PrintedLog* printed) {
   while (true) {
     auto ended = wait_for_one(session, std::move(task), printed);
-    if (!ended) return ended;
+    VCP_TRY(ended);
     json::Document document;
-    const auto object = read(document, *ended);
-    if (!object) return std::unexpected(object.error());
-    const std::string next = text_at(*object, "next_segment");
+    VCP_TRY_ASSIGN(const auto object, read(document, *ended));
+    const std::string next = text_at(object, "next_segment");
     if (next.empty()) return ended;
     if (printed != nullptr) {
-      std::cerr << printed->next(shown_log(*object)) << std::flush;
+      std::cerr << printed->next(shown_log(object)) << std::flush;
       *printed = PrintedLog(STDERR_FILENO);
     }
-    auto begun = session.get("/tasks/" + next);
-    if (!begun) return begun;
-    task = *std::move(begun);
+    VCP_TRY_ASSIGN(auto begun, session.get("/tasks/" + next));
+    task = std::move(begun);
   }
 }
 

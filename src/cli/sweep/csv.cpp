@@ -11,6 +11,7 @@
 
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -108,9 +109,8 @@ class RowReader {
     line_ = next_line_;
     Cells cells;
     do {
-      Result<std::string> cell = text_.starts_with('"') ? quoted() : plain();
-      if (!cell) return std::unexpected(cell.error());
-      cells.push_back(std::move(*cell));
+      VCP_TRY_ASSIGN(std::string cell, text_.starts_with('"') ? quoted() : plain());
+      cells.push_back(std::move(cell));
     } while (take(separator_));
     take('\r');
     if (take('\n')) ++next_line_;
@@ -241,23 +241,18 @@ Result<Csv> read_csv(std::string_view bytes) {
   Csv csv;
   csv.separator = declared ? *declared : separator_of(text);
   for (RowReader rows(text, csv.separator, declared ? 2 : 1); !rows.done();) {
-    Result<Cells> cells = rows.next();
-    if (!cells) return std::unexpected(cells.error());
-    if (is_empty(*cells)) continue;
-    const bool below_title = csv.names.size() == 1 && csv.rows.empty() && are_names(*cells);
+    VCP_TRY_ASSIGN(Cells cells, rows.next());
+    if (is_empty(cells)) continue;
+    const bool below_title = csv.names.size() == 1 && csv.rows.empty() && are_names(cells);
     if (csv.names.empty() || below_title) {
-      while (cells->back().empty()) cells->pop_back();
-      if (const Result<> good = check_names(*cells, rows.line()); !good) {
-        return std::unexpected(good.error());
-      }
-      csv.names = std::move(*cells);
+      while (cells.back().empty()) cells.pop_back();
+      VCP_TRY(check_names(cells, rows.line()));
+      csv.names = std::move(cells);
       continue;
     }
-    if (const Result<> good = fit(*cells, csv, rows.line()); !good) {
-      return std::unexpected(good.error());
-    }
+    VCP_TRY(fit(cells, csv, rows.line()));
     csv.lines.push_back(rows.line());
-    csv.rows.push_back(std::move(*cells));
+    csv.rows.push_back(std::move(cells));
   }
   if (csv.rows.empty()) return fail(Code::invalid, "has no rows below the names of the columns");
   return csv;

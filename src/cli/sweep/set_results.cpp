@@ -17,6 +17,7 @@
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 
@@ -143,44 +144,38 @@ std::string file_name(const json::Value& task, std::size_t digits) {
 
 /// Returns how many digits the last index of a set has.
 Result<std::size_t> index_digits(Session& session, const std::string& set) {
-  const auto response = session.get("/sets/" + client::percent_encode(set));
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response, session.get("/sets/" + client::percent_encode(set)));
   json::Document document;
-  const auto object = read(document, *response);
-  if (!object) return std::unexpected(object.error());
-  return std::to_string(std::max<std::uint64_t>(integer_at(*object, "tasks"), 1) - 1).size();
+  VCP_TRY_ASSIGN(const auto object, read(document, response));
+  return std::to_string(std::max<std::uint64_t>(integer_at(object, "tasks"), 1) - 1).size();
 }
 
 Result<> write_folder(Session& session, const std::string& set, const SetTarget& target) {
-  const auto digits = index_digits(session, set);
-  if (!digits) return std::unexpected(digits.error());
+  VCP_TRY_ASSIGN(const auto digits, index_digits(session, set));
   ResultFolder folder(target.folder, target.inputs);
   TaskTable table("file", target.raw);
   const auto write = [&](const json::Value& task) -> Result<> {
-    const auto output = output_of(task);
-    if (!output) return std::unexpected(output.error());
-    std::string name = *output ? file_name(task, *digits) : "";
+    VCP_TRY_ASSIGN(const auto output, output_of(task));
+    std::string name = output ? file_name(task, digits) : "";
     table.add(task, name);
-    if (!*output) return {};
-    if (!keeps_files(task)) return folder.write_file(name, **output);
+    if (!output) return {};
+    if (!keeps_files(task)) return folder.write_file(name, *output);
     const Result<> fetched = fetch_files(session, task, folder, name + "/");
-    if (!fetched || (*output)->empty()) return fetched;
-    return folder.write_file(name.append(kOutputExtension), **output);
+    if (!fetched || output->empty()) return fetched;
+    return folder.write_file(name.append(kOutputExtension), *output);
   };
   Result<> written = for_each_task(session, set, "", write);
-  if (!written) return written;
-  const Result<std::string> index = table.take_text();
-  if (!index) return std::unexpected(index.error());
-  written = folder.write_file(kIndexFile, *index);
+  VCP_TRY(written);
+  VCP_TRY_ASSIGN(const std::string index, table.take_text());
+  written = folder.write_file(kIndexFile, index);
   return written ? folder.finish(EarlierResults::remove) : written;
 }
 
 Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
   TaskTable table("output", target.raw);
   const auto add = [&table](const json::Value& task) -> Result<> {
-    auto output = output_of(task);
-    if (!output) return std::unexpected(output.error());
-    std::string text = std::move(*output).value_or("");
+    VCP_TRY_ASSIGN(auto output, output_of(task));
+    std::string text = std::move(output).value_or("");
     if (!is_utf8(text)) {
       return fail(Code::invalid, "the output of task " + text_at(task, "set_index") +
                                      " is not text; write the outputs into a folder with --out");
@@ -189,11 +184,9 @@ Result<> write_table(Session& session, const std::string& set, const SetTarget& 
     table.add(task, std::move(text));
     return {};
   };
-  const Result<> read = for_each_task(session, set, "", add);
-  if (!read) return read;
-  const Result<std::string> text = table.take_text();
-  if (!text) return std::unexpected(text.error());
-  return write_file(target.csv, *text, kFileMode);
+  VCP_TRY(for_each_task(session, set, "", add));
+  VCP_TRY_ASSIGN(const std::string text, table.take_text());
+  return write_file(target.csv, text, kFileMode);
 }
 
 }  // namespace
@@ -216,18 +209,18 @@ Result<> for_each_task(Session& session, const std::string& set, const std::stri
       "/sets/" + client::percent_encode(set) + "/tasks?limit=" + std::to_string(kPage);
   if (!status.empty()) target += "&status=" + client::percent_encode(status);
   for (std::string cursor;;) {
-    const auto response =
-        session.get(cursor.empty() ? target : target + "&cursor=" + client::percent_encode(cursor));
-    if (!response) return std::unexpected(response.error());
+    VCP_TRY_ASSIGN(
+        const auto response,
+        session.get(cursor.empty() ? target
+                                   : target + "&cursor=" + client::percent_encode(cursor)));
     json::Document document;
-    const auto page = read(document, *response);
-    if (!page) return std::unexpected(page.error());
-    const auto items = page->find("items");
+    VCP_TRY_ASSIGN(const auto page, read(document, response));
+    const auto items = page.find("items");
     if (!items) return fail(Code::malformed, "the server's response is not a list");
     for (const json::Item& item : *items) {
-      if (const Result<> visited = visit(item.value); !visited) return visited;
+      VCP_TRY(visit(item.value));
     }
-    cursor = text_at(*page, "next_cursor");
+    cursor = text_at(page, "next_cursor");
     if (cursor.empty()) return {};
   }
 }
@@ -246,9 +239,8 @@ std::string parameters_of(const json::Value& task) {
 Result<> collect(Session& session, const std::string& set, const SetTarget& target) {
   if (target.folder.empty() && target.csv.empty()) {
     return for_each_task(session, set, "completed", [](const json::Value& task) -> Result<> {
-      auto output = output_of(task);
-      if (!output) return std::unexpected(output.error());
-      const auto printed = print(with_final_newline(std::move(*output).value_or("")));
+      VCP_TRY_ASSIGN(auto output, output_of(task));
+      const auto printed = print(with_final_newline(std::move(output).value_or("")));
       return printed ? Result<>() : std::unexpected(printed.error());
     });
   }

@@ -29,6 +29,7 @@
 #include "sweep_checks.hpp"
 #include "sweep_paths.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/terminal/fields.hpp"
@@ -62,9 +63,8 @@ struct SweepArguments {
 };
 
 Result<> add_table(Combinations& all, const std::string& path) {
-  const auto bytes = read_file(path, kMaxTableBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  auto csv = read_csv(*bytes);
+  VCP_TRY_ASSIGN(const auto bytes, read_file(path, kMaxTableBytes));
+  auto csv = read_csv(bytes);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
   if (const Result<> room = all.check_room(csv->names.size()); !room) {
     return fail(Code::invalid, path + ": has too many columns: " + room.error().message);
@@ -124,14 +124,12 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
     warn_about_odd_numbers(name, values);
     std::vector<std::vector<std::string>> rows;
     for (std::string& value : values) rows.push_back({std::move(value)});
-    if (const Result<> added = all.add({name}, std::move(rows)); !added) {
-      return std::unexpected(added.error());
-    }
+    VCP_TRY(all.add({name}, std::move(rows)));
   }
   Result<> added;
   if (!arguments.table.empty()) added = add_table(all, arguments.table);
   if (added && !arguments.folder.empty()) added = add_folder(all, arguments.folder);
-  if (!added) return std::unexpected(added.error());
+  VCP_TRY(added);
   all.repeat(arguments.count, has_count && uses_run(arguments.pattern));
   return all;
 }
@@ -147,10 +145,9 @@ class InputCache {
       return Input{.blob_id = known->second};
     }
     if (path != path_) {
-      auto bytes = read_file(path, kMaxInputBytes);
-      if (!bytes) return std::unexpected(bytes.error());
-      if (bytes->size() > kMaxInlineInputBytes) return upload(path, *bytes);
-      bytes_ = std::move(*bytes);
+      VCP_TRY_ASSIGN(auto bytes, read_file(path, kMaxInputBytes));
+      if (bytes.size() > kMaxInlineInputBytes) return upload(path, bytes);
+      bytes_ = std::move(bytes);
       path_ = path;
     }
     return Input{.bytes = bytes_};
@@ -158,12 +155,10 @@ class InputCache {
 
  private:
   Result<Input> upload(const std::string& path, const std::string& bytes) {
-    const auto response = session_.post("/blobs", bytes, "application/octet-stream");
-    if (!response) return std::unexpected(response.error());
+    VCP_TRY_ASSIGN(const auto response, session_.post("/blobs", bytes, "application/octet-stream"));
     json::Document document;
-    const auto blob = cli::read(document, *response);
-    if (!blob) return std::unexpected(blob.error());
-    std::string id = text_at(*blob, "blob_id");
+    VCP_TRY_ASSIGN(const auto blob, cli::read(document, response));
+    std::string id = text_at(blob, "blob_id");
     blobs_.emplace(path, id);
     return Input{.blob_id = std::move(id)};
   }
@@ -182,16 +177,14 @@ struct BatchResult {
 };
 
 Result<BatchResult> submit_batch(Session& session, const std::string& lines) {
-  const auto response = session.post("/tasks/batch", lines, "application/x-ndjson");
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY_ASSIGN(const auto response, session.post("/tasks/batch", lines, "application/x-ndjson"));
   BatchResult taken;
-  for (std::string_view rest = *response; !rest.empty();) {
+  for (std::string_view rest = response; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size() - 1);
     json::Document document;
-    const auto outcome = read(document, rest.substr(0, end));
-    if (!outcome) return std::unexpected(outcome.error());
+    VCP_TRY_ASSIGN(const auto outcome, read(document, rest.substr(0, end)));
     rest.remove_prefix(end + 1);
-    if (const auto problem = outcome->find("problem")) {
+    if (const auto problem = outcome.find("problem")) {
       const std::string status = text_at(*problem, "status");
       taken.refusal = text_at(*problem, "detail");
       taken.is_temporary = status == "429" || status == "503";
@@ -249,26 +242,24 @@ class SweepSubmitter {
 
   /// Creates the set, submits its tasks, and returns its id.
   Result<std::string> submit() {
-    const auto module = find_module(session_, arguments_.pattern.module);
-    if (!module) return std::unexpected(module.error());
+    VCP_TRY_ASSIGN(const auto module, find_module(session_, arguments_.pattern.module));
     json::Document document;
-    const auto found = read(document, *module);
-    if (!found) return std::unexpected(found.error());
-    module_id_ = text_at(*found, "module_id");
-    if (!has_twins_) warn_about_shared_seed(arguments_.pattern, *found, count_, arguments_.count);
-    const auto files = map_files(arguments_.pattern.files, [this](const std::string& path) {
-      return paths_.find("file", path);
-    });
-    if (!files) return std::unexpected(files.error());
-    sources_.merge(sources_of(*files, arguments_.table));
+    VCP_TRY_ASSIGN(const auto found, read(document, module));
+    module_id_ = text_at(found, "module_id");
+    if (!has_twins_) warn_about_shared_seed(arguments_.pattern, found, count_, arguments_.count);
+    VCP_TRY_ASSIGN(const auto files,
+                   map_files(arguments_.pattern.files, [this](const std::string& path) {
+                     return paths_.find("file", path);
+                   }));
+    sources_.merge(sources_of(files, arguments_.table));
     sources_.insert({arguments_.file, arguments_.pattern.module});
-    if (const Result<> good = check_target(); !good) return std::unexpected(good.error());
-    auto sent = send_files(session_, *files, 0);  // once for all tasks
-    if (!sent) return std::unexpected(sent.error());
+    VCP_TRY(check_target());
+    auto sent = send_files(session_, files, 0);  // once for all tasks
+    VCP_TRY(sent);
     files_ = std::move(*sent);
     const SignalHold interruption(
         "\nvcp: cancelling the set, because not all of its tasks have been submitted\n");
-    if (Result<> created = create(); !created) return std::unexpected(created.error());
+    VCP_TRY(create());
     Progress progress;
     for (std::uint32_t next = 0;;) {
       if (interruption.signal_received()) {
@@ -295,7 +286,7 @@ class SweepSubmitter {
     if (arguments_.no_wait) return {};
     if (!target.folder.empty()) {
       const fs::path index = fs::path(target.folder) / kIndexFile;
-      if (Result<> good = check_not_an_input(index.string(), sources_); !good) return good;
+      VCP_TRY(check_not_an_input(index.string(), sources_));
     }
     const fs::path parent = fs::path(target.csv).parent_path();
     std::error_code ignored;
@@ -308,7 +299,7 @@ class SweepSubmitter {
 
   Result<Submission> task_at(std::uint32_t index) {
     auto task = fill_in(arguments_.pattern, all_.at(index), index);
-    if (!task) return task;
+    VCP_TRY(task);
     task->input = arguments_.reads_folder ? (fs::path(arguments_.folder) / task->input).string()
                                           : paths_.find("input", task->input);
     return task;
@@ -324,12 +315,10 @@ class SweepSubmitter {
     writer.begin_object().member("name", arguments_.pattern.name).member("tasks", count_);
     if (!arguments_.on_failure.empty()) writer.member("on_failure", arguments_.on_failure);
     writer.end_object();
-    const auto response = session_.post("/sets", body, "application/json");
-    if (!response) return std::unexpected(response.error());
+    VCP_TRY_ASSIGN(const auto response, session_.post("/sets", body, "application/json"));
     json::Document document;
-    const auto set = read(document, *response);
-    if (!set) return std::unexpected(set.error());
-    set_ = text_at(*set, "set_id");
+    VCP_TRY_ASSIGN(const auto set, read(document, response));
+    set_ = text_at(set, "set_id");
     return {};
   }
 
@@ -337,12 +326,10 @@ class SweepSubmitter {
     std::string lines;
     for (std::uint32_t index = first; index < count_; ++index) {
       if (index - first == kMaxBatch || lines.size() > kMaxBatchBytes) break;
-      auto task = task_at(index);
-      if (!task) return std::unexpected(task.error());
-      task->set_id = set_;
-      const auto input = inputs_.read(task->input);
-      if (!input) return std::unexpected(input.error());
-      lines += submission_body(*task, module_id_, *input, files_) + '\n';
+      VCP_TRY_ASSIGN(auto task, task_at(index));
+      task.set_id = set_;
+      VCP_TRY_ASSIGN(const auto input, inputs_.read(task.input));
+      lines += submission_body(task, module_id_, input, files_) + '\n';
     }
     return submit_batch(session_, lines);
   }
@@ -391,30 +378,26 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   if (!parameters) return usage_error(parameters.error().message);
   if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
   find_paths(arguments, paths);
-  const auto all = combine(arguments, std::move(*parameters), app.count("--count") > 0);
-  if (!all) return std::unexpected(all.error());
-  const auto count = all->count();
-  if (!count) return std::unexpected(count.error());
-  if (const Result<> used = check_parameter_use(app, arguments.pattern, all->at(0)); !used) {
+  VCP_TRY_ASSIGN(const auto all,
+                 combine(arguments, std::move(*parameters), app.count("--count") > 0));
+  VCP_TRY_ASSIGN(const auto count, all.count());
+  if (const Result<> used = check_parameter_use(app, arguments.pattern, all.at(0)); !used) {
     return usage_error(arguments.file + ": " + used.error().message);
   }
 
   if (!arguments.target.folder.empty() && !arguments.no_wait) {
-    if (const Result<> made = make_folder(arguments.target.folder); !made) {
-      return std::unexpected(made.error());
-    }
+    VCP_TRY(make_folder(arguments.target.folder));
   }
-  SweepSubmitter run(session, arguments, paths, *all, *count);
-  if (const Result<> good = run.check(); !good) return std::unexpected(good.error());
-  const auto set = run.submit();
-  if (!set) return std::unexpected(set.error());
-  if (arguments.no_wait) return print(*set + "\n");
-  const auto exit = wait_for_set(session, *set);
-  if (!exit) return exit;
+  SweepSubmitter run(session, arguments, paths, all, count);
+  VCP_TRY(run.check());
+  VCP_TRY_ASSIGN(const auto set, run.submit());
+  if (arguments.no_wait) return print(set + "\n");
+  const auto exit = wait_for_set(session, set);
+  VCP_TRY(exit);
   arguments.target.inputs = run.take_sources();
-  if (const Result<> collected = collect(session, *set, arguments.target); !collected) {
+  if (const Result<> collected = collect(session, set, arguments.target); !collected) {
     return fail(collected.error().code,
-                collected.error().message + "; `vcp sets output " + *set + "` writes the outputs");
+                collected.error().message + "; `vcp sets output " + set + "` writes the outputs");
   }
   return exit;
 }

@@ -13,6 +13,7 @@
 #include "signal_callback.hpp"
 #include "submit/task_log.hpp"
 #include "submit/waiting.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -128,28 +129,24 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
       if (!got) return fail(got.error().code, got.error().message + "\n" + detach_hint);
       response = *std::move(got);
       json::Document document;
-      const auto set = read(document, response);
-      if (!set) return std::unexpected(set.error());
-      const std::string status = text_at(*set, "status");
+      VCP_TRY_ASSIGN(const auto set, read(document, response));
+      const std::string status = text_at(set, "status");
       if (status != "running") break;
-      const double all = std::max(number_at(*set, "tasks"), 1.0);
-      const double done = (number_at(*set, "completed") + number_at(*set, "failed") +
-                           number_at(*set, "cancelled")) /
-                          all;
+      const double all = std::max(number_at(set, "tasks"), 1.0);
+      const double done =
+          (number_at(set, "completed") + number_at(set, "failed") + number_at(set, "cancelled")) /
+          all;
       const bool is_stuck = std::exchange(done_before, done) == done;
       const std::string obstacle = is_stuck ? ask_for_obstacle(session, id) : "";
       progress.show(
           status, done,
-          state_of_set(*set, done, progress.visible()) + (obstacle.empty() ? "" : "; " + obstacle));
+          state_of_set(set, done, progress.visible()) + (obstacle.empty() ? "" : "; " + obstacle));
     }
   }
   json::Document document;
-  const auto set = read(document, response);
-  if (!set) return std::unexpected(set.error());
-  if (text_at(*set, "status") == "completed") return Exit::success;
-  if (const Result<> printed = print_failures(session, id, *set); !printed) {
-    return std::unexpected(printed.error());
-  }
+  VCP_TRY_ASSIGN(const auto set, read(document, response));
+  if (text_at(set, "status") == "completed") return Exit::success;
+  VCP_TRY(print_failures(session, id, set));
   return Exit::failure;
 }
 

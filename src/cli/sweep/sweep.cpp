@@ -12,6 +12,7 @@
 
 #include "csv.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -227,7 +228,7 @@ Result<> Combinations::check_room(std::size_t more) const {
 
 Result<> Combinations::add(std::vector<std::string> names,
                            std::vector<std::vector<std::string>> rows) {
-  if (Result<> room = check_room(names.size()); !room) return room;
+  VCP_TRY(check_room(names.size()));
   for (const std::string& name : names) {
     const bool taken =
         name == kIndex || name == kRun || std::ranges::any_of(lists_, [&name](const List& list) {
@@ -280,11 +281,10 @@ Result<Submission> fill_in(Submission pattern, const Parameters& parameters, std
   std::size_t inserted = 0;
   for (std::string* text : template_members(pattern)) {
     const bool is_json = text == &pattern.inputs || text == &pattern.args;
-    Result<std::string> filled = fill_text(*text, parameters, index, is_json, inserted);
-    if (!filled) return std::unexpected(filled.error());
-    *text = std::move(*filled);
+    VCP_TRY_ASSIGN(std::string filled, fill_text(*text, parameters, index, is_json, inserted));
+    *text = std::move(filled);
   }
-  if (const Result<> good = check(pattern); !good) return std::unexpected(good.error());
+  VCP_TRY(check(pattern));
   if (const std::string* run = find_parameter(parameters, kRun)) {
     pattern.seed = pattern.seed.value_or(0) + std::stoull(*run);
   }

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::circom {
 namespace {
@@ -59,12 +60,12 @@ class InputReader {
       for (const json::Item& item : value) {
         const std::string at = json::pointer(pointer, index);
         const std::string element = name + "[" + std::to_string(index++) + "]";
-        if (auto done = read(item.value, element, at); !done) return done;
+        VCP_TRY(read(item.value, element, at));
       }
       return {};
     }
     InputSignal signal{.name = name, .pointer = pointer, .values = {}};
-    if (auto done = append(value, pointer, signal.values); !done) return done;
+    VCP_TRY(append(value, pointer, signal.values));
     return sink_(signal);
   }
 
@@ -75,9 +76,7 @@ class InputReader {
       }
       const std::string member(item.name);
       const std::string at = json::pointer(pointer, member);
-      if (auto done = read(item.value, name.empty() ? member : name + "." + member, at); !done) {
-        return done;
-      }
+      VCP_TRY(read(item.value, name.empty() ? member : name + "." + member, at));
     }
     return {};
   }
@@ -98,7 +97,7 @@ class InputReader {
       std::size_t index = 0;
       for (const json::Item& item : value) {
         const std::string at = json::pointer(pointer, index++);
-        if (auto done = append(item.value, at, values); !done) return done;
+        VCP_TRY(append(item.value, at, values));
       }
       return {};
     }
@@ -134,10 +133,9 @@ std::uint64_t max_parse_bytes(std::string_view json) {
 
 Result<> read_inputs(std::string_view json, const SignalSink& sink, const std::stop_token& stop) {
   json::Document document;
-  const auto root = document.parse(json);
-  if (!root) return std::unexpected(root.error());
-  if (!root->is(Kind::object)) return fail_field("", "must be an object of input signals");
-  return InputReader(sink, stop).read_bus(*root, "", "");
+  VCP_TRY_ASSIGN(const auto root, document.parse(json));
+  if (!root.is(Kind::object)) return fail_field("", "must be an object of input signals");
+  return InputReader(sink, stop).read_bus(root, "", "");
 }
 
 }  // namespace vcp::circom

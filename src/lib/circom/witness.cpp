@@ -11,6 +11,7 @@
 #include "signal_table.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/constant.hpp"
 #include "vcp/wasm/session.hpp"
 #include "vcp/zk/prover.hpp"
@@ -84,9 +85,7 @@ class Calculation {
   Result<Witness> run(std::string_view inputs, const std::stop_token& stop) {
     if (!start()) return failure();
     const auto set_signal = [this](const InputSignal& input) { return set(input); };
-    if (auto done = read_inputs(inputs, set_signal, stop); !done) {
-      return std::unexpected(std::move(done.error()));
-    }
+    VCP_TRY(read_inputs(inputs, set_signal, stop));
     const auto wanted = table_ ? std::optional(table_->values()) : call("getInputSize");
     if (!wanted) return failure();
     if (set_ < static_cast<std::uint32_t>(*wanted)) {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "nearest.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp {
 namespace {
@@ -32,7 +33,7 @@ class Arrangement {
       Result<> taken;
       if (*next == "--") {
         while (taken && ++next != arguments.end()) taken = take_argument(*next);
-        if (!taken) return std::unexpected(taken.error());
+        VCP_TRY(taken);
         break;
       }
       const bool has_next = next + 1 != arguments.end();
@@ -43,7 +44,7 @@ class Arrangement {
       } else {
         taken = take_argument(*next);
       }
-      if (!taken) return std::unexpected(taken.error());
+      VCP_TRY(taken);
       if (value_follows_) arranged_.push_back(*++next);
       value_follows_ = false;
     }

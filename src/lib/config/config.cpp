@@ -24,6 +24,7 @@
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/text/utf8.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp {
 namespace {
@@ -151,10 +152,10 @@ Result<> check_numbers(const CLI::Option& option, std::string_view subject) {
 /// Checks the numbers in all flags of the program and of the subcommands that were given.
 Result<> check_numbers(const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) {
-    if (Result<> good = check_numbers(*option, option->get_name()); !good) return good;
+    VCP_TRY(check_numbers(*option, option->get_name()));
   }
   for (const CLI::App* command : app.get_subcommands()) {
-    if (Result<> good = check_numbers(*command); !good) return good;
+    VCP_TRY(check_numbers(*command));
   }
   return {};
 }
@@ -278,18 +279,17 @@ class Requirements {
 /// Prints the help or version text that the user requested.
 Result<Outcome> print(std::string_view text, std::ostream& out) {
   out << text;
-  if (Result<> done = finish_output(out); !done) return std::unexpected(done.error());
+  VCP_TRY(finish_output(out));
   return Outcome::exit;
 }
 
 Result<Outcome> parse_flags(CLI::App& app, const Texts& given, const Requirements& requirements,
                             std::ostream& out) {
-  Result<Texts> arguments = arrange_arguments(app, given);
-  if (!arguments) return std::unexpected(arguments.error());
-  std::ranges::reverse(*arguments);  // CLI11 expects them in reverse order
+  VCP_TRY_ASSIGN(Texts arguments, arrange_arguments(app, given));
+  std::ranges::reverse(arguments);  // CLI11 expects them in reverse order
   try {
-    app.parse(*std::move(arguments));
-    if (const Result<> good = check_numbers(app); !good) return std::unexpected(good.error());
+    app.parse(std::move(arguments));
+    VCP_TRY(check_numbers(app));
     return Outcome::run;
   } catch (const CLI::CallForHelp&) {
     requirements.restore();
@@ -324,7 +324,7 @@ Result<> read_environment(const Settings& settings, const Environment& environme
     const std::string value(bare(found));
     if (value.empty()) continue;
     const Texts values = takes_several(*option) ? CLI::detail::split(value, ',') : Texts{value};
-    if (Result<> done = assign(*option, values, variable); !done) return done;
+    VCP_TRY(assign(*option, values, variable));
   }
   return {};
 }
@@ -383,17 +383,16 @@ class SettingsFile {
       : path_(std::move(path)), settings_(settings), free_(free) {}
 
   Result<> apply() {
-    const Result<std::string> text = read_text_file(path_, kMaxFileBytes);
-    if (!text) return std::unexpected(text.error());
-    if (const auto line = line_of_other_encoding(*text)) {
+    VCP_TRY_ASSIGN(const std::string text, read_text_file(path_, kMaxFileBytes));
+    if (const auto line = line_of_other_encoding(text)) {
       return fail(Code::malformed, path_ + ":" + std::to_string(*line) +
                                        ": is not UTF-8, but perhaps Windows-1252 (\"ANSI\") or "
                                        "Latin-1: save the file as UTF-8");
     }
     try {
-      return apply_table(toml::parse(*text, path_), {});
+      return apply_table(toml::parse(text, path_), {});
     } catch (const toml::parse_error& error) {
-      const std::string_view line = line_of(*text, error.source().begin.line);
+      const std::string_view line = line_of(text, error.source().begin.line);
       return fail(Code::malformed, at(error.source()) + ": " + syntax_problem(error, line));
     }
   }
@@ -408,11 +407,10 @@ class SettingsFile {
       const std::string key = path + std::string(name.str());
       const toml::table* const inner = node.as_table();
       if (inner != nullptr && !free_.empty() && key == free_) {
-        if (Result<> read = read_free(*inner); !read) return read;
+        VCP_TRY(read_free(*inner));
         continue;
       }
-      Result<> done = inner != nullptr ? apply_table(*inner, key + ".") : apply_value(node, key);
-      if (!done) return done;
+      VCP_TRY(inner != nullptr ? apply_table(*inner, key + ".") : apply_value(node, key));
     }
     return {};
   }
@@ -471,10 +469,9 @@ class SettingsFile {
     const auto [first, is_new] = lines_.emplace(name, node.source().begin.line);
     if (!is_new) return invalid(subject, "is already set on line " + std::to_string(first->second));
 
-    Result<Texts> values = read_values(node, *option, subject);
-    if (!values) return std::unexpected(values.error());
-    if (option->count() > 0 || values->empty()) return {};
-    return assign(*option, *values, subject);
+    VCP_TRY_ASSIGN(Texts values, read_values(node, *option, subject));
+    if (option->count() > 0 || values.empty()) return {};
+    return assign(*option, values, subject);
   }
 
   /// Writes a TOML value as JSON, for options whose type name is JSON. A string that is only a
@@ -519,9 +516,8 @@ class SettingsFile {
     }
     const toml::array* const array = takes_several(option) ? node.as_array() : nullptr;
     if (array == nullptr) {
-      Result<std::string> value = read_scalar(node, option, subject);
-      if (!value) return std::unexpected(value.error());
-      values.push_back(*std::move(value));
+      VCP_TRY_ASSIGN(std::string value, read_scalar(node, option, subject));
+      values.push_back(std::move(value));
       return values;
     }
     for (const toml::node& element : *array) {
@@ -529,7 +525,7 @@ class SettingsFile {
       if (!value && element.is_number() && type_name(option) == "TEXT") {
         value.error().message += " (text needs quotes: \"" + text_of(element).value_or("") + "\")";
       }
-      if (!value) return std::unexpected(value.error());
+      VCP_TRY(value);
       values.push_back(*std::move(value));
     }
     return values;
@@ -585,7 +581,7 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
     done = SettingsFile(*path, settings).apply();
   }
   if (done && app.get_subcommands().empty()) done = requirements.check();
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   return Outcome::run;
 }
 
@@ -593,7 +589,7 @@ Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
                                      std::string_view free) {
   const Settings settings(app);
   SettingsFile file(path, settings, free);
-  if (const Result<> applied = file.apply(); !applied) return std::unexpected(applied.error());
+  VCP_TRY(file.apply());
   return file.take_free();
 }
 

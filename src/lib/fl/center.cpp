@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernels.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -35,9 +36,8 @@ class WeightedMean final : public Center {
     const Sums sums{center, workspace.error};
     std::ranges::fill(center, 0);
     for (const Term& term : terms_) {
-      const Result<const char*> raw = files_.raw(*term.file, tile, workspace);
-      if (!raw) return std::unexpected(raw.error());
-      accumulate(dtype, *raw, term.coefficient, sums);
+      VCP_TRY_ASSIGN(const char* const raw, files_.raw(*term.file, tile, workspace));
+      accumulate(dtype, raw, term.coefficient, sums);
     }
     divide(dtype, sums, divisor_);
     return {};
@@ -72,9 +72,8 @@ class CoordinateStatistic final : public Center {
 
   Result<> compute(const Tile& tile, std::span<const double> w, std::span<double> center,
                    Workspace& workspace) const override {
-    const Result<Rows> rows = files_.read_rows(tile, w, workspace);
-    if (!rows) return std::unexpected(rows.error());
-    rule_.combine(*rows, center);
+    VCP_TRY_ASSIGN(const Rows rows, files_.read_rows(tile, w, workspace));
+    rule_.combine(rows, center);
     return {};
   }
 
@@ -94,9 +93,8 @@ Result<std::unique_ptr<Center>> make_center(const CohortFiles& files, const Rule
   }
   const Cohort cohort{.members = members,
                       .distances = [&] { return measure_distances(files, parallel); }};
-  const Result<Weighting> weighting = rule.weigh(cohort);
-  if (!weighting) return std::unexpected(weighting.error());
-  return std::make_unique<WeightedMean>(files, *weighting);
+  VCP_TRY_ASSIGN(const Weighting weighting, rule.weigh(cohort));
+  return std::make_unique<WeightedMean>(files, weighting);
 }
 
 }  // namespace vcp::fl

@@ -8,6 +8,7 @@
 
 #include "kernels.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -31,15 +32,13 @@ Result<> check_updates(const std::vector<Update>& sorted) {
 bool has_base(const Update& update) { return update.kind == Kind::weights && update.staleness > 0; }
 
 Result<CohortFiles::Client> open_client(Update update, const Layout& layout) {
-  Result<ModelFile> file = ModelFile::open(update.file, layout);
-  if (!file) return std::unexpected(std::move(file.error()));
+  VCP_TRY_ASSIGN(ModelFile file, ModelFile::open(update.file, layout));
   std::optional<ModelFile> base;
   if (has_base(update)) {
-    Result<ModelFile> opened = ModelFile::open(update.base, layout);
-    if (!opened) return std::unexpected(std::move(opened.error()));
-    base.emplace(std::move(*opened));
+    VCP_TRY_ASSIGN(ModelFile opened, ModelFile::open(update.base, layout));
+    base.emplace(std::move(opened));
   }
-  return CohortFiles::Client{std::move(update), std::move(*file), std::move(base)};
+  return CohortFiles::Client{std::move(update), std::move(file), std::move(base)};
 }
 
 /// Adds the pairwise squared distances between a tile's rows to `squares`.
@@ -57,20 +56,17 @@ void add_distances(const Rows& rows, std::vector<double>& squares) {
 Result<CohortFiles> CohortFiles::open(const std::filesystem::path& path,
                                       std::vector<Update> updates) {
   std::ranges::sort(updates, {}, order_of);
-  if (auto checked = check_updates(updates); !checked) return std::unexpected(checked.error());
-  const Result<ModelFile> original = ModelFile::open(path);
-  if (!original) return std::unexpected(original.error());
-  Layout layout = make_layout(original->layout().tensors, original->layout().metadata);
-  Result<ModelFile> model = ModelFile::open(path, layout);
-  if (!model) return std::unexpected(std::move(model.error()));
+  VCP_TRY(check_updates(updates));
+  VCP_TRY_ASSIGN(const ModelFile original, ModelFile::open(path));
+  Layout layout = make_layout(original.layout().tensors, original.layout().metadata);
+  VCP_TRY_ASSIGN(ModelFile model, ModelFile::open(path, layout));
 
   std::vector<Client> clients;
   for (Update& update : updates) {
-    Result<Client> client = open_client(std::move(update), layout);
-    if (!client) return std::unexpected(std::move(client.error()));
-    clients.push_back(std::move(*client));
+    VCP_TRY_ASSIGN(Client client, open_client(std::move(update), layout));
+    clients.push_back(std::move(client));
   }
-  return CohortFiles(std::move(*model), std::move(layout), std::move(clients));
+  return CohortFiles(std::move(model), std::move(layout), std::move(clients));
 }
 
 CohortFiles::CohortFiles(ModelFile model, Layout layout, std::vector<Client> clients)
@@ -79,15 +75,14 @@ CohortFiles::CohortFiles(ModelFile model, Layout layout, std::vector<Client> cli
 Result<const char*> CohortFiles::raw(const ModelFile& file, const Tile& tile,
                                      Workspace& workspace) const {
   workspace.raw.resize(tile.count * size_of(dtype(tile)));
-  if (auto read = file.read(tile, workspace.raw); !read) return std::unexpected(read.error());
+  VCP_TRY(file.read(tile, workspace.raw));
   return workspace.raw.data();
 }
 
 Result<> CohortFiles::read(const ModelFile& file, const Tile& tile, std::span<double> out,
                            Workspace& workspace) const {
-  const Result<const char*> elements = raw(file, tile, workspace);
-  if (!elements) return std::unexpected(elements.error());
-  decode(dtype(tile), *elements, out);
+  VCP_TRY_ASSIGN(const char* const elements, raw(file, tile, workspace));
+  decode(dtype(tile), elements, out);
   return {};
 }
 
@@ -98,14 +93,14 @@ Result<> CohortFiles::read_model(const Tile& tile, std::span<double> out,
 
 Result<> CohortFiles::read_delta(const Client& client, const Tile& tile, std::span<const double> w,
                                  std::span<double> out, Workspace& workspace) const {
-  if (auto done = read(client.file, tile, out, workspace); !done) return done;
+  VCP_TRY(read(client.file, tile, out, workspace));
   if (client.update.kind == Kind::delta) return {};
   if (!client.base) {
     subtract(out, w);
     return {};
   }
   workspace.row.resize(tile.count);
-  if (auto done = read(*client.base, tile, workspace.row, workspace); !done) return done;
+  VCP_TRY(read(*client.base, tile, workspace.row, workspace));
   subtract(out, workspace.row);
   return {};
 }
@@ -114,7 +109,7 @@ Result<> CohortFiles::read_weights(const Client& client, const Tile& tile,
                                    std::span<const double> w, std::span<double> out,
                                    Workspace& workspace) const {
   if (client.update.kind == Kind::weights) return read(client.file, tile, out, workspace);
-  if (auto done = read(client.file, tile, out, workspace); !done) return done;
+  VCP_TRY(read(client.file, tile, out, workspace));
   add(out, w);
   return {};
 }
@@ -124,9 +119,7 @@ Result<Rows> CohortFiles::read_rows(const Tile& tile, std::span<const double> w,
   workspace.rows.resize(clients_.size() * tile.count);
   const Rows rows{workspace.rows, tile.count};
   for (std::size_t k = 0; k < clients_.size(); ++k) {
-    if (auto done = read_weights(clients_[k], tile, w, rows.row(k), workspace); !done) {
-      return std::unexpected(std::move(done.error()));
-    }
+    VCP_TRY(read_weights(clients_[k], tile, w, rows.row(k), workspace));
   }
   return rows;
 }
@@ -146,19 +139,16 @@ Result<std::vector<Norms>> measure_norms(const CohortFiles& files, const Paralle
     for (const Tile& tile : mine) {
       std::vector<double> w(tile.count);
       std::vector<double> delta(tile.count);
-      if (auto done = files.read_model(tile, w, workspace); !done) return done;
+      VCP_TRY(files.read_model(tile, w, workspace));
       for (std::size_t k = 0; k < clients.size(); ++k) {
-        auto done = files.read_delta(clients[k], tile, w, delta, workspace);
-        if (!done) return done;
+        VCP_TRY(files.read_delta(clients[k], tile, w, delta, workspace));
         partial[run][k].l1 += sum_of_magnitudes(delta);
         partial[run][k].l2 += sum_of_squares(delta);
       }
     }
     return {};
   };
-  if (auto measured = for_each_run(parallel, tiles, kMaxRuns, measure); !measured) {
-    return std::unexpected(std::move(measured.error()));
-  }
+  VCP_TRY(for_each_run(parallel, tiles, kMaxRuns, measure));
 
   std::vector<Norms> norms(clients.size());
   for (std::size_t k = 0; k < clients.size(); ++k) {
@@ -179,16 +169,13 @@ Result<Distances> measure_distances(const CohortFiles& files, const ParallelFor&
     Workspace workspace;
     for (const Tile& tile : mine) {
       std::vector<double> w(tile.count);
-      if (auto done = files.read_model(tile, w, workspace); !done) return done;
-      const Result<Rows> rows = files.read_rows(tile, w, workspace);
-      if (!rows) return std::unexpected(rows.error());
-      add_distances(*rows, partial[run]);
+      VCP_TRY(files.read_model(tile, w, workspace));
+      VCP_TRY_ASSIGN(const Rows rows, files.read_rows(tile, w, workspace));
+      add_distances(rows, partial[run]);
     }
     return {};
   };
-  if (auto measured = for_each_run(parallel, tiles, kDistanceRuns, measure); !measured) {
-    return std::unexpected(std::move(measured.error()));
-  }
+  VCP_TRY(for_each_run(parallel, tiles, kDistanceRuns, measure));
 
   Distances distances{.size = n, .squares = std::vector<double>(n * n)};
   for (std::size_t i = 0; i < n; ++i) {

@@ -6,6 +6,7 @@
 
 #include "kernels.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -23,31 +24,29 @@ bool fill(std::string& pending, std::string_view& bytes, std::size_t size) {
 
 Result<> IncomingModel::append(std::string_view bytes) {
   while (!bytes.empty()) {
-    if (auto taken = layout_ ? take_data(bytes) : take_header(bytes); !taken) return taken;
+    VCP_TRY(layout_ ? take_data(bytes) : take_header(bytes));
   }
   return {};
 }
 
 Result<> IncomingModel::take_header(std::string_view& bytes) {
   if (!fill(pending_, bytes, kLengthBytes)) return {};
-  const Result<std::uint64_t> length = parse_header_length(pending_);
-  if (!length) return std::unexpected(length.error());
-  if (!fill(pending_, bytes, kLengthBytes + *length)) return {};
+  VCP_TRY_ASSIGN(const std::uint64_t length, parse_header_length(pending_));
+  if (!fill(pending_, bytes, kLengthBytes + length)) return {};
   const std::string header = std::exchange(pending_, {});
   return accept(std::string_view(header).substr(kLengthBytes));
 }
 
 Result<> IncomingModel::accept(std::string_view json) {
-  Result<Layout> layout = parse_header(json);
-  if (!layout) return std::unexpected(std::move(layout.error()));
+  VCP_TRY_ASSIGN(Layout layout, parse_header(json));
   if (expected_) {
-    if (auto same = check_same_tensors(*expected_, *layout); !same) return same;
-  } else if (layout->parameters() == 0) {
-    return fail(Code::invalid, layout->data_bytes() == 0
+    VCP_TRY(check_same_tensors(*expected_, layout));
+  } else if (layout.parameters() == 0) {
+    return fail(Code::invalid, layout.data_bytes() == 0
                                    ? "the model has no parameters"
                                    : "the model has no tensor of floating-point numbers to train");
   }
-  layout_ = std::move(*layout);
+  layout_ = std::move(layout);
   return {};
 }
 

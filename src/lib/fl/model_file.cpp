@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "vcp/base/check.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 
@@ -44,32 +45,24 @@ ModelFile::ModelFile(File file, Layout layout)
 }
 
 Result<ModelFile> ModelFile::open(const std::filesystem::path& path) {
-  Result<File> file = File::open(path, O_RDONLY);
-  if (!file) return std::unexpected(std::move(file.error()));
+  VCP_TRY_ASSIGN(File file, File::open(path, O_RDONLY));
   std::string bytes(kLengthBytes, '\0');
-  if (auto read = file->read_at(0, bytes); !read) return std::unexpected(std::move(read.error()));
-  const Result<std::uint64_t> length = parse_header_length(bytes);
-  if (!length) return std::unexpected(length.error());
-  bytes.resize(*length);
-  if (auto read = file->read_at(kLengthBytes, bytes); !read) {
-    return std::unexpected(std::move(read.error()));
-  }
-  Result<Layout> layout = parse_header(bytes);
-  if (!layout) return std::unexpected(std::move(layout.error()));
-  const Result<std::uint64_t> size = file->size();
-  if (!size) return std::unexpected(size.error());
-  if (*size != layout->file_bytes()) {
+  VCP_TRY(file.read_at(0, bytes));
+  VCP_TRY_ASSIGN(const std::uint64_t length, parse_header_length(bytes));
+  bytes.resize(length);
+  VCP_TRY(file.read_at(kLengthBytes, bytes));
+  VCP_TRY_ASSIGN(Layout layout, parse_header(bytes));
+  VCP_TRY_ASSIGN(const std::uint64_t size, file.size());
+  if (size != layout.file_bytes()) {
     return fail(Code::invalid, path.string() + " does not have the size that its header specifies");
   }
-  return ModelFile(std::move(*file), std::move(*layout));
+  return ModelFile(std::move(file), std::move(layout));
 }
 
 Result<ModelFile> ModelFile::open(const std::filesystem::path& path, const Layout& expected) {
   Result<ModelFile> file = open(path);
-  if (!file) return file;
-  if (auto same = check_same_tensors(expected, file->layout_); !same) {
-    return std::unexpected(std::move(same.error()));
-  }
+  VCP_TRY(file);
+  VCP_TRY(check_same_tensors(expected, file->layout_));
   std::map<std::string_view, std::uint64_t> begins;
   for (const Tensor& tensor : file->layout_.tensors) begins.emplace(tensor.name, tensor.begin);
   file->begins_.clear();
@@ -90,12 +83,9 @@ std::filesystem::path NewModelFile::unfinished(const std::filesystem::path& path
 }
 
 Result<NewModelFile> NewModelFile::create(const std::filesystem::path& path, const Layout& layout) {
-  Result<File> file = File::open(unfinished(path), O_RDWR | O_CREAT | O_TRUNC);
-  if (!file) return std::unexpected(std::move(file.error()));
-  NewModelFile made(path, std::move(*file), layout);
-  if (auto written = made.file_.write_at(0, write_header(layout)); !written) {
-    return std::unexpected(std::move(written.error()));
-  }
+  VCP_TRY_ASSIGN(File file, File::open(unfinished(path), O_RDWR | O_CREAT | O_TRUNC));
+  NewModelFile made(path, std::move(file), layout);
+  VCP_TRY(made.file_.write_at(0, write_header(layout)));
   return made;
 }
 
@@ -112,8 +102,8 @@ Result<> NewModelFile::write(const Tile& tile, std::string_view elements) {
 }
 
 Result<> NewModelFile::commit() {
-  if (auto synced = file_.sync(); !synced) return synced;
-  if (auto renamed = rename_durably(unfinished(path_), path_); !renamed) return renamed;
+  VCP_TRY(file_.sync());
+  VCP_TRY(rename_durably(unfinished(path_), path_));
   path_.clear();
   return {};
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/fl/accountant.hpp"
 
 namespace vcp::fl {
@@ -96,19 +97,18 @@ std::span<const std::string_view> names_of(Mechanism) {
 
 Result<PrivacyPlan> PrivacyPlan::make(const Privacy& privacy, const Strategy& strategy,
                                       std::uint64_t rounds) {
-  if (auto checked = check(privacy, strategy); !checked) return std::unexpected(checked.error());
-  const Result<double> z = choose_multiplier(privacy, rounds);
-  if (!z) return std::unexpected(z.error());
+  VCP_TRY(check(privacy, strategy));
+  VCP_TRY_ASSIGN(const double z, choose_multiplier(privacy, rounds));
   if (privacy.adaptive) {
-    const double for_sum = sum_multiplier(privacy.mechanism, *z, privacy.adaptive->count_stddev);
+    const double for_sum = sum_multiplier(privacy.mechanism, z, privacy.adaptive->count_stddev);
     if (!kMultiplier.contains(for_sum)) {
       return fail_field(
           "/adaptive/count_stddev",
           "too small: no privacy budget is left for the sum at a noise_multiplier of " +
-              text_of(*z));
+              text_of(z));
     }
   }
-  PrivacyPlan plan(privacy, *z);
+  PrivacyPlan plan(privacy, z);
   const auto numbers = std::views::iota(std::uint64_t{1}, rounds + 1);
   const auto first_refused = std::ranges::partition_point(
       numbers, [&](std::uint64_t round) { return plan.admit(round - 1).has_value(); });

@@ -8,6 +8,7 @@
 #include "center.hpp"
 #include "kernels.hpp"
 #include "noise.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -63,8 +64,7 @@ class NoisedSum final : public Center {
     const std::span<double> delta = workspace.error;
     for (std::size_t k = 0; k < factors_.size(); ++k) {
       if (factors_[k] == 0) continue;
-      auto done = files_.read_delta(files_.clients()[k], tile, w, delta, workspace);
-      if (!done) return done;
+      VCP_TRY(files_.read_delta(files_.clients()[k], tile, w, delta, workspace));
       accumulate_truncated(delta, factors_[k], center);
     }
     KeyStream stream(key_, tile.index);
@@ -125,18 +125,17 @@ Result<> check(const PrivateRound& round) {
 
 Result<PrivateCenter> make_private_center(const CohortFiles& files, const PrivateRound& round,
                                           Random& random, const ParallelFor& parallel) {
-  if (auto checked = check(round); !checked) return std::unexpected(checked.error());
+  VCP_TRY(check(round));
   const auto max_terms = static_cast<double>(std::max(round.cohort, files.clients().size()));
   const Grid grid(round.clip, round.clip * round.sum_multiplier, max_terms);
   if (!grid.is_fine_enough()) return fail(Code::invalid, "the noise is too small to be safe");
-  const Result<std::vector<Norms>> norms = measure_norms(files, parallel);
-  if (!norms) return std::unexpected(norms.error());
+  VCP_TRY_ASSIGN(const std::vector<Norms> norms, measure_norms(files, parallel));
 
   PrivateCenter made;
   std::vector<double> factors;
   std::vector<double> kept;
-  for (std::size_t k = 0; k < norms->size(); ++k) {
-    const Norms& both = (*norms)[k];
+  for (std::size_t k = 0; k < norms.size(); ++k) {
+    const Norms& both = norms[k];
     const double norm = round.mechanism == Mechanism::gaussian ? both.l2 : both.l1;
     if (!std::isfinite(norm)) made.discarded.push_back(files.clients()[k].update.client_id);
     if (std::isfinite(norm)) kept.push_back(norm);
@@ -146,9 +145,8 @@ Result<PrivateCenter> make_private_center(const CohortFiles& files, const Privat
   auto sum = std::make_unique<NoisedSum>(files, round, grid, std::move(factors), random);
   if (round.adaptive) {
     KeyStream stream = sum->other_stream();
-    const Result<double> next_clip = adapt_clip(round, kept, max_terms, stream);
-    if (!next_clip) return std::unexpected(next_clip.error());
-    made.next_clip = *next_clip;
+    VCP_TRY_ASSIGN(const double next_clip, adapt_clip(round, kept, max_terms, stream));
+    made.next_clip = next_clip;
   }
   made.center = std::move(sum);
   return made;

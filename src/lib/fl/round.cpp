@@ -11,6 +11,7 @@
 #include "rule.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -27,13 +28,11 @@ class ServerState {
     if (state.slots_.empty()) return state;
     const Layout layout = state.layout(model.parameters());
     if (previous) {
-      Result<ModelFile> file = ModelFile::open(*previous, layout);
-      if (!file) return std::unexpected(std::move(file.error()));
-      state.previous_.emplace(std::move(*file));
+      VCP_TRY_ASSIGN(ModelFile file, ModelFile::open(*previous, layout));
+      state.previous_.emplace(std::move(file));
     }
-    Result<NewModelFile> file = NewModelFile::create(next, layout);
-    if (!file) return std::unexpected(std::move(file.error()));
-    state.next_.emplace(std::move(*file));
+    VCP_TRY_ASSIGN(NewModelFile file, NewModelFile::create(next, layout));
+    state.next_.emplace(std::move(file));
     return state;
   }
 
@@ -96,7 +95,7 @@ class Stepper {
                         [this](std::size_t, std::span<const Tile> mine) -> Result<> {
                           Buffers buffers;
                           for (const Tile& tile : mine) {
-                            if (auto done = step(tile, buffers); !done) return done;
+                            VCP_TRY(step(tile, buffers));
                           }
                           return {};
                         });
@@ -114,10 +113,9 @@ class Stepper {
   Result<> step(const Tile& tile, Buffers& buffers) const {
     buffers.w.resize(tile.count);
     buffers.next.resize(tile.count);
-    if (auto done = files_.read_model(tile, buffers.w, buffers.workspace); !done) return done;
-    auto done = center_.compute(tile, buffers.w, buffers.next, buffers.workspace);
-    if (!done) return done;
-    if (auto stepped = step_rule(tile, buffers); !stepped) return stepped;
+    VCP_TRY(files_.read_model(tile, buffers.w, buffers.workspace));
+    VCP_TRY(center_.compute(tile, buffers.w, buffers.next, buffers.workspace));
+    VCP_TRY(step_rule(tile, buffers));
     return write(tile, buffers);
   }
 
@@ -126,12 +124,12 @@ class Stepper {
     std::vector<std::span<double>> slots;
     for (std::size_t i = 0; i < buffers.slots.size(); ++i) {
       buffers.slots[i].resize(tile.count);
-      if (auto done = state_.read(tile, i, buffers.slots[i]); !done) return done;
+      VCP_TRY(state_.read(tile, i, buffers.slots[i]));
       slots.emplace_back(buffers.slots[i]);
     }
     rule_.step(buffers.w, buffers.next, slots);
     for (std::size_t i = 0; i < slots.size(); ++i) {
-      if (auto done = state_.write(tile, i, slots[i]); !done) return done;
+      VCP_TRY(state_.write(tile, i, slots[i]));
     }
     return {};
   }
@@ -162,8 +160,8 @@ Result<> copy_unaveraged(const CohortFiles& files, NewModelFile& next) {
   std::string bytes;
   for (const Tile& tile : cut_into_tiles(files.layout(), kPartBytes, Part::copied)) {
     bytes.resize(tile.count);
-    if (auto read = files.model().read(tile, bytes); !read) return read;
-    if (auto written = next.write(tile, bytes); !written) return written;
+    VCP_TRY(files.model().read(tile, bytes));
+    VCP_TRY(next.write(tile, bytes));
   }
   return {};
 }
@@ -171,9 +169,8 @@ Result<> copy_unaveraged(const CohortFiles& files, NewModelFile& next) {
 Result<PrivateCenter> choose_center(const Round& round, const CohortFiles& files, const Rule& rule,
                                     Random& random, const ParallelFor& parallel) {
   if (round.privacy) return make_private_center(files, *round.privacy, random, parallel);
-  Result<std::unique_ptr<Center>> center = make_center(files, rule, parallel);
-  if (!center) return std::unexpected(std::move(center.error()));
-  return PrivateCenter{.center = std::move(*center), .next_clip = {}, .discarded = {}};
+  VCP_TRY_ASSIGN(std::unique_ptr<Center> center, make_center(files, rule, parallel));
+  return PrivateCenter{.center = std::move(center), .next_clip = {}, .discarded = {}};
 }
 
 /// Checks that the strategy supports stale updates and privacy, if the round uses them.
@@ -200,36 +197,29 @@ std::span<const std::string_view> names_of(Kind) {
 }
 
 Result<RoundOutcome> close_round(const Round& round, Random& random, const ParallelFor& parallel) {
-  if (auto checked = check_strategy(round); !checked) return std::unexpected(checked.error());
-  const Result<CohortFiles> files = CohortFiles::open(round.model, round.updates);
-  if (!files) return std::unexpected(files.error());
+  VCP_TRY(check_strategy(round));
+  VCP_TRY_ASSIGN(const CohortFiles files, CohortFiles::open(round.model, round.updates));
   const std::unique_ptr<Rule> rule = make_rule(round.strategy);
-  Result<PrivateCenter> center = choose_center(round, *files, *rule, random, parallel);
-  if (!center) return std::unexpected(std::move(center.error()));
-  Result<ServerState> state =
-      ServerState::open(files->layout(), rule->slots(), round.state, round.next_state);
-  if (!state) return std::unexpected(std::move(state.error()));
-  Result<NewModelFile> next = NewModelFile::create(round.next_model, files->layout());
-  if (!next) return std::unexpected(std::move(next.error()));
+  VCP_TRY_ASSIGN(PrivateCenter center, choose_center(round, files, *rule, random, parallel));
+  VCP_TRY_ASSIGN(ServerState state,
+                 ServerState::open(files.layout(), rule->slots(), round.state, round.next_state));
+  VCP_TRY_ASSIGN(NewModelFile next, NewModelFile::create(round.next_model, files.layout()));
 
-  const Stepper stepper(*files, *rule, *center->center, *state, *next);
-  if (auto stepped = stepper.run(parallel); !stepped) return std::unexpected(stepped.error());
-  if (auto carried = copy_unaveraged(*files, *next); !carried)
-    return std::unexpected(carried.error());
-  if (auto committed = state->commit(); !committed) return std::unexpected(committed.error());
-  if (auto committed = next->commit(); !committed) return std::unexpected(committed.error());
-  return RoundOutcome{.has_state = !state->empty(),
-                      .next_clip = center->next_clip,
-                      .discarded = std::move(center->discarded)};
+  const Stepper stepper(files, *rule, *center.center, state, next);
+  VCP_TRY(stepper.run(parallel));
+  VCP_TRY(copy_unaveraged(files, next));
+  VCP_TRY(state.commit());
+  VCP_TRY(next.commit());
+  return RoundOutcome{.has_state = !state.empty(),
+                      .next_clip = center.next_clip,
+                      .discarded = std::move(center.discarded)};
 }
 
 Result<Norms> update_norms(const std::filesystem::path& model, const Update& update,
                            const ParallelFor& parallel) {
-  const Result<CohortFiles> files = CohortFiles::open(model, {update});
-  if (!files) return std::unexpected(files.error());
-  const Result<std::vector<Norms>> norms = measure_norms(*files, parallel);
-  if (!norms) return std::unexpected(norms.error());
-  return norms->front();
+  VCP_TRY_ASSIGN(const CohortFiles files, CohortFiles::open(model, {update}));
+  VCP_TRY_ASSIGN(const std::vector<Norms> norms, measure_norms(files, parallel));
+  return norms.front();
 }
 
 }  // namespace vcp::fl

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -233,19 +234,17 @@ Result<Layout> parse_header(std::string_view json) {
   layout.header_bytes = json.size();
   for (const json::Item item : *header) {
     if (item.name == kMetadata) {
-      auto metadata = parse_metadata(item.value);
-      if (!metadata) return std::unexpected(std::move(metadata.error()));
-      layout.metadata = std::move(*metadata);
+      VCP_TRY_ASSIGN(auto metadata, parse_metadata(item.value));
+      layout.metadata = std::move(metadata);
       continue;
     }
-    Result<Tensor> tensor = parse_tensor(item.name, item.value);
-    if (!tensor) return std::unexpected(std::move(tensor.error()));
-    layout.tensors.push_back(std::move(*tensor));
+    VCP_TRY_ASSIGN(Tensor tensor, parse_tensor(item.name, item.value));
+    layout.tensors.push_back(std::move(tensor));
   }
   std::ranges::sort(layout.tensors, {}, [](const Tensor& tensor) {
     return std::tie(tensor.begin, tensor.end, tensor.name);  // empty tensors first at equal offsets
   });
-  if (auto tiled = check_tiling(layout.tensors); !tiled) return std::unexpected(tiled.error());
+  VCP_TRY(check_tiling(layout.tensors));
   return layout;
 }
 

@@ -8,6 +8,7 @@
 #include "connection/sweeper.hpp"
 #include "connection/transport.hpp"
 #include "context.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::http {
 namespace {
@@ -39,22 +40,19 @@ Result<std::unique_ptr<Server>> Server::listen(asio::io_context& io, ServerOptio
                                                std::vector<Route> routes,
                                                Authenticator authenticate,
                                                std::function<void(const Observation&)> observe) {
-  Result<Router> router = Router::make(std::move(routes));
-  if (!router) return std::unexpected(std::move(router.error()));
+  VCP_TRY_ASSIGN(Router router, Router::make(std::move(routes)));
   if (options.tls && !options.certificate) {
-    Result<std::shared_ptr<Certificate>> loaded = Certificate::load(*options.tls);
-    if (!loaded) return std::unexpected(std::move(loaded.error()));
-    options.certificate = std::move(*loaded);
+    VCP_TRY_ASSIGN(std::shared_ptr<Certificate> loaded, Certificate::load(*options.tls));
+    options.certificate = std::move(loaded);
   }
   const Executor executor = io.get_executor();
   auto sweeper = std::make_shared<Sweeper>(executor, sweep_period(options));
   SystemRandom random;
   auto context =
-      std::make_shared<Context>(std::move(options), std::move(*router), std::move(authenticate),
+      std::make_shared<Context>(std::move(options), std::move(router), std::move(authenticate),
                                 std::move(observe), std::move(sweeper), random);
   auto listener = std::make_shared<Listener>(executor, context);
-  Result<> opened = listener->open();
-  if (!opened) return std::unexpected(std::move(opened.error()));
+  VCP_TRY(listener->open());
   auto state = std::make_shared<State>(std::move(context), std::move(listener));
   return std::unique_ptr<Server>(new Server(std::move(state)));
 }

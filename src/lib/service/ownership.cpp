@@ -31,6 +31,7 @@
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::ownership {
 namespace {
@@ -230,7 +231,7 @@ class AccessCheck {
                         .name = name,
                         .path = entry.path / name,
                         .repair = repair};
-      if (Result<> usable = check(below, depth); !usable) return usable;
+      VCP_TRY(check(below, depth));
     }
     return {};
   }
@@ -414,7 +415,7 @@ Result<> enter_data_dir(const fs::path& directory, Names needed, Names occasiona
     return enter_as_owner(opened.get(), directory, *status, needed, occasional);
   }
   if (::geteuid() == 0 && (status->st_mode & S_IWGRP) != 0) {  // a service may be in its group
-    if (Result<> own = refuse_data_of_others(opened.get(), directory, needed); !own) return own;
+    VCP_TRY(refuse_data_of_others(opened.get(), directory, needed));
   }
   return AccessCheck(::geteuid()).run(opened.get(), directory, *status, needed);
 }

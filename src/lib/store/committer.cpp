@@ -12,6 +12,7 @@
 
 #include "rocksdb/commit_record.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -172,10 +173,9 @@ std::optional<Error> Committer::failure() const { return state_->failure(); }
 std::size_t Committer::queued() const { return state_->queued(); }
 
 Result<std::uint64_t> last_commit(const Backend& backend) {
-  const Result<std::optional<std::string>> bytes = backend.get(Table::meta, kCommitKey);
-  if (!bytes) return std::unexpected(bytes.error());
-  if (!*bytes) return 0;
-  const std::optional<CommitRecord> record = decode_commit_record(**bytes);
+  VCP_TRY_ASSIGN(const std::optional<std::string> bytes, backend.get(Table::meta, kCommitKey));
+  if (!bytes) return 0;
+  const std::optional<CommitRecord> record = decode_commit_record(*bytes);
   if (!record) return fail(Code::corrupt, "the record of the last commit cannot be read");
   return record->number;
 }

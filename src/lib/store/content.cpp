@@ -10,6 +10,7 @@
 #include "vcp/base/check.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -34,15 +35,13 @@ std::string random_name(Random& random) {
 constexpr std::size_t kPart = 1 << 20;
 
 Result<Digest> hash_file(const fs::path& path) {
-  const Result<File> file = File::open(path, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
+  VCP_TRY_ASSIGN(const File file, File::open(path, O_RDONLY));
   Sha256 hash;
   for (std::uint64_t offset = 0;;) {
-    const Result<std::string> part = file->read_at(offset, kPart);
-    if (!part) return std::unexpected(part.error());
-    if (part->empty()) return hash.finish();
-    hash.update(*part);
-    offset += part->size();
+    VCP_TRY_ASSIGN(const std::string part, file.read_at(offset, kPart));
+    if (part.empty()) return hash.finish();
+    hash.update(part);
+    offset += part.size();
   }
 }
 
@@ -86,9 +85,9 @@ struct ContentStore::Writer::State {
   /// Syncs the file, uploads it to the origin, and then durably renames it to its digest.
   Result<> publish(const Digest& digest) {
     const fs::path target = content_path(root, digest);
-    if (const Result<> synced = file.sync(); !synced) return synced;
-    if (Result<> sent = send(origin, digest, path); !sent) return sent;
-    if (const Result<> made = make_directory(target.parent_path()); !made) return made;
+    VCP_TRY(file.sync());
+    VCP_TRY(send(origin, digest, path));
+    VCP_TRY(make_directory(target.parent_path()));
     Result<> renamed = rename_durably(path, target);
     named = renamed.has_value();
     return renamed;
@@ -124,19 +123,15 @@ Result<Digest> ContentStore::Writer::finish() {
   VCP_CHECK(state_);
   const std::unique_ptr<State> state = std::move(state_);
   const Digest digest = state->hash.finish();
-  if (const Result<> done = state->publish(digest); !done) {
-    return std::unexpected(done.error());
-  }
+  VCP_TRY(state->publish(digest));
   return digest;
 }
 
 Result<ContentStore> ContentStore::open(const fs::path& directory, Random& random,
                                         ContentOrigin* origin) {
   const fs::path unfinished = directory / kUnfinished;
-  if (const Result<> removed = remove_path(unfinished); !removed) {
-    return std::unexpected(removed.error());
-  }
-  if (const Result<> made = make_directory(unfinished); !made) return std::unexpected(made.error());
+  VCP_TRY(remove_path(unfinished));
+  VCP_TRY(make_directory(unfinished));
   return ContentStore(directory, random, origin);
 }
 
@@ -145,40 +140,31 @@ ContentStore::ContentStore(fs::path directory, Random& random, ContentOrigin* or
 
 Result<ContentStore::Writer> ContentStore::create() {
   const fs::path path = new_path();
-  Result<File> file = File::open(path, O_WRONLY | O_CREAT | O_EXCL);
-  if (!file) return std::unexpected(file.error());
-  return Writer(std::make_unique<Writer::State>(directory_, path, std::move(*file), origin_));
+  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_CREAT | O_EXCL));
+  return Writer(std::make_unique<Writer::State>(directory_, path, std::move(file), origin_));
 }
 
 Result<Digest> ContentStore::put(std::string_view bytes) {
-  Result<Writer> writer = create();
-  if (!writer) return std::unexpected(writer.error());
-  if (const Result<> added = writer->append(bytes); !added) return std::unexpected(added.error());
-  return writer->finish();
+  VCP_TRY_ASSIGN(Writer writer, create());
+  VCP_TRY(writer.append(bytes));
+  return writer.finish();
 }
 
 fs::path ContentStore::new_path() { return directory_ / kUnfinished / random_name(*random_); }
 
 Result<Digest> ContentStore::adopt(const fs::path& file) {
   const Result<Digest> digest = hash_file(file);
-  if (!digest) return digest;
+  VCP_TRY(digest);
   const fs::path target = content_path(directory_, *digest);
-  if (const Result<> sent = send(origin_, *digest, file); !sent) {
-    return std::unexpected(sent.error());
-  }
-  if (const Result<> made = make_directory(target.parent_path()); !made) {
-    return std::unexpected(made.error());
-  }
-  if (const Result<> renamed = rename_durably(file, target); !renamed) {
-    return std::unexpected(renamed.error());
-  }
+  VCP_TRY(send(origin_, *digest, file));
+  VCP_TRY(make_directory(target.parent_path()));
+  VCP_TRY(rename_durably(file, target));
   return digest;
 }
 
 Result<std::string> ContentStore::read(const Digest& digest) const {
-  const Result<std::uint64_t> length = size(digest);
-  if (!length) return std::unexpected(length.error());
-  Result<std::string> bytes = read(digest, 0, *length);
+  VCP_TRY_ASSIGN(const std::uint64_t length, size(digest));
+  Result<std::string> bytes = read(digest, 0, length);
   if (bytes && sha256(*bytes) != digest) {
     return fail(Code::corrupt, "content " + digest.to_string() + " is damaged on disk");
   }
@@ -187,15 +173,13 @@ Result<std::string> ContentStore::read(const Digest& digest) const {
 
 Result<std::string> ContentStore::read(const Digest& digest, std::uint64_t offset,
                                        std::size_t length) const {
-  const Result<File> file = open_file(digest);
-  if (!file) return std::unexpected(file.error());
-  return file->read_at(offset, length);
+  VCP_TRY_ASSIGN(const File file, open_file(digest));
+  return file.read_at(offset, length);
 }
 
 Result<std::uint64_t> ContentStore::size(const Digest& digest) const {
-  const Result<File> file = open_file(digest);
-  if (!file) return std::unexpected(file.error());
-  return file->size();
+  VCP_TRY_ASSIGN(const File file, open_file(digest));
+  return file.size();
 }
 
 Result<> ContentStore::for_each(const std::function<void(const Digest&)>& visit) const {
@@ -210,7 +194,7 @@ Result<> ContentStore::for_each(const std::function<void(const Digest&)>& visit)
 
 Result<> ContentStore::remove(const Digest& digest) {
   if (origin_ != nullptr) {
-    if (Result<> removed = origin_->remove(digest); !removed) return removed;
+    VCP_TRY(origin_->remove(digest));
   }
   return remove_path(content_path(directory_, digest));
 }
@@ -221,7 +205,7 @@ Result<File> ContentStore::open_file(const Digest& digest) const {
   const fs::path path = content_path(directory_, digest);
   Result<File> file = File::open(path, O_RDONLY);
   if (!file && file.error().code == Code::not_found && origin_ != nullptr) {
-    if (const Result<> fetched = fetch(digest); !fetched) return std::unexpected(fetched.error());
+    VCP_TRY(fetch(digest));
     file = File::open(path, O_RDONLY);
   }
   if (!file && file.error().code == Code::not_found) {
@@ -233,16 +217,14 @@ Result<File> ContentStore::open_file(const Digest& digest) const {
 /// Downloads content from the origin piece by piece. Does nothing if the origin does not have it.
 Result<> ContentStore::fetch(const Digest& digest) const {
   const fs::path path = directory_ / kUnfinished / random_name(*random_);
-  Result<File> file = File::open(path, O_WRONLY | O_CREAT | O_EXCL);
-  if (!file) return std::unexpected(file.error());
-  Writer::State copy(directory_, path, std::move(*file), nullptr);
+  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_CREAT | O_EXCL));
+  Writer::State copy(directory_, path, std::move(file), nullptr);
   for (std::uint64_t number = 0;; ++number) {
-    const auto piece = origin_->piece(digest, number);
-    if (!piece) return std::unexpected(piece.error());
-    if (!*piece && number == 0) return {};
-    if (!*piece) break;
-    copy.hash.update(**piece);
-    if (Result<> written = copy.file.write(**piece); !written) return written;
+    VCP_TRY_ASSIGN(const auto piece, origin_->piece(digest, number));
+    if (!piece && number == 0) return {};
+    if (!piece) break;
+    copy.hash.update(*piece);
+    VCP_TRY(copy.file.write(*piece));
   }
   if (copy.hash.finish() != digest) {
     return fail(Code::corrupt, "content " + digest.to_string() + " is damaged in the database");

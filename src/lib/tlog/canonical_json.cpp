@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::log {
 namespace {
 
@@ -99,9 +101,8 @@ Result<std::string> canonical_json(json::Value value) {
 
 Result<std::string> canonical_json(std::string_view text) {
   json::Document document;
-  const Result<json::Value> value = document.parse(text);
-  if (!value) return std::unexpected(value.error());
-  return canonical_json(*value);
+  VCP_TRY_ASSIGN(const json::Value value, document.parse(text));
+  return canonical_json(value);
 }
 
 }  // namespace vcp::log

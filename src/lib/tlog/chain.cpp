@@ -13,6 +13,7 @@
 #include "method.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -60,15 +61,14 @@ bool continues(Member after, Member before) {
 
 Result<ReceiptPtr> open_linked(std::string_view evidence, const Link& link,
                                const TrustPolicy& policy) {
-  Result<VerifiedReceipt> verified = verify_receipt(evidence, policy.keys);
-  if (!verified) return std::unexpected(std::move(verified.error()));
-  Result<ReceiptPtr> receipt = OwnedObject::parse(std::move(verified->receipt));
-  if (!receipt) return receipt;
+  VCP_TRY_ASSIGN(VerifiedReceipt verified, verify_receipt(evidence, policy.keys));
+  Result<ReceiptPtr> receipt = OwnedObject::parse(std::move(verified.receipt));
+  VCP_TRY(receipt);
   const Member root = (*receipt)->root();
-  if (verified->digest.to_string() != link.receipt_id || task_id_of(root) != link.task_id) {
+  if (verified.digest.to_string() != link.receipt_id || task_id_of(root) != link.task_id) {
     return fail(Code::invalid, "it is not the linked one");
   }
-  if (const Result<> sound = check_consistency(root); !sound) return std::unexpected(sound.error());
+  VCP_TRY(check_consistency(root));
   return receipt;
 }
 
@@ -80,13 +80,12 @@ class ChainWalk {
   Result<Chain> from(ReceiptPtr head) {
     chain_.weakest.task_id = task_id_of(head->root());
     Result<Run> run = follow_run(std::move(head));
-    if (!run) return std::unexpected(std::move(run.error()));
+    VCP_TRY(run);
     chain_.run = std::move(*run);
     for (; !sources_.empty(); sources_.pop_front()) {
-      Result<ReceiptPtr> source = follow(sources_.front());
-      if (!source) return std::unexpected(std::move(source.error()));
-      run = follow_run(std::move(*source));
-      if (!run) return std::unexpected(std::move(run.error()));
+      VCP_TRY_ASSIGN(ReceiptPtr source, follow(sources_.front()));
+      run = follow_run(std::move(source));
+      VCP_TRY(run);
     }
     return std::move(chain_);
   }
@@ -99,11 +98,10 @@ class ChainWalk {
       const Member root = receipt->root();
       run.task_ids.push_back(task_id_of(root));
       chain_.weaken(level_of(root), task_id_of(root));
-      if (const Result<> added = add_sources(root); !added) return std::unexpected(added.error());
+      VCP_TRY(add_sources(root));
       if (!root["previous"].exists() || root["previous"].is_null()) break;
-      Result<ReceiptPtr> before = follow_previous(root);
-      if (!before) return std::unexpected(std::move(before.error()));
-      receipt = std::move(*before);
+      VCP_TRY_ASSIGN(ReceiptPtr before, follow_previous(root));
+      receipt = std::move(before);
     }
     if (receipt && is_first_segment(receipt->root())) {
       run.first = std::move(receipt);
@@ -114,12 +112,11 @@ class ChainWalk {
   }
 
   Result<ReceiptPtr> follow_previous(Member segment) {
-    const Result<Link> link = read_link(segment["previous"]);
-    if (!link) return std::unexpected(link.error());
-    Result<ReceiptPtr> before = follow(*link);
+    VCP_TRY_ASSIGN(const Link link, read_link(segment["previous"]));
+    Result<ReceiptPtr> before = follow(link);
     if (!before || !*before || continues(segment, (*before)->root())) return before;
     return fail_step("chain",
-                     "segment " + task_id_of(segment) + " does not continue " + link->task_id);
+                     "segment " + task_id_of(segment) + " does not continue " + link.task_id);
   }
 
   Result<> add_sources(Member receipt) {
@@ -131,13 +128,12 @@ class ChainWalk {
       chain_.weaken(Assurance::unknown, task_id_of(receipt), "its receipt omits some sources");
     }
     for (const Member& source : sources.elements()) {
-      Result<Link> link = read_link(source);
-      if (!link) return std::unexpected(std::move(link.error()));
-      if (!link->receipt_id) {
-        chain_.weaken(Assurance::unknown, link->task_id, "it has no receipt");
-      } else if (seen_.size() <= policy_.max_links && seen_.insert(*link).second) {
+      VCP_TRY_ASSIGN(Link link, read_link(source));
+      if (!link.receipt_id) {
+        chain_.weaken(Assurance::unknown, link.task_id, "it has no receipt");
+      } else if (seen_.size() <= policy_.max_links && seen_.insert(link).second) {
         // Queuing one source beyond the limit is enough to detect that the limit is exceeded.
-        sources_.push_back(std::move(*link));
+        sources_.push_back(std::move(link));
       }
     }
     return {};
@@ -151,10 +147,9 @@ class ChainWalk {
       return give_up(link, "the check ended before it");
     }
     ++chain_.links;
-    const Result<std::optional<std::string>> evidence = fetch_(link.task_id);
-    if (!evidence) return std::unexpected(evidence.error());
-    if (!*evidence) return give_up(link, "its receipt is not available");
-    Result<ReceiptPtr> receipt = open_linked(**evidence, link, policy_);
+    VCP_TRY_ASSIGN(const std::optional<std::string> evidence, fetch_(link.task_id));
+    if (!evidence) return give_up(link, "its receipt is not available");
+    Result<ReceiptPtr> receipt = open_linked(*evidence, link, policy_);
     if (receipt) return receipt;
     return fail_step("chain",
                      "the receipt of task " + link.task_id + ": " + receipt.error().message);

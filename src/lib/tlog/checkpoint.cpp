@@ -10,6 +10,7 @@
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -69,18 +70,15 @@ Result<Checkpoint> parse_checkpoint(std::string_view text) {
 }
 
 Result<SignedCheckpoint> open_checkpoint(std::string_view note, std::span<const VerifierKey> keys) {
-  const Result<Note> read = parse_note(note);
-  if (!read) return std::unexpected(read.error());
-  Result<std::vector<VerifierKey>> signers = verify_note(*read, keys);
-  if (!signers) return std::unexpected(std::move(signers.error()));
-  Result<Checkpoint> checkpoint = parse_checkpoint(read->text);
-  if (!checkpoint) return std::unexpected(std::move(checkpoint.error()));
-  const auto is_origin = [&](const VerifierKey& key) { return key.name == checkpoint->origin; };
-  if (std::ranges::none_of(*signers, is_origin)) {
-    return fail(Code::invalid, "the checkpoint belongs to the log " + checkpoint->origin +
+  VCP_TRY_ASSIGN(const Note read, parse_note(note));
+  VCP_TRY_ASSIGN(std::vector<VerifierKey> signers, verify_note(read, keys));
+  VCP_TRY_ASSIGN(Checkpoint checkpoint, parse_checkpoint(read.text));
+  const auto is_origin = [&](const VerifierKey& key) { return key.name == checkpoint.origin; };
+  if (std::ranges::none_of(signers, is_origin)) {
+    return fail(Code::invalid, "the checkpoint belongs to the log " + checkpoint.origin +
                                    ", but none of its signers has that name");
   }
-  return SignedCheckpoint{std::move(*checkpoint), std::move(*signers)};
+  return SignedCheckpoint{std::move(checkpoint), std::move(signers)};
 }
 
 }  // namespace vcp::log

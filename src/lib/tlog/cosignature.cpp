@@ -12,6 +12,7 @@
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -108,8 +109,7 @@ Result<std::vector<WitnessKey>> verify_cosignatures(const Note& note,
   for (const WitnessKey& key : keys) {
     for (const Note::Signature& signature : note.signatures) {
       if (!names_witness(signature, key)) continue;
-      const Result<> checked = check_cosignature(signature.bytes, key, note.text);
-      if (!checked) return std::unexpected(checked.error());
+      VCP_TRY(check_cosignature(signature.bytes, key, note.text));
       add_witness(signers, key);
     }
   }
@@ -118,19 +118,17 @@ Result<std::vector<WitnessKey>> verify_cosignatures(const Note& note,
 
 Result<std::string> extract_cosignature(std::string_view checkpoint, std::string_view response,
                                         const WitnessKey& key) {
-  const Result<Note> sent = parse_note(checkpoint);
-  if (!sent) return std::unexpected(sent.error());
-  const Result<Note> cosigned = parse_note(sent->text + '\n' + std::string(response));
+  VCP_TRY_ASSIGN(const Note sent, parse_note(checkpoint));
+  const Result<Note> cosigned = parse_note(sent.text + '\n' + std::string(response));
   // A blank line in the response would make the lines before it part of the signed text.
-  if (!cosigned || cosigned->text != sent->text) {
+  if (!cosigned || cosigned->text != sent.text) {
     return fail(Code::malformed, "the response is not a list of signature lines");
   }
   for (const Note::Signature& signature : cosigned->signatures) {
     const std::string_view line = response.substr(0, response.find('\n') + 1);
     response.remove_prefix(line.size());
     if (!names_witness(signature, key)) continue;
-    const Result<> checked = check_cosignature(signature.bytes, key, sent->text);
-    if (!checked) return std::unexpected(checked.error());
+    VCP_TRY(check_cosignature(signature.bytes, key, sent.text));
     return std::string(line);
   }
   return fail(Code::invalid, "the response has no cosignature by " + key.to_string());

@@ -8,6 +8,7 @@
 #include "key_list.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/log/note.hpp"
 
 namespace vcp::log {
@@ -94,12 +95,9 @@ KeyId VerifierKey::id() const {
 std::string VerifierKey::to_string() const { return key_text(name, id(), key); }
 
 Result<VerifierKey> VerifierKey::parse(std::string_view text) {
-  Result<KeyText> parts = parse_key_text(text);
-  if (!parts) return std::unexpected(std::move(parts.error()));
-  VerifierKey key{.name = std::move(parts->name), .key = parts->bytes};
-  if (auto checked = check_id(key, parts->id); !checked) {
-    return std::unexpected(std::move(checked.error()));
-  }
+  VCP_TRY_ASSIGN(KeyText parts, parse_key_text(text));
+  VerifierKey key{.name = std::move(parts.name), .key = parts.bytes};
+  VCP_TRY(check_id(key, parts.id));
   return key;
 }
 
@@ -127,12 +125,9 @@ Result<SignerKey> SignerKey::parse(std::string_view text) {
   if (!text.starts_with(kPrivate)) {
     return fail(Code::malformed, "a secret key must begin with " + std::string(kPrivate));
   }
-  Result<KeyText> parts = parse_key_text(text.substr(kPrivate.size()));
-  if (!parts) return std::unexpected(std::move(parts.error()));
-  SignerKey key(std::move(parts->name), parts->bytes);
-  if (auto checked = check_id(key.verifier_, parts->id); !checked) {
-    return std::unexpected(std::move(checked.error()));
-  }
+  VCP_TRY_ASSIGN(KeyText parts, parse_key_text(text.substr(kPrivate.size())));
+  SignerKey key(std::move(parts.name), parts.bytes);
+  VCP_TRY(check_id(key.verifier_, parts.id));
   return key;
 }
 

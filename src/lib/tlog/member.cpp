@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "vcp/base/try.hpp"
 #include "vcp/log/canonical_json.hpp"
 
 namespace vcp::log {
@@ -50,10 +51,9 @@ bool Member::operator==(const Member& other) const {
 Result<std::shared_ptr<const OwnedObject>> OwnedObject::parse(std::string text) {
   auto object = std::make_shared<OwnedObject>();
   object->text_ = std::move(text);
-  const Result<json::Value> value = object->document_.parse(object->text_);
-  if (!value) return std::unexpected(value.error());
-  if (!value->is(json::Kind::object)) return fail(Code::malformed, "expected a JSON object");
-  object->root_ = Member(*value);
+  VCP_TRY_ASSIGN(const json::Value value, object->document_.parse(object->text_));
+  if (!value.is(json::Kind::object)) return fail(Code::malformed, "expected a JSON object");
+  object->root_ = Member(value);
   return object;
 }
 

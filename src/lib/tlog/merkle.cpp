@@ -8,6 +8,7 @@
 #include <string>
 
 #include "vcp/base/check.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -34,11 +35,9 @@ Result<Digest> range_root(Range range, const ReadNode& read) {
     return read(NodeId{height, range.begin >> height});
   }
   const std::uint64_t split = range.split();
-  const Result<Digest> left = range_root({range.begin, split}, read);
-  if (!left) return left;
-  const Result<Digest> right = range_root({split, range.end}, read);
-  if (!right) return right;
-  return node_hash(*left, *right);
+  VCP_TRY_ASSIGN(const Digest left, range_root({range.begin, split}, read));
+  VCP_TRY_ASSIGN(const Digest right, range_root({split, range.end}, read));
+  return node_hash(left, right);
 }
 
 /// Reads the roots of the ranges in reverse order.
@@ -46,9 +45,8 @@ Result<Proof> roots_upwards(std::span<const Range> downwards, const ReadNode& re
   Proof proof;
   proof.reserve(downwards.size());
   for (std::size_t i = downwards.size(); i-- > 0;) {
-    Result<Digest> root = range_root(downwards[i], read);
-    if (!root) return std::unexpected(std::move(root.error()));
-    proof.push_back(*root);
+    VCP_TRY_ASSIGN(Digest root, range_root(downwards[i], read));
+    proof.push_back(root);
   }
   return proof;
 }

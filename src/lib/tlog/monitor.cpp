@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::log {
 
 Result<> check_growth(const Checkpoint& seen, const Checkpoint& next, const ReadTile& read) {
@@ -13,10 +15,9 @@ Result<> check_growth(const Checkpoint& seen, const Checkpoint& next, const Read
   }
   Proof proof;
   if (seen.tree.size < next.tree.size) {
-    Result<Proof> made =
-        prove_consistency(seen.tree.size, next.tree.size, nodes_in_tiles(next.tree.size, read));
-    if (!made) return std::unexpected(std::move(made.error()));
-    proof = std::move(*made);
+    VCP_TRY_ASSIGN(Proof made, prove_consistency(seen.tree.size, next.tree.size,
+                                                 nodes_in_tiles(next.tree.size, read)));
+    proof = std::move(made);
   }
   const Result<> consistent = verify_consistency(seen.tree, next.tree, proof);
   if (!consistent) return fail(Code::corrupt, consistent.error().message);

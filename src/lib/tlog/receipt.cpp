@@ -7,6 +7,7 @@
 
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/log/canonical_json.hpp"
 
 namespace vcp::log {
@@ -56,18 +57,15 @@ Result<Proof> read_proof(json::Value object, std::string_view member) {
 }
 
 Result<Evidence> read_evidence(json::Value object) {
-  const auto leaf_index = read_count(object, "leaf_index");
-  if (!leaf_index) return std::unexpected(leaf_index.error());
-  const auto tree_size = read_count(object, "tree_size");
-  if (!tree_size) return std::unexpected(tree_size.error());
-  auto proof = read_proof(object, "inclusion_proof");
-  if (!proof) return std::unexpected(std::move(proof.error()));
+  VCP_TRY_ASSIGN(const auto leaf_index, read_count(object, "leaf_index"));
+  VCP_TRY_ASSIGN(const auto tree_size, read_count(object, "tree_size"));
+  VCP_TRY_ASSIGN(auto proof, read_proof(object, "inclusion_proof"));
   const auto checkpoint = object.find("checkpoint");
   auto note = checkpoint ? checkpoint->as_string() : std::nullopt;
   if (!note) return not_a("checkpoint", "a string");
-  return Evidence{.leaf_index = *leaf_index,
-                  .tree_size = *tree_size,
-                  .inclusion_proof = std::move(*proof),
+  return Evidence{.leaf_index = leaf_index,
+                  .tree_size = tree_size,
+                  .inclusion_proof = std::move(proof),
                   .checkpoint = std::move(*note)};
 }
 
@@ -118,23 +116,19 @@ Result<VerifiedReceipt> verify_receipt(std::string_view json, std::span<const Ve
     return fail(Code::too_large, "a receipt with its evidence must be at most 16 MiB");
   }
   json::Document document;
-  const Result<json::Value> value = document.parse(json);
-  if (!value) return std::unexpected(value.error());
-  if (!value->is(json::Kind::object)) return fail_field("", "must be an object");
+  VCP_TRY_ASSIGN(const json::Value value, document.parse(json));
+  if (!value.is(json::Kind::object)) return fail_field("", "must be an object");
 
-  Result<std::string> receipt = read_receipt(*value);
-  if (!receipt) return std::unexpected(std::move(receipt.error()));
-  const Result<Evidence> evidence = read_evidence(*value);
-  if (!evidence) return std::unexpected(evidence.error());
+  VCP_TRY_ASSIGN(std::string receipt, read_receipt(value));
+  VCP_TRY_ASSIGN(const Evidence evidence, read_evidence(value));
 
-  Result<SignedCheckpoint> checkpoint = open_checkpoint(evidence->checkpoint, keys);
+  Result<SignedCheckpoint> checkpoint = open_checkpoint(evidence.checkpoint, keys);
   if (!checkpoint) return about("checkpoint", checkpoint.error());
-  const Digest digest = sha256(*receipt);
-  const Result<> included = check_inclusion(digest, *evidence, checkpoint->checkpoint.tree);
-  if (!included) return std::unexpected(included.error());
-  return VerifiedReceipt{.receipt = std::move(*receipt),
+  const Digest digest = sha256(receipt);
+  VCP_TRY(check_inclusion(digest, evidence, checkpoint->checkpoint.tree));
+  return VerifiedReceipt{.receipt = std::move(receipt),
                          .digest = digest,
-                         .leaf_index = evidence->leaf_index,
+                         .leaf_index = evidence.leaf_index,
                          .checkpoint = std::move(*checkpoint)};
 }
 

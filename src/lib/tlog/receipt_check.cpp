@@ -11,6 +11,7 @@
 #include "comparisons.hpp"
 #include "member.hpp"
 #include "method.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -25,10 +26,9 @@ struct Side {
 };
 
 Result<std::size_t> check_witnesses(std::string_view evidence, const TrustPolicy& policy) {
-  const auto object = OwnedObject::parse(std::string(evidence));
-  if (!object) return std::unexpected(object.error());
+  VCP_TRY_ASSIGN(const auto object, OwnedObject::parse(std::string(evidence)));
   Result<std::size_t> count =
-      count_cosigners((*object)->root()["checkpoint"].text().value_or(""), policy);
+      count_cosigners(object->root()["checkpoint"].text().value_or(""), policy);
   if (!count || *count >= policy.required_witnesses()) return count;
   return fail(Code::invalid, std::to_string(*count) + " of the " +
                                  std::to_string(policy.required_witnesses()) +
@@ -94,7 +94,7 @@ Result<> compare_expectation(const Expectation& expectation, Member receipt, Cha
                         .run = &chain.run};
   Result<> same = apply_rules(request_rules(), {request, hearsay}, subject, report.compared);
   if (same) same = apply_rules(result_rules(), {result}, subject, report.compared);
-  if (!same) return same;
+  VCP_TRY(same);
   report.not_compared =
       names_not_compared({request.given, hearsay.given, result.given}, receipt, report.compared);
   if (request.given["sources"].is(json::Kind::array) &&
@@ -108,14 +108,12 @@ Result<> compare_expectation(const Expectation& expectation, Member receipt, Cha
 }  // namespace
 
 Result<std::size_t> count_cosigners(std::string_view checkpoint, const TrustPolicy& policy) {
-  const Result<Note> note = parse_note(checkpoint);
-  if (!note) return std::unexpected(note.error());
-  const auto cosigners = verify_cosignatures(*note, policy.witnesses);
-  if (!cosigners) return std::unexpected(cosigners.error());
+  VCP_TRY_ASSIGN(const Note note, parse_note(checkpoint));
+  VCP_TRY_ASSIGN(const auto cosigners, verify_cosignatures(note, policy.witnesses));
   const auto is_independent = [&policy](const WitnessKey& witness) {
     return std::ranges::find(policy.keys, witness.key, &VerifierKey::key) == policy.keys.end();
   };
-  return static_cast<std::size_t>(std::ranges::count_if(*cosigners, is_independent));
+  return static_cast<std::size_t>(std::ranges::count_if(cosigners, is_independent));
 }
 
 Result<ReceiptReport> check_receipt(std::string_view evidence, const TrustPolicy& policy,
@@ -130,15 +128,13 @@ Result<ReceiptReport> check_receipt(std::string_view evidence, const TrustPolicy
   if (const Result<> sound = check_consistency(root); !sound) {
     return fail_step("receipt", sound.error().message);
   }
-  Result<Chain> chain = follow_chain(*receipt, policy, fetch);
-  if (!chain) return std::unexpected(std::move(chain.error()));
+  VCP_TRY_ASSIGN(Chain chain, follow_chain(*receipt, policy, fetch));
 
   ReceiptReport report{.verified = std::move(*verified), .cosigners = *cosigners};
-  const Result<> same = compare_expectation(expectation, root, *chain, report);
-  if (!same) return std::unexpected(same.error());
-  report.weakest = std::move(chain->weakest);
-  report.links = chain->links;
-  report.bounded = chain->bounded;
+  VCP_TRY(compare_expectation(expectation, root, chain, report));
+  report.weakest = std::move(chain.weakest);
+  report.links = chain.links;
+  report.bounded = chain.bounded;
   return report;
 }
 

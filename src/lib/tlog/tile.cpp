@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "vcp/base/check.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -117,10 +118,9 @@ ReadNode nodes_in_tiles(std::uint64_t size, ReadTile read) {
     if (!last || last->index != id.index) {
       const std::uint32_t width = tile_width(id, size);
       const TilePath path{.level = id.level, .index = id.index, .width = width};
-      Result<Tile> tile = read(path);
-      if (!tile) return std::unexpected(std::move(tile.error()));
-      if (tile->width() < width) return fail(Code::corrupt, to_string(path) + " is too narrow");
-      last = Last{id.index, std::move(*tile)};
+      VCP_TRY_ASSIGN(Tile tile, read(path));
+      if (tile.width() < width) return fail(Code::corrupt, to_string(path) + " is too narrow");
+      last = Last{id.index, std::move(tile)};
     }
     return last->tile.node(height, node.index - (id.index << rise));
   };

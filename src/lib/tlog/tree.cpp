@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "vcp/base/check.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::log {
 namespace {
@@ -31,10 +32,9 @@ Result<Tree> Tree::restore(std::uint64_t size, std::span<const Digest> last_leav
     const TileId id = edge_id(level, size);
     const std::uint32_t width = tile_width(id, size);
     if (width == 0) continue;
-    Result<Tile> tile = read({.level = id.level, .index = id.index, .width = width});
-    if (!tile) return std::unexpected(std::move(tile.error()));
-    if (tile->width() != width) return inconsistent_log("tiles", size);
-    tree.edge_[level] = std::move(*tile);
+    VCP_TRY_ASSIGN(Tile tile, read({.level = id.level, .index = id.index, .width = width}));
+    if (tile.width() != width) return inconsistent_log("tiles", size);
+    tree.edge_[level] = std::move(tile);
   }
   return tree;
 }

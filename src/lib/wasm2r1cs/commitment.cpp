@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/compile.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 #include "vcp/zk/poseidon.hpp"
@@ -129,7 +130,7 @@ Result<Fr> read_field_element(std::string_view text) {
 
 Result<Fr> read_salt(std::string_view text) {
   auto salt = read_field_element(text);
-  if (!salt) return salt;
+  VCP_TRY(salt);
   // Only one in 2^32 random 128-bit salts is below the limit.
   const Fr::Limbs limbs = salt->value();
   if (limbs[3] != 0 || limbs[2] != 0 || (limbs[1] >> 32U) != 0) return salt;

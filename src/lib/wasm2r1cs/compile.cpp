@@ -8,6 +8,7 @@
 #include "r1cs/build.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/release.hpp"
 #include "vcp/wasm/reader.hpp"
 #include "vcp/zk/setup.hpp"
@@ -97,8 +98,8 @@ Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo&
   for (InputSignal& signal : inputs) {
     for (auto& value : signal.values) value.place = constraints.places[value.place];
   }
-  auto generator = make_generator(constraints, inputs, lowered.network.reasons(), compiler);
-  if (!generator) return std::unexpected(std::move(generator.error()));
+  VCP_TRY_ASSIGN(auto generator,
+                 make_generator(constraints, inputs, lowered.network.reasons(), compiler));
   const Signals& signals = lowered.signals;
   Circuit circuit{.r1cs = zk::to_r1cs(
                       {.wires = constraints.wires,
@@ -107,7 +108,7 @@ Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo&
                        .private_inputs = static_cast<std::uint32_t>(signals.private_inputs.size()),
                        .constraints = constraints.rows.count()},
                       constraints.rows.bytes()),
-                  .witness_generator = std::move(*generator),
+                  .witness_generator = std::move(generator),
                   .manifest = {},
                   .constraints = constraints.rows.count(),
                   .warnings = warnings(built, module, options)};
@@ -126,9 +127,7 @@ Result<Circuit> compile(std::string_view module, const Options& options,
     error.message += advice::for_imports(error.message);
     return std::unexpected(std::move(error));
   }
-  if (auto valid = compiler.validate(module); !valid) {
-    return std::unexpected(std::move(valid.error()));
-  }
+  VCP_TRY(compiler.validate(module));
   try {
     return compile_checked(module, *info, options, compiler);
   } catch (const wasm::Refusal& refusal) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "generator_program.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/sections.hpp"
 #include "vcp/zk/field.hpp"
 #include "vcp/zk/poseidon.hpp"
@@ -209,9 +210,8 @@ Result<std::string> make_generator(const Constraints& constraints,
       fmt::arg("hashes", made.hashes), fmt::arg("nothing", made.nothing),
       fmt::arg("out_of_range", made.out_of_range), fmt::arg("reasons", made.reasons),
       fmt::arg("rules", made.rules));
-  const auto binary = compiler.wat_to_wasm(program);
-  if (!binary) return binary;
-  return with_data(*binary, made.image.bytes());
+  VCP_TRY_ASSIGN(const auto binary, compiler.wat_to_wasm(program));
+  return with_data(binary, made.image.bytes());
 }
 
 }  // namespace vcp::wasm2r1cs

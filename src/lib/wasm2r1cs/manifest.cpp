@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
 
 namespace vcp::wasm2r1cs {
@@ -118,20 +119,19 @@ std::size_t ProvedFunction::public_signals() const { return signal_names(*this).
 
 Result<ProvedFunction> read_manifest(std::string_view json) {
   json::Document document;
-  const auto manifest = document.parse(json);
-  if (!manifest) return std::unexpected(manifest.error());
-  const auto module = digest_at(*manifest, "module");
-  const auto name = text_at(*manifest, "function");
-  const auto r1cs = digest_at(*manifest, "r1cs");
-  const auto generator = digest_at(*manifest, "witness_generator");
+  VCP_TRY_ASSIGN(const auto manifest, document.parse(json));
+  const auto module = digest_at(manifest, "module");
+  const auto name = text_at(manifest, "function");
+  const auto r1cs = digest_at(manifest, "r1cs");
+  const auto generator = digest_at(manifest, "witness_generator");
   if (!module) return invalid_member("module");
   if (!name || name->empty()) return invalid_member("function");
   if (!r1cs) return invalid_member("r1cs");
   if (!generator) return invalid_member("witness_generator");
   ProvedFunction function{
       .module = *module, .name = *name, .r1cs = *r1cs, .witness_generator = *generator};
-  if (!read_arguments(*manifest, function)) return invalid_member("arguments");
-  const auto signals = manifest->find("public_signals");
+  if (!read_arguments(manifest, function)) return invalid_member("arguments");
+  const auto signals = manifest.find("public_signals");
   if (!signals || !read_signals(*signals, function)) return invalid_member("public_signals");
   return function;
 }

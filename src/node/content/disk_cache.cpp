@@ -11,6 +11,8 @@
 #include <system_error>
 #include <vector>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::node {
 
 namespace fs = std::filesystem;
@@ -161,13 +163,12 @@ Result<> DiskCache::admit(const Digest& id, Incoming& incoming) {
   if (incoming.hash_.finish() != id) {
     return fail(Code::corrupt, "the download of " + id.to_string() + " has the wrong hash");
   }
-  auto mapped = CachedFile::map(incoming.path_);
-  if (!mapped) return std::unexpected(std::move(mapped.error()));
+  VCP_TRY_ASSIGN(auto mapped, CachedFile::map(incoming.path_));
   std::scoped_lock lock(mutex_);
   if (index_.contains(id)) return {};
   make_room(incoming.size_);
   if (::rename(incoming.path_.c_str(), path_of(id).c_str()) != 0) return os_error(incoming.path_);
-  insert({id, incoming.size_, std::move(*mapped)});
+  insert({id, incoming.size_, std::move(mapped)});
   return {};
 }
 

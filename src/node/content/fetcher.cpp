@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"
@@ -128,18 +129,16 @@ Async<Result<>> Fetcher::fetch(Digest content) {
 }
 
 Async<Result<>> Fetcher::try_fetch(Digest content) {
-  auto incoming = cache_.begin(content);
-  if (!incoming) co_return std::unexpected(std::move(incoming.error()));
+  VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin(content));
   std::uint64_t bytes = 0;
-  const ByteSink sink = [&file = **incoming, &bytes](std::string_view part) {
+  const ByteSink sink = [&file = *incoming, &bytes](std::string_view part) {
     bytes += part.size();
     return file.append(part);
   };
   auto begin = std::chrono::steady_clock::now();
-  auto downloaded = co_await link_.download(content, sink);
-  if (!downloaded) co_return downloaded;
+  VCP_CO_TRY(co_await link_.download(content, sink));
   measured(bytes, std::chrono::steady_clock::now() - begin);
-  co_return cache_.admit(content, **incoming);
+  co_return cache_.admit(content, *incoming);
 }
 
 void Fetcher::done(const Digest& content, const Result<>& result) {

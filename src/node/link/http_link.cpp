@@ -12,6 +12,7 @@
 #include "identity.hpp"
 #include "leases/report_log.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/http.hpp"
@@ -62,7 +63,7 @@ std::chrono::milliseconds retry_after_of(const client::Api& calls) {
 /// `unavailable`, so that the request is retried.
 template <class Parse>
 auto read(const Result<Response>& response, Parse parse) -> decltype(parse(response->body)) {
-  if (!response) return std::unexpected(response.error());
+  VCP_TRY(response);
   auto value = parse(response->body);
   if (!value) value.error().code = Code::unavailable;
   return value;
@@ -119,23 +120,20 @@ class HttpLink::Impl {
       node_id_ = named.node_id = options_.host_name;
       body = wire::registration_body(named);
     }
-    if (auto kept = identity_.save_name(node_id_); !kept) co_return std::unexpected(kept.error());
-    auto key = identity_.registration_key(body, random_);
-    if (!key) co_return std::unexpected(std::move(key.error()));
-    auto response = co_await post_registration(body, options_.join_token, *key);
+    VCP_CO_TRY(identity_.save_name(node_id_));
+    VCP_CO_TRY_ASSIGN(auto key, identity_.registration_key(body, random_));
+    auto response = co_await post_registration(body, options_.join_token, key);
     if (!response && response.error().code == Code::conflict) {
       identity_.forget_name();
       co_return fail(Code::conflict, "there is another node named " + node_id_ +
                                          ": choose a different name with --node-id, or remove the "
                                          "other node first if this one replaces it");
     }
-    if (!response) co_return std::unexpected(std::move(response.error()));
+    VCP_CO_TRY(response);
     if (response->token.empty()) {
       co_return fail(Code::unavailable, "the coordinator returned no node_token");
     }
-    if (auto kept = identity_.save_token(response->token); !kept) {
-      co_return std::unexpected(kept.error());
-    }
+    VCP_CO_TRY(identity_.save_token(response->token));
     co_return settle(*response);
   }
 
@@ -161,7 +159,7 @@ class HttpLink::Impl {
   /// Coordinators up to release 0.2.0 reject a result with `log_cut`, so it is resent without it.
   Async<Result<std::vector<Settlement>>> report(std::span<const Report> reports) {
     auto settlements = co_await post_reports(reports);
-    if (!settlements) co_return settlements;
+    VCP_CO_TRY(settlements);
     for (std::size_t i = 0; i < std::min(reports.size(), settlements->size()); ++i) {
       Settlement& settlement = (*settlements)[i];
       if (settlement != Settlement::refused || !reports[i].log_cut) continue;
@@ -188,8 +186,7 @@ class HttpLink::Impl {
   Async<Result<>> download(const Digest& id, const ByteSink& sink) {
     Request request{.target = "/blobs/" + id.to_string() + "/content",
                     .max_body_bytes = kMaxContentBytes};
-    auto response = co_await waiting_calls_.call(std::move(request), sink);
-    if (!response) co_return std::unexpected(std::move(response.error()));
+    VCP_CO_TRY(co_await waiting_calls_.call(std::move(request), sink));
     co_return Result<>();
   }
 
@@ -293,9 +290,7 @@ class HttpLink::Impl {
 
   /// Adopts the name under which the coordinator knows this node's token.
   Result<std::string> settle(const wire::Registered& registered) {
-    if (auto kept = identity_.save_name(registered.node_id); !kept) {
-      return std::unexpected(kept.error());
-    }
+    VCP_TRY(identity_.save_name(registered.node_id));
     node_id_ = registered.node_id;
     calls_.set_token(identity_.token());
     waiting_calls_.set_token(identity_.token());
@@ -350,10 +345,9 @@ class HttpLink::Impl {
   }
 
   static Result<std::vector<Settlement>> settlement_of(const Result<Response>& response) {
-    auto settlement =
-        response ? read(response, wire::parse_settled_task) : wire::to_settlement(response.error());
-    if (!settlement) return std::unexpected(std::move(settlement.error()));
-    return std::vector<Settlement>{*settlement};
+    VCP_TRY_ASSIGN(auto settlement, response ? read(response, wire::parse_settled_task)
+                                             : wire::to_settlement(response.error()));
+    return std::vector<Settlement>{settlement};
   }
 
   asio::io_context& io_;
@@ -375,14 +369,11 @@ class HttpLink::Impl {
 
 Result<std::unique_ptr<HttpLink>> HttpLink::open(asio::io_context& io, HttpLinkOptions options,
                                                  Random& random) {
-  auto http = Http::open(io, options.coordinators, options.ca_file);
-  if (!http) return std::unexpected(std::move(http.error()));
-  auto identity = Identity::open(options.data_dir);
-  if (!identity) return std::unexpected(std::move(identity.error()));
-  auto node_id = identity->name(options.node_id, options.host_name);
-  if (!node_id) return std::unexpected(std::move(node_id.error()));
-  auto impl = std::make_unique<Impl>(io, std::move(*http), std::move(*identity),
-                                     std::move(*node_id), std::move(options), random);
+  VCP_TRY_ASSIGN(auto http, Http::open(io, options.coordinators, options.ca_file));
+  VCP_TRY_ASSIGN(auto identity, Identity::open(options.data_dir));
+  VCP_TRY_ASSIGN(auto node_id, identity.name(options.node_id, options.host_name));
+  auto impl = std::make_unique<Impl>(io, std::move(http), std::move(identity), std::move(node_id),
+                                     std::move(options), random);
   return std::unique_ptr<HttpLink>(new HttpLink(std::move(impl)));
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -26,9 +27,8 @@ constexpr int kMaxDepth = 64;
 template <class Message>
 Result<Message> read(std::string_view body) {
   json::Document document;
-  const auto value = document.parse(body, kMaxDepth);
-  if (!value) return std::unexpected(value.error());
-  auto message = protocol::read_message<Message>(*value, protocol::Strictness::lenient);
+  VCP_TRY_ASSIGN(const auto value, document.parse(body, kMaxDepth));
+  auto message = protocol::read_message<Message>(value, protocol::Strictness::lenient);
   if (message) return message;
   return fail(Code::malformed, "the coordinator's response is invalid: " + message.error().message);
 }
@@ -55,11 +55,10 @@ Code code_of_problem(const Value& problem) {
 }
 
 Result<Settlement> parse_settlement(json::Document& document, std::string_view line) {
-  auto outcome = document.parse(line, kMaxDepth);
-  if (!outcome) return std::unexpected(std::move(outcome.error()));
-  if (!outcome->find("index"))
+  VCP_TRY_ASSIGN(auto outcome, document.parse(line, kMaxDepth));
+  if (!outcome.find("index"))
     return fail(Code::malformed, "the response lacks the outcome of a result");
-  auto problem = outcome->find("problem");
+  auto problem = outcome.find("problem");
   if (!problem || problem->is(json::Kind::null)) return Settlement::accepted;
   Code code = code_of_problem(*problem);
   if (code == Code::unavailable) return Settlement::deferred;
@@ -91,15 +90,13 @@ std::string logs_body(std::vector<LogPart> parts) {
 }
 
 Result<std::vector<FollowedLog>> parse_followed_logs(std::string_view body) {
-  auto message = read<protocol::FollowedLogs>(body);
-  if (!message) return std::unexpected(std::move(message.error()));
-  return std::move(message->followed);
+  VCP_TRY_ASSIGN(auto message, read<protocol::FollowedLogs>(body));
+  return std::move(message.followed);
 }
 
 Result<std::vector<Lease>> parse_leases(std::string_view body) {
-  auto message = read<protocol::Leases>(body);
-  if (!message) return std::unexpected(std::move(message.error()));
-  return std::move(message->leases);
+  VCP_TRY_ASSIGN(auto message, read<protocol::Leases>(body));
+  return std::move(message.leases);
 }
 
 std::string result_body(std::string_view node_id, const Report& report) {
@@ -131,18 +128,16 @@ Result<std::vector<Settlement>> parse_settlements(std::string_view body) {
     std::string_view line = body.substr(0, end);
     body.remove_prefix(std::min(end + 1, body.size()));
     if (line.empty()) continue;
-    auto settlement = parse_settlement(document, line);
-    if (!settlement) return std::unexpected(std::move(settlement.error()));
-    settlements.push_back(*settlement);
+    VCP_TRY_ASSIGN(auto settlement, parse_settlement(document, line));
+    settlements.push_back(settlement);
   }
   return settlements;
 }
 
 Result<Settlement> parse_settled_task(std::string_view body) {
   json::Document document;
-  auto task = document.parse(body, kMaxDepth);
-  if (!task) return std::unexpected(std::move(task.error()));
-  if (!task->find("task_id")) return fail(Code::malformed, "the response is not a task");
+  VCP_TRY_ASSIGN(auto task, document.parse(body, kMaxDepth));
+  if (!task.find("task_id")) return fail(Code::malformed, "the response is not a task");
   return Settlement::accepted;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::node {
 namespace {
@@ -112,17 +113,16 @@ std::string Activity::to_json() const {
 
 Result<Activity> Activity::parse(std::string_view json) {
   json::Document document;
-  const auto object = document.parse(json);
-  if (!object) return std::unexpected(object.error());
-  const auto owners = object->find("owners");
-  const auto running = object->find("running");
-  const auto latest = object->find("latest");
+  VCP_TRY_ASSIGN(const auto object, document.parse(json));
+  const auto owners = object.find("owners");
+  const auto running = object.find("running");
+  const auto latest = object.find("latest");
   if (!owners || !running || !latest) return fail(Code::malformed, "not a node activity record");
-  Activity activity{.node_id = text_member(*object, "node_id"),
-                    .coordinator = text_member(*object, "coordinator"),
-                    .state = text_member(*object, "state"),
-                    .failure = text_member(*object, "failure"),
-                    .since = time_member(*object, "since")};
+  Activity activity{.node_id = text_member(object, "node_id"),
+                    .coordinator = text_member(object, "coordinator"),
+                    .state = text_member(object, "state"),
+                    .failure = text_member(object, "failure"),
+                    .since = time_member(object, "since")};
   for (const json::Item& item : *owners) {
     activity.owners.emplace(text_member(item.value, "owner"), read_cost(item.value));
   }

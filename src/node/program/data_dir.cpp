@@ -14,6 +14,7 @@
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::node {
 
@@ -72,10 +73,9 @@ std::string default_node_id() {
 }
 
 Result<fs::path> default_data_dir(const std::string& node_id) {
-  auto parent = default_parent();
-  if (!parent) return parent;
-  if (!node_id.empty()) return *parent / node_id;
-  return machine_dirs(*parent, default_node_id(), machine_id()).front();
+  VCP_TRY_ASSIGN(auto parent, default_parent());
+  if (!node_id.empty()) return parent / node_id;
+  return machine_dirs(parent, default_node_id(), machine_id()).front();
 }
 
 Result<> lock_data_dir(const fs::path& directory) {
@@ -122,10 +122,8 @@ Result<fs::path> lock_node_dir(const std::string& data_dir, const std::string& n
     return parent ? lock_machine_dir(*parent, default_node_id(), machine_id()) : parent;
   }
   auto directory = data_dir.empty() ? default_data_dir(node_id) : Result<fs::path>(data_dir);
-  if (!directory) return directory;
-  if (const Result<> taken = lock_data_dir(*directory); !taken) {
-    return std::unexpected(taken.error());
-  }
+  VCP_TRY(directory);
+  VCP_TRY(lock_data_dir(*directory));
   return directory;
 }
 

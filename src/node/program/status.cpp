@@ -19,6 +19,7 @@
 #include "data_dir.hpp"
 #include "recorder.hpp"
 #include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/table.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -55,9 +56,8 @@ std::optional<fs::path> only_record_in(const fs::path& parent) {
 }
 
 Result<fs::path> find_record(const Settings& settings) {
-  const auto directories = candidates(settings);
-  if (!directories) return std::unexpected(directories.error());
-  for (const fs::path& directory : *directories) {
+  VCP_TRY_ASSIGN(const auto directories, candidates(settings));
+  for (const fs::path& directory : directories) {
     std::error_code error;
     if (fs::exists(directory / Recorder::kFile, error)) return directory;
     if (error == std::errc::permission_denied) {
@@ -67,9 +67,9 @@ Result<fs::path> find_record(const Settings& settings) {
     }
   }
   if (settings.data_dir.empty() && settings.node_id.empty()) {
-    if (auto only = only_record_in(directories->front().parent_path())) return std::move(*only);
+    if (auto only = only_record_in(directories.front().parent_path())) return std::move(*only);
   }
-  return fail(Code::not_found, "no node data in " + directories->front().string() +
+  return fail(Code::not_found, "no node data in " + directories.front().string() +
                                    "; use --node-id, --data-dir or --config to look elsewhere");
 }
 
@@ -123,15 +123,14 @@ std::string runs_table(const Activity& activity, Time now) {
 }  // namespace
 
 Result<> print_status(const Settings& settings, bool as_json, std::ostream& out) {
-  const auto directory = find_record(settings);
-  if (!directory) return std::unexpected(directory.error());
-  const fs::path file = *directory / Recorder::kFile;
+  VCP_TRY_ASSIGN(const auto directory, find_record(settings));
+  const fs::path file = directory / Recorder::kFile;
   std::ifstream stream(file, std::ios::binary);
   if (!stream) return fail(Code::io, file.string() + ": " + std::generic_category().message(errno));
   const std::string json{std::istreambuf_iterator<char>(stream), {}};
   auto activity = Activity::parse(json);
   if (!activity) return fail(Code::corrupt, file.string() + ": " + activity.error().message);
-  if (!is_locked(*directory)) {  // the node may have been killed
+  if (!is_locked(directory)) {  // the node may have been killed
     activity->state = "has stopped";
     activity->running.clear();
   }

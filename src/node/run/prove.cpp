@@ -6,6 +6,7 @@
 
 #include "deadline.hpp"
 #include "leases/report_log.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/circom/witness.hpp"
 
 namespace vcp::node {
@@ -55,9 +56,9 @@ Result<std::unique_ptr<Proofs>> Proofs::open(wasm::Engine& engine, wasm::Compile
                                              Options options, Random& random) {
   wasm::CacheOptions compiled = options.compiled;
   compiled.host = circom::imports();
-  auto generators = wasm::ModuleCache::open(engine, std::move(compiler), std::move(compiled));
-  if (!generators) return std::unexpected(std::move(generators.error()));
-  return std::unique_ptr<Proofs>(new Proofs(std::move(*generators), std::move(options), random));
+  VCP_TRY_ASSIGN(auto generators,
+                 wasm::ModuleCache::open(engine, std::move(compiler), std::move(compiled)));
+  return std::unique_ptr<Proofs>(new Proofs(std::move(generators), std::move(options), random));
 }
 
 Execute Proofs::after(Execute run) {
@@ -137,10 +138,9 @@ Result<Proofs::ProverPtr> Proofs::prover(const Digest& id, const SharedBytes& zk
   if (auto open = open_prover(id)) return open;
   const std::scoped_lock opening(opening_);  // opening uses all threads, so open one key at a time
   if (auto open = open_prover(id)) return open;
-  auto opened =
-      zk::Prover::open(zkey.bytes, zkey.owner, options_.checked_keys, options_.threads, random_);
-  if (!opened) return std::unexpected(std::move(opened.error()));
-  auto fresh = std::make_shared<const zk::Prover>(std::move(*opened));
+  VCP_TRY_ASSIGN(auto opened, zk::Prover::open(zkey.bytes, zkey.owner, options_.checked_keys,
+                                               options_.threads, random_));
+  auto fresh = std::make_shared<const zk::Prover>(std::move(opened));
   const std::scoped_lock lock(mutex_);
   provers_.push_front(fresh);
   if (provers_.size() > kOpenKeys) provers_.pop_back();

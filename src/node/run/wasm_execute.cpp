@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "leases/report_log.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::node {
 
@@ -144,11 +145,10 @@ Result<std::vector<ListedFile>> hashed_files(const Report& report) {
   FileHasher hasher(std::move(files));
   std::string part(kPartBytes, '\0');
   for (std::uint64_t offset = 0; !hasher.done();) {
-    const auto count = report.file_bytes.read(offset, part);
-    if (!count) return std::unexpected(count.error());
-    if (*count == 0) return fail(Code::internal, "an output file is shorter than expected");
-    hasher.update(std::string_view(part).substr(0, *count));
-    offset += *count;
+    VCP_TRY_ASSIGN(const auto count, report.file_bytes.read(offset, part));
+    if (count == 0) return fail(Code::internal, "an output file is shorter than expected");
+    hasher.update(std::string_view(part).substr(0, count));
+    offset += count;
   }
   return hasher.take();
 }

@@ -10,6 +10,7 @@
 #include "restored.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/committer.hpp"
 #include "vcp/store/rocksdb.hpp"
 
@@ -74,8 +75,7 @@ Backup::Entry Backup::entry(std::size_t number) const {
 Result<std::string> Backup::read() {
   std::string part;
   while (part.size() < kPartBytes && !sealed_) {
-    const Result<> added = source_ ? append_data(part) : begin(part);
-    if (!added) return std::unexpected(added.error());
+    VCP_TRY(source_ ? append_data(part) : begin(part));
   }
   if (!sealed_) hash_.update(part);
   return part;
@@ -110,11 +110,10 @@ Result<> Backup::begin(std::string& part) {
     part += tar::header(next.name, 0, now_);
     return {};
   }
-  if (!file) return std::unexpected(file.error());
-  const Result<std::uint64_t> size = file->size();
-  if (!size) return std::unexpected(size.error());
-  part += tar::header(next.name, *size, now_);
-  source_.emplace(Source{.entry = std::move(next), .file = std::move(*file), .size = *size});
+  VCP_TRY(file);
+  VCP_TRY_ASSIGN(const std::uint64_t size, file->size());
+  part += tar::header(next.name, size, now_);
+  source_.emplace(Source{.entry = std::move(next), .file = std::move(*file), .size = size});
   return {};
 }
 
@@ -149,9 +148,7 @@ void Backup::note_damage(const Digest& content) {
 Result<std::unique_ptr<Backups>> Backups::open(Coordinator& coordinator,
                                                const store::Backend& backend, asio::io_context& io,
                                                ReceiptLog::Options receipts, fs::path directory) {
-  if (const Result<> removed = remove_path(directory); !removed) {
-    return std::unexpected(removed.error());
-  }
+  VCP_TRY(remove_path(directory));
   return std::unique_ptr<Backups>(
       new Backups(coordinator, backend, io, std::move(receipts), std::move(directory)));
 }
@@ -171,17 +168,14 @@ Backups::~Backups() {
 
 Async<Result<std::unique_ptr<Backup>>> Backups::make() {
   std::move_only_function<Result<std::unique_ptr<Backup>>()> work = [this] { return copy(); };
-  auto backup = co_await pool_.run(std::move(work));
-  if (!backup) co_return std::unexpected(backup.error());
+  VCP_CO_TRY_ASSIGN(auto backup, co_await pool_.run(std::move(work)));
   // The copy may include a commit that is still being synced. It must not be ahead of the original.
-  const Result<> durable = co_await coordinator_.durable((*backup)->last_commit_);
-  if (!durable) co_return std::unexpected(durable.error());
-  co_return std::move(*backup);
+  VCP_CO_TRY(co_await coordinator_.durable(backup->last_commit_));
+  co_return std::move(backup);
 }
 
 Async<Result<std::string>> Backups::read(Backup& backup) {
-  const Result<> room = coordinator_.has_room();
-  if (!room) co_return std::unexpected(room.error());
+  VCP_CO_TRY(coordinator_.has_room());
   std::move_only_function<Result<std::string>()> work = [&backup] { return backup.read(); };
   co_return co_await pool_.run(std::move(work));
 }
@@ -190,33 +184,30 @@ Result<std::unique_ptr<Backup>> Backups::copy() {
   // Permanently lower the priority of this thread only, so that all other work comes first.
   (void)::setpriority(PRIO_PROCESS, 0, kNiceness);
   // Take the hold before copying, so that the content the copy refers to cannot be removed.
-  auto hold = coordinator_.contents().hold();
-  if (!hold) return std::unexpected(hold.error());
-  std::unique_ptr<Backup> backup(new Backup(std::move(*hold), coordinator_.contents().files(),
+  VCP_TRY_ASSIGN(auto hold, coordinator_.contents().hold());
+  std::unique_ptr<Backup> backup(new Backup(std::move(hold), coordinator_.contents().files(),
                                             directory_, coordinator_.clock().now()));
   const auto may_write = [this](std::uint64_t bytes) { return coordinator_.has_room(bytes); };
   Result<> done = backend_.copy_to(directory_, may_write);
   if (done) done = finish(*backup);
   if (done) done = backup->list_store();
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   return backup;
 }
 
 /// Opens the copy as a restart would, verifies it, and prepares it for being restored.
 Result<> Backups::finish(Backup& backup) {
-  const auto copy = store::open_rocksdb(directory_);
-  if (!copy) return std::unexpected(copy.error());
-  if (const Result<> whole = read_all(**copy, backup.contents_); !whole) return whole;
-  const Result<std::uint64_t> last = store::last_commit(**copy);
-  if (!last) return std::unexpected(last.error());
-  backup.last_commit_ = *last;
+  VCP_TRY_ASSIGN(const auto copy, store::open_rocksdb(directory_));
+  VCP_TRY(read_all(*copy, backup.contents_));
+  VCP_TRY_ASSIGN(const std::uint64_t last, store::last_commit(*copy));
+  backup.last_commit_ = last;
 
-  ReceiptLog log(**copy, coordinator_.random(), receipts_);
-  if (const Result<> loaded = log.load(); !loaded) return loaded;
+  ReceiptLog log(*copy, coordinator_.random(), receipts_);
+  VCP_TRY(log.load());
   store::Batch batch;
   log.end(batch);
   mark_as_copy(batch, backup.now_);
-  return (*copy)->commit(batch);
+  return copy->commit(batch);
 }
 
 /// Reads every record, which verifies the checksum of each block, and collects the content digests.
@@ -231,8 +222,7 @@ Result<> Backups::read_all(const store::Backend& copy, std::vector<Digest>& cont
       }
       return !closing_;
     };
-    const Result<> scanned = copy.scan(table, "", "", store::Order::ascending, visit);
-    if (!scanned) return scanned;
+    VCP_TRY(copy.scan(table, "", "", store::Order::ascending, visit));
     if (closing_) return fail(Code::unavailable, "the server is shutting down");
   }
   return {};

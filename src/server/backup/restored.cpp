@@ -8,6 +8,7 @@
 #include "engine/recovery.hpp"
 #include "events/event_log.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -24,23 +25,21 @@ void mark_as_copy(store::Batch& batch, Time now) {
 }
 
 Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store, Time now) {
-  const auto last = stored_epoch(store);
-  if (!last) return std::unexpected(last.error());
+  VCP_TRY_ASSIGN(const auto last, stored_epoch(store));
   const std::chrono::microseconds since_1970 = now.time_since_epoch();
   const auto first = static_cast<std::uint64_t>(since_1970.count());
-  put_epoch(batch, std::max(last->value_or(Epoch{}), Epoch{first}));
+  put_epoch(batch, std::max(last.value_or(Epoch{}), Epoch{first}));
   return EventLog::renumber(store, batch, first);
 }
 
 Result<> adopt_copy(store::Backend& store, Time now) {
-  const auto copied_at = store.get(Table::meta, kCopiedAtKey);
-  if (!copied_at) return std::unexpected(copied_at.error());
-  if (!*copied_at) return {};
+  VCP_TRY_ASSIGN(const auto copied_at, store.get(Table::meta, kCopiedAtKey));
+  if (!copied_at) return {};
   store::Batch batch;
-  if (Result<> skipped = skip_used_numbers(batch, store, now); !skipped) return skipped;
+  VCP_TRY(skip_used_numbers(batch, store, now));
   batch.erase(Table::meta, kCopiedAtKey);
   const Result<> committed = store.commit(batch);
-  if (committed) spdlog::warn("this store was restored from a backup made at {}", **copied_at);
+  if (committed) spdlog::warn("this store was restored from a backup made at {}", *copied_at);
   return committed;
 }
 

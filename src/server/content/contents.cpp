@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -64,32 +65,26 @@ Contents::~Contents() {
 
 Result<Contents::Pin> Contents::finish(store::ContentStore::Writer writer) {
   const std::shared_lock no_removal(removal_);
-  const auto digest = writer.finish();
-  if (!digest) return std::unexpected(digest.error());
-  return Pin(pins_, *digest);
+  VCP_TRY_ASSIGN(const auto digest, writer.finish());
+  return Pin(pins_, digest);
 }
 
 Result<Contents::Pin> Contents::put(std::string_view bytes) {
-  auto writer = files_.create();
-  if (!writer) return std::unexpected(writer.error());
-  if (const auto appended = writer->append(bytes); !appended) {
-    return std::unexpected(appended.error());
-  }
-  return finish(std::move(*writer));
+  VCP_TRY_ASSIGN(auto writer, files_.create());
+  VCP_TRY(writer.append(bytes));
+  return finish(std::move(writer));
 }
 
 Result<Contents::Pin> Contents::pin(const Digest& digest) {
   const std::shared_lock no_removal(removal_);
-  const auto size = files_.size(digest);
-  if (!size) return std::unexpected(size.error());
+  VCP_TRY(files_.size(digest));
   return Pin(pins_, digest);
 }
 
 Result<Contents::Pin> Contents::adopt(const std::filesystem::path& file) {
   const std::shared_lock no_removal(removal_);
-  const auto digest = files_.adopt(file);
-  if (!digest) return std::unexpected(digest.error());
-  return Pin(pins_, *digest);
+  VCP_TRY_ASSIGN(const auto digest, files_.adopt(file));
+  return Pin(pins_, digest);
 }
 
 Result<Contents::Hold> Contents::hold() {

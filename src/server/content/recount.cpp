@@ -14,6 +14,7 @@
 #include "training/records.hpp"
 #include "usage_records.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -53,7 +54,7 @@ class Recount {
         Result<> done = erase_prefix(backend_, prefix, kRecountBatch, batch);
         if (done && batch.empty()) break;
         if (done) done = backend_.commit(batch);
-        if (!done) return done;
+        VCP_TRY(done);
       }
     }
     return {};
@@ -97,7 +98,7 @@ class Recount {
       const std::string first = std::exchange(next, {});
       Result<> done = backend_.scan(table, first, "", store::Order::ascending, visit);
       if (done && !next.empty()) done = flush();
-      if (!done) return done;
+      VCP_TRY(done);
     } while (!next.empty());
     return {};
   }
@@ -152,17 +153,16 @@ class Recount {
   /// Adds the holdings in memory to those in the store.
   Result<> flush() {
     store::Batch batch;
-    if (const Result<> noted = note_replaced_tasks(batch); !noted) return noted;
+    VCP_TRY(note_replaced_tasks(batch));
     if (totals_.empty() && !counted_.empty()) {
       spdlog::info("counting what each owner stores; this is done once");
     }
     for (auto& [key, counted] : counted_) {
-      const Result<Holding> stored = read_holding(backend_, key);
-      if (!stored) return std::unexpected(stored.error());
-      if (stored->references == 0 && counted.owner != kAllOwners) {
+      VCP_TRY_ASSIGN(const Holding stored, read_holding(backend_, key));
+      if (stored.references == 0 && counted.owner != kAllOwners) {
         totals_[counted.owner] += counted.holding.size;
       }
-      counted.holding.references += stored->references;
+      counted.holding.references += stored.references;
       put_holding(batch, key, counted.holding);
     }
     counted_.clear();
@@ -172,9 +172,8 @@ class Recount {
   /// Earlier releases did not record which tasks of a set a retry replaced.
   Result<> note_replaced_tasks(store::Batch& batch) {
     for (const auto& [place, task] : std::exchange(places_, {})) {
-      const auto holder = backend_.get(Table::set_tasks, place_key(place));
-      if (!holder) return std::unexpected(holder.error());
-      if (*holder && **holder != task.view()) note_replaced(batch, place.set, task);
+      VCP_TRY_ASSIGN(const auto holder, backend_.get(Table::set_tasks, place_key(place)));
+      if (holder && *holder != task.view()) note_replaced(batch, place.set, task);
     }
     return {};
   }
@@ -201,15 +200,13 @@ class Recount {
   }
 
   Result<> raise_content(std::string_view key, std::string_view digest, store::Batch& batch) const {
-    const Result<Holding> sum = read_holding(backend_, key);
-    if (!sum) return std::unexpected(sum.error());
-    const auto bytes = backend_.get(Table::content, digest);
-    if (!bytes) return std::unexpected(bytes.error());
-    const Result<ContentRecord> stored = *bytes ? decode_content(**bytes) : ContentRecord{};
+    VCP_TRY_ASSIGN(const Holding sum, read_holding(backend_, key));
+    VCP_TRY_ASSIGN(const auto bytes, backend_.get(Table::content, digest));
+    const Result<ContentRecord> stored = bytes ? decode_content(*bytes) : ContentRecord{};
     // Content whose record is damaged is never removed.
-    if (stored && stored->references < sum->references) {
+    if (stored && stored->references < sum.references) {
       batch.put(Table::content, digest,
-                encode(ContentRecord{.size = sum->size, .references = sum->references}));
+                encode(ContentRecord{.size = sum.size, .references = sum.references}));
     }
     batch.erase(Table::meta, key);
     return {};
@@ -228,17 +225,14 @@ class Recount {
 Result<> recount_usage(store::Backend& backend, Time now) {
   // The last commit erases the old totals, so if any exist, an older release wrote the store last.
   store::Batch last;
-  if (const Result<> read = erase_prefix(backend, kOldTotalPrefix, SIZE_MAX, last); !read) {
-    return read;
-  }
-  const auto mark = backend.get(Table::meta, kTotalPrefix);
-  if (!mark) return std::unexpected(mark.error());
-  if (*mark && last.empty()) return {};
+  VCP_TRY(erase_prefix(backend, kOldTotalPrefix, SIZE_MAX, last));
+  VCP_TRY_ASSIGN(const auto mark, backend.get(Table::meta, kTotalPrefix));
+  if (mark && last.empty()) return {};
 
   Recount recount(backend, now);
   Result<> done = recount.clear();
   if (done) done = recount.count();
-  if (!done) return done;
+  VCP_TRY(done);
   if (last.empty() && recount.totals().empty()) return {};  // A new store is left untouched.
   for (const auto& [owner, bytes] : recount.totals()) {
     if (bytes > 0) put_total(last, owner, bytes);

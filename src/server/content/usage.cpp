@@ -7,6 +7,7 @@
 #include "usage_records.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -20,10 +21,9 @@ std::string holding_key(std::string_view owner, const Digest& digest) {
 
 Result<Holding> read_holding(const store::Backend& backend, std::string_view key) {
   constexpr std::size_t kNumber = sizeof(std::uint64_t);
-  const auto stored = backend.get(Table::meta, key);
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return Holding{};
-  const std::string_view bytes = **stored;
+  VCP_TRY_ASSIGN(const auto stored, backend.get(Table::meta, key));
+  if (!stored) return Holding{};
+  const std::string_view bytes = *stored;
   if (bytes.size() != 3 * kNumber + 1) return fail(Code::corrupt, "its record is damaged");
   const Duration used_at(static_cast<std::int64_t>(read_u64(bytes.substr(2 * kNumber))));
   return Holding{.size = read_u64(bytes),
@@ -86,9 +86,7 @@ Result<> Usage::load() {
     }
     return true;
   };
-  const Result<> scanned =
-      backend_.scan(Table::meta, kTotalPrefix, "", store::Order::ascending, visit);
-  if (!scanned) return scanned;
+  VCP_TRY(backend_.scan(Table::meta, kTotalPrefix, "", store::Order::ascending, visit));
   const std::lock_guard lock(mutex_);
   bytes_ = std::move(stored);
   fresh_.clear();

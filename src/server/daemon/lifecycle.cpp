@@ -14,6 +14,7 @@
 #include "rest/api.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 
 namespace vcp::daemon {
@@ -111,8 +112,7 @@ Result<StopReason> Lifecycle::serve(const ServeContext& serving) {
 Async<Result<StopReason>> Lifecycle::serve_until_stopped(const ServeContext& serving) {
   if (supervisor_.is_stopping()) co_return StopReason::requested;
   server_ = &serving.server;
-  const Result<> secured = co_await ensure_admin_token(serving.admin_token_file);
-  if (!secured) co_return std::unexpected(secured.error());
+  VCP_CO_TRY(co_await ensure_admin_token(serving.admin_token_file));
   start(serving);
   co_await stop_.wait();
   co_return co_await drain(serving);
@@ -161,23 +161,21 @@ Async<Result<StopReason>> Lifecycle::drain(const ServeContext& serving) {
   if (serving.lead) co_return StopReason::requested;
   // Failed commits are rolled back, so `durable` alone would not show an earlier failure.
   if (const auto failure = coordinator_.failure()) co_return std::unexpected(*failure);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(durable);
   co_return StopReason::requested;
 }
 
 Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
-  const Result<std::string> kept = first_line(file);
-  if (!kept) co_return std::unexpected(kept.error());
-  if (!kept->empty()) {
+  VCP_CO_TRY_ASSIGN(const std::string kept, first_line(file));
+  if (!kept.empty()) {
     const auto token =
-        coordinator_.views().tokens.authenticate(sha256(*kept), coordinator_.clock().now());
+        coordinator_.views().tokens.authenticate(sha256(kept), coordinator_.clock().now());
     if (token && http::parse_role(token->role) == http::Role::admin) co_return Result<>{};
     spdlog::warn("{} does not hold an administrator's token; creating a new one", file.string());
   }
-  const auto secret = co_await rest::make_admin_token(coordinator_);
-  if (!secret) co_return std::unexpected(secret.error());
+  VCP_CO_TRY_ASSIGN(const auto secret, co_await rest::make_admin_token(coordinator_));
   spdlog::info("the administrator's token is in {}", file.string());
-  co_return replace_file(file, *secret);
+  co_return replace_file(file, secret);
 }
 
 Async<void> Lifecycle::watch_lead(const store::SharedStore::Leadership& lead) {

@@ -6,6 +6,7 @@
 #include "nodes/node_protocol.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/wasm/self_test.hpp"
 
@@ -34,10 +35,9 @@ class FilesOfReport final : public server::IncomingBytes {
     std::move_only_function<Result<std::size_t>()> read = [this] {
       return files_.read(offset_, part_);
     };
-    const auto count = co_await coordinator_.pools().quick.run(std::move(read));
-    if (!count) co_return std::unexpected(count.error());
-    offset_ += *count;
-    co_return std::string_view(part_).substr(0, *count);
+    VCP_CO_TRY_ASSIGN(const auto count, co_await coordinator_.pools().quick.run(std::move(read)));
+    offset_ += count;
+    co_return std::string_view(part_).substr(0, count);
   }
 
  private:
@@ -60,14 +60,13 @@ Async<Result<std::string>> LocalLink::register_node(const node::Registration& re
     if (registered && leaving) {
       registered = transaction.scheduler.set_offline(transaction.now, (*registered)->id());
     }
-    if (!registered) return std::unexpected(registered.error());
+    VCP_TRY(registered);
     // Only this process may act as this node, so revoke any token that was issued for its name.
     const auto token = transaction.views.tokens.find_for_node((*registered)->id());
     if (token) transaction.erase_token(token->id);
     return true;
   };
-  const auto registered = co_await coordinator_.apply(std::move(command));
-  if (!registered) co_return std::unexpected(registered.error());
+  VCP_CO_TRY(co_await coordinator_.apply(std::move(command)));
   co_return node_.value;
 }
 
@@ -77,13 +76,12 @@ Async<Result<node::HeartbeatReply>> LocalLink::heartbeat(const node::Heartbeat& 
 
 Async<Result<std::vector<node::Lease>>> LocalLink::lease(std::uint32_t max,
                                                          std::chrono::seconds wait) {
-  const auto offers = co_await coordinator_.lease(node_, max, wait);
-  if (!offers) co_return std::unexpected(offers.error());
-  auto inputs = co_await server::read_inputs(coordinator_, *offers);
+  VCP_CO_TRY_ASSIGN(const auto offers, co_await coordinator_.lease(node_, max, wait));
+  auto inputs = co_await server::read_inputs(coordinator_, offers);
   std::vector<node::Lease> leases;
   const Time now = coordinator_.clock().now();
-  for (std::size_t i = 0; i < offers->size(); ++i) {
-    const scheduler::Offer& offer = (*offers)[i];
+  for (std::size_t i = 0; i < offers.size(); ++i) {
+    const scheduler::Offer& offer = offers[i];
     leases.push_back(
         server::to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(inputs[i])));
   }
@@ -112,10 +110,9 @@ Async<Result<std::vector<node::Settlement>>> LocalLink::report(
     }
     return Result<Settled>(std::move(settled));
   };
-  const auto settled = co_await coordinator_.apply(std::move(command));
-  if (!settled) co_return std::unexpected(settled.error());
+  VCP_CO_TRY_ASSIGN(const auto settled, co_await coordinator_.apply(std::move(command)));
   std::vector<node::Settlement> settlements;
-  std::ranges::transform(*settled, std::back_inserter(settlements), to_settlement);
+  std::ranges::transform(settled, std::back_inserter(settlements), to_settlement);
   co_return settlements;
 }
 
@@ -129,9 +126,8 @@ Async<Result<server::PreparedReport>> LocalLink::prepare(const node::Report& rep
     co_return co_await server::prepare_report(coordinator_, node_, report);
   }
   FilesOfReport bytes(coordinator_, report.file_bytes);
-  auto files = co_await server::receive_files(coordinator_, node_, report, bytes);
-  if (!files) co_return std::unexpected(files.error());
-  std::optional<server::ReceivedFiles> received(std::move(*files));
+  VCP_CO_TRY_ASSIGN(auto files, co_await server::receive_files(coordinator_, node_, report, bytes));
+  std::optional<server::ReceivedFiles> received(std::move(files));
   co_return co_await server::prepare_report(coordinator_, node_, report, std::move(received));
 }
 
@@ -141,11 +137,10 @@ Async<Result<>> LocalLink::download(const Digest& id, const node::ByteSink& sink
     std::move_only_function<Result<std::string>()> read = [this, &id, offset] {
       return coordinator_.contents().files().read(id, offset, kPart);
     };
-    const auto part = co_await coordinator_.pools().quick.run(std::move(read));
-    if (!part) co_return std::unexpected(part.error());
-    if (part->empty()) co_return Result<>{};
-    if (const Result<> taken = sink(*part); !taken) co_return taken;
-    offset += part->size();
+    VCP_CO_TRY_ASSIGN(const auto part, co_await coordinator_.pools().quick.run(std::move(read)));
+    if (part.empty()) co_return Result<>{};
+    VCP_CO_TRY(sink(part));
+    offset += part.size();
   }
 }
 
@@ -157,10 +152,9 @@ void LocalLink::interrupt() {
 // --- The node
 
 Result<> check_sandbox(const wasm::CompilerProgram& program, std::uint32_t local_slots) {
-  const auto engine = wasm::Engine::create();
-  if (!engine) return std::unexpected(engine.error());
+  VCP_TRY_ASSIGN(const auto engine, wasm::Engine::create());
   const Result<> tested = wasm::test_sandbox(
-      *engine, wasm::Compiler(program), {.threads = std::min(local_slots, usable_processors())});
+      engine, wasm::Compiler(program), {.threads = std::min(local_slots, usable_processors())});
   if (tested) return {};
   if (local_slots > 0) {
     return fail(Code::unavailable,
@@ -177,24 +171,22 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
                                                      wasm::Compiler compiler,
                                                      const LocalNodeOptions& options,
                                                      const Clock& clock, Random& random) {
-  auto engine = wasm::Engine::create();
-  if (!engine) return std::unexpected(engine.error());
-  std::unique_ptr<LocalNode> node(new LocalNode(coordinator, std::move(*engine)));
+  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  std::unique_ptr<LocalNode> node(new LocalNode(coordinator, std::move(engine)));
   const std::uint64_t disk_bytes = options.disk_mb << 20;
   const wasm::CacheOptions compiled{.directory = options.data_dir / "compiled",
                                     .disk_bytes = disk_bytes / 2,
                                     .shape = {.module_bytes = options.module_bytes}};
-  auto modules = wasm::ModuleCache::open(node->engine_, compiler, compiled);
-  if (!modules) return std::unexpected(modules.error());
-  node->modules_ = std::make_unique<wasm::ModuleCache>(std::move(*modules));
+  VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(node->engine_, compiler, compiled));
+  node->modules_ = std::make_unique<wasm::ModuleCache>(std::move(modules));
   const std::uint32_t cores = node->machine_.cores();
-  auto proofs = node::Proofs::open(node->engine_, std::move(compiler),
-                                   {.compiled = compiled,
-                                    .checked_keys = options.data_dir / "checked-zkeys",
-                                    .threads = std::min(options.slots, cores)},
-                                   random);
-  if (!proofs) return std::unexpected(proofs.error());
-  node->proofs_ = std::move(*proofs);
+  VCP_TRY_ASSIGN(auto proofs,
+                 node::Proofs::open(node->engine_, std::move(compiler),
+                                    {.compiled = compiled,
+                                     .checked_keys = options.data_dir / "checked-zkeys",
+                                     .threads = std::min(options.slots, cores)},
+                                    random));
+  node->proofs_ = std::move(proofs);
 
   std::uint64_t memory_mb = options.memory_mb;
   if (const std::uint64_t all = node->machine_.memory_mb(); memory_mb > all) {
@@ -226,10 +218,9 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
     return {.status = node::Status::module_invalid,
             .detail = "the coordinator's own node has no data to train with"};
   };
-  auto made = node::Agent::create(io, std::move(agent_options), node->link_, std::move(execute),
-                                  node->machine_, clock, random);
-  if (!made) return std::unexpected(made.error());
-  node->agent_ = std::move(*made);
+  VCP_TRY_ASSIGN(auto made, node::Agent::create(io, std::move(agent_options), node->link_,
+                                                std::move(execute), node->machine_, clock, random));
+  node->agent_ = std::move(made);
   return node;
 }
 

@@ -12,6 +12,7 @@
 #include "daemon/identity/set_aside.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/committer.hpp"
 #include "vcp/store/content.hpp"
 #include "vcp/store/rocksdb.hpp"
@@ -36,18 +37,15 @@ struct OpenDatabase {
 Result<OpenDatabase> open_database(const fs::path& data_dir, const std::string& database,
                                    Random& random) {
   const fs::path replica = data_dir / kMoveReplica;
-  if (const Result<> removed = remove_path(replica); !removed) {
-    return std::unexpected(removed.error());
-  }
-  auto shared = SharedStore::open({.database = database,
-                                   .directory = replica,
-                                   .check_note = [](std::string_view) { return Result<>(); }},
-                                  random);
-  if (!shared) return std::unexpected(shared.error());
+  VCP_TRY(remove_path(replica));
+  VCP_TRY_ASSIGN(auto shared,
+                 SharedStore::open({.database = database,
+                                    .directory = replica,
+                                    .check_note = [](std::string_view) { return Result<>(); }},
+                                   random));
   spdlog::info("waiting until no coordinator is leading; if this takes long, stop all of them");
-  auto lead = (*shared)->stand_by("nowhere: the mesh is being moved", {});
-  if (!lead) return std::unexpected(lead.error());
-  return OpenDatabase{.shared = std::move(*shared), .lead = std::move(*lead)};
+  VCP_TRY_ASSIGN(auto lead, shared->stand_by("nowhere: the mesh is being moved", {}));
+  return OpenDatabase{.shared = std::move(shared), .lead = std::move(lead)};
 }
 
 /// Returns the digests of all content that the records refer to.
@@ -61,7 +59,7 @@ Result<std::vector<Digest>> contents_of(const store::Backend& records) {
                                          all.push_back(digest);
                                          return true;
                                        });
-  if (!listed) return std::unexpected(listed.error());
+  VCP_TRY(listed);
   return all;
 }
 
@@ -75,13 +73,12 @@ bool skip_if_lost(const Digest& digest, const Error& error) {
 
 Result<> send_contents(const store::Backend& records, const store::ContentStore& files,
                        store::ContentOrigin& to) {
-  const auto contents = contents_of(records);
-  if (!contents) return std::unexpected(contents.error());
-  for (const Digest& digest : *contents) {
+  VCP_TRY_ASSIGN(const auto contents, contents_of(records));
+  for (const Digest& digest : contents) {
     const Result<File> file = File::open(files.path(digest), O_RDONLY);
     if (!file && skip_if_lost(digest, file.error())) continue;
-    if (!file) return std::unexpected(file.error());
-    if (Result<> sent = to.put(digest, *file); !sent) return sent;
+    VCP_TRY(file);
+    VCP_TRY(to.put(digest, *file));
   }
   return {};
 }
@@ -90,7 +87,7 @@ Result<> send_contents(const store::Backend& records, const store::ContentStore&
 Result<Digest> compare(const store::Backend& original, const store::Backend& copy) {
   const Result<Digest> wanted = store::digest_of(original);
   const Result<Digest> found = store::digest_of(copy);
-  if (!wanted) return wanted;
+  VCP_TRY(wanted);
   if (found && *found != *wanted) {
     return fail(Code::corrupt, "the copy has the digest " + found->to_string() +
                                    ", and the original " + wanted->to_string());
@@ -107,9 +104,8 @@ std::unexpected<Error> database_is_taken() {
 Result<> retire_replica(const DataDirectory& directory) {
   std::error_code ignored;
   if (!fs::exists(directory.replica() / "records", ignored)) return {};
-  const Result<fs::path> target = make_set_aside(directory);
-  if (!target) return std::unexpected(target.error());
-  return rename_durably(directory.replica() / "records", place_for_replica(directory, *target));
+  VCP_TRY_ASSIGN(const fs::path target, make_set_aside(directory));
+  return rename_durably(directory.replica() / "records", place_for_replica(directory, target));
 }
 
 Result<> set_place(DataDirectory& directory, StoreLocation place) {
@@ -121,29 +117,25 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
                        const SharedNote& note, const std::string& database) {
   SystemRandom random;
   const fs::path& data_dir = directory.path;
-  const auto files = store::ContentStore::open(directory.content(), random);
-  if (!files) return std::unexpected(files.error());
+  VCP_TRY_ASSIGN(const auto files, store::ContentStore::open(directory.content(), random));
   {
-    const Result<OpenDatabase> to = open_database(data_dir, database, random);
-    if (!to) return std::unexpected(to.error());
-    const Result<std::uint64_t> last = store::last_commit(to->lead->records());
-    if (!last) return std::unexpected(last.error());
-    if (*last > 0) return database_is_taken();
-    Result<> done = to->lead->set_complete(false);
-    if (done) done = send_contents(original, *files, to->lead->contents());
-    if (done) done = store::copy_records(original, to->lead->records());
-    if (done) done = to->lead->set_note(to_text(note));
+    VCP_TRY_ASSIGN(const OpenDatabase to, open_database(data_dir, database, random));
+    VCP_TRY_ASSIGN(const std::uint64_t last, store::last_commit(to.lead->records()));
+    if (last > 0) return database_is_taken();
+    Result<> done = to.lead->set_complete(false);
+    if (done) done = send_contents(original, files, to.lead->contents());
+    if (done) done = store::copy_records(original, to.lead->records());
+    if (done) done = to.lead->set_note(to_text(note));
     // Release the mesh before the database takes over, so that only one copy is ever usable.
     if (done) done = retire_replica(directory);
     if (done) done = set_place(directory, StoreLocation::database);
-    if (done) done = to->lead->set_complete(true);
-    if (!done) return std::unexpected(done.error());
+    if (done) done = to.lead->set_complete(true);
+    VCP_TRY(done);
   }
-  const Result<OpenDatabase> copy = open_database(data_dir, database, random);
-  if (!copy) return std::unexpected(copy.error());
-  Result<Digest> same = compare(original, copy->lead->records());
+  VCP_TRY_ASSIGN(const OpenDatabase copy, open_database(data_dir, database, random));
+  Result<Digest> same = compare(original, copy.lead->records());
   if (same) return same;
-  Result<> undone = copy->lead->set_complete(false);
+  Result<> undone = copy.lead->set_complete(false);
   if (undone) undone = set_place(directory, StoreLocation::directory);
   if (!undone) spdlog::error("the move could not be undone: {}", undone.error().message);
   return same;
@@ -152,14 +144,11 @@ Result<Digest> copy_in(DataDirectory& directory, const store::Backend& original,
 Result<Digest> claim_and_copy_in(MeshGuard& guard, const std::string& database) {
   DataDirectory& directory = guard.directory();
   if (directory.is_moving_in()) {
-    const Result<> taken_back = set_place(directory, StoreLocation::directory);
-    if (!taken_back) return std::unexpected(taken_back.error());
+    VCP_TRY(set_place(directory, StoreLocation::directory));
   }
-  const auto original = guard.open_local();
-  if (!original) return std::unexpected(original.error());
-  const auto keys = guard.claim(**original, nullptr);
-  if (!keys) return std::unexpected(keys.error());
-  return copy_in(directory, **original, guard.note(), database);
+  VCP_TRY_ASSIGN(const auto original, guard.open_local());
+  VCP_TRY_ASSIGN(const auto keys, guard.claim(*original, nullptr));
+  return copy_in(directory, *original, guard.note(), database);
 }
 
 Result<Digest> digest_of_store(const fs::path& path) {
@@ -169,8 +158,7 @@ Result<Digest> digest_of_store(const fs::path& path) {
 
 /// Performs the last step of a move. A second run does this if the first was interrupted.
 Result<Digest> rename_if(Result<Digest> copied, const fs::path& from, const fs::path& to) {
-  const Result<> renamed = copied ? rename_durably(from, to) : Result<>();
-  if (!renamed) return std::unexpected(renamed.error());
+  VCP_TRY(copied ? rename_durably(from, to) : Result<>());
   return copied;
 }
 
@@ -180,9 +168,8 @@ Result<> retire_store(const DataDirectory& directory) {
   if (!fs::exists(directory.store(), ignored)) return {};
   const fs::path moved = directory.path / "store.moved";
   if (!fs::exists(moved, ignored)) return rename_durably(directory.store(), moved);
-  const Result<fs::path> target = make_set_aside(directory);
-  if (!target) return std::unexpected(target.error());
-  return rename_durably(directory.store(), *target / "store");
+  VCP_TRY_ASSIGN(const fs::path target, make_set_aside(directory));
+  return rename_durably(directory.store(), target / "store");
 }
 
 Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
@@ -193,38 +180,30 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   Result<> removed =
       directory.is_moving_out() ? set_place(directory, StoreLocation::database) : Result<>();
   if (removed) removed = remove_path(unfinished);
-  if (!removed) {
-    return std::unexpected(removed.error());
-  }
-  const Result<OpenDatabase> from = open_database(data_dir, database, random);
-  if (!from) return std::unexpected(from.error());
-  const store::Backend& original = from->lead->records();
-  const auto files =
-      store::ContentStore::open(directory.content(), random, &from->lead->contents());
-  if (!files) return std::unexpected(files.error());
-  const auto contents = contents_of(original);
-  if (!contents) return std::unexpected(contents.error());
-  for (const Digest& digest : *contents) {
-    const Result<std::uint64_t> fetched = files->size(digest);
+  VCP_TRY(removed);
+  VCP_TRY_ASSIGN(const OpenDatabase from, open_database(data_dir, database, random));
+  const store::Backend& original = from.lead->records();
+  VCP_TRY_ASSIGN(const auto files,
+                 store::ContentStore::open(directory.content(), random, &from.lead->contents()));
+  VCP_TRY_ASSIGN(const auto contents, contents_of(original));
+  for (const Digest& digest : contents) {
+    const Result<std::uint64_t> fetched = files.size(digest);
     if (!fetched && !skip_if_lost(digest, fetched.error())) return std::unexpected(fetched.error());
   }
   {
-    const auto copy = store::open_rocksdb(unfinished);
-    if (!copy) return std::unexpected(copy.error());
-    if (const Result<> copied = store::copy_records(original, **copy); !copied) {
-      return std::unexpected(copied.error());
-    }
+    VCP_TRY_ASSIGN(const auto copy, store::open_rocksdb(unfinished));
+    VCP_TRY(store::copy_records(original, *copy));
   }
   Result<Digest> same = [&]() -> Result<Digest> {
     const auto copy = store::open_rocksdb(unfinished);
     return copy ? compare(original, **copy) : std::unexpected(copy.error());
   }();
-  if (!same) return same;
+  VCP_TRY(same);
   // Disable the database before the new store appears, so that only one copy is ever usable.
   Result<> done = retire_store(directory);
   if (done) done = set_place(directory, StoreLocation::directory);
-  if (done) done = from->lead->set_complete(false);
-  if (!done) return std::unexpected(done.error());
+  if (done) done = from.lead->set_complete(false);
+  VCP_TRY(done);
   return same;
 }
 
@@ -246,12 +225,11 @@ Result<Digest> move_in(MeshGuard& guard, const std::string& database) {
   if (!directory.has_store) {
     return fail(Code::not_found, "there is no mesh in " + directory.path.string());
   }
-  const auto summary = SharedStore::inspect(database);
-  if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_complete) return incomplete_mesh(directory);
+  VCP_TRY_ASSIGN(const auto summary, SharedStore::inspect(database));
+  if (!summary.is_complete) return incomplete_mesh(directory);
   const bool has_arrived =
-      directory.is_moving_in() && parse_shared_note(summary->note).mesh == directory.mesh();
-  if (!has_arrived && !summary->is_empty) return database_is_taken();
+      directory.is_moving_in() && parse_shared_note(summary.note).mesh == directory.mesh();
+  if (!has_arrived && !summary.is_empty) return database_is_taken();
   Result<Digest> copied =
       has_arrived ? digest_of_store(directory.store()) : claim_and_copy_in(guard, database);
   return rename_if(clean_up(directory, std::move(copied)), directory.store() / "rocksdb",
@@ -263,19 +241,18 @@ Result<Digest> move_out(MeshGuard& guard, const std::string& database) {
   if (directory.has_store && !directory.uses_database()) {
     return fail(Code::conflict, "there is a mesh in " + directory.path.string() + " already");
   }
-  const auto summary = SharedStore::inspect(database);
-  if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_complete && directory.is_moving_out()) {
+  VCP_TRY_ASSIGN(const auto summary, SharedStore::inspect(database));
+  if (!summary.is_complete && directory.is_moving_out()) {
     return rename_if(clean_up(directory, digest_of_store(directory.new_store())),
                      directory.new_store(), directory.store());
   }
-  if (!summary->is_complete) return incomplete_mesh(directory);
-  if (summary->is_empty) return fail(Code::not_found, "there is no mesh in the database");
-  const SharedNote note = parse_shared_note(summary->note);
+  if (!summary.is_complete) return incomplete_mesh(directory);
+  if (summary.is_empty) return fail(Code::not_found, "there is no mesh in the database");
+  const SharedNote note = parse_shared_note(summary.note);
   Result<> fits = check_database(directory, note, false);
   // The keys are needed only to start the mesh, so they may be copied afterwards.
   if (fits && !directory.key_file.keys.empty()) fits = check_keys(directory, note);
-  if (!fits) return std::unexpected(fits.error());
+  VCP_TRY(fits);
   return rename_if(clean_up(directory, copy_out(directory, database)), directory.new_store(),
                    directory.store());
 }

@@ -10,6 +10,7 @@
 
 #include "daemon/identity/log_keys.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -20,16 +21,14 @@ constexpr std::chrono::milliseconds kNewLogPollInterval{500};
 
 Result<VerifierKeys> claim_log(MeshGuard& guard, store::Backend& records,
                                store::SharedStore::Leadership* lead) {
-  const auto keys = guard.claim(records, lead);
-  if (!keys) return std::unexpected(keys.error());
-  return verifiers_of(*keys);
+  VCP_TRY_ASSIGN(const auto keys, guard.claim(records, lead));
+  return verifiers_of(keys);
 }
 
 Result<VerifierKeys> keys_in_use(const std::string& database) {
-  const auto summary = store::SharedStore::inspect(database);
-  if (!summary) return std::unexpected(summary.error());
-  if (summary->is_empty) return fail(Code::not_found, "there is no mesh in the database");
-  return parse_shared_note(summary->note).keys;
+  VCP_TRY_ASSIGN(const auto summary, store::SharedStore::inspect(database));
+  if (summary.is_empty) return fail(Code::not_found, "there is no mesh in the database");
+  return parse_shared_note(summary.note).keys;
 }
 
 /// Waits until the database has the keys of a different log than `old_keys`, and returns them.
@@ -50,26 +49,22 @@ VerifierKeys wait_for_new_log(const std::string& database, const VerifierKeys& o
 
 /// Requests a new log. The next leader begins it, whether that is this command or a coordinator.
 Result<VerifierKeys> begin_in_database(MeshGuard& guard, const std::string& database) {
-  const Result<VerifierKeys> old_keys = keys_in_use(database);
-  if (!old_keys) return old_keys;
-  const auto shared = guard.open_shared(database);
-  if (!shared) return std::unexpected(shared.error());
-  if (!old_keys->empty()) {
-    const SharedNote request{.logs_to_end = {old_keys->front().name}};
-    if (const Result<> asked = (*shared)->depose(to_text(request)); !asked) {
-      return std::unexpected(asked.error());
-    }
+  VCP_TRY_ASSIGN(const VerifierKeys old_keys, keys_in_use(database));
+  VCP_TRY_ASSIGN(const auto shared, guard.open_shared(database));
+  if (!old_keys.empty()) {
+    const SharedNote request{.logs_to_end = {old_keys.front().name}};
+    VCP_TRY(shared->depose(to_text(request)));
   }
   spdlog::info("waiting for the next leader to begin the new log");
   std::stop_source is_done;
   VerifierKeys of_other_leader;
   std::jthread watcher([&](const std::stop_token& stop) {
-    of_other_leader = wait_for_new_log(database, *old_keys, stop);
+    of_other_leader = wait_for_new_log(database, old_keys, stop);
     is_done.request_stop();
   });
-  const auto lead = (*shared)->stand_by("nowhere: a new log is being begun", is_done.get_token());
+  const auto lead = shared->stand_by("nowhere: a new log is being begun", is_done.get_token());
   watcher = {};
-  if (!lead) return std::unexpected(lead.error());
+  VCP_TRY(lead);
   if (!*lead) return of_other_leader;
   return claim_log(guard, (*lead)->records(), lead->get());
 }
@@ -77,10 +72,9 @@ Result<VerifierKeys> begin_in_database(MeshGuard& guard, const std::string& data
 }  // namespace
 
 Result<VerifierKeys> add_log_key(const MeshGuard::Options& options) {
-  const auto guard = MeshGuard::create(options);
-  if (!guard) return std::unexpected(guard.error());
-  DataDirectory& directory = (*guard)->directory();
-  const std::optional<Progress>& seen = (*guard)->progress().seen();
+  VCP_TRY_ASSIGN(const auto guard, MeshGuard::create(options));
+  DataDirectory& directory = guard->directory();
+  const std::optional<Progress>& seen = guard->progress().seen();
   const std::string name =
       seen ? std::string(key_name_of(seen->checkpoint.origin)) : options.log_name;
   if (directory.key_file.keys.empty() && !directory.has_store && !directory.belongs_to_a_mesh()) {
@@ -88,9 +82,7 @@ Result<VerifierKeys> add_log_key(const MeshGuard::Options& options) {
                  directory.path.string());
   }
   SystemRandom random;
-  if (const Result<> added = directory.add_key(name, random); !added) {
-    return std::unexpected(added.error());
-  }
+  VCP_TRY(directory.add_key(name, random));
   std::vector<log::SignerKey> keys;
   if (seen) keys = signers_of(seen->checkpoint.origin, directory.key_file);
   if (keys.empty()) keys = directory.key_file.keys;
@@ -99,16 +91,14 @@ Result<VerifierKeys> add_log_key(const MeshGuard::Options& options) {
 
 Result<VerifierKeys> begin_new_log(MeshGuard::Options options, const std::string& database) {
   options.is_new_log_wanted = true;
-  const auto guard = MeshGuard::create(std::move(options));
-  if (!guard) return std::unexpected(guard.error());
-  if (!database.empty()) return begin_in_database(**guard, database);
-  const DataDirectory& directory = (*guard)->directory();
+  VCP_TRY_ASSIGN(const auto guard, MeshGuard::create(std::move(options)));
+  if (!database.empty()) return begin_in_database(*guard, database);
+  const DataDirectory& directory = guard->directory();
   if (!directory.has_store && !directory.belongs_to_a_mesh()) {
     return fail(Code::not_found, "there is no mesh in " + directory.path.string());
   }
-  const auto records = (*guard)->open_local();
-  if (!records) return std::unexpected(records.error());
-  return claim_log(**guard, **records, nullptr);
+  VCP_TRY_ASSIGN(const auto records, guard->open_local());
+  return claim_log(*guard, *records, nullptr);
 }
 
 }  // namespace vcp::daemon

@@ -5,6 +5,7 @@
 
 #include "local_node.hpp"
 #include "nodes/node_protocol.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/zk/mapped_file.hpp"
 
@@ -24,7 +25,7 @@ Code code_of(const node::Report& ran) {
 }
 
 Result<zk::MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
-  if (const auto fetched = files.size(digest); !fetched) return std::unexpected(fetched.error());
+  VCP_TRY(files.size(digest));
   return zk::MappedFile::open(files.path(digest));
 }
 
@@ -37,22 +38,20 @@ Result<std::unique_ptr<Recheck>> Recheck::create(wasm::Compiler compiler,
                                                  const std::filesystem::path& directory,
                                                  std::uint64_t module_bytes,
                                                  const store::ContentStore& files) {
-  auto engine = wasm::Engine::create();
-  if (!engine) return std::unexpected(engine.error());
-  std::unique_ptr<Recheck> made(new Recheck(std::move(*engine), files));
+  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  std::unique_ptr<Recheck> made(new Recheck(std::move(engine), files));
   const wasm::CacheOptions compiled{.directory = directory,
                                     .disk_bytes = kCompiledBytes,
                                     .shape = {.module_bytes = module_bytes}};
-  auto modules = wasm::ModuleCache::open(made->engine_, compiler, compiled);
-  if (!modules) return std::unexpected(modules.error());
-  made->modules_ = std::make_unique<wasm::ModuleCache>(std::move(*modules));
+  VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(made->engine_, compiler, compiled));
+  made->modules_ = std::make_unique<wasm::ModuleCache>(std::move(modules));
   made->execute_ = node::wasm_execute(made->engine_, *made->modules_, directory);
-  auto proofs = node::Proofs::open(
-      made->engine_, std::move(compiler),
-      {.compiled = compiled, .checked_keys = directory.parent_path() / "checked-zkeys"},
-      made->random_);
-  if (!proofs) return std::unexpected(proofs.error());
-  made->proofs_ = std::move(*proofs);
+  VCP_TRY_ASSIGN(auto proofs,
+                 node::Proofs::open(made->engine_, std::move(compiler),
+                                    {.compiled = compiled,
+                                     .checked_keys = directory.parent_path() / "checked-zkeys"},
+                                    made->random_));
+  made->proofs_ = std::move(proofs);
   made->execute_and_prove_ = made->proofs_->after(made->execute_);
   return made;
 }
@@ -61,11 +60,9 @@ Result<node::Report> Recheck::execute(const model::Task& task, std::uint32_t ran
                                       const std::stop_token& stop) const {
   const model::TaskSpec& spec = *task.spec;
   const bool has_module = spec.type != model::TaskType::zk_proof;
-  const auto module = has_module ? files_.read(spec.module) : Result<std::string>();
-  if (!module) return std::unexpected(module.error());
-  auto input =
-      spec.input.content ? files_.read(*spec.input.content) : Result<std::string>(spec.input.bytes);
-  if (!input) return std::unexpected(input.error());
+  VCP_TRY_ASSIGN(const auto module, has_module ? files_.read(spec.module) : Result<std::string>());
+  VCP_TRY_ASSIGN(auto input, spec.input.content ? files_.read(*spec.input.content)
+                                                : Result<std::string>(spec.input.bytes));
   const model::Lease as_if{.node = {}, .epoch = {}, .rank = rank, .granted_at = {}};
   const node::Lease lease = server::to_lease(task, as_if, Duration(0), {});
   std::vector<zk::MappedFile> mapped;
@@ -75,14 +72,13 @@ Result<node::Report> Recheck::execute(const model::Task& task, std::uint32_t ran
       contents.push_back(content.bytes);
       continue;
     }
-    auto file = map_content(files_, *content.blob_id);
-    if (!file) return std::unexpected(file.error());
-    contents.push_back(file->bytes());
-    mapped.push_back(std::move(*file));
+    VCP_TRY_ASSIGN(auto file, map_content(files_, *content.blob_id));
+    contents.push_back(file.bytes());
+    mapped.push_back(std::move(file));
   }
   node::Job job{.lease = lease,
-                .module = *module,
-                .input = *input,
+                .module = module,
+                .input = input,
                 .files = node::files_of(lease, contents),
                 .stop = stop};
   const auto& demand = spec.verification.proof;
@@ -95,12 +91,10 @@ Result<node::Report> Recheck::execute(const model::Task& task, std::uint32_t ran
                                      ? "the proof needs more than 4 GiB of memory"
                                      : "the circuit has no proving key or witness generator");
   }
-  const auto generator = files_.read(demand->files->witness_generator);
-  if (!generator) return std::unexpected(generator.error());
-  auto key = map_content(files_, demand->files->proving_key);
-  if (!key) return std::unexpected(key.error());
-  const auto kept = std::make_shared<const zk::MappedFile>(std::move(*key));
-  job.witness_generator = *generator;
+  VCP_TRY_ASSIGN(const auto generator, files_.read(demand->files->witness_generator));
+  VCP_TRY_ASSIGN(auto key, map_content(files_, demand->files->proving_key));
+  const auto kept = std::make_shared<const zk::MappedFile>(std::move(key));
+  job.witness_generator = generator;
   job.proving_key = {.bytes = kept->bytes(), .owner = kept};
   return execute_and_prove_(job);
 }
@@ -109,9 +103,8 @@ Result<scheduler::Report> Recheck::run(const model::Task& task, std::uint32_t ra
                                        const std::stop_token& stop) const {
   const model::TaskSpec& spec = *task.spec;
   const auto start = std::chrono::steady_clock::now();
-  const auto executed = execute(task, rank, stop);
-  if (!executed) return std::unexpected(executed.error());
-  const node::Report& ran = *executed;
+  VCP_TRY_ASSIGN(const auto executed, execute(task, rank, stop));
+  const node::Report& ran = executed;
   const auto outcome = server::outcome_of(spec, ran);
   if (!is_deterministic(outcome)) return fail(code_of(ran), ran.detail);
   scheduler::Report report;
@@ -129,10 +122,9 @@ Result<scheduler::Report> Recheck::run(const model::Task& task, std::uint32_t ra
       static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());
   const bool ended = outcome == RunStatus::ok || outcome == RunStatus::exit_code;
   if (ended && spec.keeps_files()) {
-    const auto files = node::hashed_files(ran);
-    if (!files) return std::unexpected(files.error());
-    model::WrittenFiles written{.files = {}, .sha256 = sha256(to_json(*files))};
-    for (const ListedFile& file : *files) {
+    VCP_TRY_ASSIGN(const auto files, node::hashed_files(ran));
+    model::WrittenFiles written{.files = {}, .sha256 = sha256(to_json(files))};
+    for (const ListedFile& file : files) {
       written.files.list.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
     }
     report.result.written = std::move(written);

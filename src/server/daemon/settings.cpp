@@ -16,6 +16,7 @@
 #include "json_log.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/service/plain_formatter.hpp"
 #include "vcp/store/shared.hpp"
@@ -117,7 +118,7 @@ Result<> add_owners(const std::vector<std::string>& texts, scheduler::Settings& 
         return fail(Code::invalid,
                     "owners: '" + text + "' is not of the form NAME:weight=W,max_pending=N");
       }
-      if (Result<> set = set_policy(setting, *owner); !set) return set;
+      VCP_TRY(set_policy(setting, *owner));
     }
   }
   return {};
@@ -318,11 +319,10 @@ void declare(CLI::App& app, Settings& s) {
 }
 
 Result<http::ServerOptions> server_options(const Settings& settings) {
-  const auto address = parse_listen(settings.listen);
-  if (!address) return std::unexpected(address.error());
+  VCP_TRY_ASSIGN(const auto address, parse_listen(settings.listen));
   http::ServerOptions options;
-  options.host = address->first;
-  options.port = address->second;
+  options.host = address.first;
+  options.port = address.second;
   if (settings.tls_certificate.empty() != settings.tls_key.empty()) {
     return fail(Code::invalid, settings.tls_key.empty() ? "tls_key: required with tls_certificate"
                                                         : "tls_certificate: required with tls_key");
@@ -377,9 +377,7 @@ Result<server::Options> coordinator_options(const Settings& settings) {
                             .max_stored_bytes = megabytes(quota(settings.max_stored_mb_per_owner)),
                             .max_objects = quota(settings.max_objects_per_owner),
                             .max_fl_jobs = quota(settings.max_fl_jobs_per_owner)};
-  if (const Result<> added = add_owners(settings.owners, options.mesh); !added) {
-    return std::unexpected(added.error());
-  }
+  VCP_TRY(add_owners(settings.owners, options.mesh));
   options.disk_reserve_bytes = megabytes(settings.disk_reserve_mb);
   options.mesh.lease_ttl = Duration(settings.lease_ttl_ms);
   options.mesh.heartbeat_interval = Duration(settings.heartbeat_interval_ms);

@@ -11,6 +11,7 @@
 
 #include "vcp/base/async.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::daemon {
@@ -64,9 +65,9 @@ Result<std::unique_ptr<store::SharedStore::Leadership>> stand_by(store::SharedSt
     return standby_status(store);
   };
   const auto nobody = [](const std::optional<Digest>&) { return std::optional<http::Principal>(); };
-  auto server = http::Server::listen(io, std::move(standing_by), routes(store), nobody);
-  if (!server) return std::unexpected(server.error());
-  const std::string listens = (*server)->url();
+  VCP_TRY_ASSIGN(auto server,
+                 http::Server::listen(io, std::move(standing_by), routes(store), nobody));
+  const std::string listens = server->url();
   if (options.port == 0) {
     options.port = static_cast<std::uint16_t>(std::stoul(listens.substr(listens.rfind(':') + 1)));
   }
@@ -80,7 +81,7 @@ Result<std::unique_ptr<store::SharedStore::Leadership>> stand_by(store::SharedSt
     lead = store.stand_by(url, supervisor.stop_token());
     io.stop();
   });
-  (*server)->start();
+  server->start();
   spdlog::info("standing by on {}", listens);
   std::cout << "listening on " << listens << std::endl;
   io.run();

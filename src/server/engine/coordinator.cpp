@@ -4,6 +4,7 @@
 #include "backup/restored.hpp"
 #include "loop.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -50,16 +51,13 @@ Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
                                                        store::ContentStore& files,
                                                        const Clock& clock, Random& random,
                                                        Options options, Observer observer) {
-  const Result<> own = adopt_copy(backend, clock.now());
-  if (!own) return std::unexpected(own.error());
-  const auto last_commit = store::last_commit(backend);
-  if (!last_commit) return std::unexpected(last_commit.error());
+  VCP_TRY(adopt_copy(backend, clock.now()));
+  VCP_TRY_ASSIGN(const auto last_commit, store::last_commit(backend));
   std::unique_ptr<Coordinator> coordinator(
       new Coordinator(io, backend, files, clock, random, options, observer));
   coordinator->loop_ =
-      std::make_unique<Loop>(coordinator->services_, io, backend, options, observer, *last_commit);
-  const Result<> loaded = coordinator->loop_->load();
-  if (!loaded) return std::unexpected(loaded.error());
+      std::make_unique<Loop>(coordinator->services_, io, backend, options, observer, last_commit);
+  VCP_TRY(coordinator->loop_->load());
   const Result<> swept = coordinator->services_.contents.remove_all_unused();
   // If the database cannot list its content now, unused content is removed at the next start.
   if (!swept && swept.error().code != Code::unavailable && swept.error().code != Code::no_space) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -22,13 +23,11 @@ Result<std::optional<OriginalResponse>> IdempotencyStore::find(
     return fail(Code::conflict, "a request with this Idempotency-Key is being answered");
   }
   const auto read = [&](const std::string& name) -> Result<std::optional<IdempotencyRecord>> {
-    const auto stored = backend_.get(Table::idempotency, name);
-    if (!stored) return std::unexpected(stored.error());
-    if (!*stored) return std::nullopt;
-    auto record = decode_idempotency_record(**stored);
-    if (!record) return std::unexpected(record.error());
-    if (record->expires_at <= expire_by(now)) return std::nullopt;
-    return std::move(*record);
+    VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::idempotency, name));
+    if (!stored) return std::nullopt;
+    VCP_TRY_ASSIGN(auto record, decode_idempotency_record(*stored));
+    if (record.expires_at <= expire_by(now)) return std::nullopt;
+    return record;
   };
   auto record = read(key);
   if (record && !*record) {
@@ -37,7 +36,7 @@ Result<std::optional<OriginalResponse>> IdempotencyStore::find(
     record = read(owned_key(idempotency_key.owner, idempotency_key.key));
     if (record && *record && (*record)->request != idempotency_key.request) return std::nullopt;
   }
-  if (!record) return std::unexpected(record.error());
+  VCP_TRY(record);
   if (!*record) return std::nullopt;
   if ((*record)->request != idempotency_key.request) {
     return fail(Code::invalid, "this Idempotency-Key was used for another request");

@@ -9,6 +9,7 @@
 #include "recovery.hpp"
 #include "tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -64,27 +65,26 @@ Loop::Loop(Services& services, asio::io_context& io, store::Backend& backend, Op
 // --- Recovery
 
 Result<> Loop::load() {
-  Result<RecoveredState> stored = recover_state(backend_);
-  if (!stored) return std::unexpected(stored.error());
-  for (const auto& node : stored->nodes) scheduler_.restore(node);
-  for (const auto& set : stored->sets) scheduler_.restore(set);
-  for (const auto& task : stored->active) scheduler_.restore(task);
-  if (stored->last_epoch) scheduler_.restore_epoch(*stored->last_epoch);
-  if (const Result<> loaded = services_.views.events.load(backend_); !loaded) return loaded;
-  if (const Result<> loaded = services_.receipts.load(); !loaded) return loaded;
-  if (stored->last_ended) scheduler_.restore_last_id(*stored->last_ended);
-  for (const Token& token : stored->tokens) ids_.continue_after(token.id);
-  if (const Result<> done = recount_usage(backend_, services_.clock.now()); !done) return done;
-  if (const Result<> loaded = services_.views.usage.load(); !loaded) return loaded;
-  ended_ = stored->ended;
-  services_.views.nodes.assign({stored->nodes.begin(), stored->nodes.end()});
-  services_.views.tasks.assign({stored->active.begin(), stored->active.end()});
-  services_.views.sets.assign({stored->sets.begin(), stored->sets.end()});
-  services_.views.tokens.assign(std::move(stored->tokens));
-  services_.views.modules.assign(std::move(stored->modules));
-  services_.views.blobs.assign(std::move(stored->blobs));
-  services_.views.circuits.assign(std::move(stored->circuits));
-  return restore_failures(stored->active);
+  VCP_TRY_ASSIGN(RecoveredState stored, recover_state(backend_));
+  for (const auto& node : stored.nodes) scheduler_.restore(node);
+  for (const auto& set : stored.sets) scheduler_.restore(set);
+  for (const auto& task : stored.active) scheduler_.restore(task);
+  if (stored.last_epoch) scheduler_.restore_epoch(*stored.last_epoch);
+  VCP_TRY(services_.views.events.load(backend_));
+  VCP_TRY(services_.receipts.load());
+  if (stored.last_ended) scheduler_.restore_last_id(*stored.last_ended);
+  for (const Token& token : stored.tokens) ids_.continue_after(token.id);
+  VCP_TRY(recount_usage(backend_, services_.clock.now()));
+  VCP_TRY(services_.views.usage.load());
+  ended_ = stored.ended;
+  services_.views.nodes.assign({stored.nodes.begin(), stored.nodes.end()});
+  services_.views.tasks.assign({stored.active.begin(), stored.active.end()});
+  services_.views.sets.assign({stored.sets.begin(), stored.sets.end()});
+  services_.views.tokens.assign(std::move(stored.tokens));
+  services_.views.modules.assign(std::move(stored.modules));
+  services_.views.blobs.assign(std::move(stored.blobs));
+  services_.views.circuits.assign(std::move(stored.circuits));
+  return restore_failures(stored.active);
 }
 
 /// Tells the core which predecessors of active tasks failed or were cancelled. The core may not
@@ -95,11 +95,10 @@ Result<> Loop::restore_failures(const std::vector<std::shared_ptr<model::Task>>&
     if (task->spec->after->on_failure == model::AfterFailure::run) continue;
     for (const model::WorkId& before : task->spec->after->work) {
       if (!known.insert(before).second) continue;
-      const Result<TaskPtr> ended = services_.views.tasks.find(TaskId{before.bytes});
-      if (!ended) return std::unexpected(ended.error());
+      VCP_TRY_ASSIGN(const TaskPtr ended, services_.views.tasks.find(TaskId{before.bytes}));
       const bool has_failed =
-          *ended && is_final((*ended)->status) && (*ended)->status != model::TaskStatus::completed;
-      if (has_failed) scheduler_.restore_failure((*ended)->id);
+          ended && is_final(ended->status) && ended->status != model::TaskStatus::completed;
+      if (has_failed) scheduler_.restore_failure(ended->id);
     }
   }
   return {};

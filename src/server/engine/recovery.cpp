@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -47,15 +48,12 @@ Result<> read_table(const store::Backend& backend, Table table,
 }
 
 Result<> read_counters(const store::Backend& backend, RecoveredState& stored) {
-  const auto epoch = stored_epoch(backend);
-  if (!epoch) return std::unexpected(epoch.error());
-  stored.last_epoch = *epoch;
-  const auto ended = backend.get(Table::meta, kEndedKey);
-  if (!ended) return std::unexpected(ended.error());
-  if (*ended) {
-    const auto counts = decode_counts(**ended);
-    if (!counts) return std::unexpected(counts.error());
-    stored.ended = *counts;
+  VCP_TRY_ASSIGN(const auto epoch, stored_epoch(backend));
+  stored.last_epoch = epoch;
+  VCP_TRY_ASSIGN(const auto ended, backend.get(Table::meta, kEndedKey));
+  if (ended) {
+    VCP_TRY_ASSIGN(const auto counts, decode_counts(*ended));
+    stored.ended = counts;
   }
   return {};
 }
@@ -92,7 +90,7 @@ Result<RecoveredState> recover_state(const store::Backend& backend) {
   if (read) read = read_table<Circuit>(backend, Table::circuits, decode_circuit, stored.circuits);
   if (read) read = read_counters(backend, stored);
   if (read) read = read_last_ended(backend, stored);
-  if (!read) return std::unexpected(read.error());
+  VCP_TRY(read);
   return stored;
 }
 
@@ -102,13 +100,12 @@ Module in_memory(Module module) {
 }
 
 Result<std::optional<Epoch>> stored_epoch(const store::Backend& backend) {
-  const auto epoch = backend.get(Table::meta, kEpochKey);
-  if (!epoch) return std::unexpected(epoch.error());
-  if (!*epoch) return std::nullopt;
-  if ((*epoch)->size() != sizeof(Epoch)) {
+  VCP_TRY_ASSIGN(const auto epoch, backend.get(Table::meta, kEpochKey));
+  if (!epoch) return std::nullopt;
+  if (epoch->size() != sizeof(Epoch)) {
     return fail(Code::corrupt, "the stored epoch counter is damaged");
   }
-  return Epoch{read_u64(**epoch)};
+  return Epoch{read_u64(*epoch)};
 }
 
 void put_epoch(store::Batch& batch, Epoch last) {

@@ -3,6 +3,8 @@
 
 #include <unordered_set>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::server {
 
 void Pools::stop() {
@@ -14,13 +16,11 @@ void Pools::stop() {
 
 Result<std::string> Views::description_of(const Module& module) const {
   if (!module.description.empty()) return module.description;
-  const auto stored =
-      store.get(store::Table::modules, owned_key(module.owner, module.digest.view()));
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return fail(Code::not_found, "there is no such module");
-  Result<Module> whole = decode_module(**stored);
-  if (!whole) return std::unexpected(whole.error());
-  return std::move(whole->description);
+  VCP_TRY_ASSIGN(const auto stored,
+                 store.get(store::Table::modules, owned_key(module.owner, module.digest.view())));
+  if (!stored) return fail(Code::not_found, "there is no such module");
+  VCP_TRY_ASSIGN(Module whole, decode_module(*stored));
+  return std::move(whole.description);
 }
 
 namespace {
@@ -43,7 +43,7 @@ Result<> check_objects(const Views& views, const std::string& owner, std::uint64
 
 Result<> Views::may_store(const std::string& owner, std::uint64_t bytes,
                           std::uint64_t objects) const {
-  if (const Result<> may = check_objects(*this, owner, objects); !may) return may;
+  VCP_TRY(check_objects(*this, owner, objects));
   const std::uint64_t most = policy(owner).max_stored_bytes;
   if (most == UINT64_MAX) return {};
   const std::uint64_t stored = usage.of(owner);

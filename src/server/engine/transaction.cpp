@@ -6,6 +6,7 @@
 
 #include "recovery.hpp"
 #include "tasks/reuse.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -41,7 +42,7 @@ void Transaction::erase_token(const TokenId& id) {
 }
 
 Result<> Transaction::remove_node(const NodeId& id) {
-  if (const Result<> removed = scheduler.remove_node(now, id); !removed) return removed;
+  VCP_TRY(scheduler.remove_node(now, id));
   if (const auto token = views.tokens.find_for_node(id)) erase_token(token->id);
   return {};
 }
@@ -134,14 +135,13 @@ Result<> check_ended(const TaskStore& tasks, const scheduler::Scheduler& schedul
     const TaskId id{after.work[i].bytes};
     if (scheduler.find_set({id.bytes}) || scheduler.find_task(id) || !checked.insert(id).second)
       continue;
-    const Result<TaskPtr> task = tasks.find(id);
-    if (!task) return std::unexpected(task.error());
+    VCP_TRY_ASSIGN(const TaskPtr task, tasks.find(id));
     const std::string pointer = "/after/" + std::to_string(i);
-    if (!*task || (*task)->spec->owner != spec.owner || !tasks.is_kept(id).value_or(false)) {
+    if (!task || task->spec->owner != spec.owner || !tasks.is_kept(id).value_or(false)) {
       return fail_field(pointer, "there is no such task or set");
     }
     if (after.on_failure == model::AfterFailure::cancel &&
-        (*task)->status != model::TaskStatus::completed) {
+        task->status != model::TaskStatus::completed) {
       return fail_field(pointer, "has ended without completing");
     }
   }
@@ -152,11 +152,9 @@ Result<> check_ended(const TaskStore& tasks, const scheduler::Scheduler& schedul
 
 Result<TaskPtr> Transaction::submit(model::TaskSpec&& spec,
                                     std::optional<model::TaskStatus> again) {
-  if (const Result<> good = check_ended(views.tasks, scheduler, spec); !good) {
-    return std::unexpected(good.error());
-  }
+  VCP_TRY(check_ended(views.tasks, scheduler, spec));
   auto task = submit_or_reuse(std::move(spec), again);
-  if (!task) return task;
+  VCP_TRY(task);
   record_new(**task);
   return task;
 }
@@ -177,10 +175,9 @@ struct Transaction::ReusableResult {
 
 Result<std::optional<Transaction::ReusableResult>> Transaction::find_reusable(
     const model::TaskSpec& spec) {
-  auto equal = server::find_equal(views.store, views.tasks, scheduler, spec);
-  if (!equal) return std::unexpected(equal.error());
-  if (!*equal) return std::nullopt;
-  ReusableResult known{.equal = std::move(**equal)};
+  VCP_TRY_ASSIGN(auto equal, server::find_equal(views.store, views.tasks, scheduler, spec));
+  if (!equal) return std::nullopt;
+  ReusableResult known{.equal = std::move(*equal)};
   for (const model::Payload* payload : payloads_of(*known.equal.task)) {
     auto pin = services_.contents.pin(*payload->content);
     if (!pin) return std::nullopt;
@@ -192,10 +189,9 @@ Result<std::optional<Transaction::ReusableResult>> Transaction::find_reusable(
 Result<TaskPtr> Transaction::submit_or_reuse(model::TaskSpec&& spec,
                                              std::optional<model::TaskStatus> again) {
   if (!spec.reuse || !spec.after.is_default()) return scheduler.submit(now, std::move(spec), again);
-  const auto known = find_reusable(spec);
-  if (!known) return std::unexpected(known.error());
-  if (!*known) return scheduler.submit(now, std::move(spec), again);
-  const auto& [equal, reused] = (*known)->equal;
+  VCP_TRY_ASSIGN(const auto known, find_reusable(spec));
+  if (!known) return scheduler.submit(now, std::move(spec), again);
+  const auto& [equal, reused] = known->equal;
   auto task = scheduler.submit_reused(now, std::move(spec), *equal, reused, again);
   if (task) refer_to_results(**task);
   return task;
@@ -235,19 +231,17 @@ Result<TaskPtr> Transaction::report(const scheduler::Report& report) {
     return task;
   }
   scheduler.note_late(now, report);
-  const Result<TaskPtr> ended = views.tasks.find(report.task);
-  if (!ended) return ended;
-  if (!*ended) return fail(Code::not_found, "no such task");
-  return handle_late_report(*ended, report);
+  VCP_TRY_ASSIGN(const TaskPtr ended, views.tasks.find(report.task));
+  if (!ended) return fail(Code::not_found, "no such task");
+  return handle_late_report(ended, report);
 }
 
 Result<TaskPtr> Transaction::cancel(const TaskId& id) {
   if (scheduler.find_task(id)) return scheduler.cancel(now, id);
-  const Result<TaskPtr> ended = views.tasks.find(id);
-  if (!ended) return ended;
-  if (!*ended) return fail(Code::not_found, "no such task");
+  VCP_TRY_ASSIGN(const TaskPtr ended, views.tasks.find(id));
+  if (!ended) return fail(Code::not_found, "no such task");
   return fail(Code::conflict,
-              "the task has already ended with status " + std::string(to_string((*ended)->status)));
+              "the task has already ended with status " + std::string(to_string(ended->status)));
 }
 
 }  // namespace vcp::server

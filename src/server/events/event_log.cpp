@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -95,8 +96,7 @@ Result<> EventLog::load(const store::Backend& backend) {
     add(std::move(*events));
     return true;
   };
-  const Result<> scanned = backend.scan(Table::events, "", "", store::Order::ascending, visit);
-  if (!scanned) return scanned;
+  VCP_TRY(backend.scan(Table::events, "", "", store::Order::ascending, visit));
   shown_ = first_ + events_.size() - 1;
   return damage;
 }

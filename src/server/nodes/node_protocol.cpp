@@ -9,6 +9,7 @@
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/text/utf8_text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/log/canonical_json.hpp"
 
 namespace vcp::server {
@@ -264,12 +265,11 @@ Async<Result<protocol::HeartbeatReply>> handle_heartbeat(Coordinator& coordinato
       [&node, &beat, &leases](Coordinator::Transaction& transaction) {
         return transaction.scheduler.heartbeat(transaction.now, node, beat.telemetry, leases);
       };
-  const auto reply = co_await coordinator.apply(std::move(command));
-  if (!reply) co_return std::unexpected(reply.error());
-  answer.health_score = without_track_record(*reply->node).health_score();
-  answer.node_status = to_string(reply->node->status());
-  answer.safe_mode = reply->node->safe_mode;
-  for (const scheduler::LeaseRef& lease : reply->cancelled) {
+  VCP_CO_TRY_ASSIGN(const auto reply, co_await coordinator.apply(std::move(command)));
+  answer.health_score = without_track_record(*reply.node).health_score();
+  answer.node_status = to_string(reply.node->status());
+  answer.safe_mode = reply.node->safe_mode;
+  for (const scheduler::LeaseRef& lease : reply.cancelled) {
     answer.cancelled.push_back({lease.task.to_string(), lease.epoch});
   }
   co_return answer;
@@ -301,14 +301,12 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   if (sent.unfit && sent.status != protocol::Status::handed_back) {
     co_return fail_field("/unfit", "is only allowed with the status handed_back");
   }
-  const auto proof = canonical(sent.proof, "/proof", kMaxProof);
-  if (!proof) co_return std::unexpected(proof.error());
-  const auto signals = canonical(sent.public_signals, "/public_signals", kMaxSignals);
-  if (!signals) co_return std::unexpected(signals.error());
-  const auto task = coordinator.views().tasks.find(*id);
-  if (!task) co_return std::unexpected(task.error());
-  if (!*task) co_return fail(Code::not_found, "no such task");
-  const model::TaskSpec& spec = *(*task)->spec;
+  VCP_CO_TRY_ASSIGN(const auto proof, canonical(sent.proof, "/proof", kMaxProof));
+  VCP_CO_TRY_ASSIGN(const auto signals,
+                    canonical(sent.public_signals, "/public_signals", kMaxSignals));
+  VCP_CO_TRY_ASSIGN(const auto task, coordinator.views().tasks.find(*id));
+  if (!task) co_return fail(Code::not_found, "no such task");
+  const model::TaskSpec& spec = *task->spec;
   const RunStatus outcome = outcome_of(spec, sent);
 
   PreparedReport prepared;
@@ -329,7 +327,7 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   result.execution_time_ms = static_cast<std::uint64_t>(sent.execution_time.count());
   const bool ended = outcome == RunStatus::ok || outcome == RunStatus::exit_code;
   if (spec.type == model::TaskType::zk_proof) {
-    result.output.bytes = *signals;
+    result.output.bytes = signals;
   } else if (ended) {
     result.output.bytes = std::move(sent.output);
   }
@@ -348,21 +346,20 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   result.output_sha256 = sha256(result.output.bytes);
 
   // A stale report must not fill the disk, or tell a node without a lease anything about the task.
-  if (!holds(**task, prepared.report.node, sent.epoch)) co_return prepared;
+  if (!holds(*task, prepared.report.node, sent.epoch)) co_return prepared;
   if (result.output.size > spec.limits.output_bytes) {
     co_return fail_field("/output", "is longer than the task's limit of " +
                                         std::to_string(spec.limits.output_bytes) + " bytes");
   }
   const auto& demand = spec.verification.proof;
-  if (!demand && !proof->empty()) co_return fail_field("/proof", "the task requires no proof");
+  if (!demand && !proof.empty()) co_return fail_field("/proof", "the task requires no proof");
   // A missing proof is detected later, during verification.
-  if (!proof->empty()) result.proof = make_evidence(demand->circuit, *proof, *signals);
+  if (!proof.empty()) result.proof = make_evidence(demand->circuit, proof, signals);
   for (model::Payload* const payload :
        {&result.output, result.proof ? &result.proof->document : nullptr}) {
     if (!payload || payload->size <= kMaxRecordBytes) continue;
-    auto pin = co_await store(coordinator, *payload);
-    if (!pin) co_return std::unexpected(pin.error());
-    prepared.pins.push_back(std::move(*pin));
+    VCP_CO_TRY_ASSIGN(auto pin, co_await store(coordinator, *payload));
+    prepared.pins.push_back(std::move(pin));
   }
   co_return prepared;
 }

@@ -6,6 +6,7 @@
 #include "binding.hpp"
 #include "records/payload.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
 
 namespace vcp::server {
@@ -43,12 +44,10 @@ Result<Flaw> find_call_mismatch(const model::TaskSpec& spec, std::string_view ou
   if (!record || !record->function) {
     return fail(Code::internal, "the task's circuit does not declare its function");
   }
-  const auto input = read_payload(spec.input, check.files);
-  if (!input) return std::unexpected(input.error());
+  VCP_TRY_ASSIGN(const auto input, read_payload(spec.input, check.files));
   const std::string& args = spec.is_private() ? demand.call->private_args : spec.args;
-  const auto call = wasm2r1cs::Call::read(*record->function, args, *input);
-  if (!call) return std::unexpected(call.error());
-  const auto expected = call->public_signals(zk::Fr::from_decimal(demand.call->commitment), output);
+  VCP_TRY_ASSIGN(const auto call, wasm2r1cs::Call::read(*record->function, args, input));
+  const auto expected = call.public_signals(zk::Fr::from_decimal(demand.call->commitment), output);
   if (!expected) return Flaw(expected.error().message);
   if (!std::ranges::equal(*expected, signals)) {
     return Flaw("the proof is for other arguments or results");
@@ -68,26 +67,23 @@ Result<Flaw> find_flaw(const model::Task& task, const model::TaskResult& answer,
     return Flaw("a proved run must exit with 0, not with " + std::to_string(answer.exit_code));
   }
   const model::ProofRequirement& demand = *task.spec->verification.proof;
-  const auto circuit = check.proofs.load(demand.circuit);
-  if (!circuit) return std::unexpected(circuit.error());
-  const auto text = read_payload(answer.proof->document, check.files);
-  if (!text) return std::unexpected(text.error());
-  const auto output = read_payload(answer.output, check.files);
-  if (!output) return std::unexpected(output.error());
+  VCP_TRY_ASSIGN(const auto circuit, check.proofs.load(demand.circuit));
+  VCP_TRY_ASSIGN(const auto text, read_payload(answer.proof->document, check.files));
+  VCP_TRY_ASSIGN(const auto output, read_payload(answer.output, check.files));
 
   json::Document document;
-  const auto sent = document.parse(*text);
+  const auto sent = document.parse(text);
   if (!sent) return Flaw(sent.error().message);
   const auto statement =
-      zk::is_receipt(circuit->format()) ? std::optional<std::string_view>(*output) : std::nullopt;
-  const auto presentation = zk::read_presentation(*circuit, *sent, "", statement);
+      zk::is_receipt(circuit.format()) ? std::optional<std::string_view>(output) : std::nullopt;
+  const auto presentation = zk::read_presentation(circuit, *sent, "", statement);
   if (!presentation) return Flaw(presentation.error().message);
   // Check the signals first, because comparing is cheaper than computing pairings.
   if (presentation->flaw.empty() && demand.call) {
-    auto other = find_call_mismatch(*task.spec, *output, presentation->signals, check);
+    auto other = find_call_mismatch(*task.spec, output, presentation->signals, check);
     if (!other || *other) return other;
   } else if (presentation->flaw.empty() && !statement) {
-    if (auto unbound = find_unbound(demand.bind, presentation->signals, run_of(task, *output))) {
+    if (auto unbound = find_unbound(demand.bind, presentation->signals, run_of(task, output))) {
       return unbound;
     }
   }

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::server {
 namespace {
 
@@ -48,9 +50,8 @@ Result<zk::Circuit> ProofVerifier::load(const Digest& id) {
       return found->second->circuit;
     }
   }
-  const auto canonical = files_.read(id);
-  if (!canonical) return std::unexpected(canonical.error());
-  auto circuit = zk::restore_circuit(*canonical, receipts_);
+  VCP_TRY_ASSIGN(const auto canonical, files_.read(id));
+  auto circuit = zk::restore_circuit(canonical, receipts_);
   if (circuit) keep(*circuit);
   return circuit;
 }

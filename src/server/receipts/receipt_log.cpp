@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/log/checkpoint.hpp"
 #include "vcp/log/receipt.hpp"
 
@@ -68,31 +69,28 @@ Result<std::string> ReceiptLog::read(const TilePath& path) const {
   }
   if (!path.level) {
     const std::uint64_t first = path.index * log::kTileWidth;
-    const auto bundle = stored_.entries(first, first + path.width);
-    if (!bundle) return std::unexpected(bundle.error());
-    return log::entry_bundle(*bundle);
+    VCP_TRY_ASSIGN(const auto bundle, stored_.entries(first, first + path.width));
+    return log::entry_bundle(bundle);
   }
-  const auto tile = shown->tree.tiles(stored_.tiles())(path);
-  if (!tile) return std::unexpected(tile.error());
-  return tile->served(path.width);
+  VCP_TRY_ASSIGN(const auto tile, shown->tree.tiles(stored_.tiles())(path));
+  return tile.served(path.width);
 }
 
 Result<std::optional<IssuedReceipt>> ReceiptLog::find(const TaskId& task) const {
-  const auto stored = backend_.get(Table::receipts, task.view());
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return std::nullopt;
-  return decode_receipt(**stored);
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::receipts, task.view()));
+  if (!stored) return std::nullopt;
+  return decode_receipt(*stored);
 }
 
 Result<std::string> ReceiptLog::with_evidence(const IssuedReceipt& issued,
                                               const Published& in) const {
   const std::uint64_t size = in.tree.size();
-  auto proof = log::prove_inclusion(issued.leaf_index, size,
-                                    log::nodes_in_tiles(size, in.tree.tiles(stored_.tiles())));
-  if (!proof) return std::unexpected(proof.error());
+  VCP_TRY_ASSIGN(auto proof,
+                 log::prove_inclusion(issued.leaf_index, size,
+                                      log::nodes_in_tiles(size, in.tree.tiles(stored_.tiles()))));
   return log::receipt_with_evidence(issued.receipt, {.leaf_index = issued.leaf_index,
                                                      .tree_size = size,
-                                                     .inclusion_proof = std::move(*proof),
+                                                     .inclusion_proof = std::move(proof),
                                                      .checkpoint = in.checkpoint});
 }
 
@@ -106,26 +104,23 @@ std::string ReceiptLog::verifier_keys() const {
 
 Result<> ReceiptLog::load() {
   if (options_.keys.empty()) return fail(Code::invalid, "the receipt log has no key");
-  if (const Result<> loaded = load_names(); !loaded) return loaded;
-  auto tree = stored_.tree();
-  if (!tree) return std::unexpected(tree.error());
-  tree_ = std::move(*tree);
+  VCP_TRY(load_names());
+  VCP_TRY_ASSIGN(auto tree, stored_.tree());
+  tree_ = std::move(tree);
   publish(sign(Time::min()));
   return {};
 }
 
 /// Loads the names of this log and of the ended logs, and checks the keys' name against them.
 Result<> ReceiptLog::load_names() {
-  const auto stored = stored_.name();
-  if (!stored) return std::unexpected(stored.error());
-  is_named_ = stored->has_value();
-  if (is_named_ && **stored != name()) {
-    return fail(Code::conflict, "the receipt log is named " + **stored + ", but the keys are for " +
+  VCP_TRY_ASSIGN(const auto stored, stored_.name());
+  is_named_ = stored.has_value();
+  if (is_named_ && *stored != name()) {
+    return fail(Code::conflict, "the receipt log is named " + *stored + ", but the keys are for " +
                                     name() + ": restore the keys that it was created with");
   }
-  auto ended = stored_.ended();
-  if (!ended) return std::unexpected(ended.error());
-  ended_ = std::move(*ended);
+  VCP_TRY_ASSIGN(auto ended, stored_.ended());
+  ended_ = std::move(ended);
   if (std::ranges::find(ended_, name(), &Ended::name) != ended_.end()) {
     return fail(Code::conflict, "the receipt log " + name() +
                                     " has ended because this store was restored from a backup: "

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -52,20 +53,16 @@ Result<std::vector<EndedLog>> StoredLog::ended() const {
                       .checkpoint = std::string(record.substr(keys + 2))});
     return true;
   };
-  const Result<> scanned =
-      backend_.scan(Table::meta, kEndedPrefix, kEndedLast, store::Order::ascending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(backend_.scan(Table::meta, kEndedPrefix, kEndedLast, store::Order::ascending, visit));
   return ended;
 }
 
 Result<log::Tree> StoredLog::tree() const {
-  const auto count = size();
-  if (!count) return std::unexpected(count.error());
-  const auto last_entries = entries(*count - (*count % log::kTileWidth), *count);
-  if (!last_entries) return std::unexpected(last_entries.error());
+  VCP_TRY_ASSIGN(const auto count, size());
+  VCP_TRY_ASSIGN(const auto last_entries, entries(count - (count % log::kTileWidth), count));
   std::vector<Digest> leaves;
-  for (const Digest& entry : *last_entries) leaves.push_back(log::leaf_hash(entry.view()));
-  return log::Tree::restore(*count, leaves, tiles());
+  for (const Digest& entry : last_entries) leaves.push_back(log::leaf_hash(entry.view()));
+  return log::Tree::restore(count, leaves, tiles());
 }
 
 Result<std::vector<Digest>> StoredLog::entries(std::uint64_t first, std::uint64_t last) const {
@@ -78,18 +75,16 @@ Result<std::vector<Digest>> StoredLog::entries(std::uint64_t first, std::uint64_
     return found.size() < last - first;
   };
   // A run of entries never crosses a bundle boundary, so every bundle starts with a new run.
-  const Result<> scanned = backend_.scan(Table::log_entries, entry_key(first), entry_key(last),
-                                         store::Order::ascending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(backend_.scan(Table::log_entries, entry_key(first), entry_key(last),
+                        store::Order::ascending, visit));
   if (found.size() < last - first) return damaged_log("entries are missing");
   return found;
 }
 
 log::ReadTile StoredLog::tiles() const {
   return [&backend = backend_](const log::TilePath& path) -> Result<log::Tile> {
-    const auto stored = backend.get(Table::log_tiles, tile_key(path.id()));
-    if (!stored) return std::unexpected(stored.error());
-    const std::optional<std::string>& bytes = *stored;
+    VCP_TRY_ASSIGN(const auto stored, backend.get(Table::log_tiles, tile_key(path.id())));
+    const std::optional<std::string>& bytes = stored;
     if (!bytes) return damaged_log(to_string(path) + " is missing");
     return log::Tile::parse(*bytes);
   };
@@ -134,9 +129,7 @@ Result<std::uint64_t> StoredLog::size() const {
     }
     return false;
   };
-  const Result<> scanned =
-      backend_.scan(Table::log_entries, "", "", store::Order::descending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(backend_.scan(Table::log_entries, "", "", store::Order::descending, visit));
   return count;
 }
 

@@ -7,6 +7,7 @@
 #include <unordered_set>
 
 #include "records.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 namespace {
@@ -144,12 +145,10 @@ Result<TaskPtr> TaskStore::find(const TaskId& id) const {
     const auto found = by_id_.find(id);
     if (found != by_id_.end()) return found->second;
   }
-  const auto stored = backend_.get(store::Table::finished, id.view());
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return nullptr;
-  auto task = decode_task(**stored);
-  if (!task) return std::unexpected(task.error());
-  return std::make_shared<const Task>(std::move(*task));
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(store::Table::finished, id.view()));
+  if (!stored) return nullptr;
+  VCP_TRY_ASSIGN(auto task, decode_task(*stored));
+  return std::make_shared<const Task>(std::move(task));
 }
 
 Result<TaskPtr> TaskStore::find_proven(const Digest& proof,
@@ -162,9 +161,7 @@ Result<TaskPtr> TaskStore::find_proven(const Digest& proof,
     std::ranges::copy(key.substr(key.size() - id->bytes.size()), id->bytes.begin());
     return false;
   };
-  const Result<> scanned =
-      backend_.scan(store::Table::proofs, first, "", store::Order::ascending, take);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(backend_.scan(store::Table::proofs, first, "", store::Order::ascending, take));
   if (!id) return nullptr;
   return find(*id);
 }
@@ -175,9 +172,8 @@ Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId>
   std::vector<Walk> walks;
   walks.push_back(walk_memory(filter, before, limit));
   if (!filter.status || is_final(*filter.status)) {
-    Result<Walk> stored = walk_store(filter, before, limit);
-    if (!stored) return std::unexpected(stored.error());
-    walks.push_back(std::move(*stored));
+    VCP_TRY_ASSIGN(Walk stored, walk_store(filter, before, limit));
+    walks.push_back(std::move(stored));
   }
 
   // The results are complete only from the newest id down to the highest id where a walk stopped.
@@ -210,19 +206,17 @@ Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first
     std::ranges::copy(id, ids.emplace_back().bytes.begin());
     return ids.size() < kMaxScanned;
   };
-  const Result<> scanned =
-      backend_.scan(store::Table::set_tasks, place_key({set, first}),
-                    place_key({set, model::SetPosition::kNext}), store::Order::ascending, take);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(backend_.scan(store::Table::set_tasks, place_key({set, first}),
+                        place_key({set, model::SetPosition::kNext}), store::Order::ascending,
+                        take));
   SetPage page;
   std::uint32_t index = first;
   std::size_t read = 0;
   for (const TaskId& id : ids) {
     if (page.tasks.size() == limit || read > kMaxRead) break;
-    const Result<TaskPtr> task = find(id);
-    if (!task) return std::unexpected(task.error());
-    if (*task) read += record_bytes(**task);
-    if (*task && (!status || (*task)->status == *status)) page.tasks.push_back(*task);
+    VCP_TRY_ASSIGN(const TaskPtr task, find(id));
+    if (task) read += record_bytes(*task);
+    if (task && (!status || task->status == *status)) page.tasks.push_back(task);
     ++index;
   }
   if (index < first + ids.size() || ids.size() == kMaxScanned) page.next = index;
@@ -305,8 +299,8 @@ Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter,
   const std::string end = source.prefix + (before ? std::string(before->view()) : kAfterIds);
   const Result<> scanned =
       backend_.scan(source.table, source.prefix, end, store::Order::descending, visit);
-  if (!damage) return std::unexpected(damage.error());
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(damage);
+  VCP_TRY(scanned);
   return walk;
 }
 
@@ -328,9 +322,8 @@ void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint6
 Result<bool> TaskStore::is_kept(const TaskId& id) const {
   if (deleted_.contains(id)) return false;
   if (by_id_.contains(id)) return true;  // Only the writer modifies the map: no lock needed.
-  const auto stored = backend_.get(store::Table::finished, id.view());
-  if (!stored) return std::unexpected(stored.error());
-  return stored->has_value();
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(store::Table::finished, id.view()));
+  return stored.has_value();
 }
 
 void TaskStore::forget(std::span<const TaskId> ids, std::uint64_t commit) {

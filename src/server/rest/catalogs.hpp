@@ -11,6 +11,7 @@
 #include "handlers.hpp"
 #include "records/catalog.hpp"
 #include "responses.hpp"
+#include "vcp/base/try.hpp"
 
 /// Code shared by the routes of catalogs, whose entries have an owner and are identified by digest.
 namespace vcp::rest {
@@ -61,19 +62,15 @@ template <class T>
 [[nodiscard]] Async<Handled> list_catalog(State& api, const http::Request& request,
                                           const server::Catalog<T>& catalog,
                                           std::function<Result<std::string>(const T&)> render) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
-  const auto after = parse_catalog_cursor(asked->cursor);
-  if (!after) co_return std::unexpected(after.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
+  VCP_CO_TRY_ASSIGN(const auto after, parse_catalog_cursor(asked.cursor));
 
-  auto entries = catalog.list(visible_owner(request.principal), *after, asked->limit + 1);
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  auto entries = catalog.list(visible_owner(request.principal), after, asked.limit + 1);
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
 
   std::optional<std::string> next;
-  if (entries.size() > asked->limit) {
+  if (entries.size() > asked.limit) {
     entries.pop_back();
     next = entries.back()->owner + std::string(entries.back()->digest.view());
   }
@@ -81,9 +78,8 @@ template <class T>
   json::Writer writer(items);
   writer.begin_array();
   for (const auto& entry : entries) {
-    const Result<std::string> rendered = render(*entry);
-    if (!rendered) co_return std::unexpected(rendered.error());
-    writer.raw(*rendered);
+    VCP_CO_TRY_ASSIGN(const std::string rendered, render(*entry));
+    writer.raw(rendered);
     if (items.size() < kPageBytes || entry == entries.back()) continue;
     next = entry->owner + std::string(entry->digest.view());
     break;

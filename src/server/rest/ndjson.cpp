@@ -11,6 +11,7 @@
 #include "spool.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/signal.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -223,10 +224,9 @@ Async<Result<>> write_responses(Pipeline& pipeline) {
   http::Response head{.status = 200, .content_type = "application/x-ndjson", .body = {}};
   Result<> sent = co_await pipeline.exchange.start(std::move(head), std::nullopt);
   while (sent) {
-    const auto part = co_await pipeline.responses.next();
-    if (!part) co_return std::unexpected(part.error());
-    if (part->empty()) break;
-    sent = co_await pipeline.exchange.write(*part);
+    VCP_CO_TRY_ASSIGN(const auto part, co_await pipeline.responses.next());
+    if (part.empty()) break;
+    sent = co_await pipeline.exchange.write(part);
   }
   co_return Result<>{};
 }
@@ -257,11 +257,10 @@ Async<Result<>> read_lines(Pipeline& pipeline, std::size_t max_line_bytes) {
                    });
   };
   while (true) {
-    const auto part = co_await pipeline.exchange.read();
-    if (!part) co_return std::unexpected(part.error());
+    VCP_CO_TRY_ASSIGN(const auto part, co_await pipeline.exchange.read());
     if (pipeline.responses.failed()) co_return Result<>{};
-    if (part->empty()) break;
-    std::string_view rest = *part;
+    if (part.empty()) break;
+    std::string_view rest = part;
     while (!rest.empty()) {
       splitter.cut(rest, group);
       if (group.size() > 0) begin_group();

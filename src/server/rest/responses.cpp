@@ -7,6 +7,7 @@
 
 #include "vcp/base/text/append.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -96,9 +97,8 @@ Result<Query> Query::parse(const Request& request, std::initializer_list<std::st
                            std::string_view repeatable) {
   Query query;
   if (request.query.empty()) return query;
-  auto params = request.query_params(known, repeatable);
-  if (!params) return std::unexpected(params.error());
-  query.params_ = std::move(*params);
+  VCP_TRY_ASSIGN(auto params, request.query_params(known, repeatable));
+  query.params_ = std::move(params);
   return query;
 }
 
@@ -169,9 +169,8 @@ Result<std::optional<Time>> Query::time(std::string_view name) const {
 // --- Lists
 
 Result<Page> page_of(const Query& query) {
-  const auto limit = query.integer(kLimitName, 1, kMaxLimit, kDefaultLimit);
-  if (!limit) return std::unexpected(limit.error());
-  Page page{.limit = *limit};
+  VCP_TRY_ASSIGN(const auto limit, query.integer(kLimitName, 1, kMaxLimit, kDefaultLimit));
+  Page page{.limit = limit};
   if (const auto text = query.find(kCursorName)) {
     page.cursor = from_hex(*text);
     if (!page.cursor || page.cursor->empty()) {

@@ -12,6 +12,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::rest {
@@ -50,8 +51,7 @@ template <class T>
   return [token = token_of(who), command = std::move(command)](
              server::Coordinator::Transaction& transaction) mutable -> Result<T> {
     if (token) {
-      const Result<> authorized = transaction.check_token(*token);
-      if (!authorized) return std::unexpected(authorized.error());
+      VCP_TRY(transaction.check_token(*token));
     }
     return command(transaction);
   };

@@ -9,6 +9,7 @@
 #include "records/records.hpp"
 #include "tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -134,9 +135,8 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
   std::vector<std::string> refuted;
   for (const EndedTask& task : tasks) {
     // Releasing a task's content twice could remove files that other tasks still use.
-    const Result<bool> kept = transaction.views.tasks.is_kept(task.id);
-    if (!kept) return std::unexpected(kept.error());
-    if (!*kept) continue;
+    VCP_TRY_ASSIGN(const bool kept, transaction.views.tasks.is_kept(task.id));
+    if (!kept) continue;
     if (task.place && transaction.scheduler.find_set(task.place->set)) {
       ++counts.in_sets;
     } else if (transaction.scheduler.is_awaited({task.id.bytes})) {
@@ -173,8 +173,7 @@ Result<std::vector<SetDeletion>> SetDeletion::unfinished(const store::Backend& b
     all.push_back(std::move(deletion));
     return true;
   };
-  const Result<> scanned = backend.scan(Table::meta, prefix, "", store::Order::ascending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(backend.scan(Table::meta, prefix, "", store::Order::ascending, visit));
   return all;
 }
 
@@ -192,9 +191,8 @@ Result<> SetDeletion::remove_set(Transaction& transaction) {
   if (transaction.scheduler.is_awaited({id_.bytes})) {
     return fail(Code::conflict, "unfinished tasks need the files of this set");
   }
-  const Result<bool> all_checked = check_members(transaction);
-  if (!all_checked) return std::unexpected(all_checked.error());
-  if (!*all_checked) return {};
+  VCP_TRY_ASSIGN(const bool all_checked, check_members(transaction));
+  if (!all_checked) return {};
   transaction.scheduler.forget_set(id_);
   transaction.batch.put(Table::meta, deleted_set_key(id_), "");
   set_.reset();
@@ -211,10 +209,8 @@ Result<bool> SetDeletion::check_members(const Transaction& transaction) {
     if (transaction.scheduler.is_awaited({id.bytes})) needed = id;
     return !needed;
   };
-  const Result<> scanned =
-      transaction.views.store.scan(Table::set_tasks, place_key({id_, checked_}),
-                                   place_key({id_, end}), store::Order::ascending, visit);
-  if (!scanned) return std::unexpected(scanned.error());
+  VCP_TRY(transaction.views.store.scan(Table::set_tasks, place_key({id_, checked_}),
+                                       place_key({id_, end}), store::Order::ascending, visit));
   if (needed) {
     return fail(Code::conflict,
                 "unfinished tasks need the files of task " + needed->to_string() + " of this set");
@@ -239,16 +235,15 @@ Result<> SetDeletion::delete_members(Transaction& transaction) {
     return transaction.views.store.scan(table, first, last, store::Order::ascending, visit);
   };
   if (!at_replaced_) {
-    if (const Result<> read = walk(Table::set_tasks, std::string(id_.view())); !read) return read;
+    VCP_TRY(walk(Table::set_tasks, std::string(id_.view())));
     at_replaced_ = weight < kMaxDeletedPerCycle;
     if (at_replaced_) next_.clear();
   }
   if (at_replaced_) {
-    if (const Result<> read = walk(Table::meta, replaced_prefix(id_)); !read) return read;
+    VCP_TRY(walk(Table::meta, replaced_prefix(id_)));
   }
-  const Result<DeletedTasks> counts = delete_tasks(transaction, members);
-  if (!counts) return std::unexpected(counts.error());
-  postponed_ = postponed_ || counts->needed > 0;
+  VCP_TRY_ASSIGN(const DeletedTasks counts, delete_tasks(transaction, members));
+  postponed_ = postponed_ || counts.needed > 0;
   done_ = weight < kMaxDeletedPerCycle;
   if (done_ && !postponed_) transaction.batch.erase(Table::meta, deleted_set_key(id_));
   return {};

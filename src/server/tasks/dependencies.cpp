@@ -16,6 +16,7 @@
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -53,8 +54,7 @@ class FileCollector {
     for (const BorrowedFiles& wanted : *spec.borrowed) by_lender[wanted.from].push_back(&wanted);
     for (const auto& [id, wanted] : by_lender) {
       const bool is_set = sets.find({id.bytes}) != nullptr;
-      const Result<> added = is_set ? add_set(id, wanted) : add_task(id, wanted);
-      if (!added) return added;
+      VCP_TRY(is_set ? add_set(id, wanted) : add_task(id, wanted));
     }
     std::ranges::sort(files_.list, {}, &TaskFile::path);
     return keep_small();
@@ -81,9 +81,8 @@ class FileCollector {
   using Wanted = std::vector<const BorrowedFiles*>;
 
   Result<> add_task(const model::WorkId& id, const Wanted& wanted) {
-    const Result<TaskPtr> found = tasks_.find({id.bytes});
-    if (!found) return std::unexpected(found.error());
-    const TaskPtr& lender = *found;
+    VCP_TRY_ASSIGN(const TaskPtr found, tasks_.find({id.bytes}));
+    const TaskPtr& lender = found;
     if (lender && lender->next && !lender->spec->keep_state) {
       return fail(Code::not_found, "task " + id.to_string() +
                                        " was continued; its files are those of the run " +
@@ -91,7 +90,7 @@ class FileCollector {
     }
     if (lender) add_source(*lender);
     for (const BorrowedFiles* const files : wanted) {
-      if (const Result<> added = add_of_task(lender, *files); !added) return added;
+      VCP_TRY(add_of_task(lender, *files));
     }
     return {};
   }
@@ -106,12 +105,11 @@ class FileCollector {
 
   Result<> add_set(const model::WorkId& id, const Wanted& wanted) {
     for (std::optional<std::uint32_t> next = 0; next;) {
-      const auto page = tasks_.list_set({id.bytes}, *next, {}, kPage);
-      if (!page) return std::unexpected(page.error());
-      for (const TaskPtr& task : page->tasks) {
-        if (const Result<> added = add_of_set(task, wanted); !added) return added;
+      VCP_TRY_ASSIGN(const auto page, tasks_.list_set({id.bytes}, *next, {}, kPage));
+      for (const TaskPtr& task : page.tasks) {
+        VCP_TRY(add_of_set(task, wanted));
       }
-      next = page->next;
+      next = page.next;
     }
     return {};
   }
@@ -124,7 +122,7 @@ class FileCollector {
     const bool is_run = task->spec->segments.has_value();
     const std::string below = is_run ? "" : "/" + std::to_string(task->spec->set->index);
     for (const BorrowedFiles* const files : wanted) {
-      if (const Result<> added = add_all(task, files->path + below); !added) return added;
+      VCP_TRY(add_all(task, files->path + below));
     }
     return {};
   }
@@ -142,9 +140,7 @@ class FileCollector {
     const model::TaskResult* const result = lender ? lender->result() : nullptr;
     if (result == nullptr || !result->written) return {};
     for (const TaskFile& file : result->written->files.list) {
-      if (const Result<> added = add_file(*lender, file, folder + "/" + file.path); !added) {
-        return added;
-      }
+      VCP_TRY(add_file(*lender, file, folder + "/" + file.path));
     }
     return {};
   }
@@ -166,12 +162,12 @@ class FileCollector {
   }
 
   Result<> add_small(const TaskFile& written, const Payload& content, TaskFile& file) {
-    const auto bytes = read_payload(content, contents_.files(), written.offset, written.size);
-    if (!bytes) return std::unexpected(bytes.error());
+    VCP_TRY_ASSIGN(const auto bytes,
+                   read_payload(content, contents_.files(), written.offset, written.size));
     Payload& shared = files_.contents[known_];
     file.content = static_cast<std::uint32_t>(known_);
     file.offset = shared.bytes.size();
-    shared.bytes += *bytes;
+    shared.bytes += bytes;
     return {};
   }
 
@@ -179,39 +175,33 @@ class FileCollector {
     Payload& shared = files_.contents[known_];
     shared.size = shared.bytes.size();
     if (shared.size <= kMaxRecordBytes) return {};
-    auto pin = contents_.put(std::exchange(shared.bytes, {}));
-    if (!pin) return std::unexpected(pin.error());
-    shared.content = pin->digest();
-    pins_.push_back(std::move(*pin));
+    VCP_TRY_ASSIGN(auto pin, contents_.put(std::exchange(shared.bytes, {})));
+    shared.content = pin.digest();
+    pins_.push_back(std::move(pin));
     return {};
   }
 
   Result<> add_large(const TaskFile& written, const Payload& content, TaskFile& file) {
-    auto pin = extract(written, *content.content);
-    if (!pin) return std::unexpected(pin.error());
+    VCP_TRY_ASSIGN(auto pin, extract(written, *content.content));
     file.content = static_cast<std::uint32_t>(files_.contents.size());
-    files_.contents.push_back({.bytes = {}, .content = pin->digest(), .size = written.size});
-    pins_.push_back(std::move(*pin));
+    files_.contents.push_back({.bytes = {}, .content = pin.digest(), .size = written.size});
+    pins_.push_back(std::move(pin));
     return {};
   }
 
   /// Extracts `file` from `content` and stores it as separate content.
   Result<Contents::Pin> extract(const TaskFile& file, const Digest& content) {
     if (auto known = contents_.pin(file.sha256)) return known;  // already stored separately
-    auto writer = contents_.create();
-    if (!writer) return std::unexpected(writer.error());
+    VCP_TRY_ASSIGN(auto writer, contents_.create());
     for (std::uint64_t done = 0; done < file.size;) {
       const auto length =
           static_cast<std::size_t>(std::min<std::uint64_t>(file.size - done, kPart));
-      const auto part = contents_.files().read(content, file.offset + done, length);
-      if (!part) return std::unexpected(part.error());
-      if (part->empty()) return fail(Code::corrupt, file.path + " is too short on disk");
-      if (const Result<> appended = writer->append(*part); !appended) {
-        return std::unexpected(appended.error());
-      }
-      done += part->size();
+      VCP_TRY_ASSIGN(const auto part, contents_.files().read(content, file.offset + done, length));
+      if (part.empty()) return fail(Code::corrupt, file.path + " is too short on disk");
+      VCP_TRY(writer.append(part));
+      done += part.size();
     }
-    auto pin = contents_.finish(std::move(*writer));
+    auto pin = contents_.finish(std::move(writer));
     if (pin && pin->digest() != file.sha256) {
       return fail(Code::corrupt, file.path + " is damaged on disk");
     }

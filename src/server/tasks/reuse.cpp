@@ -6,6 +6,7 @@
 #include "records/record_members.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -84,11 +85,10 @@ std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
 /// Returns the task that the reuse index has under `key`, or null.
 Result<model::TaskPtr> task_at(const store::Backend& backend, const TaskStore& tasks,
                                const std::string& key) {
-  const auto known = backend.get(Table::equal, key);
-  if (!known) return std::unexpected(known.error());
+  VCP_TRY_ASSIGN(const auto known, backend.get(Table::equal, key));
   TaskId id;
-  if (!*known || (*known)->size() != id.bytes.size()) return nullptr;
-  std::ranges::copy(**known, id.bytes.begin());
+  if (!known || known->size() != id.bytes.size()) return nullptr;
+  std::ranges::copy(*known, id.bytes.begin());
   return tasks.find(id);
 }
 
@@ -170,9 +170,8 @@ Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
   if (task.rechecked) return false;
   // Release 0.2.0 indexed rechecked tasks only under their own modes.
   for (const auto mode : {kOwnRuns, VerificationMode::recheck, VerificationMode::automatic}) {
-    const auto checked = task_at(backend, tasks, key_in_mode(*task.spec, mode));
-    if (!checked) return std::unexpected(checked.error());
-    if (*checked && refutes(**checked, task)) return true;
+    VCP_TRY_ASSIGN(const auto checked, task_at(backend, tasks, key_in_mode(*task.spec, mode)));
+    if (checked && refutes(*checked, task)) return true;
   }
   return false;
 }
@@ -210,22 +209,18 @@ Result<std::optional<EqualTask>> find_equal(const store::Backend& backend, const
                                             const TaskSpec& spec) {
   const std::string key = equality_key(spec);
   if (key.empty()) return std::nullopt;
-  const auto task = task_at(backend, tasks, key);
-  if (!task) return std::unexpected(task.error());
-  if (!*task || !(*task)->receipt ||
-      !is_as_strong((*task)->spec->verification, spec.verification) ||
-      !ran_where_allowed(**task, spec, tasks, scheduler) ||
-      relies_on_suspect_node(**task, scheduler)) {
+  VCP_TRY_ASSIGN(const auto task, task_at(backend, tasks, key));
+  if (!task || !task->receipt || !is_as_strong(task->spec->verification, spec.verification) ||
+      !ran_where_allowed(*task, spec, tasks, scheduler) ||
+      relies_on_suspect_node(*task, scheduler)) {
     return std::nullopt;
   }
-  const auto refuted = is_refuted(backend, tasks, **task);
-  if (!refuted) return std::unexpected(refuted.error());
-  if (*refuted) return std::nullopt;
-  if ((*task)->reused) return EqualTask{.task = *task, .reused = *(*task)->reused};
-  const auto receipt = backend.get(Table::receipts, (*task)->id.view());
-  if (!receipt) return std::unexpected(receipt.error());
-  if (!*receipt || (*receipt)->size() < sizeof(std::uint64_t)) return std::nullopt;
-  return EqualTask{.task = *task, .reused = to_reused(**task, **receipt)};
+  VCP_TRY_ASSIGN(const auto refuted, is_refuted(backend, tasks, *task));
+  if (refuted) return std::nullopt;
+  if (task->reused) return EqualTask{.task = task, .reused = *task->reused};
+  VCP_TRY_ASSIGN(const auto receipt, backend.get(Table::receipts, task->id.view()));
+  if (!receipt || receipt->size() < sizeof(std::uint64_t)) return std::nullopt;
+  return EqualTask{.task = task, .reused = to_reused(*task, *receipt)};
 }
 
 }  // namespace vcp::server

@@ -13,6 +13,7 @@
 #include "nodes/node_protocol.hpp"
 #include "proofs/proof_check.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -51,12 +52,10 @@ Result<> rerun_ranks(const Task& task, const Reruns& reruns, Verdict& verdict) {
   }
   const std::vector<std::uint32_t> ranks = scheduler::ranks_to_run(task);
   for (const std::uint32_t rank : std::span(ranks).subspan(verdict.runs.size())) {
-    auto found = reruns.run(task, rank, reruns.stop);
-    if (!found) return std::unexpected(found.error());
-    verdict.runs.push_back(
-        {.rank = rank,
-         .outcome = found->outcome,
-         .result = std::make_shared<const TaskResult>(std::move(found->result))});
+    VCP_TRY_ASSIGN(auto found, reruns.run(task, rank, reruns.stop));
+    verdict.runs.push_back({.rank = rank,
+                            .outcome = found.outcome,
+                            .result = std::make_shared<const TaskResult>(std::move(found.result))});
   }
   verdict.same_engine = reruns.same_engine;
   return {};
@@ -66,12 +65,11 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
   const model::NodeResult* node_result = task.accepted_or_open(0);
   if (!node_result)
     return fail(Code::internal, "the task has no result whose proof could be verified");
-  auto flaw = find_flaw(task, *node_result->result, proofs);
-  if (!flaw) return std::unexpected(flaw.error());
-  if (*flaw) {
+  VCP_TRY_ASSIGN(auto flaw, find_flaw(task, *node_result->result, proofs));
+  if (flaw) {
     verdict.refused.push_back({.epoch = node_result->lease.epoch,
                                .reason = RunStatus::proof_invalid,
-                               .detail = std::move(**flaw)});
+                               .detail = std::move(*flaw)});
   }
   return {};
 }
@@ -86,33 +84,31 @@ bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
 /// Joins the results of all ranks: concatenates their outputs in rank order and sums their gas.
 Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
   const std::uint32_t ranks = task.spec->requirements.min_nodes;
-  auto writer = contents.create();
-  if (!writer) return std::unexpected(writer.error());
+  VCP_TRY_ASSIGN(auto writer, contents.create());
   auto whole = std::make_shared<TaskResult>();
   Sha256 hash;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
     const model::NodeResult* node_result = task.accepted_or_open(rank);
     if (!node_result) return fail(Code::internal, "a rank has no result");
     const TaskResult& part = *node_result->result;
-    Result<std::string> bytes = part.output.content ? contents.files().read(*part.output.content)
-                                                    : Result<std::string>(part.output.bytes);
-    if (!bytes) return std::unexpected(bytes.error());
-    hash.update(*bytes);
-    if (const Result<> written = writer->append(*bytes); !written) return written;
-    const bool inlined = whole->output.size + bytes->size() <= kMaxRecordBytes;
-    whole->output.size += bytes->size();
-    if (inlined) whole->output.bytes += *bytes;
+    VCP_TRY_ASSIGN(std::string bytes, part.output.content
+                                          ? contents.files().read(*part.output.content)
+                                          : Result<std::string>(part.output.bytes));
+    hash.update(bytes);
+    VCP_TRY(writer.append(bytes));
+    const bool inlined = whole->output.size + bytes.size() <= kMaxRecordBytes;
+    whole->output.size += bytes.size();
+    if (inlined) whole->output.bytes += bytes;
     whole->gas_used += part.gas_used;
     whole->execution_time_ms = std::max(whole->execution_time_ms, part.execution_time_ms);
     whole->log_truncated |= part.log_truncated;
   }
   whole->output_sha256 = hash.finish();
   if (whole->output.size > kMaxRecordBytes) {
-    auto pin = contents.finish(std::move(*writer));
-    if (!pin) return std::unexpected(pin.error());
+    VCP_TRY_ASSIGN(auto pin, contents.finish(std::move(writer)));
     whole->output.bytes.clear();
-    whole->output.content = pin->digest();
-    verified.pin.emplace(std::move(*pin));
+    whole->output.content = pin.digest();
+    verified.pin.emplace(std::move(pin));
   }
   verified.verdict.assembled = std::move(whole);
   return {};

@@ -6,6 +6,7 @@
 #include "nodes/node_protocol.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -43,9 +44,8 @@ class PayloadSink {
     PayloadSink kept(contents);
     kept.payload_.size = size;
     if (size <= kMaxRecordBytes) return kept;
-    auto writer = contents.create();
-    if (!writer) return std::unexpected(writer.error());
-    kept.writer_.emplace(std::move(*writer));
+    VCP_TRY_ASSIGN(auto writer, contents.create());
+    kept.writer_.emplace(std::move(writer));
     return kept;
   }
 
@@ -58,10 +58,9 @@ class PayloadSink {
   /// Returns the payload. If it is on disk, also sets `pin`.
   [[nodiscard]] Result<model::Payload> finish(std::optional<Contents::Pin>& pin) {
     if (writer_) {
-      auto finished = contents_->finish(std::move(*writer_));
-      if (!finished) return std::unexpected(finished.error());
-      payload_.content = finished->digest();
-      pin.emplace(std::move(*finished));
+      VCP_TRY_ASSIGN(auto finished, contents_->finish(std::move(*writer_)));
+      payload_.content = finished.digest();
+      pin.emplace(std::move(finished));
     }
     return std::move(payload_);
   }
@@ -99,9 +98,8 @@ bool has_reported(const model::Task& task, const NodeId& node, Epoch epoch) {
 
 Async<Result<>> skip(IncomingBytes& bytes) {
   while (true) {
-    const auto part = co_await bytes.next();
-    if (!part) co_return std::unexpected(part.error());
-    if (part->empty()) co_return Result<>();
+    VCP_CO_TRY_ASSIGN(const auto part, co_await bytes.next());
+    if (part.empty()) co_return Result<>();
   }
 }
 
@@ -110,47 +108,41 @@ Async<Result<>> skip(IncomingBytes& bytes) {
 Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeId& node,
                                            const protocol::Report& report, IncomingBytes& bytes) {
   const auto id = TaskId::parse(report.task_id);
-  const auto task = id ? coordinator.views().tasks.find(*id) : Result<model::TaskPtr>();
-  if (!task) co_return std::unexpected(task.error());
-  if (!*task) co_return fail(Code::not_found, "no such task");
-  if (!holds(**task, node, report.epoch) && !has_reported(**task, node, report.epoch)) {
+  VCP_CO_TRY_ASSIGN(const auto task,
+                    id ? coordinator.views().tasks.find(*id) : Result<model::TaskPtr>());
+  if (!task) co_return fail(Code::not_found, "no such task");
+  if (!holds(*task, node, report.epoch) && !has_reported(*task, node, report.epoch)) {
     co_return fail(Code::conflict, "the node does not hold this lease");
   }
-  const model::TaskSpec& spec = *(*task)->spec;
+  const model::TaskSpec& spec = *task->spec;
   if (!spec.keeps_files()) co_return fail_field("/files", "the task keeps no files");
-  auto listed = check_list(report.files, spec.limits.files_bytes);
-  if (!listed) co_return std::unexpected(listed.error());
+  VCP_CO_TRY_ASSIGN(auto listed, check_list(report.files, spec.limits.files_bytes));
   std::uint64_t size = 0;
-  for (const ListedFile& file : *listed) size += file.size;
+  for (const ListedFile& file : listed) size += file.size;
 
   // Small files stay in the task's record, so they cannot be content that the owner has already.
   const Views& views = coordinator.views();
   const Result<> may = size > kMaxRecordBytes ? views.may_receive(spec.owner, size)
                                               : views.may_store(spec.owner, size);
   if (!may) {
-    const Result<> skipped = co_await skip(bytes);
-    if (!skipped) co_return std::unexpected(skipped.error());
+    VCP_CO_TRY(co_await skip(bytes));
     co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = may.error().message};
   }
-  if (const Result<> room = coordinator.has_room(size); !room) {
-    co_return std::unexpected(room.error());
-  }
+  VCP_CO_TRY(coordinator.has_room(size));
   std::move_only_function<Result<PayloadSink>()> begin = [&coordinator, size] {
     return PayloadSink::begin(coordinator.contents(), size);
   };
   auto kept = co_await coordinator.pools().quick.run(std::move(begin));
-  if (!kept) co_return std::unexpected(kept.error());
-  FileHasher hasher(std::move(*listed));
+  VCP_CO_TRY(kept);
+  FileHasher hasher(std::move(listed));
   for (std::uint64_t left = size;;) {
-    const auto part = co_await bytes.next();
-    if (!part) co_return std::unexpected(part.error());
-    if (part->empty()) break;
-    if (part->size() > left) co_return fail_field("/files", "have fewer bytes than were sent");
-    left -= part->size();
-    hasher.update(*part);
+    VCP_CO_TRY_ASSIGN(const auto part, co_await bytes.next());
+    if (part.empty()) break;
+    if (part.size() > left) co_return fail_field("/files", "have fewer bytes than were sent");
+    left -= part.size();
+    hasher.update(part);
     // Appending only copies to memory or the page cache, so it is not worth using the pool.
-    const Result<> appended = kept->append(*part);
-    if (!appended) co_return std::unexpected(appended.error());
+    VCP_CO_TRY(kept->append(part));
   }
   if (!hasher.done()) co_return fail_field("/files", "have more bytes than were sent");
 
@@ -158,13 +150,12 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   std::move_only_function<Result<model::Payload>()> finish = [&kept, &received] {
     return kept->finish(received.pin);
   };
-  auto content = co_await coordinator.pools().quick.run(std::move(finish));
-  if (!content) co_return std::unexpected(content.error());
-  if (content->content) {
-    const Result<> fits = views.may_store(spec.owner, StoredFile{*content->content, size});
+  VCP_CO_TRY_ASSIGN(auto content, co_await coordinator.pools().quick.run(std::move(finish)));
+  if (content.content) {
+    const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
     if (!fits) co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = fits.error().message};
   }
-  received.files = to_written(hasher.take(), std::move(*content));
+  received.files = to_written(hasher.take(), std::move(content));
   co_return received;
 }
 

@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "closing.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -37,7 +38,7 @@ Result<std::unique_ptr<FlJobs>> FlJobs::open(Coordinator& coordinator,
                                              const store::Backend& backend, asio::io_context& io,
                                              FlOptions options) {
   std::unique_ptr<FlJobs> jobs(new FlJobs(coordinator, backend, io, options));
-  if (const Result<> loaded = jobs->load(); !loaded) return std::unexpected(loaded.error());
+  VCP_TRY(jobs->load());
   coordinator.on_clock_set([jobs = jobs.get()](Transaction& transaction, Duration by) {
     jobs->follow_clock(transaction, by);
   });
@@ -138,10 +139,9 @@ std::optional<FlRound> FlJobs::open_round(const FlJobId& id) const {
 }
 
 Result<std::optional<FlRound>> FlJobs::closed_round(const FlJobId& id, std::uint64_t round) const {
-  const auto stored = backend_.get(Table::fl_rounds, fl_round_key(id, round));
-  if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return std::nullopt;
-  return decode_fl_round(**stored);
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::fl_rounds, fl_round_key(id, round)));
+  if (!stored) return std::nullopt;
+  return decode_fl_round(*stored);
 }
 
 Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::string& client) const {
@@ -165,7 +165,7 @@ FlJobs::Statistics FlJobs::statistics() const {
 Result<> FlJobs::check(const Entry& entry, const UpdateKey& key) {
   const FlJob& job = *entry.job;
   const std::uint64_t round = key.first;
-  if (const Result<> begun = check_under_way(job); !begun) return begun;
+  VCP_TRY(check_under_way(job));
   if (round > job.round) return fail(Code::conflict, quoted_round(round) + " is not open yet");
   const bool stale = round < job.round;
   if (stale && !job.terms.accepts_stale_updates()) {
@@ -214,25 +214,23 @@ Result<FlJobView> FlJobs::create(Transaction& transaction, std::string owner, Fl
 Result<FlJobView> FlJobs::set_model(Transaction& transaction, const FlJobId& id,
                                     const StoredFile& model) {
   const std::unique_lock lock(mutex_);
-  const Result<Entry*> entry = entry_of(id);
-  if (!entry) return std::unexpected(entry.error());
-  FlJob job = *(*entry)->job;
+  VCP_TRY_ASSIGN(Entry* const entry, entry_of(id));
+  FlJob job = *entry->job;
   if (job.state != FlState::waiting)
     return fail(Code::conflict, "the job already has its first model");
   transaction.refer(job.owner, model.digest, model.size);
   job.models.push_back({.round = 1, .file = model});
   job.state = FlState::running;
-  open_next_round(transaction, **entry, job);
-  put(transaction, **entry, std::move(job));
+  open_next_round(transaction, *entry, job);
+  put(transaction, *entry, std::move(job));
   arm_timer(transaction.now);
-  return view(**entry);
+  return view(*entry);
 }
 
 Result<bool> FlJobs::accept(Transaction& transaction, const FlJobId& id, FlUpdate update) {
   const std::unique_lock lock(mutex_);
-  const Result<Entry*> found = entry_of(id);
-  if (!found) return std::unexpected(found.error());
-  Entry& entry = **found;
+  VCP_TRY_ASSIGN(Entry* const found, entry_of(id));
+  Entry& entry = *found;
   const UpdateKey key{update.round, update.client};
   if (const auto known = entry.updates.find(key); known != entry.updates.end()) {
     const FlUpdate& first = known->second;
@@ -243,7 +241,7 @@ Result<bool> FlJobs::accept(Transaction& transaction, const FlJobId& id, FlUpdat
     return fail(Code::conflict, "this client has already sent a different update for " +
                                     quoted_round(update.round));
   }
-  if (const Result<> checked = check(entry, key); !checked) return std::unexpected(checked.error());
+  VCP_TRY(check(entry, key));
   const auto node = node_of(update.client);
   if (node && !end_training(transaction, *entry.job, *node, update.round)) {
     return fail(Code::conflict,
@@ -259,46 +257,43 @@ Result<bool> FlJobs::accept(Transaction& transaction, const FlJobId& id, FlUpdat
 
 Result<FlJobView> FlJobs::pause(Transaction& transaction, const FlJobId& id) {
   const std::unique_lock lock(mutex_);
-  const Result<Entry*> entry = entry_of(id);
-  if (!entry) return std::unexpected(entry.error());
-  FlJob job = *(*entry)->job;
-  if (const Result<> begun = check_under_way(job); !begun) return std::unexpected(begun.error());
+  VCP_TRY_ASSIGN(Entry* const entry, entry_of(id));
+  FlJob job = *entry->job;
+  VCP_TRY(check_under_way(job));
   if (job.state == FlState::running) {
     release_nodes(transaction, job);
     job.state = FlState::paused;
     job.reason = "paused on request";
     announce(transaction, job, job.round, "paused");
-    put(transaction, **entry, std::move(job));
+    put(transaction, *entry, std::move(job));
   }
-  return view(**entry);
+  return view(*entry);
 }
 
 Result<FlJobView> FlJobs::resume(Transaction& transaction, const FlJobId& id) {
   const std::unique_lock lock(mutex_);
-  const Result<Entry*> entry = entry_of(id);
-  if (!entry) return std::unexpected(entry.error());
-  FlJob job = *(*entry)->job;
-  if (const Result<> begun = check_under_way(job); !begun) return std::unexpected(begun.error());
+  VCP_TRY_ASSIGN(Entry* const entry, entry_of(id));
+  FlJob job = *entry->job;
+  VCP_TRY(check_under_way(job));
   if (job.state == FlState::paused) {
     job.state = FlState::running;
     job.reason.clear();
     job.extended = false;
     job.closes_at = transaction.now + Duration(job.terms.round_timeout_ms);
-    (*entry)->retry_at.reset();
-    request_training(transaction, **entry, job);
+    entry->retry_at.reset();
+    request_training(transaction, *entry, job);
     announce(transaction, job, job.round, "resumed");
-    put(transaction, **entry, std::move(job));
-    advance(transaction, **entry);
+    put(transaction, *entry, std::move(job));
+    advance(transaction, *entry);
     arm_timer(transaction.now);
   }
-  return view(**entry);
+  return view(*entry);
 }
 
 Result<> FlJobs::erase(Transaction& transaction, const FlJobId& id) {
   const std::unique_lock lock(mutex_);
-  const Result<Entry*> found = entry_of(id);
-  if (!found) return std::unexpected(found.error());
-  const Entry& entry = **found;
+  VCP_TRY_ASSIGN(Entry* const found, entry_of(id));
+  const Entry& entry = *found;
   FlJob job = *entry.job;
   release_nodes(transaction, job);
   for (const FlModel& model : job.models) transaction.release(job.owner, model.file.digest);

@@ -8,6 +8,7 @@
 #include "closing.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -202,24 +203,19 @@ FlJobs::Closing FlJobs::plan_closing(const Entry& entry) {
 /// Computes the next model and moves the new files into the content store. Runs on the slow pool.
 Result<FlJobs::Aggregated> FlJobs::aggregate(const fl::Round& round, Contents& contents,
                                              Random& random, std::size_t threads) {
-  const auto outcome = fl::close_round(round, random, fl::on_threads(threads));
-  if (!outcome) return std::unexpected(outcome.error());
+  VCP_TRY_ASSIGN(const auto outcome, fl::close_round(round, random, fl::on_threads(threads)));
   const auto take = [&contents](const std::filesystem::path& path) -> Result<Aggregated::File> {
     std::error_code error;
     const std::uint64_t size = std::filesystem::file_size(path, error);
     if (error) return fail(Code::io, "cannot read " + path.string() + ": " + error.message());
-    auto pin = contents.adopt(path);
-    if (!pin) return std::unexpected(pin.error());
-    return Aggregated::File{.pin = std::move(*pin), .size = size};
+    VCP_TRY_ASSIGN(auto pin, contents.adopt(path));
+    return Aggregated::File{.pin = std::move(pin), .size = size};
   };
-  auto model = take(round.next_model);
-  if (!model) return std::unexpected(model.error());
-  Aggregated aggregated{
-      .model = std::move(*model), .optimizer = {}, .next_clip = outcome->next_clip};
-  if (!outcome->has_state) return aggregated;
-  auto optimizer = take(round.next_state);
-  if (!optimizer) return std::unexpected(optimizer.error());
-  aggregated.optimizer.emplace(std::move(*optimizer));
+  VCP_TRY_ASSIGN(auto model, take(round.next_model));
+  Aggregated aggregated{.model = std::move(model), .optimizer = {}, .next_clip = outcome.next_clip};
+  if (!outcome.has_state) return aggregated;
+  VCP_TRY_ASSIGN(auto optimizer, take(round.next_state));
+  aggregated.optimizer.emplace(std::move(optimizer));
   return aggregated;
 }
 
@@ -229,8 +225,7 @@ Async<void> FlJobs::close(Closing closing) {
        threads = options_.threads]() -> Result<Aggregated> {
     // Fetch the files. If the database cannot deliver one now, closing is retried later.
     for (const Digest& file : closing.files) {
-      const Result<std::uint64_t> fetched = contents.files().size(file);
-      if (!fetched) return std::unexpected(fetched.error());
+      VCP_TRY(contents.files().size(file));
     }
     return aggregate(closing.round, contents, random, threads);
   };

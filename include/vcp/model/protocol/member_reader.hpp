@@ -17,6 +17,7 @@
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/fields.hpp"
 
 namespace vcp::protocol {
@@ -169,9 +170,7 @@ template <class Read, class Message = std::invoke_result_t<Read, Fields&>>
 [[nodiscard]] Result<Message> read_object(json::Value value, Read read,
                                           Strictness strictness = Strictness::strict) {
   std::optional<Message> message;
-  Result<> valid =
-      visit_object(value, [&](Fields& fields) { message.emplace(read(fields)); }, strictness);
-  if (!valid) return std::unexpected(std::move(valid.error()));
+  VCP_TRY(visit_object(value, [&](Fields& fields) { message.emplace(read(fields)); }, strictness));
   return std::move(*message);
 }
 

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp {
 namespace {
 
@@ -85,7 +87,7 @@ Result<> File::write_at(std::uint64_t offset, std::span<const std::string_view> 
   auto written = static_cast<std::size_t>(std::max<ssize_t>(count, 0));
   for (const std::string_view part : parts) {  // finish after a short write
     const std::size_t done = std::min(written, part.size());
-    if (const Result<> rest = write_at(offset + done, part.substr(done)); !rest) return rest;
+    VCP_TRY(write_at(offset + done, part.substr(done)));
     written -= done;
     offset += part.size();
   }
@@ -108,16 +110,14 @@ Result<std::size_t> File::read_up_to(std::uint64_t offset, std::span<char> out) 
 
 Result<std::string> File::read_at(std::uint64_t offset, std::size_t length) const {
   std::string bytes(length, '\0');
-  const auto have = read_up_to(offset, bytes);
-  if (!have) return std::unexpected(have.error());
-  bytes.resize(*have);
+  VCP_TRY_ASSIGN(const auto have, read_up_to(offset, bytes));
+  bytes.resize(have);
   return bytes;
 }
 
 Result<> File::read_at(std::uint64_t offset, std::span<char> out) const {
-  const auto have = read_up_to(offset, out);
-  if (!have) return std::unexpected(have.error());
-  if (*have == out.size()) return {};
+  VCP_TRY_ASSIGN(const auto have, read_up_to(offset, out));
+  if (have == out.size()) return {};
   return fail(Code::corrupt, path_.string() + " is shorter than expected");
 }
 
@@ -142,7 +142,7 @@ Result<> make_directory(const std::filesystem::path& path) {
   constexpr mode_t kOwnerOnly = 0700;
   if (::mkdir(path.c_str(), kOwnerOnly) == 0) return sync_directory(path / "..");
   if (errno == ENOENT && path.has_parent_path() && path.parent_path() != path) {
-    if (const Result<> made = make_directory(path.parent_path()); !made) return made;
+    VCP_TRY(make_directory(path.parent_path()));
     return make_directory(path);
   }
   const int error = errno;
@@ -153,9 +153,8 @@ Result<> make_directory(const std::filesystem::path& path) {
 }
 
 Result<> sync_directory(const std::filesystem::path& path) {
-  Result<File> directory = File::open(path, O_RDONLY | O_DIRECTORY);
-  if (!directory) return std::unexpected(directory.error());
-  return directory->sync();
+  VCP_TRY_ASSIGN(File directory, File::open(path, O_RDONLY | O_DIRECTORY));
+  return directory.sync();
 }
 
 Result<> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
@@ -167,7 +166,7 @@ Result<std::string> first_line(const std::filesystem::path& path) {
   constexpr std::size_t kMaxLineBytes = 4096;
   const Result<File> file = File::open(path, O_RDONLY);
   if (!file && file.error().code == Code::not_found) return std::string();
-  if (!file) return std::unexpected(file.error());
+  VCP_TRY(file);
   auto text = file->read_at(0, kMaxLineBytes);
   if (text) text->erase(std::min(text->find('\n'), text->size()));
   return text;
@@ -176,11 +175,10 @@ Result<std::string> first_line(const std::filesystem::path& path) {
 Result<> replace_file(const std::filesystem::path& path, std::string_view bytes) {
   std::filesystem::path unfinished = path;
   unfinished += ".new";
-  if (const Result<> removed = remove_path(unfinished); !removed) return removed;
-  Result<File> fresh = File::open(unfinished, O_WRONLY | O_CREAT | O_EXCL);
-  if (!fresh) return std::unexpected(fresh.error());
-  Result<> kept = fresh->write(bytes);
-  if (kept) kept = fresh->sync();
+  VCP_TRY(remove_path(unfinished));
+  VCP_TRY_ASSIGN(File fresh, File::open(unfinished, O_WRONLY | O_CREAT | O_EXCL));
+  Result<> kept = fresh.write(bytes);
+  if (kept) kept = fresh.sync();
   return kept ? rename_durably(unfinished, path) : kept;
 }
 

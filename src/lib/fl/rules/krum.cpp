@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "rule.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::fl {
 namespace {
@@ -31,10 +32,9 @@ class Krum final : public Rule {
     if (n <= 2 * f_ + 2 || n < m_) {
       return fail(Code::invalid, "Krum needs more than 2f + 2 updates, and at least m");
     }
-    const Result<Distances> distances = cohort.distances();
-    if (!distances) return std::unexpected(distances.error());
+    VCP_TRY_ASSIGN(const Distances distances, cohort.distances());
     std::vector<double> scores(n);
-    for (std::size_t i = 0; i < n; ++i) scores[i] = score(*distances, i, n - f_ - 2);
+    for (std::size_t i = 0; i < n; ++i) scores[i] = score(distances, i, n - f_ - 2);
 
     std::vector<std::size_t> order(n);
     std::iota(order.begin(), order.end(), 0);

@@ -5,6 +5,7 @@
 
 #include "parse/head.hpp"
 #include "parse/target.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::http {
 namespace {
@@ -47,8 +48,7 @@ Result<Router> Router::make(std::vector<Route> routes) {
   Router router;
   router.routes_ = std::move(routes);
   for (const Route& route : router.routes_) {
-    Result<> added = router.add(route);
-    if (!added) return std::unexpected(std::move(added.error()));
+    VCP_TRY(router.add(route));
   }
   return router;
 }

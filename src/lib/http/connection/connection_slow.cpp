@@ -4,6 +4,7 @@
 #include "connection.hpp"
 #include "parse/conditions.hpp"
 #include "problem.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::http {
 
@@ -92,10 +93,9 @@ Async<Result<>> Connection::collect_body() {
   const bool sent = co_await output_.flush();
   if (!sent) co_return fail(Code::io, "the client has disconnected");
   for (;;) {
-    Result<std::string_view> piece = co_await input_.next_piece();
-    if (!piece) co_return std::unexpected(std::move(piece.error()));
-    if (piece->empty()) break;
-    if (!responded_) body_ += *piece;
+    VCP_CO_TRY_ASSIGN(std::string_view piece, co_await input_.next_piece());
+    if (piece.empty()) break;
+    if (!responded_) body_ += piece;
   }
   request_.body = body_;
   co_return Result<>{};

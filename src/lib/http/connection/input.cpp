@@ -5,6 +5,8 @@
 #include <boost/assert.hpp>
 #include <cstring>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::http {
 namespace {
 
@@ -92,8 +94,7 @@ Async<Result<std::string_view>> Input::next_piece() {
     if (step.state == RequestParser::State::done) co_return std::string_view{};
     if (step.state == RequestParser::State::refused) co_return std::unexpected(refused());
     buffer.erase(parser.head_size(), std::exchange(last_step_, 0));
-    Result<> read = co_await read_more();
-    if (!read) co_return std::unexpected(std::move(read.error()));
+    VCP_CO_TRY(co_await read_more());
   }
 }
 

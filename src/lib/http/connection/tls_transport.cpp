@@ -8,6 +8,7 @@
 
 #include "transport.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/http/tls.hpp"
 
 namespace vcp::http {
@@ -127,7 +128,7 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
   };
   Result<> used = use_file("certificate", files.certificate, use_chain);
   if (used) used = use_file("key", files.key, use_key);
-  if (!used) return std::unexpected(used.error());
+  VCP_TRY(used);
   if (::SSL_CTX_check_private_key(tls.native_handle()) != 1) {
     return fail(Code::invalid,
                 "key " + files.key + " does not match the certificate " + files.certificate);
@@ -141,15 +142,14 @@ Certificate::Certificate(TlsFiles files) : files_(std::move(files)) {}
 
 Result<std::shared_ptr<Certificate>> Certificate::load(TlsFiles files) {
   std::shared_ptr<Certificate> certificate(new Certificate(std::move(files)));
-  if (const Result<> read = certificate->reload(); !read) return std::unexpected(read.error());
+  VCP_TRY(certificate->reload());
   return certificate;
 }
 
 Result<> Certificate::reload() {
-  Result<std::shared_ptr<TlsContext>> loaded = load_tls(files_);
-  if (!loaded) return std::unexpected(std::move(loaded.error()));
+  VCP_TRY_ASSIGN(std::shared_ptr<TlsContext> loaded, load_tls(files_));
   const std::scoped_lock lock(mutex_);
-  context_ = std::move(*loaded);
+  context_ = std::move(loaded);
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include "ascii.hpp"
 #include "target.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::http {
@@ -51,16 +52,15 @@ Result<std::vector<Request::QueryParam>> Request::query_params(
     const std::string_view piece = rest.substr(0, end);
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (piece.empty()) continue;
-    Result<QueryParam> param = parse_param(piece);
-    if (!param) return std::unexpected(std::move(param.error()));
-    if (std::find(known.begin(), known.end(), param->name) == known.end()) {
-      return fail_field("?" + param->name, "unknown parameter");
+    VCP_TRY_ASSIGN(QueryParam param, parse_param(piece));
+    if (std::find(known.begin(), known.end(), param.name) == known.end()) {
+      return fail_field("?" + param.name, "unknown parameter");
     }
     for (const QueryParam& before : params_read) {
-      if (before.name == param->name && param->name != repeatable)
-        return fail_field("?" + param->name, "given more than once");
+      if (before.name == param.name && param.name != repeatable)
+        return fail_field("?" + param.name, "given more than once");
     }
-    params_read.push_back(std::move(*param));
+    params_read.push_back(std::move(param));
   }
   return params_read;
 }

@@ -5,6 +5,7 @@
 #include "replica.hpp"
 #include "rocksdb/commit_record.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace vcp::store {
@@ -30,8 +31,8 @@ Result<> for_each_record(const Backend& records, Visit visit) {
             visited = visit(table, key, as_copied(table, key, value));
           return visited.has_value();
         });
-    if (!scanned) return scanned;
-    if (!visited) return visited;
+    VCP_TRY(scanned);
+    VCP_TRY(visited);
   }
   return {};
 }
@@ -51,7 +52,7 @@ Result<Digest> digest_of(const Backend& records) {
         hash.update(value);
         return {};
       });
-  if (!read) return std::unexpected(read.error());
+  VCP_TRY(read);
   return hash.finish();
 }
 

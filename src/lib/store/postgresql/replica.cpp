@@ -8,6 +8,7 @@
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/rocksdb.hpp"
 
 namespace vcp::store {
@@ -36,13 +37,11 @@ bool is_replica_metadata(Table table, std::string_view key) {
 // --- Replica
 
 Result<> Replica::open() {
-  Result<std::unique_ptr<Backend>> opened = open_records();
-  if (!opened) return std::unexpected(opened.error());
-  records_ = std::move(*opened);
-  const auto position = records_->get(Table::meta, kPositionKey);
-  if (!position) return std::unexpected(position.error());
-  const bool is_noted = *position && (*position)->size() == 16;
-  set(is_noted ? Position{.number = read_u64(**position), .term = read_u64((*position)->substr(8))}
+  VCP_TRY_ASSIGN(std::unique_ptr<Backend> opened, open_records());
+  records_ = std::move(opened);
+  VCP_TRY_ASSIGN(const auto position, records_->get(Table::meta, kPositionKey));
+  const bool is_noted = position && position->size() == 16;
+  set(is_noted ? Position{.number = read_u64(*position), .term = read_u64(position->substr(8))}
                : Position{});
   return {};
 }
@@ -83,15 +82,13 @@ Result<std::unique_ptr<Replica>> RocksReplica::open(std::filesystem::path direct
                                                     SetAside set_aside) {
   std::unique_ptr<RocksReplica> replica(
       new RocksReplica(std::move(directory), std::move(set_aside)));
-  if (const Result<> made = make_directory(replica->directory_); !made) {
-    return std::unexpected(made.error());
-  }
+  VCP_TRY(make_directory(replica->directory_));
   Result<> opened = replica->Replica::open();
   if (!opened && opened.error().code == Code::corrupt) {
     spdlog::warn("rebuilding the local copy of the database: {}", opened.error().message);
     opened = replica->clear();
   }
-  if (!opened) return std::unexpected(opened.error());
+  VCP_TRY(opened);
   return replica;
 }
 
@@ -103,25 +100,23 @@ Result<> RocksReplica::remove_records() { return remove_path(directory_ / "recor
 
 Result<> RocksReplica::move_records() {
   if (!set_aside_) return remove_records();
-  const Result<std::filesystem::path> place = set_aside_();
-  if (!place) return std::unexpected(place.error());
-  return rename_durably(directory_ / "records", *place);
+  VCP_TRY_ASSIGN(const std::filesystem::path place, set_aside_());
+  return rename_durably(directory_ / "records", place);
 }
 
 Result<std::uint64_t> RocksReplica::own_term() const {
   const Result<std::string> line = first_line(directory_ / kOwnTermFile);
   const Result<std::string> boot = boot_id();
-  if (!line) return std::unexpected(line.error());
-  if (!boot) return std::unexpected(boot.error());
+  VCP_TRY(line);
+  VCP_TRY(boot);
   const std::string_view noted = *line;
   const bool counts = !boot->empty() && noted.starts_with(*boot + ' ');
   return counts ? std::strtoull(line->c_str() + boot->size(), nullptr, 10) : 0;
 }
 
 Result<> RocksReplica::note_own_term(std::uint64_t term) {
-  const Result<std::string> boot = boot_id();
-  if (!boot) return std::unexpected(boot.error());
-  return replace_file(directory_ / kOwnTermFile, *boot + ' ' + std::to_string(term) + '\n');
+  VCP_TRY_ASSIGN(const std::string boot, boot_id());
+  return replace_file(directory_ / kOwnTermFile, boot + ' ' + std::to_string(term) + '\n');
 }
 
 }  // namespace vcp::store

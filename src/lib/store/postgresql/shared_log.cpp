@@ -5,6 +5,7 @@
 
 #include "database_error.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 
@@ -39,11 +40,11 @@ Result<> SharedLog::append(Position row, std::string_view batch) {
   using Outcome = SharedTables::Outcome;
   bool was_sent = false;
   return retrier_.run(Work::commit, [&]() -> Result<> {
-    const Result<Outcome> outcome =
-        std::exchange(was_sent, true) ? tables_.settle(row, batch) : tables_.append(row, batch);
-    if (!outcome) return std::unexpected(outcome.error());
-    if (*outcome == Outcome::unconfirmed) return standby_did_not_confirm();
-    if (*outcome == Outcome::confirmed) return {};
+    VCP_TRY_ASSIGN(const Outcome outcome, std::exchange(was_sent, true)
+                                              ? tables_.settle(row, batch)
+                                              : tables_.append(row, batch));
+    if (outcome == Outcome::unconfirmed) return standby_did_not_confirm();
+    if (outcome == Outcome::confirmed) return {};
     lease_.lose();
     return leadership_lost();
   });

@@ -12,6 +12,7 @@
 #include "postgresql/libpq/probe.hpp"
 #include "postgresql/libpq/schema.hpp"
 #include "replica.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace vcp::store {
@@ -54,41 +55,37 @@ std::string connection_obstacle(ConnectionPool& pool, const std::stop_token& sto
 Result<> SharedStore::check_built() { return {}; }
 
 Result<> SharedStore::check_url(const std::string& database) {
-  const Result<DatabaseUrl> url = DatabaseUrl::parse(database);
-  if (!url) return std::unexpected(url.error());
+  VCP_TRY(DatabaseUrl::parse(database));
   return {};
 }
 
 Result<SharedStore::Summary> SharedStore::inspect(const std::string& database,
                                                   const std::stop_token& stop) {
-  Result<Connection> connection = Connection::open(database, until_stopped(stop));
-  if (!connection) return std::unexpected(connection.error());
-  const auto tables = connection->run("select where to_regclass('vcp_mesh') is not null");
-  if (!tables) return std::unexpected(tables.error());
-  if (tables->count() == 0) return Summary{};
-  const auto mesh = connection->run(
-      "select schema, note, (select coalesce(max(position), 0) from vcp_log) from vcp_mesh");
-  if (!mesh) return std::unexpected(mesh.error());
-  if (mesh->count() != 1) return fail(Code::unavailable, std::string(kBeingRestored));
-  const bool is_complete = mesh->number(0, 0) != kIncompleteSchema;
-  if (const Result<> known = check_schema(mesh->number(0, 0)); is_complete && !known) {
+  VCP_TRY_ASSIGN(Connection connection, Connection::open(database, until_stopped(stop)));
+  VCP_TRY_ASSIGN(const auto tables,
+                 connection.run("select where to_regclass('vcp_mesh') is not null"));
+  if (tables.count() == 0) return Summary{};
+  VCP_TRY_ASSIGN(
+      const auto mesh,
+      connection.run(
+          "select schema, note, (select coalesce(max(position), 0) from vcp_log) from vcp_mesh"));
+  if (mesh.count() != 1) return fail(Code::unavailable, std::string(kBeingRestored));
+  const bool is_complete = mesh.number(0, 0) != kIncompleteSchema;
+  if (const Result<> known = check_schema(mesh.number(0, 0)); is_complete && !known) {
     return std::unexpected(known.error());
   }
-  return Summary{.is_empty = mesh->number(0, 2) == 0,
+  return Summary{.is_empty = mesh.number(0, 2) == 0,
                  .is_complete = is_complete,
-                 .note = std::string(mesh->bytes(0, 1))};
+                 .note = std::string(mesh.bytes(0, 1))};
 }
 
 Result<std::unique_ptr<SharedStore>> SharedStore::open(Options options, Random& random,
                                                        const std::stop_token& stop) {
   std::unique_ptr<SharedStore> store(new SharedStore(std::move(options), random));
-  if (const Result<> ready = store->pool_->use(until_stopped(stop), prepare_schema); !ready) {
-    return std::unexpected(ready.error());
-  }
-  Result<std::unique_ptr<Replica>> replica =
-      RocksReplica::open(store->options_.directory, store->options_.set_aside);
-  if (!replica) return std::unexpected(replica.error());
-  store->replica_ = std::move(*replica);
+  VCP_TRY(store->pool_->use(until_stopped(stop), prepare_schema));
+  VCP_TRY_ASSIGN(std::unique_ptr<Replica> replica,
+                 RocksReplica::open(store->options_.directory, store->options_.set_aside));
+  store->replica_ = std::move(replica);
   return store;
 }
 
@@ -153,8 +150,7 @@ Result<std::unique_ptr<SharedStore::Leadership>> SharedStore::stand_by(
       return std::make_unique<Term>(*this, follower.term(), follower.begun());
     }
     if (!leads && !stop.stop_requested()) {
-      if (Result<> noted = note_failure(leads.error()); !noted)
-        return std::unexpected(noted.error());
+      VCP_TRY(note_failure(leads.error()));
     }
     pause(kFollowInterval);
   }
@@ -193,7 +189,7 @@ Result<> SharedStore::note_leader(const Leader& leader, const Leader& before) {
   const bool has_renewed =
       before.term != 0 && leader.term == before.term && leader.beat != before.beat;
   if (has_renewed) health_->reset();
-  if (Result<> known = check_schema(leader.schema); !known) return known;
+  VCP_TRY(check_schema(leader.schema));
   return options_.check_note(leader.note);
 }
 

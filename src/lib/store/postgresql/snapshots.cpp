@@ -6,6 +6,7 @@
 
 #include "postgresql/libpq/log_parts.hpp"
 #include "postgresql/libpq/snapshot.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -76,14 +77,13 @@ bool Snapshots::back_off(const std::stop_token& stop) {
 
 /// Measures the log and the snapshot that previous leaders left behind.
 Result<> Snapshots::count(Connection& connection) {
-  const Result<std::uint64_t> log = log_bytes_after_snapshot(connection);
-  if (!log) return std::unexpected(log.error());
-  const auto snapshot =
-      connection.run("select coalesce(sum(length(piece)), 0)::bigint from vcp_snapshot");
-  if (!snapshot) return std::unexpected(snapshot.error());
+  VCP_TRY_ASSIGN(const std::uint64_t log, log_bytes_after_snapshot(connection));
+  VCP_TRY_ASSIGN(
+      const auto snapshot,
+      connection.run("select coalesce(sum(length(piece)), 0)::bigint from vcp_snapshot"));
   const std::lock_guard lock(mutex_);
-  log_bytes_ += *log;
-  snapshot_bytes_ = snapshot->number(0, 0);
+  log_bytes_ += log;
+  snapshot_bytes_ = snapshot.number(0, 0);
   return {};
 }
 
@@ -91,12 +91,11 @@ Result<> Snapshots::write(Connection& connection) {
   std::unique_lock lock(mutex_);
   const std::uint64_t covered = log_bytes_;
   lock.unlock();
-  const Result<std::uint64_t> bytes =
-      write_snapshot(connection, pacer_, replica_.records(), replica_.applied(), lease_.term());
-  if (!bytes) return std::unexpected(bytes.error());
+  VCP_TRY_ASSIGN(const std::uint64_t bytes, write_snapshot(connection, pacer_, replica_.records(),
+                                                           replica_.applied(), lease_.term()));
   lock.lock();
   log_bytes_ -= covered;
-  snapshot_bytes_ = *bytes;
+  snapshot_bytes_ = bytes;
   return {};
 }
 

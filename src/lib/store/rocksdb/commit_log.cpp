@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -92,11 +93,9 @@ Result<std::vector<fs::path>> list_files(const fs::path& directory) {
 }
 
 Result<std::string> read_whole(const fs::path& path) {
-  const Result<File> file = File::open(path, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  const Result<std::uint64_t> size = file->size();
-  if (!size) return std::unexpected(size.error());
-  return file->read_at(0, *size);
+  VCP_TRY_ASSIGN(const File file, File::open(path, O_RDONLY));
+  VCP_TRY_ASSIGN(const std::uint64_t size, file.size());
+  return file.read_at(0, size);
 }
 
 }  // namespace
@@ -125,23 +124,19 @@ std::optional<LogReader::Record> LogReader::next() {
 
 Result<LogEnd> read_log(const fs::path& directory, const LogSecret& secret, std::uint64_t covered,
                         const std::function<Result<>(std::string_view)>& visit) {
-  const auto files = list_files(directory);
-  if (!files) return std::unexpected(files.error());
+  VCP_TRY_ASSIGN(const auto files, list_files(directory));
   LogEnd end{.last = covered};
-  for (const fs::path& path : *files) {
+  for (const fs::path& path : files) {
     // Even a file without a complete record proves that all records before its first were synced.
     end.hole = first_record_of(path) > end.last + 1;
     if (end.hole) return end;
-    const Result<std::string> bytes = read_whole(path);
-    if (!bytes) return std::unexpected(bytes.error());
-    LogReader reader(secret, *bytes);
+    VCP_TRY_ASSIGN(const std::string bytes, read_whole(path));
+    LogReader reader(secret, bytes);
     while (const auto record = reader.next()) {
       if (record->number <= end.last) continue;
       end.hole = record->number > end.last + 1;
       if (end.hole) return end;
-      if (const Result<> visited = visit(record->contents); !visited) {
-        return std::unexpected(visited.error());
-      }
+      VCP_TRY(visit(record->contents));
       end.last = record->number;
     }
   }
@@ -150,18 +145,16 @@ Result<LogEnd> read_log(const fs::path& directory, const LogSecret& secret, std:
 
 Result<std::shared_ptr<CommitLog>> CommitLog::begin(fs::path directory, const LogSecret& secret,
                                                     std::uint64_t last) {
-  if (const Result<> removed = remove_path(directory); !removed) {
-    return std::unexpected(removed.error());
-  }
-  if (const Result<> made = make_directory(directory); !made) return std::unexpected(made.error());
+  VCP_TRY(remove_path(directory));
+  VCP_TRY(make_directory(directory));
   return std::shared_ptr<CommitLog>(new CommitLog(std::move(directory), secret, last));
 }
 
 Result<> CommitLog::begin_file() {
   Result<File> file = File::open(directory_ / file_name(last_ + 1),
                                  O_WRONLY | O_CREAT | O_EXCL | O_DSYNC);  // every write is synced
-  if (!file) return std::unexpected(file.error());
-  if (const Result<> synced = sync_directory(directory_); !synced) return synced;
+  VCP_TRY(file);
+  VCP_TRY(sync_directory(directory_));
   file_ = std::move(*file);
   end_ = zeros_ = 0;
   const std::lock_guard lock(mutex_);
@@ -171,14 +164,14 @@ Result<> CommitLog::begin_file() {
 
 Result<> CommitLog::append(std::string_view contents) {
   if (!file_ || end_ >= kFullFileBytes) {
-    if (const Result<> begun = begin_file(); !begun) return begun;
+    VCP_TRY(begin_file());
   }
   const LogRecord record(secret_, last_ + 1, contents);
   const std::uint64_t size = record.head.size() + contents.size() + record.padding.size();
   const std::uint64_t end = end_ + size;
   const std::uint64_t ahead = end > zeros_ && size < kLargeRecordBytes ? kZeroBytes : 0;
   const std::array<std::string_view, 4> parts{record.head, contents, record.padding, zeros(ahead)};
-  if (const Result<> written = file_->write_at(end_, parts); !written) return written;
+  VCP_TRY(file_->write_at(end_, parts));
   zeros_ = std::max(zeros_, end + ahead);
   end_ = end;
   ++last_;
@@ -188,9 +181,7 @@ Result<> CommitLog::append(std::string_view contents) {
 Result<> CommitLog::cut(std::uint64_t covered) {
   const std::lock_guard lock(mutex_);
   while (files_.size() > 1 && files_[1] <= covered + 1) {
-    if (const Result<> removed = remove_path(directory_ / file_name(files_[0])); !removed) {
-      return removed;
-    }
+    VCP_TRY(remove_path(directory_ / file_name(files_[0])));
     files_.erase(files_.begin());
   }
   return {};

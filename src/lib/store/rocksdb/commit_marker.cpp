@@ -10,6 +10,7 @@
 
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -68,31 +69,28 @@ bool is_unfinished_first(std::string_view file) {
 }  // namespace
 
 Result<CommitMarker> CommitMarker::open(const std::filesystem::path& path) {
-  Result<File> file = File::open(path, O_RDWR | O_CREAT);
-  if (!file) return std::unexpected(file.error());
-  const Result<bool> locked = file->lock();
-  if (!locked) return std::unexpected(locked.error());
-  if (!*locked) {
+  VCP_TRY_ASSIGN(File file, File::open(path, O_RDWR | O_CREAT));
+  VCP_TRY_ASSIGN(const bool locked, file.lock());
+  if (!locked) {
     return fail(Code::conflict,
                 "another process has the store in " + path.parent_path().string() + " open");
   }
-  return CommitMarker(path, std::move(*file));
+  return CommitMarker(path, std::move(file));
 }
 
 CommitMarker::CommitMarker(std::filesystem::path path, File file)
     : path_(std::move(path)), file_(std::move(file)) {}
 
 Result<std::optional<CommitMarker::Contents>> CommitMarker::read() const {
-  const Result<std::string> bytes = file_.read_at(0, kFileBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  if (bytes->size() == kFileBytes) {
-    const auto commit = unseal(*bytes, kCommitOffset, kCommitMagic, kCommitBytes);
-    const auto manifest = unseal(*bytes, kManifestOffset, kManifestMagic, kManifestBytes);
+  VCP_TRY_ASSIGN(const std::string bytes, file_.read_at(0, kFileBytes));
+  if (bytes.size() == kFileBytes) {
+    const auto commit = unseal(bytes, kCommitOffset, kCommitMagic, kCommitBytes);
+    const auto manifest = unseal(bytes, kManifestOffset, kManifestMagic, kManifestBytes);
     if (commit && manifest) {
       return Contents{.commit = read_u64(*commit), .manifest = decode_manifest(*manifest)};
     }
   }
-  if (is_unfinished_first(*bytes)) return std::nullopt;
+  if (is_unfinished_first(bytes)) return std::nullopt;
   return fail(Code::corrupt, path_.string() + " is damaged");
 }
 
@@ -107,9 +105,9 @@ Result<> CommitMarker::write_manifest(const Manifest& manifest) {
 }
 
 Result<> CommitMarker::set(const Contents& contents) {
-  if (const Result<> set = write_commit(contents.commit); !set) return set;
-  if (const Result<> set = write_manifest(contents.manifest); !set) return set;
-  if (const Result<> synced = file_.sync(); !synced) return synced;
+  VCP_TRY(write_commit(contents.commit));
+  VCP_TRY(write_manifest(contents.manifest));
+  VCP_TRY(file_.sync());
   return sync_directory(path_.parent_path());
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -104,8 +105,8 @@ rocksdb::Status ingest_from(const std::filesystem::path& directory, const Databa
 Result<> ingest(const Database& database, const WriteBuffer& buffer) {
   const std::filesystem::path directory = database.db->GetName() + ".incoming";
   // A file left there by a crash may be a hard link to one in use, and must not be overwritten.
-  if (const Result<> removed = remove_path(directory); !removed) return removed;
-  if (const Result<> made = make_directory(directory); !made) return made;
+  VCP_TRY(remove_path(directory));
+  VCP_TRY(make_directory(directory));
   const rocksdb::Status status = ingest_from(directory, database, buffer);
   const Result<> removed = remove_path(directory);
   if (!status.ok()) return std::unexpected(to_error(status, "cannot write the store's tables"));

@@ -11,6 +11,7 @@
 #include "rocksdb/checks/inspection.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 
@@ -32,8 +33,8 @@ Result<> RocksBackend::commit(const Batch& batch) {
 
 Result<> RocksBackend::write(const Batch& batch) {
   if (!log_) return database_.add(batch, 0);
-  if (Result<> logged = log_->append(batch.encoded()); !logged) return logged;
-  if (Result<> added = database_.add(batch, ++applied_); !added) return added;
+  VCP_TRY(log_->append(batch.encoded()));
+  VCP_TRY(database_.add(batch, ++applied_));
   const std::optional<CommitRecord> record = find_commit_record(batch);
   return record ? marker_->write_commit(record->number) : Result<>();
 }
@@ -61,22 +62,19 @@ Result<> RocksBackend::scan(
 Result<> RocksBackend::copy_to(const std::filesystem::path& directory,
                                const std::function<Result<>(std::uint64_t)>& may_write) const {
   // Leave a generous margin, because a failed flush stops all further writes.
-  if (const Result<> room = may_write(2 * database_.buffered_bytes()); !room) return room;
-  if (const Result<> flushed = database_.flush(); !flushed) return flushed;
-  const Result<std::uint64_t> last = stored_commit(database_.files());
-  if (!last) return std::unexpected(last.error());
+  VCP_TRY(may_write(2 * database_.buffered_bytes()));
+  VCP_TRY(database_.flush());
+  VCP_TRY_ASSIGN(const std::uint64_t last, stored_commit(database_.files()));
 
-  if (const Result<> made = make_directory(directory); !made) return made;
+  VCP_TRY(make_directory(directory));
   rocksdb::Checkpoint* made = nullptr;
   rocksdb::Status status = rocksdb::Checkpoint::Create(&database_.files(), &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
   if (status.ok()) status = checkpoint->CreateCheckpoint(absolute(directory) / "rocksdb");
   if (!status.ok()) return std::unexpected(to_error(status, "the store cannot be copied"));
-  const Result<Manifest> manifest = read_manifest(directory / "rocksdb");
-  if (!manifest) return std::unexpected(manifest.error());
-  Result<CommitMarker> marker = CommitMarker::open(directory / "acknowledged");
-  if (!marker) return std::unexpected(marker.error());
-  return marker->set({.commit = *last, .manifest = *manifest});
+  VCP_TRY_ASSIGN(const Manifest manifest, read_manifest(directory / "rocksdb"));
+  VCP_TRY_ASSIGN(CommitMarker marker, CommitMarker::open(directory / "acknowledged"));
+  return marker.set({.commit = last, .manifest = manifest});
 }
 
 }  // namespace vcp::store

@@ -21,6 +21,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -40,17 +41,16 @@ LogSecret new_secret() {
 Result<> create_in(const fs::path& path) {
   rocksdb::DBOptions options = database_options();
   options.create_if_missing = true;
-  Result<Database> database = open_database(path, options);
-  if (!database) return std::unexpected(database.error());
-  return write_format(*database, new_secret());
+  VCP_TRY_ASSIGN(Database database, open_database(path, options));
+  return write_format(database, new_secret());
 }
 
 /// Creates the store atomically, by building it under a temporary name and renaming it.
 Result<> create(const fs::path& store) {
   const fs::path unfinished = store.string() + ".new";
-  if (const Result<> removed = remove_path(unfinished); !removed) return removed;
-  if (const Result<> made = make_directory(unfinished); !made) return made;
-  if (const Result<> created = create_in(unfinished); !created) return created;
+  VCP_TRY(remove_path(unfinished));
+  VCP_TRY(make_directory(unfinished));
+  VCP_TRY(create_in(unfinished));
   return rename_durably(unfinished, store);
 }
 
@@ -66,7 +66,7 @@ Result<> may_create(const fs::path& store, const fs::path& log, const MarkerStat
 
 /// Checks that the commit marker is readable and that the manifest matches it.
 Result<> check_files(const fs::path& store, const MarkerState& marker_state) {
-  if (!marker_state) return std::unexpected(marker_state.error());
+  VCP_TRY(marker_state);
   if (!*marker_state) {
     return fail(Code::corrupt,
                 "the file \"acknowledged\" beside the store is missing or empty, so there is no "
@@ -137,25 +137,18 @@ class StoreOpener {
     if (!existing && existing.error().code != Code::not_found) {
       return std::unexpected(existing.error());
     }
-    const Result<Inspection> found = existing ? inspect_existing() : create_new();
-    if (!found) return std::unexpected(found.error());
+    VCP_TRY_ASSIGN(const Inspection found, existing ? inspect_existing() : create_new());
     const auto watch = std::make_shared<ManifestListener>(marker_);
-    Result<Database> database = open(*found, watch);
-    if (!database) return std::unexpected(database.error());
-    const Result<LogSecret> secret = upgrade_format(*database, *found);
-    if (!secret) return std::unexpected(secret.error());
-    const Result<std::uint64_t> applied = replay(*database, *secret, found->applied);
-    if (!applied) return std::unexpected(applied.error());
-    if (const Result<> set = update_marker(*database->db, *found); !set) {
-      return std::unexpected(set.error());
-    }
+    VCP_TRY_ASSIGN(Database database, open(found, watch));
+    VCP_TRY_ASSIGN(const LogSecret secret, upgrade_format(database, found));
+    VCP_TRY_ASSIGN(const std::uint64_t applied, replay(database, secret, found.applied));
+    VCP_TRY(update_marker(*database.db, found));
     if (is_copy_) {
-      return std::make_unique<RocksBackend>(marker_, watch, nullptr, std::move(*database), 0);
+      return std::make_unique<RocksBackend>(marker_, watch, nullptr, std::move(database), 0);
     }
-    Result<std::shared_ptr<CommitLog>> log = CommitLog::begin(log_, *secret, *applied);
-    if (!log) return std::unexpected(log.error());
-    return std::make_unique<RocksBackend>(marker_, watch, std::move(*log), std::move(*database),
-                                          *applied);
+    VCP_TRY_ASSIGN(std::shared_ptr<CommitLog> log, CommitLog::begin(log_, secret, applied));
+    return std::make_unique<RocksBackend>(marker_, watch, std::move(log), std::move(database),
+                                          applied);
   }
 
   /// Only corruption can be accepted. After any other error, the data may still be intact.
@@ -167,9 +160,8 @@ class StoreOpener {
   /// to show whether that record was synced, so the later checks decide: nothing is lost if all
   /// table files of the earlier state exist and the log continues from that state.
   Result<> hide_invalid_tail() {
-    Result<std::optional<InvalidTail>> tail = find_invalid_tail(store_);
-    if (!tail) return std::unexpected(tail.error());
-    tail_ = std::move(*tail);
+    VCP_TRY_ASSIGN(std::optional<InvalidTail> tail, find_invalid_tail(store_));
+    tail_ = std::move(tail);
     if (!tail_) return {};
     env_ = make_tail_hiding_env(*tail_, *options_.env);
     options_.env = env_.get();
@@ -179,14 +171,11 @@ class StoreOpener {
   Result<Inspection> inspect_existing() {
     files_ = check_files(store_, marker_state_);
     if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
-    if (const Result<> hidden = hide_invalid_tail(); !hidden)
-      return std::unexpected(hidden.error());
+    VCP_TRY(hide_invalid_tail());
     Result<Inspection> found = inspect(store_, log_, options_);
     if (!found && !accept_loss_) found = inspect_without_last_record(std::move(found.error()));
     if (!found || accept_loss_) return found;
-    if (const Result<> all = check_commits(*found, (*marker_state_)->commit); !all) {
-      return std::unexpected(all.error());
-    }
+    VCP_TRY(check_commits(*found, (*marker_state_)->commit));
     return found;
   }
 
@@ -197,9 +186,8 @@ class StoreOpener {
     options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     const Result<Inspection> found = inspect(store_, log_, options_);
     if (!found && found.error().code != Code::corrupt) return found;
-    const Result<bool> is_all = found ? ends_with_torn_record(store_, found->log) : false;
-    if (!is_all) return std::unexpected(is_all.error());
-    if (!*is_all) return std::unexpected(std::move(error));
+    VCP_TRY_ASSIGN(const bool is_all, found ? ends_with_torn_record(store_, found->log) : false);
+    if (!is_all) return std::unexpected(std::move(error));
     spdlog::warn("ignoring the store's last record, which is incomplete, as after a power failure");
     return found;
   }
@@ -208,12 +196,8 @@ class StoreOpener {
     files_ = may_create(store_, log_, marker_state_);
     if (!files_ && !accepts(files_.error())) return std::unexpected(files_.error());
     // Write the marker first, because a store without one is rejected.
-    if (const Result<> set = marker_->set({}); !set) {
-      return std::unexpected(set.error());
-    }
-    if (const Result<> created = create(store_); !created) {
-      return std::unexpected(created.error());
-    }
+    VCP_TRY(marker_->set({}));
+    VCP_TRY(create(store_));
     marker_state_ = CommitMarker::Contents{};
     return inspect(store_, log_, options_);
   }
@@ -236,8 +220,7 @@ class StoreOpener {
     if (found.format == kFormat && found.secret) return *found.secret;
     spdlog::info("upgrading the store from format {} to {}", found.format, kFormat);
     const LogSecret secret = found.secret.value_or(new_secret());
-    const Result<> written = write_format(database, secret);
-    if (!written) return std::unexpected(written.error());
+    VCP_TRY(write_format(database, secret));
     return secret;
   }
 
@@ -247,32 +230,26 @@ class StoreOpener {
                                std::uint64_t applied) {
     std::uint64_t record = applied;
     const auto visit = [&](std::string_view contents) -> Result<> {
-      Result<Batch> batch = Batch::decode(std::string(contents));
-      if (!batch) return std::unexpected(batch.error());
-      batch->append(applied_up_to(++record));
-      return apply(database, *batch);
+      VCP_TRY_ASSIGN(Batch batch, Batch::decode(std::string(contents)));
+      batch.append(applied_up_to(++record));
+      return apply(database, batch);
     };
-    const Result<LogEnd> end = read_log(log_, secret, applied, visit);
-    if (!end) return std::unexpected(end.error());
+    VCP_TRY(read_log(log_, secret, applied, visit));
     if (record > applied) {
-      if (const Result<> flushed = flush(database); !flushed) {
-        return std::unexpected(flushed.error());
-      }
+      VCP_TRY(flush(database));
     }
     return record;
   }
 
   Result<> update_marker(rocksdb::DB& db, const Inspection& found) {
-    const Result<std::uint64_t> last = stored_commit(db);
-    if (!last) return std::unexpected(last.error());
-    VCP_CHECK(accept_loss_ || *last >= found.last);
+    VCP_TRY_ASSIGN(const std::uint64_t last, stored_commit(db));
+    VCP_CHECK(accept_loss_ || last >= found.last);
     if (accept_loss_) {
-      spdlog::error("opened with --accept-data-loss: the store ends with commit {}; {}", *last,
-                    loss(files_, marker_state_, *last));
+      spdlog::error("opened with --accept-data-loss: the store ends with commit {}; {}", last,
+                    loss(files_, marker_state_, last));
     }
-    const Result<Manifest> manifest = read_manifest(store_);
-    if (!manifest) return std::unexpected(manifest.error());
-    return marker_->set({.commit = *last, .manifest = *manifest});
+    VCP_TRY_ASSIGN(const Manifest manifest, read_manifest(store_));
+    return marker_->set({.commit = last, .manifest = manifest});
   }
 
   fs::path store_;
@@ -301,11 +278,10 @@ Error advise(Error error, const RocksOptions& options) {
 
 Result<std::unique_ptr<Backend>> open_rocksdb(const fs::path& directory,
                                               const RocksOptions& options) {
-  if (const Result<> made = make_directory(directory); !made) return std::unexpected(made.error());
-  Result<CommitMarker> marker = CommitMarker::open(directory / "acknowledged");
-  if (!marker) return std::unexpected(marker.error());
+  VCP_TRY(make_directory(directory));
+  VCP_TRY_ASSIGN(CommitMarker marker, CommitMarker::open(directory / "acknowledged"));
   Result<std::unique_ptr<Backend>> opened =
-      StoreOpener(directory, std::make_shared<CommitMarker>(std::move(*marker)), options).run();
+      StoreOpener(directory, std::make_shared<CommitMarker>(std::move(marker)), options).run();
   if (!opened) return std::unexpected(advise(opened.error(), options));
   return opened;
 }

@@ -20,6 +20,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -146,16 +147,13 @@ Result<ArtifactStore> ArtifactStore::open(fs::path directory, std::uint64_t budg
     SystemRandom().fill(std::as_writable_bytes(std::span(unknown)));
     return ArtifactStore(std::move(directory), 0, unknown);
   }
-  if (auto prepared = prepare_directory(directory); !prepared) {
-    return std::unexpected(std::move(prepared.error()));
-  }
-  auto bytes = prepare_key(directory);
-  if (!bytes) return std::unexpected(std::move(bytes.error()));
+  VCP_TRY(prepare_directory(directory));
+  VCP_TRY_ASSIGN(auto bytes, prepare_key(directory));
   Key key;
-  if (bytes->size() != key.size()) {
+  if (bytes.size() != key.size()) {
     return fail(Code::io, (directory / kKeyName).string() + " is damaged; delete the directory");
   }
-  std::memcpy(key.data(), bytes->data(), key.size());
+  std::memcpy(key.data(), bytes.data(), key.size());
   return ArtifactStore(std::move(directory), budget_bytes, key);
 }
 

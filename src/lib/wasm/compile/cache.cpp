@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "artifact_store.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -99,12 +100,10 @@ struct ModuleCache::State {
       return fail(Code::invalid,
                   "the module's bytes do not match the digest " + digest.to_string());
     }
-    auto info = inspect(binary, options.shape, options.host);
-    if (!info) return std::unexpected(std::move(info.error()));
-    auto artifact = compile_throttled(binary, stop);
-    if (!artifact) return std::unexpected(std::move(artifact.error()));
-    auto module = engine.load(std::move(*info), *artifact);
-    if (module) disk.save(file_name(digest), binary, *artifact);
+    VCP_TRY_ASSIGN(auto info, inspect(binary, options.shape, options.host));
+    VCP_TRY_ASSIGN(auto artifact, compile_throttled(binary, stop));
+    auto module = engine.load(std::move(info), artifact);
+    if (module) disk.save(file_name(digest), binary, artifact);
     return module;
   }
 
@@ -162,10 +161,9 @@ ModuleCache& ModuleCache::operator=(ModuleCache&&) noexcept = default;
 ModuleCache::~ModuleCache() = default;
 
 Result<ModuleCache> ModuleCache::open(Engine& engine, Compiler compiler, CacheOptions options) {
-  auto store = ArtifactStore::open(options.directory, options.disk_bytes);
-  if (!store) return std::unexpected(std::move(store.error()));
+  VCP_TRY_ASSIGN(auto store, ArtifactStore::open(options.directory, options.disk_bytes));
   return ModuleCache(
-      std::make_unique<State>(engine, std::move(compiler), std::move(options), std::move(*store)));
+      std::make_unique<State>(engine, std::move(compiler), std::move(options), std::move(store)));
 }
 
 CompiledPtr ModuleCache::find(const Digest& digest) {

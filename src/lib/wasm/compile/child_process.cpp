@@ -17,6 +17,7 @@
 
 #include "files/descriptor.hpp"
 #include "vcp/base/kept_log.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -183,8 +184,8 @@ class Child {
 
 Result<ChildResult> run_child(const ChildCommand& command, const std::stop_token& stop) {
   Child child(command);
-  if (const Result<> started = child.start(); !started) return std::unexpected(started.error());
-  if (const Result<> done = child.communicate(stop); !done) return std::unexpected(done.error());
+  VCP_TRY(child.start());
+  VCP_TRY(child.communicate(stop));
   return child.finish(stop);
 }
 

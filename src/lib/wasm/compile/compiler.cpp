@@ -14,6 +14,7 @@
 #include "compiler_child.hpp"
 #include "decode/foreign.hpp"
 #include "run/process_setup.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
@@ -205,8 +206,7 @@ Result<std::string> Compiler::compile(std::string_view binary, const std::stop_t
 }
 
 Result<> Compiler::validate(std::string_view binary) const {
-  auto result = run(program_, limits_, CompilerTask::validate, binary, {});
-  if (!result) return std::unexpected(std::move(result.error()));
+  VCP_TRY(run(program_, limits_, CompilerTask::validate, binary, {}));
   return {};
 }
 

@@ -10,6 +10,7 @@
 
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "wasi/state.hpp"
 
 namespace vcp::wasm {
@@ -261,13 +262,13 @@ Result<> FileTree::may_grow(const TreeNode& file, std::uint64_t size) const {
 
 Result<> FileTree::write(TreeNode& file, std::uint64_t offset, std::string_view bytes) {
   if (bytes.empty()) return {};
-  if (const Result<> room = may_grow(file, offset + bytes.size()); !room) return room;
+  VCP_TRY(may_grow(file, offset + bytes.size()));
   touch(file);
   return file.stored->write(offset, bytes);
 }
 
 Result<> FileTree::resize(TreeNode& file, std::uint64_t size) {
-  if (const Result<> room = may_grow(file, size); !room) return room;
+  VCP_TRY(may_grow(file, size));
   touch(file);
   return file.stored->resize(size);
 }
@@ -288,7 +289,7 @@ Result<> FileTree::make_inputs_writable() {
     const std::string_view content = std::exchange(node->given, {});
     node->stored = std::make_shared<StoredFile>(storage_);
     node->writable = true;
-    if (const Result<> copied = write(*node, 0, content); !copied) return copied;
+    VCP_TRY(write(*node, 0, content));
   }
   return {};
 }

@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
 #include "wasi/signatures.hpp"
 
 namespace vcp::wasm {
@@ -208,8 +209,7 @@ Result<> check_call(const ModuleInfo& info, std::string_view function, std::stri
     return fail_field("/function",
                       fmt::format("its type {} has values that are not numbers", to_string(*type)));
   }
-  auto parsed = parse_arguments(*type, args);
-  if (!parsed) return std::unexpected(std::move(parsed.error()));
+  VCP_TRY(parse_arguments(*type, args));
   return {};
 }
 

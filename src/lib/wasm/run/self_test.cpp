@@ -17,6 +17,7 @@
 #include "files/descriptor.hpp"
 #include "stack.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
@@ -82,26 +83,21 @@ std::unexpected<Error> wrong_outcome(const Outcome& outcome) {
 }
 
 Result<> compile_and_run(const Engine& engine, const Compiler& compiler, const SandboxUse& use) {
-  const auto threads = hold_threads(use.threads + kOtherThreads);
-  if (!threads) return std::unexpected(threads.error());
-  const auto descriptors = hold_descriptors(kOtherDescriptors);
-  if (!descriptors) return std::unexpected(descriptors.error());
-  auto info = inspect(test_module());
-  if (!info) return std::unexpected(info.error());
-  const auto artifact = compiler.compile(test_module());
-  if (!artifact) return std::unexpected(artifact.error());
-  const auto module = engine.load(std::move(*info), *artifact);
-  if (!module) return std::unexpected(module.error());
+  VCP_TRY_ASSIGN(const auto threads, hold_threads(use.threads + kOtherThreads));
+  VCP_TRY_ASSIGN(const auto descriptors, hold_descriptors(kOtherDescriptors));
+  VCP_TRY_ASSIGN(auto info, inspect(test_module()));
+  VCP_TRY_ASSIGN(const auto artifact, compiler.compile(test_module()));
+  VCP_TRY_ASSIGN(const auto module, engine.load(std::move(info), artifact));
 
-  const Outcome inside = engine.execute(**module, {.function = "f", .args = "[65536]"});
+  const Outcome inside = engine.execute(*module, {.function = "f", .args = "[65536]"});
   if (inside.output != "[42]") return wrong_outcome(inside);
-  const Outcome outside = engine.execute(**module, {.function = "f", .args = "[131072]"});
+  const Outcome outside = engine.execute(*module, {.function = "f", .args = "[131072]"});
   if (outside.status != Status::trap) return wrong_outcome(outside);
 
   // Failures are only logged: only training needs the directories, and each run reopens them.
   for (const Directory& directory : use.directories) {
     const Outcome given =
-        engine.execute(**module, {.function = "f", .args = "[0]", .directories = {directory}});
+        engine.execute(*module, {.function = "f", .args = "[0]", .directories = {directory}});
     if (given.status == Status::ok) continue;
     spdlog::error("training will fail while {} is unusable: {}", directory.path.string(),
                   given.detail);

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <chrono>
 
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/files.hpp"
 
 namespace vcp::wasm {
@@ -24,10 +25,9 @@ Result<std::shared_ptr<Storage>> Storage::create(const std::filesystem::path& di
   const std::filesystem::path path =
       directory / fmt::format(".written-{}-{}-{}", ::getpid(), ++created,
                               std::chrono::steady_clock::now().time_since_epoch().count());
-  auto file = File::open(path, O_RDWR | O_CREAT | O_EXCL);
-  if (!file) return std::unexpected(std::move(file.error()));
+  VCP_TRY_ASSIGN(auto file, File::open(path, O_RDWR | O_CREAT | O_EXCL));
   ::unlink(path.c_str());
-  return std::shared_ptr<Storage>(new Storage(std::move(*file)));
+  return std::shared_ptr<Storage>(new Storage(std::move(file)));
 }
 
 Result<std::uint32_t> Storage::take_block() {
@@ -35,9 +35,8 @@ Result<std::uint32_t> Storage::take_block() {
   const std::uint32_t block = used ? free_.back() : blocks_;
   // For a new block, writing the last byte is enough: the hole before it reads as zeros.
   const std::size_t size = used ? kBlockBytes : 1;
-  const Result<> cleared = file_.write_at((block + std::uint64_t{1}) * kBlockBytes - size,
-                                          std::string_view(kZeros.data(), size));
-  if (!cleared) return std::unexpected(cleared.error());
+  VCP_TRY(file_.write_at((block + std::uint64_t{1}) * kBlockBytes - size,
+                         std::string_view(kZeros.data(), size)));
   used ? free_.pop_back() : void(++blocks_);
   return block;
 }
@@ -59,8 +58,7 @@ Result<std::size_t> StoredFile::read(std::uint64_t offset, std::span<char> out) 
     if (block == kHole) {
       std::ranges::fill(part, '\0');
     } else {
-      const Result<> filled = storage_->file_.read_at(block * Storage::kBlockBytes + within, part);
-      if (!filled) return std::unexpected(filled.error());
+      VCP_TRY(storage_->file_.read_at(block * Storage::kBlockBytes + within, part));
     }
     done += part.size();
   }
@@ -74,13 +72,10 @@ Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
     const std::string_view part = bytes.substr(0, Storage::kBlockBytes - within);
     if (index >= blocks_.size()) blocks_.resize(index + 1, kHole);
     if (blocks_[index] == kHole) {
-      const auto block = storage_->take_block();
-      if (!block) return std::unexpected(block.error());
-      blocks_[index] = *block;
+      VCP_TRY_ASSIGN(const auto block, storage_->take_block());
+      blocks_[index] = block;
     }
-    const Result<> written =
-        storage_->file_.write_at(blocks_[index] * Storage::kBlockBytes + within, part);
-    if (!written) return written;
+    VCP_TRY(storage_->file_.write_at(blocks_[index] * Storage::kBlockBytes + within, part));
     offset += part.size();
     set_size(std::max(size_, offset));
     bytes.remove_prefix(part.size());
@@ -95,9 +90,7 @@ Result<> StoredFile::resize(std::uint64_t size) {
   const std::uint64_t within = size % Storage::kBlockBytes;
   if (size < size_ && within != 0 && blocks_.size() == kept && blocks_.back() != kHole) {
     const std::string_view zeros(kZeros.data(), Storage::kBlockBytes - within);
-    const Result<> cleared =
-        storage_->file_.write_at(blocks_.back() * Storage::kBlockBytes + within, zeros);
-    if (!cleared) return cleared;
+    VCP_TRY(storage_->file_.write_at(blocks_.back() * Storage::kBlockBytes + within, zeros));
   }
   set_size(size);
   return {};

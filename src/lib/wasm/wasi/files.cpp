@@ -12,6 +12,7 @@
 
 #include "host.hpp"
 #include "tree.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::wasm::wasi {
 namespace {
@@ -44,12 +45,12 @@ std::expected<uint32_t, Errno> fill(Call& call, const OpenFile& file, uint64_t o
   char* target = reinterpret_cast<char*>(call.memory_at(vector.pointer, vector.size));
   uint32_t done = 0;
   while (done < vector.size && !call.stopped()) {
-    const auto count = read_part(call, file.location, offset + done,
-                                 {target + done, std::min(vector.size - done, kChunkBytes)});
-    if (!count) return count;
-    if (*count == 0) break;
-    done += *count;
-    if (call.charge(*count)) call.check_time();
+    VCP_TRY_ASSIGN(const auto count,
+                   read_part(call, file.location, offset + done,
+                             {target + done, std::min(vector.size - done, kChunkBytes)}));
+    if (count == 0) break;
+    done += count;
+    if (call.charge(count)) call.check_time();
   }
   return done;
 }
@@ -61,10 +62,9 @@ std::expected<uint32_t, Errno> read_at(Call& call, const OpenFile& file, uint64_
   uint32_t done = 0;
   for (IoVector vector : vectors) {
     vector.size = std::min(vector.size, std::numeric_limits<uint32_t>::max() - done);
-    const auto filled = fill(call, file, offset + done, vector);
-    if (!filled) return filled;
-    done += *filled;
-    if (*filled < vector.size) break;
+    VCP_TRY_ASSIGN(const auto filled, fill(call, file, offset + done, vector));
+    done += filled;
+    if (filled < vector.size) break;
   }
   return done;
 }

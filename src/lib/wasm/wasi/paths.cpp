@@ -12,6 +12,7 @@
 #include "files/beneath.hpp"
 #include "host.hpp"
 #include "tree.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::wasm::wasi {
 namespace {
@@ -34,10 +35,9 @@ std::expected<Found, Errno> find(Call& call, uint32_t fd, uint32_t lookup, uint3
   if (directory == nullptr) {
     return std::unexpected(descriptor_error(call, fd, Errno::not_a_directory));
   }
-  const auto path = load_path(call, pointer, size);
-  if (!path) return std::unexpected(path.error());
+  VCP_TRY_ASSIGN(const auto path, load_path(call, pointer, size));
   LookupResult host =
-      find_beneath(std::get<Descriptor>(directory->location), *path, (lookup & kFollowLinks) != 0);
+      find_beneath(std::get<Descriptor>(directory->location), path, (lookup & kFollowLinks) != 0);
   if (!host) return std::unexpected(host_error(call, host.error()));
   Found found{std::move(*host)};
   if (fstat(found.host.get(), &found.status) != 0) return std::unexpected(host_error(call, errno));

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::wasm::wasi {
 namespace {
 
@@ -101,9 +103,8 @@ std::expected<FileTree::Place, Errno> find_in_tree(Call& call, uint32_t fd,
     return std::unexpected(descriptor_error(call, fd, Errno::not_a_directory));
   }
   if (!in_tree(directory->location)) return std::unexpected(Errno::read_only);
-  const auto path = load_path(call, pointer, size);
-  if (!path) return std::unexpected(path.error());
-  return FileTree::find(std::get<TreeNodePtr>(directory->location), *path, last_link);
+  VCP_TRY_ASSIGN(const auto path, load_path(call, pointer, size));
+  return FileTree::find(std::get<TreeNodePtr>(directory->location), path, last_link);
 }
 
 std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,

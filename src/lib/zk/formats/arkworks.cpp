@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "binary.hpp"
 #include "points.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -26,7 +27,7 @@ Result<VerifyingKey> read_arkworks_key(std::string_view bytes) {
                    .delta = in.g2("delta"),
                    .ic = {}};
   key.ic = in.g1s(in.u64_le("the count of IC"), "IC");
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return key;
 }
 
@@ -35,7 +36,7 @@ Result<Proof> read_arkworks_proof(std::string_view bytes) {
   PointReader in(bytes, bytes.size() < kUncompressedBytes ? PointFormat::arkworks_compressed
                                                           : PointFormat::arkworks_raw);
   const Proof proof{.a = in.g1("A"), .b = in.g2("B"), .c = in.g1("C")};
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return proof;
 }
 

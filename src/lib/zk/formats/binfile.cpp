@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::zk {
 namespace {
 
@@ -25,7 +27,7 @@ Result<BinFile> BinFile::parse(std::string_view bytes, std::string_view magic,
     in.expect(!file.section(id), "has a duplicate section");
     file.sections_.emplace_back(id, in.take(size));
   }
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return file;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "binfile.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -15,7 +16,7 @@ Result<std::uint32_t> read_power(ByteReader in) {
   const std::uint32_t power = in.u32();
   in.expect(power >= 1 && power <= Ptau::kMaxPower, "has a power that is not between 1 and 28");
   in.expect(in.u32() >= power, "has a greater power than its ceremony");
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return power;
 }
 
@@ -60,24 +61,20 @@ Contribution read_contribution(ByteReader& in) {
 }  // namespace
 
 Result<Ptau> read_ptau(std::string_view file) {
-  const auto parsed = BinFile::parse(file, "ptau", 1);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (auto known = parsed->expect_only({1, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15}); !known) {
-    return std::unexpected(known.error());
-  }
-  const auto power = read_power(open_section(*parsed, 1));
-  if (!power) return std::unexpected(power.error());
-  if (!parsed->section(12)) {
+  VCP_TRY_ASSIGN(const auto parsed, BinFile::parse(file, "ptau", 1));
+  VCP_TRY(parsed.expect_only({1, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15}));
+  VCP_TRY_ASSIGN(const auto power, read_power(open_section(parsed, 1)));
+  if (!parsed.section(12)) {
     return fail(Code::invalid,
                 "the file is not prepared for phase 2: see snarkjs powersoftau prepare phase2");
   }
-  const std::uint64_t n = std::uint64_t{1} << *power;
+  const std::uint64_t n = std::uint64_t{1} << power;
   Result<> status;
   const auto points = [&](std::uint32_t id, std::uint64_t count, std::size_t size) {
-    return view_points(*parsed, id, count, size, status);
+    return view_points(parsed, id, count, size, status);
   };
   Ptau tau{};
-  tau.power = *power;
+  tau.power = power;
   tau.powers = points(2, 2 * n - 1, kG1Bytes);
   tau.tau = point_at(points(3, n, kG2Bytes), kG2Bytes, read_g2, 3, status);
   tau.alpha = point_at(points(4, n, kG1Bytes), 0, read_g1, 4, status);
@@ -87,23 +84,22 @@ Result<Ptau> read_ptau(std::string_view file) {
   tau.lagrange2 = points(13, 2 * n - 1, kG2Bytes);
   tau.alpha_lagrange = points(14, 2 * n - 1, kG1Bytes);
   tau.beta_lagrange = points(15, 2 * n - 1, kG1Bytes);
-  if (!status) return std::unexpected(std::move(status.error()));
+  VCP_TRY(status);
   return tau;
 }
 
 Result<Contributions> read_contributions(std::string_view zkey) {
-  const auto parsed = BinFile::parse(zkey, "zkey", 1);
-  if (!parsed) return std::unexpected(parsed.error());
-  ByteReader in = open_section(*parsed, 10);
+  VCP_TRY_ASSIGN(const auto parsed, BinFile::parse(zkey, "zkey", 1));
+  ByteReader in = open_section(parsed, 10);
   Contributions contributions;
   contributions.circuit = in.take(kHashBytes);
   const std::uint32_t count = in.u32();
-  contributions.records = parsed->section(10).value_or("");
+  contributions.records = parsed.section(10).value_or("");
   contributions.records.remove_prefix(contributions.records.size() - in.remaining());
   for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
     contributions.list.push_back(read_contribution(in));
   }
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return contributions;
 }
 

@@ -7,6 +7,7 @@
 
 #include "binfile.hpp"
 #include "elements.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/prover.hpp"
 #include "vcp/zk/setup.hpp"
 
@@ -35,7 +36,7 @@ Result<R1csHeader> read_r1cs_header(ByteReader in) {
   const std::uint64_t named =
       std::uint64_t{1} + circuit.public_outputs + circuit.public_inputs + circuit.private_inputs;
   in.expect(named <= circuit.wires, "has more inputs and outputs than wires");
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return header;
 }
 
@@ -85,7 +86,7 @@ Result<Zkey> read_zkey_header(ByteReader in) {
   key.verifying.gamma = read_g2(in);
   key.delta = read_g1(in);
   key.verifying.delta = read_g2(in);
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return key;
 }
 
@@ -93,7 +94,7 @@ Result<std::vector<G1>> read_ic(ByteReader in, std::size_t count) {
   in.expect(in.remaining() == count * kG1Bytes, "has the wrong number of points");
   std::vector<G1> points(in.failed() ? 0 : count);
   for (G1& point : points) point = read_g1(in);
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return points;
 }
 
@@ -104,34 +105,30 @@ Result<std::string_view> view_coefficients(const BinFile& file) {
   in.expect(in.remaining() == std::uint64_t{count} * Zkey::kCoefficientBytes,
             "has the wrong number of coefficients");
   in.take(in.remaining());
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return section;
 }
 
 }  // namespace
 
 Result<R1cs> read_r1cs(std::string_view file) {
-  const auto parsed = BinFile::parse(file, "r1cs", 1);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (auto plain = refuse_custom_gates(*parsed); !plain) return std::unexpected(plain.error());
-  if (auto known = parsed->expect_only({1, 2, 3, 4, 5}); !known) {
-    return std::unexpected(known.error());
-  }
-  auto header = read_r1cs_header(open_section(*parsed, 1));
-  if (!header) return std::unexpected(std::move(header.error()));
+  VCP_TRY_ASSIGN(const auto parsed, BinFile::parse(file, "r1cs", 1));
+  VCP_TRY(refuse_custom_gates(parsed));
+  VCP_TRY(parsed.expect_only({1, 2, 3, 4, 5}));
+  VCP_TRY_ASSIGN(auto header, read_r1cs_header(open_section(parsed, 1)));
 
-  R1cs& circuit = header->circuit;
-  ByteReader in = open_section(*parsed, 2);
-  for (std::uint32_t i = 0; i < header->constraints && !in.failed(); ++i) {
+  R1cs& circuit = header.circuit;
+  ByteReader in = open_section(parsed, 2);
+  for (std::uint32_t i = 0; i < header.constraints && !in.failed(); ++i) {
     read_row(in, circuit.wires, circuit.a);
     read_row(in, circuit.wires, circuit.b);
     read_row(in, circuit.wires, circuit.c);
   }
-  ByteReader labels = open_section(*parsed, 3);
+  ByteReader labels = open_section(parsed, 3);
   labels.expect(labels.take(labels.remaining()).size() == std::uint64_t{circuit.wires} * 8,
                 "does not have one label for each wire");
   for (const ByteReader& section : {in, labels}) {
-    if (auto whole = section.finish(); !whole) return std::unexpected(std::move(whole.error()));
+    VCP_TRY(section.finish());
   }
   return std::move(circuit);
 }
@@ -149,19 +146,18 @@ std::string to_r1cs(const CircuitSize& size, std::string_view constraints) {
 }
 
 Result<std::string_view> view_wtns(std::string_view file) {
-  const auto parsed = BinFile::parse(file, "wtns", 2);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (auto known = parsed->expect_only({1, 2}); !known) return std::unexpected(known.error());
-  ByteReader header = open_section(*parsed, 1);
+  VCP_TRY_ASSIGN(const auto parsed, BinFile::parse(file, "wtns", 2));
+  VCP_TRY(parsed.expect_only({1, 2}));
+  ByteReader header = open_section(parsed, 1);
   expect_prime(header, ScalarPrime::kModulus);
   const std::uint32_t count = header.u32();
-  if (auto whole = header.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(header.finish());
 
-  ByteReader in = open_section(*parsed, 2);
+  ByteReader in = open_section(parsed, 2);
   in.expect(count > 0 && in.remaining() == std::uint64_t{count} * kNumberBytes,
             "has the wrong number of values");
   const std::string_view values = in.take(in.remaining());
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   for (std::size_t i = 0; i < count; ++i) {
     const auto value = Fr::from_le(values.substr(i * kNumberBytes, kNumberBytes));
     if (!value) return fail(Code::invalid, "section 2 has a number that is not below r");
@@ -179,40 +175,34 @@ std::string to_wtns(std::string_view values) {
 }
 
 Result<std::vector<Fr>> read_wtns(std::string_view file) {
-  const auto values = view_wtns(file);
-  if (!values) return std::unexpected(values.error());
+  VCP_TRY_ASSIGN(const auto values, view_wtns(file));
   std::vector<Fr> witness;
-  for (std::size_t at = 0; at < values->size(); at += kNumberBytes) {
-    witness.push_back(*Fr::from_le(values->substr(at, kNumberBytes)));
+  for (std::size_t at = 0; at < values.size(); at += kNumberBytes) {
+    witness.push_back(*Fr::from_le(values.substr(at, kNumberBytes)));
   }
   return witness;
 }
 
 Result<Zkey> read_zkey(std::string_view file) {
-  const auto parsed = BinFile::parse(file, "zkey", 1);
-  if (!parsed) return std::unexpected(parsed.error());
-  ByteReader protocol = open_section(*parsed, 1);
+  VCP_TRY_ASSIGN(const auto parsed, BinFile::parse(file, "zkey", 1));
+  ByteReader protocol = open_section(parsed, 1);
   protocol.expect(protocol.u32() == 1, "specifies a protocol other than Groth16");
-  if (auto whole = protocol.finish(); !whole) return std::unexpected(std::move(whole.error()));
-  if (auto known = parsed->expect_only({1, 2, 3, 4, 5, 6, 7, 8, 9, 10}); !known) {
-    return std::unexpected(known.error());
-  }
-  auto key = read_zkey_header(open_section(*parsed, 2));
-  if (!key) return key;
-  auto ic = read_ic(open_section(*parsed, 3), key->public_signals + 1);
-  if (!ic) return std::unexpected(std::move(ic.error()));
-  key->verifying.ic = std::move(*ic);
-  const auto coefficients = view_coefficients(*parsed);
-  if (!coefficients) return std::unexpected(coefficients.error());
-  key->coefficients = *coefficients;
+  VCP_TRY(protocol.finish());
+  VCP_TRY(parsed.expect_only({1, 2, 3, 4, 5, 6, 7, 8, 9, 10}));
+  auto key = read_zkey_header(open_section(parsed, 2));
+  VCP_TRY(key);
+  VCP_TRY_ASSIGN(auto ic, read_ic(open_section(parsed, 3), key->public_signals + 1));
+  key->verifying.ic = std::move(ic);
+  VCP_TRY_ASSIGN(const auto coefficients, view_coefficients(parsed));
+  key->coefficients = coefficients;
 
   Result<> status;
-  key->a = view_points(*parsed, 5, key->wires, kG1Bytes, status);
-  key->b1 = view_points(*parsed, 6, key->wires, kG1Bytes, status);
-  key->b2 = view_points(*parsed, 7, key->wires, kG2Bytes, status);
-  key->c = view_points(*parsed, 8, key->wires - key->public_signals - 1, kG1Bytes, status);
-  key->h = view_points(*parsed, 9, key->domain_size, kG1Bytes, status);
-  if (!status) return std::unexpected(std::move(status.error()));
+  key->a = view_points(parsed, 5, key->wires, kG1Bytes, status);
+  key->b1 = view_points(parsed, 6, key->wires, kG1Bytes, status);
+  key->b2 = view_points(parsed, 7, key->wires, kG2Bytes, status);
+  key->c = view_points(parsed, 8, key->wires - key->public_signals - 1, kG1Bytes, status);
+  key->h = view_points(parsed, 9, key->domain_size, kG1Bytes, status);
+  VCP_TRY(status);
   return key;
 }
 

@@ -10,6 +10,7 @@
 #include "findings.hpp"
 #include "snarkjs.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -33,9 +34,8 @@ Circuit make(std::string canonical, Format format, std::variant<PreparedKey, Zkv
 }
 
 Result<Circuit> make_groth16(Format format, const VerifyingKey& key) {
-  auto prepared = prepare(key);
-  if (!prepared) return std::unexpected(std::move(prepared.error()));
-  return make(canonical_head(format) + to_words(key), format, std::move(*prepared));
+  VCP_TRY_ASSIGN(auto prepared, prepare(key));
+  return make(canonical_head(format) + to_words(key), format, std::move(prepared));
 }
 
 /// Validates a program id. RISC Zero's can be any digest, but SP1's is a public signal, so it must
@@ -61,14 +61,14 @@ std::unexpected<Error> at(const std::string& pointer, Error error) {
 
 Result<Circuit> read_snarkjs(const Value& json, const std::string& pointer, Findings& findings) {
   const auto key = read_snarkjs_key(json, pointer, findings);
-  if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
+  VCP_TRY(findings.shapes());
   auto circuit = make_groth16(Format::snarkjs, key.value());
   return circuit ? std::move(circuit) : at(pointer, std::move(circuit.error()));
 }
 
 Result<Circuit> read_binary(Format format, const std::optional<std::string>& bytes,
                             const std::string& pointer, Findings& findings) {
-  if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
+  VCP_TRY(findings.shapes());
   auto key =
       format == Format::gnark ? read_gnark_key(bytes.value()) : read_arkworks_key(bytes.value());
   if (!key) return at(pointer, std::move(key.error()));
@@ -89,7 +89,7 @@ Result<Circuit> read_program(Format zkvm, const std::optional<std::string>& text
                          : "must be a number below r as 64 hexadecimal digits, with or without 0x");
     }
   }
-  if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
+  VCP_TRY(findings.shapes());
   return make_program(zkvm, std::move(id.value()), std::move(verifiers));
 }
 

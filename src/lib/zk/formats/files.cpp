@@ -7,6 +7,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -34,9 +35,8 @@ std::unexpected<Error> in_file(std::string_view file, Error error) {
 
 Result<Circuit> read_circuit_text(std::string_view text, Verifiers verifiers) {
   json::Document document;
-  const auto body = document.parse(text);
-  if (!body) return std::unexpected(body.error());
-  return read_circuit(*body, std::move(verifiers));
+  VCP_TRY_ASSIGN(const auto body, document.parse(text));
+  return read_circuit(body, std::move(verifiers));
 }
 
 std::string key_body(Format format, std::string_view bytes) {
@@ -95,18 +95,16 @@ Result<Presentation> present_receipt(const Circuit& circuit, const ProofFiles& f
                                      std::string_view output) {
   const std::string body = "{\"proof\":" + proof_member(circuit.format(), files.proof) + "}";
   json::Document document;
-  const auto object = document.parse(body);
-  if (!object) return std::unexpected(object.error());
-  return read_presentation(circuit, *object, "", output);
+  VCP_TRY_ASSIGN(const auto object, document.parse(body));
+  return read_presentation(circuit, object, "", output);
 }
 
 /// Verifies a receipt against the raw bytes of the output file. Tools print the output in
 /// hexadecimal, and users often save that text instead. This mistake gets a specific error, so that
 /// it does not look like an invalid receipt.
 Result<Outcome> verify_receipt(const Circuit& circuit, const ProofFiles& files) {
-  const auto presentation = present_receipt(circuit, files, files.statement);
-  if (!presentation) return std::unexpected(presentation.error());
-  Outcome outcome = verify(*presentation);
+  VCP_TRY_ASSIGN(const auto presentation, present_receipt(circuit, files, files.statement));
+  Outcome outcome = verify(presentation);
   std::string converted;
   const std::string_view digits = hex_digits(as_utf8(files.statement, converted));
   if (outcome.valid || digits.empty()) return outcome;
@@ -159,25 +157,21 @@ Presentation present_or_flaw(const Circuit& circuit, const json::Value& item) {
 }  // namespace
 
 Result<std::string> circuit_body(std::string_view key, Verifiers verifiers) {
-  auto file = read_key_file(key, verifiers);
-  if (!file) return std::unexpected(std::move(file.error()));
-  return std::move(file->body);
+  VCP_TRY_ASSIGN(auto file, read_key_file(key, verifiers));
+  return std::move(file.body);
 }
 
 Result<Outcome> verify_files(const ProofFiles& files, Verifiers verifiers) {
-  const auto key = read_key_file(files.key, verifiers);
-  if (!key) return std::unexpected(key.error());
-  const Circuit& circuit = key->circuit;
+  VCP_TRY_ASSIGN(const auto key, read_key_file(files.key, verifiers));
+  const Circuit& circuit = key.circuit;
   if (is_receipt(circuit.format())) return verify_receipt(circuit, files);
-  const auto presentation = present_groth16(circuit, files);
-  if (!presentation) return std::unexpected(presentation.error());
-  return verify(*presentation);
+  VCP_TRY_ASSIGN(const auto presentation, present_groth16(circuit, files));
+  return verify(presentation);
 }
 
 Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string_view batch,
                                                Verifiers verifiers, Random& random) {
-  const auto file = read_key_file(key, verifiers);
-  if (!file) return std::unexpected(file.error());
+  VCP_TRY_ASSIGN(const auto file, read_key_file(key, verifiers));
   json::Document document;
   std::string converted;
   const auto json = document.parse(as_utf8(batch, converted));
@@ -188,7 +182,7 @@ Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string
   std::vector<Presentation> presentations;
   presentations.reserve(proofs->size());
   for (const json::Item& item : *proofs) {
-    presentations.push_back(present_or_flaw(file->circuit, item.value));
+    presentations.push_back(present_or_flaw(file.circuit, item.value));
   }
   return verify_batch(presentations, random);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "binary.hpp"
 #include "points.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -41,7 +42,7 @@ Result<VerifyingKey> read_gnark_key(std::string_view bytes) {
   key.delta = in.g2("delta");
   key.ic = in.g1s(in.u32_be("the count of IC"), "IC");
   expect_no_commitments(in, format);
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return key;
 }
 
@@ -55,7 +56,7 @@ Result<Proof> read_gnark_proof(std::string_view bytes) {
       in.fail("there is a proof of commitments without commitments");
     }
   }
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return proof;
 }
 

@@ -7,6 +7,7 @@
 #include "findings.hpp"
 #include "snarkjs.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/circuit.hpp"
 
 namespace vcp::zk {
@@ -50,7 +51,7 @@ Result<Presentation> read_zkvm(const ZkvmProgram& zkvm, Members& members, Findin
   const std::string_view name = statement_member(zkvm.program.zkvm);
   const auto seal = members.bytes("proof");
   const auto output = known ? std::nullopt : read_output(members, name, findings);
-  if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
+  VCP_TRY(findings.shapes());
   const auto present = [&](std::string_view bytes) {
     return read_receipt(*zkvm.verifiers, zkvm.program, seal.value(), bytes);
   };
@@ -84,7 +85,7 @@ Result<Presentation> read_groth16(const PreparedKey& key, Format format, Members
     presentation.signals =
         read_signals(*signals, members.pointer("public_signals"), key.public_signals(), findings);
   }
-  if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
+  VCP_TRY(findings.shapes());
   presentation.flaw = findings.first_flaw();
   return presentation;
 }
@@ -134,7 +135,7 @@ Result<Presentation> read_presentation(const Circuit& circuit, const Value& obje
                                        std::optional<std::string_view> output) {
   Findings findings;
   Members members(object, pointer, findings);
-  if (auto shapes = findings.shapes(); !shapes) return std::unexpected(std::move(shapes.error()));
+  VCP_TRY(findings.shapes());
   const Circuit::State& state = circuit.state();
   if (const auto* zkvm = std::get_if<ZkvmProgram>(&state.proves)) {
     return read_zkvm(*zkvm, members, findings, output);

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "binary.hpp"
 #include "points.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 
 Result<Proof> read_words_proof(std::string_view bytes) {
   PointReader in(bytes, PointFormat::words);
   const Proof proof{.a = in.g1("A"), .b = in.g2("B"), .c = in.g1("C")};
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return proof;
 }
 
@@ -19,7 +20,7 @@ Result<VerifyingKey> read_words_key(std::string_view bytes) {
                    .delta = in.g2("delta"),
                    .ic = {}};
   key.ic = in.g1s(in.remaining() / g1_size(PointFormat::words), "IC");
-  if (auto whole = in.finish(); !whole) return std::unexpected(std::move(whole.error()));
+  VCP_TRY(in.finish());
   return key;
 }
 

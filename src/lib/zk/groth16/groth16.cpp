@@ -6,6 +6,7 @@
 
 #include "field/adx.hpp"
 #include "field/lanes.hpp"
+#include "vcp/base/try.hpp"
 #include "verifier.hpp"
 
 namespace vcp::zk {
@@ -41,7 +42,7 @@ Result<> check_inputs(const std::vector<G1>& ic) {
   }
   if (ic.front().infinity) return fail(Code::invalid, "IC[0] of the key is infinity");
   for (std::size_t i = 0; i < ic.size(); ++i) {
-    if (auto checked = check_g1("IC[" + std::to_string(i) + "]", ic[i]); !checked) return checked;
+    VCP_TRY(check_g1("IC[" + std::to_string(i) + "]", ic[i]));
   }
   return {};
 }
@@ -62,11 +63,11 @@ Result<> check_forgeable(const VerifyingKey& key) {
 
 Result<> check(const VerifyingKey& key) {
   if (key.alpha.infinity) return fail(Code::invalid, "alpha of the key is infinity");
-  if (auto checked = check_g1("alpha", key.alpha); !checked) return checked;
-  if (auto checked = check_g2("beta", key.beta); !checked) return checked;
-  if (auto checked = check_g2("gamma", key.gamma); !checked) return checked;
-  if (auto checked = check_g2("delta", key.delta); !checked) return checked;
-  if (auto checked = check_forgeable(key); !checked) return checked;
+  VCP_TRY(check_g1("alpha", key.alpha));
+  VCP_TRY(check_g2("beta", key.beta));
+  VCP_TRY(check_g2("gamma", key.gamma));
+  VCP_TRY(check_g2("delta", key.delta));
+  VCP_TRY(check_forgeable(key));
   return check_inputs(key.ic);
 }
 
@@ -97,7 +98,7 @@ std::string_view to_string(Verdict verdict) {
 std::size_t PreparedKey::public_signals() const { return verifier_->public_signals(); }
 
 Result<PreparedKey> prepare(const VerifyingKey& key) {
-  if (auto checked = check(key); !checked) return std::unexpected(std::move(checked.error()));
+  VCP_TRY(check(key));
   return PreparedKey(make_verifier(key));
 }
 

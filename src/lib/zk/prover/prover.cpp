@@ -10,6 +10,7 @@
 #include "field/ratio.hpp"
 #include "key_prover.hpp"
 #include "resources.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/mapped_file.hpp"
 
 namespace vcp::zk {
@@ -72,9 +73,9 @@ std::unique_ptr<const KeyProver> make_key_prover(const Zkey& key) {
 }
 
 Result<> check_key(const Zkey& key, const KeyProver& prover, unsigned threads, Random& random) {
-  if (auto checked = check_pair("beta", key.beta, key.verifying.beta); !checked) return checked;
-  if (auto checked = check_pair("delta", key.delta, key.verifying.delta); !checked) return checked;
-  if (auto checked = check_coefficients(key); !checked) return checked;
+  VCP_TRY(check_pair("beta", key.beta, key.verifying.beta));
+  VCP_TRY(check_pair("delta", key.delta, key.verifying.delta));
+  VCP_TRY(check_coefficients(key));
   return prover.check(threads, random);
 }
 
@@ -93,30 +94,25 @@ Prover::~Prover() = default;
 
 Result<Prover> Prover::open(const fs::path& zkey, const fs::path& checked, unsigned threads,
                             Random& random) {
-  auto file = MappedFile::open(zkey);
-  if (!file) return std::unexpected(std::move(file.error()));
-  const auto owner = std::make_shared<const MappedFile>(std::move(*file));
+  VCP_TRY_ASSIGN(auto file, MappedFile::open(zkey));
+  const auto owner = std::make_shared<const MappedFile>(std::move(file));
   return open(owner->bytes(), owner, checked, threads, random);
 }
 
 Result<Prover> Prover::open(std::string_view zkey, std::shared_ptr<const void> owner,
                             const fs::path& checked, unsigned threads, Random& random) {
   return with_resources([&]() -> Result<Prover> {
-    auto key = read_zkey(zkey);
-    if (!key) return std::unexpected(std::move(key.error()));
-    auto verifier = prepare(key->verifying);
-    if (!verifier) return std::unexpected(std::move(verifier.error()));
-    auto prover = make_key_prover(*key);
+    VCP_TRY_ASSIGN(auto key, read_zkey(zkey));
+    VCP_TRY_ASSIGN(auto verifier, prepare(key.verifying));
+    auto prover = make_key_prover(key);
     const Digest digest = sha256(zkey);
     const Marker marker(checked, digest);
     if (!marker.exists()) {
-      if (auto good = check_key(*key, *prover, threads, random); !good) {
-        return std::unexpected(std::move(good.error()));
-      }
+      VCP_TRY(check_key(key, *prover, threads, random));
       marker.set();
     }
-    return Prover(std::make_unique<const State>(std::move(owner), digest, std::move(*key),
-                                                std::move(*verifier), std::move(prover)));
+    return Prover(std::make_unique<const State>(std::move(owner), digest, std::move(key),
+                                                std::move(verifier), std::move(prover)));
   });
 }
 
@@ -141,20 +137,19 @@ std::uint64_t Prover::witness_bytes() const {
 Result<Proven> Prover::prove(std::string_view wtns, unsigned threads, Random& random,
                              const std::stop_token& stop) const {
   return with_resources([&]() -> Result<Proven> {
-    const auto witness = view_wtns(wtns);
-    if (!witness) return std::unexpected(witness.error());
-    if (witness->size() / kScalarBytes != state_->key.wires) {
+    VCP_TRY_ASSIGN(const auto witness, view_wtns(wtns));
+    if (witness.size() / kScalarBytes != state_->key.wires) {
       return fail(Code::invalid, "the witness is for another circuit: it has " +
-                                     std::to_string(witness->size() / kScalarBytes) +
+                                     std::to_string(witness.size() / kScalarBytes) +
                                      " values, but the key expects " +
                                      std::to_string(state_->key.wires));
     }
     Blinding blinding;
     blinding.r = random_scalar(random);
     blinding.s = random_scalar(random);
-    Proven proven{.proof = state_->prover->prove(*witness, blinding, threads, stop), .signals = {}};
+    Proven proven{.proof = state_->prover->prove(witness, blinding, threads, stop), .signals = {}};
     for (std::size_t i = 1; i <= state_->key.public_signals; ++i) {
-      proven.signals.push_back(*Fr::from_le(witness->substr(i * kScalarBytes, kScalarBytes)));
+      proven.signals.push_back(*Fr::from_le(witness.substr(i * kScalarBytes, kScalarBytes)));
     }
     if (verify(state_->verifier, proven.proof, proven.signals) != Verdict::valid) {
       return fail(Code::invalid, "the witness does not satisfy the circuit");

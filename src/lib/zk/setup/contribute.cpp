@@ -9,6 +9,7 @@
 #include "prover/resources.hpp"
 #include "transcript.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/setup.hpp"
 
 namespace vcp::zk {
@@ -101,16 +102,14 @@ Result<NewKey> contribute(Zkey key, const Contributions& before, std::string_vie
   if (!in_subgroup(key.verifying.delta)) {
     return fail(Code::invalid, "delta of the key is outside the subgroup of order r");
   }
-  auto checked = check_key(key, *make_key_prover(key), threads, random);
-  if (!checked) return std::unexpected(std::move(checked.error()));
-  const auto transcript = check_contributions(before, key.delta);
-  if (!transcript) return std::unexpected(transcript.error());
+  VCP_TRY(check_key(key, *make_key_prover(key), threads, random));
+  VCP_TRY_ASSIGN(const auto transcript, check_contributions(before, key.delta));
 
   const Secret secret(random);
-  const Contribution mine = prove_knowledge(secret.x, key.delta, *transcript, random);
+  const Contribution mine = prove_knowledge(secret.x, key.delta, transcript, random);
   key.delta = mine.delta;
   key.verifying.delta = secret.x * key.verifying.delta;
-  if (auto safe = prepare(key.verifying); !safe) return std::unexpected(std::move(safe.error()));
+  VCP_TRY(prepare(key.verifying));
   const auto arithmetic = make_setup_arithmetic();
   const std::string c = arithmetic->multiples(secret.inverse, key.c, threads);
   const std::string h = arithmetic->multiples(secret.inverse, key.h, threads);
@@ -133,11 +132,9 @@ Result<NewKey> contribute(std::string_view zkey, std::string_view name, unsigned
                                    std::to_string(kMaxContributorNameBytes) + " bytes of UTF-8");
   }
   return with_resources([&]() -> Result<NewKey> {
-    auto key = read_zkey(zkey);
-    if (!key) return std::unexpected(std::move(key.error()));
-    const auto before = read_contributions(zkey);
-    if (!before) return std::unexpected(before.error());
-    return contribute(std::move(*key), *before, name, threads, random);
+    VCP_TRY_ASSIGN(auto key, read_zkey(zkey));
+    VCP_TRY_ASSIGN(const auto before, read_contributions(zkey));
+    return contribute(std::move(key), before, name, threads, random);
   });
 }
 

@@ -2,6 +2,7 @@
 #include "field/pairing.hpp"
 #include "formats/circom.hpp"
 #include "formats/snarkjs.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/setup.hpp"
 
 namespace vcp::zk {
@@ -22,10 +23,9 @@ std::array<Fp2, 6> pairing(const G1& p, const G2& q) {
 }  // namespace
 
 Result<std::string> export_key(std::string_view zkey) {
-  const auto key = read_zkey(zkey);
-  if (!key) return std::unexpected(key.error());
-  const VerifyingKey& verifying = key->verifying;
-  if (auto safe = prepare(verifying); !safe) return std::unexpected(std::move(safe.error()));
+  VCP_TRY_ASSIGN(const auto key, read_zkey(zkey));
+  const VerifyingKey& verifying = key.verifying;
+  VCP_TRY(prepare(verifying));
   return to_snarkjs_json(verifying, pairing(verifying.alpha, verifying.beta));
 }
 

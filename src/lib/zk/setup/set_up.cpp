@@ -9,6 +9,7 @@
 #include "prover/resources.hpp"
 #include "transcript.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/zk/setup.hpp"
 
 namespace vcp::zk {
@@ -35,10 +36,10 @@ Result<> check_secret(const std::string& name, const G1& point) {
 Result<> check_secrets(const Ptau& tau) {
   ByteReader powers(tau.powers.substr(kG1Bytes, kG1Bytes), "section 2");
   const G1 first = read_g1(powers);
-  if (auto read = powers.finish(); !read) return read;
+  VCP_TRY(powers.finish());
   for (const auto& [name, point] :
        {std::pair("tau", first), std::pair("alpha", tau.alpha), std::pair("beta", tau.beta)}) {
-    if (auto checked = check_secret(name, point); !checked) return checked;
+    VCP_TRY(check_secret(name, point));
   }
   if (!in_subgroup(tau.tau) || !in_subgroup(tau.beta2)) {
     return fail(Code::invalid, "tau or beta is outside the subgroup of order r");
@@ -199,15 +200,14 @@ Result<NewKey> set_up_circuit(R1cs circuit, std::string_view ptau, unsigned thre
   if (n > kMaxDomain) {
     return fail(Code::invalid, "the circuit has 2^27 or more constraints and public signals");
   }
-  const auto tau = read_powers_for(n, ptau);
-  if (!tau) return std::unexpected(tau.error());
+  VCP_TRY_ASSIGN(const auto tau, read_powers_for(n, ptau));
   add_public_rows(circuit, public_signals);
   const auto arithmetic = make_setup_arithmetic();
-  const std::string vanishing = vanishing_powers(*arithmetic, tau->powers, n);
-  Result<> good = check_secrets(*tau);
-  if (good) good = arithmetic->check(*tau, n, threads, random);
+  const std::string vanishing = vanishing_powers(*arithmetic, tau.powers, n);
+  Result<> good = check_secrets(tau);
+  if (good) good = arithmetic->check(tau, n, threads, random);
   if (!good) return fail(good.error().code, "the powers of tau: " + good.error().message);
-  return make_key(circuit, *tau, n, vanishing, *arithmetic, threads);
+  return make_key(circuit, tau, n, vanishing, *arithmetic, threads);
 }
 
 }  // namespace

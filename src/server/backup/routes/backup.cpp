@@ -6,6 +6,7 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -19,14 +20,11 @@ constexpr std::chrono::minutes kMaxPartTime{1};
 
 Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
   while (true) {
-    const auto part = co_await api.services.backups.read(backup);
-    if (!part) co_return std::unexpected(part.error());
-    if (part->empty()) co_return Result<>{};
-    const Result<> authorized = check_token(api, exchange.request().principal);
-    if (!authorized) co_return authorized;
+    VCP_CO_TRY_ASSIGN(const auto part, co_await api.services.backups.read(backup));
+    if (part.empty()) co_return Result<>{};
+    VCP_CO_TRY(check_token(api, exchange.request().principal));
     const auto start = std::chrono::steady_clock::now();
-    const Result<> written = co_await exchange.write(*part);
-    if (!written) co_return written;
+    VCP_CO_TRY(co_await exchange.write(part));
     if (std::chrono::steady_clock::now() - start > kMaxPartTime) {
       co_return fail(Code::timed_out, "the client reads too slowly");
     }

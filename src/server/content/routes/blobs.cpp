@@ -6,6 +6,7 @@
 #include "rest/openapi_schemas.hpp"
 #include "rest/routes.hpp"
 #include "retention/deletion.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -54,17 +55,15 @@ struct Readable {
 /// that one of its leases needs.
 Async<Result<Readable>> find_readable_blob(State& api, const http::Request& request) {
   if (request.principal.role != Role::node) {
-    const auto blob = find_in_path(api.views().blobs, request, "blob");
-    if (!blob) co_return std::unexpected(blob.error());
-    co_return Readable{.digest = (*blob)->digest,
-                       .size = (*blob)->size,
-                       .headers = {last_modified((*blob)->created_at)}};
+    VCP_CO_TRY_ASSIGN(const auto blob, find_in_path(api.views().blobs, request, "blob"));
+    co_return Readable{
+        .digest = blob->digest, .size = blob->size, .headers = {last_modified(blob->created_at)}};
   }
   const auto digest = Digest::parse(request.param("id"));
   if (!digest) co_return not_found("blob");
-  const auto held = co_await holds_lease_for(api, request.principal.subject, *digest);
-  if (!held) co_return std::unexpected(held.error());
-  if (!*held) co_return not_found("blob");
+  VCP_CO_TRY_ASSIGN(const auto held,
+                    co_await holds_lease_for(api, request.principal.subject, *digest));
+  if (!held) co_return not_found("blob");
   const auto size = api.coordinator().contents().files().size(*digest);
   if (!size) co_return std::unexpected(unreadable(size.error()));
   co_return Readable{.digest = *digest, .size = *size};
@@ -72,15 +71,14 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
 
 Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
   CheckPart anything = [](std::string_view) { return Result<>(); };
-  const auto received = co_await receive_content(api, exchange, exchange.request().principal.owner,
-                                                 std::move(anything));
-  if (!received) co_return std::unexpected(received.error());
-  const Digest& digest = received->pin.digest();
-  const auto idempotency_key = idempotency_key_of(exchange.request(), digest);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto received,
+                    co_await receive_content(api, exchange, exchange.request().principal.owner,
+                                             std::move(anything)));
+  const Digest& digest = received.pin.digest();
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(exchange.request(), digest));
   Blob blob{.digest = digest,
             .owner = exchange.request().principal.owner,
-            .size = received->size,
+            .size = received.size,
             .created_at = api.now()};
   Coordinator::Command<Coordinator::Render> record =
       [blob = std::move(blob)](
@@ -92,8 +90,7 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
     if (known) {
       transaction.renew_blob(blob);
     } else {
-      const Result<> may = transaction.views.may_store(blob.owner, {blob.digest, blob.size}, 1);
-      if (!may) return std::unexpected(may.error());
+      VCP_TRY(transaction.views.may_store(blob.owner, {blob.digest, blob.size}, 1));
       transaction.put_blob(std::move(blob));
     }
     return [answer = std::move(answer)] { return answer; };
@@ -101,7 +98,7 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
   const http::Principal& who = exchange.request().principal;
   Coordinator::Creation creation{
       .token = token_of(who),
-      .idempotency_key = *idempotency_key,
+      .idempotency_key = idempotency_key,
       .command = std::move(record),
       .still_exists = exists_in_catalog(&server::Views::blobs, who.owner)};
   co_return co_await api.coordinator().create(std::move(creation));
@@ -124,10 +121,9 @@ Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) 
   if (request.principal.role == Role::reader) {
     co_return fail(Code::forbidden, "a reader cannot renew a blob");
   }
-  const auto found = find_blob_of(api, request, request.principal.owner);
-  if (!found) co_return found;
+  VCP_CO_TRY_ASSIGN(const auto found, find_blob_of(api, request, request.principal.owner));
   Coordinator::Command<BlobPtr> renew =
-      [blob = *found](Coordinator::Transaction& transaction) -> Result<BlobPtr> {
+      [blob = found](Coordinator::Transaction& transaction) -> Result<BlobPtr> {
     if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
     transaction.renew_blob(*blob);
     return blob;
@@ -162,15 +158,12 @@ Async<void> post_blob(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> get_blob(State& api, http::Request& request) {
-  const auto query = Query::parse_if_named(request, "renew");
-  if (!query) co_return std::unexpected(query.error());
-  const auto renew = query->flag("renew");
-  if (!renew) co_return std::unexpected(renew.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "renew"));
+  VCP_CO_TRY_ASSIGN(const auto renew, query.flag("renew"));
   auto blob = find_in_path(api.views().blobs, request, "blob");
-  if (*renew) blob = co_await renew_own_blob(api, request);
-  if (!blob) co_return std::unexpected(blob.error());
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  if (renew) blob = co_await renew_own_blob(api, request);
+  VCP_CO_TRY(blob);
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
   http::Response response = json_response(render(**blob));
   response.headers.push_back(last_modified((*blob)->created_at));
   co_return response;
@@ -187,12 +180,11 @@ Async<void> get_blob_content(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> delete_blob(State& api, http::Request& request) {
-  const auto query = Query::parse_if_named(request, "owner");
-  if (!query) co_return std::unexpected(query.error());
-  const auto owner = query->find("owner");
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "owner"));
+  const auto owner = query.find("owner");
   const auto blob =
       owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
-  if (!blob) co_return std::unexpected(blob.error());
+  VCP_CO_TRY(blob);
   Coordinator::Command<bool> erase =
       [blob = *blob](Coordinator::Transaction& transaction) -> Result<bool> {
     if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
@@ -202,8 +194,7 @@ Async<Handled> delete_blob(State& api, http::Request& request) {
     transaction.erase_blob(*blob);
     return true;
   };
-  const auto erased = co_await api.coordinator().apply(std::move(erase));
-  if (!erased) co_return std::unexpected(erased.error());
+  VCP_CO_TRY(co_await api.coordinator().apply(std::move(erase)));
   co_return no_content();
 }
 

@@ -6,6 +6,7 @@
 #include "rest/responses.hpp"
 #include "vcp/base/http_date.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/http/conditions.hpp"
 
 namespace vcp::rest {
@@ -32,9 +33,8 @@ Result<std::string> open_content(const store::ContentStore& files, const StoredB
     if (bytes && sha256(*bytes) != wanted.sha256) return damaged(wanted.content);
     return bytes;
   }
-  const auto present = files.size(wanted.content);
-  if (!present) return std::unexpected(present.error());
-  if (*present < wanted.offset + wanted.size) return damaged(wanted.content);
+  VCP_TRY_ASSIGN(const auto present, files.size(wanted.content));
+  if (present < wanted.offset + wanted.size) return damaged(wanted.content);
   return std::string();
 }
 
@@ -73,15 +73,14 @@ bool wants_range(const http::Request& request, const Response& head) {
 Result<http::ByteRange> choose_range(const http::Request& request, std::uint64_t size,
                                      Response& head) {
   if (!wants_range(request, head)) return http::ByteRange{.offset = 0, .length = size};
-  const auto range = http::parse_range(request.header("Range"), size);
-  if (!range) return std::unexpected(range.error());
-  if (!*range) return http::ByteRange{.offset = 0, .length = size};
-  const auto [offset, length] = **range;
+  VCP_TRY_ASSIGN(const auto range, http::parse_range(request.header("Range"), size));
+  if (!range) return http::ByteRange{.offset = 0, .length = size};
+  const auto [offset, length] = *range;
   head.status = 206;
   head.headers.emplace_back("Content-Range", "bytes " + std::to_string(offset) + "-" +
                                                  std::to_string(offset + length - 1) + "/" +
                                                  std::to_string(size));
-  return **range;
+  return *range;
 }
 
 Async<void> refuse_range(Exchange& exchange, std::uint64_t size) {
@@ -184,7 +183,7 @@ Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, Con
 }
 
 Result<> check_storage(State& api, const std::string& owner, std::string_view bytes) {
-  if (const Result<> room = api.coordinator().has_room(bytes.size()); !room) return room;
+  VCP_TRY(api.coordinator().has_room(bytes.size()));
   const Result<> may = api.views().may_store(owner, bytes.size());
   // Stored content does not count twice, but hashing is only worthwhile if the size check failed.
   if (may || bytes.empty()) return may;
@@ -198,32 +197,25 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
     return api.coordinator().contents().create();
   };
   auto writer = co_await pool.run(std::move(open));
-  if (!writer) co_return std::unexpected(writer.error());
+  VCP_CO_TRY(writer);
   while (true) {
-    const auto part = co_await exchange.read();
-    if (!part) co_return std::unexpected(part.error());
-    const Result<> authorized = check_token(api, exchange.request().principal);
-    if (!authorized) co_return std::unexpected(authorized.error());
+    VCP_CO_TRY_ASSIGN(const auto part, co_await exchange.read());
+    VCP_CO_TRY(check_token(api, exchange.request().principal));
     // Checking and writing a part only touch memory, so they are not worth a trip to the pool.
-    if (const Result<> fine = check(*part); !fine) co_return std::unexpected(fine.error());
-    if (part->empty()) break;
+    VCP_CO_TRY(check(part));
+    if (part.empty()) break;
     // Earlier parts have already been deducted from the free space.
-    const Result<> room = api.coordinator().has_room(part->size());
-    if (!room) co_return std::unexpected(room.error());
-    const Result<> may = api.views().may_receive(owner, writer->size() + part->size());
-    if (!may) co_return std::unexpected(may.error());
-    const Result<> appended = writer->append(*part);
-    if (!appended) co_return std::unexpected(appended.error());
+    VCP_CO_TRY(api.coordinator().has_room(part.size()));
+    VCP_CO_TRY(api.views().may_receive(owner, writer->size() + part.size()));
+    VCP_CO_TRY(writer->append(part));
   }
   const std::uint64_t size = writer->size();
   std::move_only_function<Result<server::Contents::Pin>()> finish = [&api, &writer] {
     return api.coordinator().contents().finish(std::move(*writer));
   };
-  auto pin = co_await pool.run(std::move(finish));
-  if (!pin) co_return std::unexpected(pin.error());
-  const Result<> fits = api.views().may_store(owner, server::StoredFile{pin->digest(), size});
-  if (!fits) co_return std::unexpected(fits.error());
-  co_return ReceivedContent{.pin = std::move(*pin), .size = size};
+  VCP_CO_TRY_ASSIGN(auto pin, co_await pool.run(std::move(finish)));
+  VCP_CO_TRY(api.views().may_store(owner, server::StoredFile{pin.digest(), size}));
+  co_return ReceivedContent{.pin = std::move(pin), .size = size};
 }
 
 Async<void> send_problem(Exchange& exchange, Error error) {

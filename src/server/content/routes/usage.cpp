@@ -4,6 +4,7 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -46,13 +47,10 @@ std::vector<Schema> usage_schemas() {
 }
 
 Async<Handled> list_usage(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   const Usage::ByOwner all = visible_usage(api, request.principal);
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
 
   std::string items;
   std::optional<std::string> next;
@@ -60,9 +58,9 @@ Async<Handled> list_usage(State& api, http::Request& request) {
   std::size_t count = 0;
   json::Writer writer(items);
   writer.begin_array();
-  for (auto at = asked->cursor ? all.upper_bound(*asked->cursor) : all.begin(); at != all.end();
+  for (auto at = asked.cursor ? all.upper_bound(*asked.cursor) : all.begin(); at != all.end();
        ++at) {
-    if (count++ == asked->limit) {
+    if (count++ == asked.limit) {
       next = last;
       break;
     }

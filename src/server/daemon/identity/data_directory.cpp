@@ -9,6 +9,7 @@
 #include "log_keys.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -19,9 +20,8 @@ constexpr std::string_view kLabelFile = "mesh";
 
 Result<Label> read_label(const fs::path& directory) {
   const fs::path file = directory / kLabelFile;
-  const auto text = read_short_file(file);
-  if (!text) return std::unexpected(text.error());
-  Result<Label> label = parse_label(text->value_or(""));
+  VCP_TRY_ASSIGN(const auto text, read_short_file(file));
+  Result<Label> label = parse_label(text.value_or(""));
   if (label) return label;
   return fail(Code::corrupt,
               file.string() + ": " + label.error().message +
@@ -39,12 +39,10 @@ Result<> label_part(const fs::path& directory, const MeshId& mesh, MeshId& curre
 
 /// Appends in place, which preserves the file's owner and mode, and works if it is a mount point.
 Result<> append_line(const fs::path& path, const std::string& line) {
-  const auto text = read_short_file(path);
-  if (!text) return std::unexpected(text.error());
-  Result<File> file = File::open(path, O_WRONLY | O_APPEND | O_NOFOLLOW);
-  if (!file) return std::unexpected(file.error());
-  const Result<> written = file->write(text->value_or("").ends_with('\n') ? line : '\n' + line);
-  return written ? file->sync() : written;
+  VCP_TRY_ASSIGN(const auto text, read_short_file(path));
+  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_APPEND | O_NOFOLLOW));
+  const Result<> written = file.write(text.value_or("").ends_with('\n') ? line : '\n' + line);
+  return written ? file.sync() : written;
 }
 
 }  // namespace
@@ -53,11 +51,10 @@ Result<std::optional<std::string>> read_short_file(const fs::path& file) {
   constexpr std::size_t kMaxBytes = std::size_t{64} << 10;
   const Result<File> opened = File::open(file, O_RDONLY);
   if (!opened && opened.error().code == Code::not_found) return std::nullopt;
-  if (!opened) return std::unexpected(opened.error());
-  Result<std::string> text = opened->read_at(0, kMaxBytes + 1);
-  if (!text) return std::unexpected(text.error());
-  if (text->size() > kMaxBytes) return fail(Code::too_large, file.string() + " is too large");
-  return std::move(*text);
+  VCP_TRY(opened);
+  VCP_TRY_ASSIGN(std::string text, opened->read_at(0, kMaxBytes + 1));
+  if (text.size() > kMaxBytes) return fail(Code::too_large, file.string() + " is too large");
+  return text;
 }
 
 Result<DataDirectory> DataDirectory::read(const fs::path& path) {
@@ -71,7 +68,7 @@ Result<DataDirectory> DataDirectory::read(const fs::path& path) {
   found.label = *own;
   found.store_mesh = of_store->mesh;
   found.content_mesh = of_content->mesh;
-  if (const Result<> read = found.read_keys(); !read) return std::unexpected(read.error());
+  VCP_TRY(found.read_keys());
 
   // Errors can be ignored: reading the labels has shown that these directories are accessible.
   std::error_code ignored;
@@ -130,9 +127,8 @@ Result<> DataDirectory::label_all(const MeshId& id, StoreLocation place) {
 }
 
 Result<> DataDirectory::read_keys() {
-  const auto read = read_short_file(keys());
-  if (!read) return std::unexpected(read.error());
-  const std::optional<std::string>& text = *read;
+  VCP_TRY_ASSIGN(const auto read, read_short_file(keys()));
+  const std::optional<std::string>& text = read;
   Result<KeyFile> file = text ? parse_key_file(*text) : KeyFile();
   if (!file) return fail(Code::malformed, keys().string() + ": " + file.error().message);
   key_file = std::move(*file);
@@ -142,13 +138,11 @@ Result<> DataDirectory::read_keys() {
 Result<> DataDirectory::add_key(const std::string& name, Random& random) {
   std::string key_name = name.empty() ? random_log_name(random) : name;
   if (!key_file.keys.empty()) key_name = key_file.keys.front().verifier().name;
-  const auto key = log::SignerKey::generate(std::move(key_name), random);
-  if (!key) return std::unexpected(key.error());
-  const auto before = read_short_file(keys());
-  if (!before) return std::unexpected(before.error());
-  std::string text = before->value_or("");
+  VCP_TRY_ASSIGN(const auto key, log::SignerKey::generate(std::move(key_name), random));
+  VCP_TRY_ASSIGN(const auto before, read_short_file(keys()));
+  std::string text = before.value_or("");
   if (!text.empty() && !text.ends_with('\n')) text += '\n';
-  const Result<> written = replace_file(keys(), text + key->to_string() + '\n');
+  const Result<> written = replace_file(keys(), text + key.to_string() + '\n');
   return written ? read_keys() : written;
 }
 

@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::daemon {
 namespace {
 
@@ -96,12 +98,11 @@ Result<KeyFile> parse_key_file(std::string_view text) {
       file.mesh = std::move(*mesh);
     }
     if (line.starts_with('#')) continue;
-    auto key = log::SignerKey::parse(line);
-    if (!key) return std::unexpected(std::move(key.error()));
-    if (!file.keys.empty() && key->verifier().name != file.keys.front().verifier().name) {
+    VCP_TRY_ASSIGN(auto key, log::SignerKey::parse(line));
+    if (!file.keys.empty() && key.verifier().name != file.keys.front().verifier().name) {
       return fail(Code::malformed, "all keys of a log must have the same name");
     }
-    file.keys.push_back(std::move(*key));
+    file.keys.push_back(std::move(key));
   }
   if (file.keys.empty()) return fail(Code::malformed, "it contains no key");
   return file;
@@ -144,9 +145,8 @@ std::string to_text(const Progress& progress) {
 }
 
 Result<Progress> parse_progress(std::string_view text) {
-  auto checkpoint = log::parse_checkpoint(text);
-  if (!checkpoint) return std::unexpected(std::move(checkpoint.error()));
-  Progress progress{.checkpoint = std::move(*checkpoint)};
+  VCP_TRY_ASSIGN(auto checkpoint, log::parse_checkpoint(text));
+  Progress progress{.checkpoint = std::move(checkpoint)};
   for (const std::string_view line : nonempty_lines(text)) {
     progress.commit = commit_in(line).value_or(progress.commit);
     if (line.starts_with(kEndWord))

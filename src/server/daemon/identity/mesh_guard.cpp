@@ -13,6 +13,7 @@
 #include "set_aside.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/rocksdb.hpp"
 
 namespace vcp::daemon {
@@ -61,26 +62,21 @@ MeshGuard::MeshGuard(Options options, DataDirectory directory)
       progress_(directory_.progress()) {}
 
 Result<std::unique_ptr<MeshGuard>> MeshGuard::create(Options options) {
-  Result<DataDirectory> directory = DataDirectory::read(options.data_dir);
-  if (!directory) return std::unexpected(directory.error());
-  if (const Result<> whole = check_parts(*directory); !whole) return std::unexpected(whole.error());
-  std::unique_ptr<MeshGuard> guard(new MeshGuard(std::move(options), std::move(*directory)));
-  if (const Result<> loaded = guard->progress_.load(); !loaded) {
-    return std::unexpected(loaded.error());
-  }
+  VCP_TRY_ASSIGN(DataDirectory directory, DataDirectory::read(options.data_dir));
+  VCP_TRY(check_parts(directory));
+  std::unique_ptr<MeshGuard> guard(new MeshGuard(std::move(options), std::move(directory)));
+  VCP_TRY(guard->progress_.load());
   return guard;
 }
 
 Result<std::unique_ptr<store::Backend>> MeshGuard::open_local() {
-  if (const Result<> fits = check_local_store(directory_, options_.accept_data_loss); !fits) {
-    return std::unexpected(fits.error());
-  }
+  VCP_TRY(check_local_store(directory_, options_.accept_data_loss));
   auto records =
       store::open_rocksdb(directory_.store(), {.accept_data_loss = options_.accept_data_loss});
   // Reload the file: another process may have updated it until the store was locked.
   Result<> fits = records ? progress_.load() : Result<>();
   if (records && fits) fits = check_old_replica(**records);
-  if (!fits) return std::unexpected(fits.error());
+  VCP_TRY(fits);
   return records;
 }
 
@@ -92,27 +88,24 @@ Result<> MeshGuard::check_old_replica(const store::Backend& records) const {
   if (!replica && replica.error().code == Code::conflict) return std::unexpected(replica.error());
   const std::optional<Progress> seen = replica ? progress_of(**replica) : std::nullopt;
   if (!seen) return {};
-  const Result<StoredMesh> stored = StoredMesh::read(records);
-  if (!stored) return std::unexpected(stored.error());
-  const auto loss = find_loss(records, *stored, seen->checkpoint.origin, *seen);
-  if (!loss) return std::unexpected(loss.error());
-  if (loss->has_value()) return stale_store(directory_);
+  VCP_TRY_ASSIGN(const StoredMesh stored, StoredMesh::read(records));
+  VCP_TRY_ASSIGN(const auto loss, find_loss(records, stored, seen->checkpoint.origin, *seen));
+  if (loss.has_value()) return stale_store(directory_);
   return {};
 }
 
 Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::string& url,
                                                                    const std::stop_token& stop) {
-  const auto summary = store::SharedStore::inspect(url, stop);
-  if (!summary) return std::unexpected(summary.error());
-  if (!summary->is_complete) return incomplete_mesh(directory_);
-  note_ = parse_shared_note(summary->note);
-  Result<> fits = check_database(directory_, note_, summary->is_empty);
+  VCP_TRY_ASSIGN(const auto summary, store::SharedStore::inspect(url, stop));
+  if (!summary.is_complete) return incomplete_mesh(directory_);
+  note_ = parse_shared_note(summary.note);
+  Result<> fits = check_database(directory_, note_, summary.is_empty);
   if (fits) fits = check_note_keys();
   // The label lets later starts distinguish a new replica from one written by release 0.2.0.
   if (fits && !directory_.belongs_to_a_mesh()) {
     fits = directory_.set_label({.place = StoreLocation::database});
   }
-  if (!fits) return std::unexpected(fits.error());
+  VCP_TRY(fits);
   if (directory_.has_store) {
     spdlog::warn("{} holds records that are not used, because the mesh is in the database",
                  directory_.store().string());
@@ -125,7 +118,7 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
        .caught_up = [this] { return wait_if_failed(follow()); },
        .set_aside = [this] { return set_replica_aside(); }},
       random_, stop);
-  if (!shared) return shared;
+  VCP_TRY(shared);
   shared_ = shared->get();
   // Release 0.2.0 kept no checkpoint file, but its replica shows how far the log had grown.
   if (!progress_.seen() && shared_->position() > 0) {
@@ -160,7 +153,7 @@ Result<> MeshGuard::check_note_keys() const {
 /// Rereads the key file each time, so that a standby picks up a new key as soon as it is copied.
 Result<> MeshGuard::read_note(std::string_view text) {
   const MeshId labelled = directory_.key_file.mesh;
-  if (Result<> read = directory_.read_keys(); !read) return read;
+  VCP_TRY(directory_.read_keys());
   if (directory_.key_file.mesh.empty() && labelled == directory_.label.mesh) {
     directory_.key_file.mesh = labelled;  // Don't retry labelling a read-only file.
   }
@@ -210,17 +203,14 @@ Result<std::filesystem::path> MeshGuard::set_replica_aside() {
   const std::optional<Progress>& seen = progress_.seen();
   if (seen && !note_.keys.empty() && note_.keys.front().name == seen->checkpoint.origin &&
       note_.commit < seen->commit) {
-    if (const Result<> asked = ask_to_end(seen->checkpoint.origin); !asked) {
-      return std::unexpected(asked.error());
-    }
+    VCP_TRY(ask_to_end(seen->checkpoint.origin));
     spdlog::error(
         "the database has lost commits: this coordinator has seen commit {} and {} receipts in the "
         "log {}. The next leader will begin a new log",
         seen->commit, seen->checkpoint.tree.size, seen->checkpoint.origin);
   }
-  const Result<std::filesystem::path> target = set_aside();
-  if (!target) return target;
-  std::filesystem::path place = place_for_replica(directory_, *target);
+  VCP_TRY_ASSIGN(const std::filesystem::path target, set_aside());
+  std::filesystem::path place = place_for_replica(directory_, target);
   spdlog::warn(
       "this coordinator's copy of the records does not match the database, and is kept in {}",
       place.string());
@@ -233,24 +223,22 @@ Result<> MeshGuard::follow() {
   const store::SharedStore& shared = *shared_;
   if (note_.keys.empty() || followed_ == shared.position()) return {};
   const store::Backend& records = shared.copy();
-  const Result<StoredMesh> stored = StoredMesh::read(records);
-  if (!stored) return std::unexpected(stored.error());
-  if (Result<> fits = check_records(directory_, *stored, progress_.seen()); !fits) return fits;
-  if (!stored->mesh.empty()) {
+  VCP_TRY_ASSIGN(const StoredMesh stored, StoredMesh::read(records));
+  VCP_TRY(check_records(directory_, stored, progress_.seen()));
+  if (!stored.mesh.empty()) {
     Result<> labelled = check_content(records, StoreLocation::database);
-    if (labelled) labelled = directory_.label_all(stored->mesh, StoreLocation::database);
-    if (!labelled) return labelled;
+    if (labelled) labelled = directory_.label_all(stored.mesh, StoreLocation::database);
+    VCP_TRY(labelled);
   }
-  const std::string& name = stored->log_name.empty() ? note_.keys.front().name : stored->log_name;
-  const auto compared = compare(records, *stored, name);
-  if (!compared) return std::unexpected(compared.error());
-  if (const std::optional<Loss>& loss = *compared) {
+  const std::string& name = stored.log_name.empty() ? note_.keys.front().name : stored.log_name;
+  VCP_TRY_ASSIGN(const auto compared, compare(records, stored, name));
+  if (const std::optional<Loss>& loss = compared) {
     if (std::exchange(reported_log_, name) != name) {
       spdlog::error("{}. The next leader will begin a new log", loss->description);
     }
     return ask_to_end(name);
   }
-  progress_.try_to_remember(stored->progress(name, progress_.seen()));
+  progress_.try_to_remember(stored.progress(name, progress_.seen()));
   is_set_aside_ = false;
   reported_log_.clear();
   followed_ = shared.position();
@@ -263,40 +251,36 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
                                                      store::SharedStore::Leadership* lead) {
   const StoreLocation place = lead != nullptr ? StoreLocation::database : StoreLocation::directory;
   followed_.reset();
-  const Result<StoredMesh> stored = StoredMesh::read(records);
-  if (!stored) return std::unexpected(stored.error());
-  Result<> done = check_records(directory_, *stored, progress_.seen());
+  VCP_TRY_ASSIGN(const StoredMesh stored, StoredMesh::read(records));
+  Result<> done = check_records(directory_, stored, progress_.seen());
   if (done) done = check_content(records, place);
-  if (!done) return std::unexpected(done.error());
-  const Result<std::string> old_name = name_log(*stored);
-  if (!old_name) return std::unexpected(old_name.error());
-  auto compared = compare(records, *stored, *old_name);
-  if (!compared) return std::unexpected(compared.error());
-  const std::optional<Loss> loss = *compared ? *compared : other_reason_to_end(*stored, *old_name);
+  VCP_TRY(done);
+  VCP_TRY_ASSIGN(const std::string old_name, name_log(stored));
+  VCP_TRY_ASSIGN(auto compared, compare(records, stored, old_name));
+  const std::optional<Loss> loss = compared ? compared : other_reason_to_end(stored, old_name);
 
-  MeshId mesh = stored->mesh.empty() ? directory_.mesh() : stored->mesh;
+  MeshId mesh = stored.mesh.empty() ? directory_.mesh() : stored.mesh;
   if (mesh.empty()) {
-    const Result<MeshId> made = make_mesh_id(records, *stored, random_);
-    if (!made) return std::unexpected(made.error());
-    mesh = *made;
+    VCP_TRY_ASSIGN(const MeshId made, make_mesh_id(records, stored, random_));
+    mesh = made;
   }
-  const std::string name = loss ? next_log_name(*old_name, random_) : *old_name;
+  const std::string name = loss ? next_log_name(old_name, random_) : old_name;
   std::vector<log::SignerKey> keys = signers_of(name, directory_.key_file);
   store::Batch batch;
   if (loss) {
-    done = end_log(batch, records, *stored, signers_of(*old_name, directory_.key_file), *loss);
+    done = end_log(batch, records, stored, signers_of(old_name, directory_.key_file), *loss);
   }
-  if (name != stored->log_name) server::StoredLog::put_name(batch, name);
-  if (mesh != stored->mesh) StoredMesh::put_mesh(batch, mesh);
+  if (name != stored.log_name) server::StoredLog::put_name(batch, name);
+  if (mesh != stored.mesh) StoredMesh::put_mesh(batch, mesh);
   if (done && !batch.empty()) done = records.commit(batch);
-  if (!done) return std::unexpected(done.error());
-  if (loss) announce_new_log(*loss, *old_name, keys);
+  VCP_TRY(done);
+  if (loss) announce_new_log(*loss, old_name, keys);
 
-  note_ = {.keys = verifiers_of(keys), .mesh = mesh, .commit = stored->commit};
+  note_ = {.keys = verifiers_of(keys), .mesh = mesh, .commit = stored.commit};
   if (lead != nullptr) done = lead->set_note(to_text(note_));
   if (done) done = directory_.label_all(mesh, place);
-  if (!done) return std::unexpected(done.error());
-  progress_.try_to_remember(stored->progress(name, progress_.seen()));
+  VCP_TRY(done);
+  progress_.try_to_remember(stored.progress(name, progress_.seen()));
   is_set_aside_ = false;
   reported_log_.clear();
   return keys;
@@ -311,9 +295,7 @@ Result<std::string> MeshGuard::name_log(const StoredMesh& stored) {
     if (!name.empty() && !stored.ended_logs.empty()) {
       name += fmt::format("/{:016x}", random_.next());
     }
-    if (const Result<> added = directory_.add_key(name, random_); !added) {
-      return std::unexpected(added.error());
-    }
+    VCP_TRY(directory_.add_key(name, random_));
   }
   return directory_.key_file.keys.front().verifier().name;
 }
@@ -346,14 +328,14 @@ Result<std::optional<Loss>> MeshGuard::compare(const store::Backend& records,
   const std::optional<Progress>& seen = progress_.seen();
   if (!seen) return std::nullopt;
   auto loss = find_loss(records, stored, log_name, *seen);
-  if (!loss) return loss;
+  VCP_TRY(loss);
   if (!*loss && seen->checkpoint.origin != log_name) {
     spdlog::warn("the log of receipts {} has ended, and the mesh now has {}",
                  seen->checkpoint.origin, log_name);
   }
   if (!is_set_aside_ &&
       (*loss || stored.commit < seen->commit || stored.tree.size() < seen->checkpoint.tree.size)) {
-    if (const auto kept = set_aside(); !kept) return std::unexpected(kept.error());
+    VCP_TRY(set_aside());
   }
   return loss;
 }
@@ -361,29 +343,26 @@ Result<std::optional<Loss>> MeshGuard::compare(const store::Backend& records,
 /// Content without a label belongs to the records if they refer to any of it.
 Result<> MeshGuard::check_content(const store::Backend& records, StoreLocation place) {
   if (!directory_.content_mesh.empty()) return {};
-  const Result<ContentMatch> match = match_content(directory_, records);
-  if (!match) return std::unexpected(match.error());
-  if (place == StoreLocation::directory && match->has_references && !match->has_common) {
+  VCP_TRY_ASSIGN(const ContentMatch match, match_content(directory_, records));
+  if (place == StoreLocation::directory && match.has_references && !match.has_common) {
     const std::unexpected<Error> wrong = wrong_content(directory_);
     // Release 0.2.0 could delete all content and keep running, and such a mesh must still open.
-    const bool is_known_loss = !match->has_files && directory_.label.mesh.empty();
+    const bool is_known_loss = !match.has_files && directory_.label.mesh.empty();
     if (!is_known_loss && !options_.accept_data_loss) return wrong;
     spdlog::error("{} has none of the modules and files that the store refers to",
                   directory_.content().string());
   }
   const bool has_unused_store = place == StoreLocation::database && directory_.has_store;
-  if (is_set_aside_ || !match->has_files || (match->has_common && !has_unused_store)) return {};
-  if (const auto kept = set_aside(); !kept) return std::unexpected(kept.error());
+  if (is_set_aside_ || !match.has_files || (match.has_common && !has_unused_store)) return {};
+  VCP_TRY(set_aside());
   return {};
 }
 
 /// Preserves the content in a new directory, and returns its path.
 Result<std::filesystem::path> MeshGuard::set_aside() {
   Result<std::filesystem::path> target = make_set_aside(directory_);
-  if (!target) return target;
-  if (const Result<> kept = set_content_aside(directory_, *target); !kept) {
-    return std::unexpected(kept.error());
-  }
+  VCP_TRY(target);
+  VCP_TRY(set_content_aside(directory_, *target));
   is_set_aside_ = true;
   followed_.reset();
   return target;

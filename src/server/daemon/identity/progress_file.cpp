@@ -10,6 +10,7 @@
 #include "data_directory.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/committer.hpp"
 
 namespace vcp::daemon {
@@ -24,9 +25,8 @@ constexpr std::size_t kSectorBytes = 512;
 }  // namespace
 
 Result<> ProgressFile::load() {
-  const auto read = read_short_file(path_);
-  if (!read) return std::unexpected(read.error());
-  const std::optional<std::string>& text = *read;
+  VCP_TRY_ASSIGN(const auto read, read_short_file(path_));
+  const std::optional<std::string>& text = read;
   if (!text) return {};
   Result<Progress> progress = parse_progress(*text);
   if (!progress) {

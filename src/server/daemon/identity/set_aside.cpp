@@ -8,6 +8,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/store/content.hpp"
 
 namespace vcp::daemon {
@@ -17,7 +18,7 @@ constexpr std::string_view kSetAside = "set-aside";
 
 /// Falls back to a copy on file systems that have no hard links.
 Result<> link_file(const std::filesystem::path& from, const std::filesystem::path& to) {
-  if (Result<> made = make_directory(to.parent_path()); !made) return made;
+  VCP_TRY(make_directory(to.parent_path()));
   std::error_code error;
   std::filesystem::create_hard_link(from, to, error);
   if (error) std::filesystem::copy_file(from, to, error);
@@ -41,7 +42,7 @@ Result<std::filesystem::path> make_set_aside(const DataDirectory& directory) {
   std::string name = to_rfc3339(SystemClock().now());
   std::erase(name, ':');  // tar and scp treat the text before a colon as a host name.
   std::filesystem::path target = directory.path / kSetAside / name;
-  if (const Result<> made = make_directory(target); !made) return std::unexpected(made.error());
+  VCP_TRY(make_directory(target));
   return target;
 }
 
@@ -55,7 +56,7 @@ Result<> set_content_aside(const DataDirectory& directory, const std::filesystem
     }
     if (linked) linked = link_file(file, links / file.lexically_relative(content));
   };
-  if (Result<> listed = store::for_each_content_file(content, keep); !listed) return listed;
+  VCP_TRY(store::for_each_content_file(content, keep));
   if (linked && !links.empty()) {
     spdlog::warn("all content is also kept in {}; delete it when it is no longer needed",
                  links.string());
@@ -85,7 +86,7 @@ Result<ContentMatch> match_content(const DataDirectory& directory, const store::
                           return !match.has_references;
                         });
   }
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   return match;
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "vcp/base/try.hpp"
 #include "vcp/log/merkle.hpp"
 #include "vcp/log/tile.hpp"
 #include "vcp/store/committer.hpp"
@@ -31,21 +32,16 @@ Loss describe_shortfall(const StoredMesh& stored, const Progress& seen) {
 
 Result<StoredMesh> StoredMesh::read(const store::Backend& records) {
   const server::StoredLog stored_log(records);
-  const auto mesh = records.get(store::Table::meta, kMeshKey);
-  if (!mesh) return std::unexpected(mesh.error());
-  const auto name = stored_log.name();
-  if (!name) return std::unexpected(name.error());
-  auto ended = stored_log.ended();
-  if (!ended) return std::unexpected(ended.error());
-  auto tree = stored_log.tree();
-  if (!tree) return std::unexpected(tree.error());
-  const auto commit = store::last_commit(records);
-  if (!commit) return std::unexpected(commit.error());
-  return StoredMesh{.mesh = mesh->value_or(""),
-                    .log_name = name->value_or(""),
-                    .ended_logs = std::move(*ended),
-                    .tree = std::move(*tree),
-                    .commit = *commit};
+  VCP_TRY_ASSIGN(const auto mesh, records.get(store::Table::meta, kMeshKey));
+  VCP_TRY_ASSIGN(const auto name, stored_log.name());
+  VCP_TRY_ASSIGN(auto ended, stored_log.ended());
+  VCP_TRY_ASSIGN(auto tree, stored_log.tree());
+  VCP_TRY_ASSIGN(const auto commit, store::last_commit(records));
+  return StoredMesh{.mesh = mesh.value_or(""),
+                    .log_name = name.value_or(""),
+                    .ended_logs = std::move(ended),
+                    .tree = std::move(tree),
+                    .commit = commit};
 }
 
 void StoredMesh::put_mesh(store::Batch& batch, const MeshId& mesh) {
@@ -75,9 +71,8 @@ Result<MeshId> make_mesh_id(const store::Backend& records, const StoredMesh& sto
                             Random& random) {
   if (stored.tree.size() == 0)
     return mesh_id_from(sha256(fmt::format("{} {}", random.next(), random.next())));
-  const auto first = server::StoredLog(records).entries(0, 1);
-  if (!first) return std::unexpected(first.error());
-  return mesh_id_from(first->front());
+  VCP_TRY_ASSIGN(const auto first, server::StoredLog(records).entries(0, 1));
+  return mesh_id_from(first.front());
 }
 
 Result<std::optional<Loss>> find_loss(const store::Backend& records, const StoredMesh& stored,
@@ -93,10 +88,9 @@ Result<std::optional<Loss>> find_loss(const store::Backend& records, const Store
   }
   if (stored.tree.size() < checkpoint.tree.size) return describe_shortfall(stored, seen);
   const log::ReadTile tiles = stored.tree.tiles(server::StoredLog(records).tiles());
-  const Result<Digest> root =
-      log::tree_root(checkpoint.tree.size, log::nodes_in_tiles(stored.tree.size(), tiles));
-  if (!root) return std::unexpected(root.error());
-  if (*root != checkpoint.tree.root) {
+  VCP_TRY_ASSIGN(const Digest root, log::tree_root(checkpoint.tree.size,
+                                                   log::nodes_in_tiles(stored.tree.size(), tiles)));
+  if (root != checkpoint.tree.root) {
     return Loss{.description = fmt::format(
                     "the store has lost commits, and the log {} was continued without them: its "
                     "first {} receipts are not those that this coordinator has seen",

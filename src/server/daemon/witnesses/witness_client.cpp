@@ -10,6 +10,7 @@
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -67,14 +68,13 @@ Result<WitnessAddress> WitnessAddress::parse(std::string_view text) {
     return fail(Code::invalid, "'" + std::string(text) +
                                    "' is not a URL and a verifier key with a space between them");
   }
-  Result<client::Url> url = client::parse_url(url_text);
-  if (!url) return std::unexpected(url.error());
-  if (url->path.ends_with(kAddCheckpoint)) {
-    url->path.resize(url->path.size() - kAddCheckpoint.size());
+  VCP_TRY_ASSIGN(client::Url url, client::parse_url(url_text));
+  if (url.path.ends_with(kAddCheckpoint)) {
+    url.path.resize(url.path.size() - kAddCheckpoint.size());
   }
   Result<log::WitnessKey> key = log::WitnessKey::parse(key_text);
   if (!key) return fail(Code::invalid, url_text + ": " + key.error().message);
-  return WitnessAddress{.url = std::move(*url), .key = std::move(*key)};
+  return WitnessAddress{.url = std::move(url), .key = std::move(*key)};
 }
 
 WitnessClient::WitnessClient(log::WitnessKey key, std::chrono::milliseconds timeout)
@@ -84,26 +84,24 @@ Result<std::unique_ptr<WitnessClient>> WitnessClient::open(const WitnessAddress&
                                                            const std::string& ca_file,
                                                            std::chrono::milliseconds timeout) {
   std::unique_ptr<WitnessClient> opened(new WitnessClient(address.key, timeout));
-  auto http = client::Http::open(opened->io_, address.url, ca_file);
-  if (!http) return std::unexpected(http.error());
-  opened->http_ = std::move(*http);
+  VCP_TRY_ASSIGN(auto http, client::Http::open(opened->io_, address.url, ca_file));
+  opened->http_ = std::move(http);
   return opened;
 }
 
 Result<WitnessClient::Response> WitnessClient::add_checkpoint(const Request& request,
                                                               const std::stop_token& stop) {
-  const Result<client::Response> response = post(add_checkpoint_body(request), stop);
-  if (!response) return std::unexpected(response.error());
-  if (response->status == 200) {
-    Result<std::string> line = log::extract_cosignature(request.checkpoint, response->body, key_);
-    if (!line) return std::unexpected(line.error());
-    return Response{.cosignature = std::move(*line)};
+  VCP_TRY_ASSIGN(const client::Response response, post(add_checkpoint_body(request), stop));
+  if (response.status == 200) {
+    VCP_TRY_ASSIGN(std::string line,
+                   log::extract_cosignature(request.checkpoint, response.body, key_));
+    return Response{.cosignature = std::move(line)};
   }
-  if (response->status == 409) {
-    const std::optional<std::uint64_t> size = parse_witness_size(response->body);
+  if (response.status == 409) {
+    const std::optional<std::uint64_t> size = parse_witness_size(response.body);
     if (size && *size != request.old_size) return Response{.old_size = size};
   }
-  return witness_refusal(request, *response);
+  return witness_refusal(request, response);
 }
 
 Result<client::Response> WitnessClient::post(std::string_view body, const std::stop_token& stop) {

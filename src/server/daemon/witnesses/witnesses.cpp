@@ -6,6 +6,7 @@
 #include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/log/tile.hpp"
 
@@ -24,9 +25,8 @@ constexpr unsigned kMaxWitnessConflicts = 3;
 Result<log::Proof> consistency_proof(const server::ReceiptLog& receipts, std::uint64_t old_size,
                                      std::uint64_t size) {
   const auto read = [&receipts](const log::TilePath& path) -> Result<log::Tile> {
-    const Result<std::string> bytes = receipts.read(path);
-    if (!bytes) return std::unexpected(bytes.error());
-    return log::Tile::parse(*bytes);
+    VCP_TRY_ASSIGN(const std::string bytes, receipts.read(path));
+    return log::Tile::parse(bytes);
   };
   return log::prove_consistency(old_size, size, log::nodes_in_tiles(size, read));
 }

@@ -6,6 +6,7 @@
 #include "rest/event_stream.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -49,26 +50,22 @@ Result<> choose_types(std::string_view types, EventFilter& filter) {
 
 Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
   const std::uint64_t newest = log.newest();
-  const auto id = last_event_id(request);
-  if (!id) return std::unexpected(id.error());
-  if (*id > newest) {
+  VCP_TRY_ASSIGN(const auto id, last_event_id(request));
+  if (id > newest) {
     return fail_field("Last-Event-ID",
                       "is in the future: the newest event is " + std::to_string(newest));
   }
-  return id->value_or(newest);
+  return id.value_or(newest);
 }
 
 Result<EventQuery> parse(const Request& request, const EventLog& log) {
-  const auto query = Query::parse(request, {"types"});
-  if (!query) return std::unexpected(query.error());
+  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"types"}));
   EventQuery asked{.filter = {.owner = visible_owner(request.principal)}};
-  if (const auto types = query->find("types")) {
-    const Result<> chosen = choose_types(*types, asked.filter);
-    if (!chosen) return std::unexpected(chosen.error());
+  if (const auto types = query.find("types")) {
+    VCP_TRY(choose_types(*types, asked.filter));
   }
-  const auto after = start_of(request, log);
-  if (!after) return std::unexpected(after.error());
-  asked.after = *after;
+  VCP_TRY_ASSIGN(const auto after, start_of(request, log));
+  asked.after = after;
   return asked;
 }
 

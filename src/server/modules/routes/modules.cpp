@@ -6,6 +6,7 @@
 #include "content/routes/content.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -34,9 +35,8 @@ std::string render(const Module& module, std::string_view description) {
 }
 
 Result<std::string> show(State& api, const Module& module) {
-  const auto description = api.views().description_of(module);
-  if (!description) return std::unexpected(description.error());
-  return render(module, *description);
+  VCP_TRY_ASSIGN(const auto description, api.views().description_of(module));
+  return render(module, description);
 }
 
 /// Returns whether the Content-Type denotes WebAssembly text. All other accepted types are binary.
@@ -57,9 +57,8 @@ Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
 
 /// Validates and stores the module in the request body.
 Async<Result<StoredModule>> receive_module(State& api, const http::Request& request) {
-  auto binary = co_await binary_of(api, request);
-  if (!binary) co_return std::unexpected(binary.error());
-  auto stored = co_await store_module(api, request.principal.owner, std::move(*binary));
+  VCP_CO_TRY_ASSIGN(auto binary, co_await binary_of(api, request));
+  auto stored = co_await store_module(api, request.principal.owner, std::move(binary));
   if (!stored && stored.error().code == Code::malformed) stored.error().code = Code::invalid;
   co_return stored;
 }
@@ -82,19 +81,17 @@ bool is_name(std::string_view text) {
 }
 
 Result<Naming> naming_of(const http::Request& request) {
-  const auto query = Query::parse(request, {"name", "replace"});
-  if (!query) return std::unexpected(query.error());
-  const auto replaces = query->choice("replace", [](std::string_view text) {
+  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"name", "replace"}));
+  VCP_TRY_ASSIGN(const auto replaces, query.choice("replace", [](std::string_view text) {
     return text == "true" || text == "false" ? std::optional(text == "true") : std::nullopt;
-  });
-  if (!replaces) return std::unexpected(replaces.error());
-  const auto name = query->find("name");
+  }));
+  const auto name = query.find("name");
   if (name && !is_name(*name)) {
     return fail_field("?name",
                       "must consist of up to 64 letters, digits, '.', '_' and '-', and begin with "
                       "a letter or digit");
   }
-  return Naming{.name = std::string(name.value_or("")), .replaces = replaces->value_or(false)};
+  return Naming{.name = std::string(name.value_or("")), .replaces = replaces.value_or(false)};
 }
 
 /// Assigns the name to `module` and removes it from its previous holder. `module` must include its
@@ -111,10 +108,9 @@ Result<> name_module(Coordinator::Transaction& transaction, Module& module, cons
                                       holder->digest.to_string() +
                                       "; to give it to this module, add replace=true");
     }
-    auto description = transaction.views.description_of(*holder);
-    if (!description) return std::unexpected(description.error());
+    VCP_TRY_ASSIGN(auto description, transaction.views.description_of(*holder));
     Module nameless = *holder;
-    nameless.description = std::move(*description);
+    nameless.description = std::move(description);
     nameless.name.clear();
     transaction.change_module(std::move(nameless));
   }
@@ -130,9 +126,9 @@ Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& r
   }
   const auto digest = Digest::parse(request.param("id"));
   if (!digest) co_return not_found("module");
-  const auto held = co_await holds_lease_for(api, request.principal.subject, *digest);
-  if (!held) co_return std::unexpected(held.error());
-  ModulePtr module = *held ? api.views().modules.find(*digest) : nullptr;
+  VCP_CO_TRY_ASSIGN(const auto held,
+                    co_await holds_lease_for(api, request.principal.subject, *digest));
+  ModulePtr module = held ? api.views().modules.find(*digest) : nullptr;
   if (!module) co_return not_found("module");
   co_return module;
 }
@@ -162,9 +158,8 @@ Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
     if (!binary) return std::unexpected(unreadable(binary.error()));
     return wasm::inspect(*binary, {.module_bytes = api.services.limits.module_bytes});
   };
-  auto info = co_await api.coordinator().pools().quick.run(std::move(inspect));
-  if (!info) co_return std::unexpected(info.error());
-  co_return api.modules.put(module, std::move(*info));
+  VCP_CO_TRY_ASSIGN(auto info, co_await api.coordinator().pools().quick.run(std::move(inspect)));
+  co_return api.modules.put(module, std::move(info));
 }
 
 Async<Result<StoredModule>> store_module(State& api, std::string owner, std::string binary) {
@@ -173,37 +168,30 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
     Contents::Pin pin;
   };
   std::move_only_function<Result<Checked>()> check = [&api, &owner, &binary]() -> Result<Checked> {
-    auto info = wasm::inspect(binary, {.module_bytes = api.services.limits.module_bytes});
-    if (!info) return std::unexpected(info.error());
-    if (const Result<> valid = api.services.compiler.validate(binary); !valid) {
-      return std::unexpected(valid.error());
-    }
-    if (const Result<> may = check_storage(api, owner, binary); !may) {
-      return std::unexpected(may.error());
-    }
-    auto pin = api.coordinator().contents().put(binary);
-    if (!pin) return std::unexpected(pin.error());
-    return Checked{std::move(*info), std::move(*pin)};
+    VCP_TRY_ASSIGN(auto info,
+                   wasm::inspect(binary, {.module_bytes = api.services.limits.module_bytes}));
+    VCP_TRY(api.services.compiler.validate(binary));
+    VCP_TRY(check_storage(api, owner, binary));
+    VCP_TRY_ASSIGN(auto pin, api.coordinator().contents().put(binary));
+    return Checked{std::move(info), std::move(pin)};
   };
-  auto checked = co_await api.coordinator().pools().quick.run(std::move(check));
-  if (!checked) co_return std::unexpected(checked.error());
+  VCP_CO_TRY_ASSIGN(auto checked, co_await api.coordinator().pools().quick.run(std::move(check)));
 
-  Module record{.digest = checked->pin.digest(),
+  Module record{.digest = checked.pin.digest(),
                 .owner = std::move(owner),
                 .size = binary.size(),
-                .description = describe(checked->info),
+                .description = describe(checked.info),
                 .created_at = api.now()};
-  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked->info));
+  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked.info));
   StoredModule stored{
-      .record = std::move(record), .pin = std::move(checked->pin), .info = std::move(info)};
+      .record = std::move(record), .pin = std::move(checked.pin), .info = std::move(info)};
   co_return stored;
 }
 
 Async<Handled> post_module(State& api, http::Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   const auto naming = naming_of(request);
-  if (!naming) co_return std::unexpected(naming.error());
+  VCP_CO_TRY(naming);
   auto stored = co_await receive_module(api, request);
   Result<StoredModule>* const taken = &stored;
   Coordinator::Command<Coordinator::Render> record =
@@ -216,13 +204,9 @@ Async<Handled> post_module(State& api, http::Request& request) {
       module.created_at = known->created_at;
       module.name = known->name;
     } else {
-      const Result<> may =
-          transaction.views.may_store(module.owner, {module.digest, module.size}, 1);
-      if (!may) return std::unexpected(may.error());
+      VCP_TRY(transaction.views.may_store(module.owner, {module.digest, module.size}, 1));
     }
-    if (const Result<> named = name_module(transaction, module, *naming); !named) {
-      return std::unexpected(named.error());
-    }
+    VCP_TRY(name_module(transaction, module, *naming));
     StoredResponse answer{.status = known ? 200U : 201U,
                           .body = render(module, module.description),
                           .subject = module.digest.to_string()};
@@ -235,12 +219,11 @@ Async<Handled> post_module(State& api, http::Request& request) {
   };
   Coordinator::Creation creation{
       .token = token_of(request.principal),
-      .idempotency_key = *idempotency_key,
+      .idempotency_key = idempotency_key,
       .command = std::move(record),
       .still_exists = exists_in_catalog(&server::Views::modules, request.principal.owner)};
-  const auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
-  co_return created_response(*created, "/api/v1/modules/");
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  co_return created_response(created, "/api/v1/modules/");
 }
 
 Async<Handled> list_modules(State& api, http::Request& request) {
@@ -251,19 +234,14 @@ Async<Handled> list_modules(State& api, http::Request& request) {
 }
 
 Async<Handled> get_module(State& api, http::Request& request) {
-  const auto query = Query::parse_if_named(request, "own");
-  if (!query) co_return std::unexpected(query.error());
-  const auto own = query->flag("own");
-  if (!own) co_return std::unexpected(own.error());
-  const auto module = find_in_path(api.views().modules, request, "module");
-  if (!module) co_return std::unexpected(module.error());
-  if (*own && (*module)->owner != request.principal.owner) co_return not_found("module");
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
-  auto body = show(api, **module);
-  if (!body) co_return std::unexpected(body.error());
-  http::Response response = json_response(std::move(*body));
-  response.headers.push_back(last_modified((*module)->created_at));
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "own"));
+  VCP_CO_TRY_ASSIGN(const auto own, query.flag("own"));
+  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
+  if (own && module->owner != request.principal.owner) co_return not_found("module");
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY_ASSIGN(auto body, show(api, *module));
+  http::Response response = json_response(std::move(body));
+  response.headers.push_back(last_modified(module->created_at));
   co_return response;
 }
 
@@ -280,7 +258,7 @@ Async<void> get_module_content(State& api, http::Exchange& exchange) {
 
 Async<Handled> delete_module(State& api, http::Request& request) {
   const auto module = find_in_path(api.views().modules, request, "module");
-  if (!module) co_return std::unexpected(module.error());
+  VCP_CO_TRY(module);
   Coordinator::Command<bool> erase = [&jobs = api.services.fl_jobs, module = *module](
                                          Coordinator::Transaction& transaction) -> Result<bool> {
     if (!transaction.views.modules.find(module->owner, module->digest)) {
@@ -295,8 +273,7 @@ Async<Handled> delete_module(State& api, http::Request& request) {
     transaction.erase_module(*module);
     return true;
   };
-  const auto erased = co_await api.coordinator().apply(std::move(erase));
-  if (!erased) co_return std::unexpected(erased.error());
+  VCP_CO_TRY(co_await api.coordinator().apply(std::move(erase)));
   co_return no_content();
 }
 

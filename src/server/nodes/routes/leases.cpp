@@ -2,6 +2,7 @@
 #include "nodes/node_protocol.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -27,29 +28,23 @@ Async<void> take_back(State& api, const std::vector<scheduler::Offer>& offers) {
 
 Async<Handled> post_leases(State& api, http::Request& request) {
   NodeId id{std::string(request.param("id"))};
-  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
-    co_return std::unexpected(own.error());
-  }
-  const auto query = Query::parse(request, {"max", "wait"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto max = query->integer("max", 1, kMaxLeases, 1);
-  if (!max) co_return std::unexpected(max.error());
-  const auto wait = query->wait(kMaxWait);
-  if (!wait) co_return std::unexpected(wait.error());
+  VCP_CO_TRY(check_acts_for(request.principal, id.value));
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"max", "wait"}));
+  VCP_CO_TRY_ASSIGN(const auto max, query.integer("max", 1, kMaxLeases, 1));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxWait));
 
-  const auto offers =
-      co_await api.coordinator().lease(std::move(id), static_cast<std::uint32_t>(*max), *wait);
-  if (!offers) co_return std::unexpected(offers.error());
+  VCP_CO_TRY_ASSIGN(const auto offers, co_await api.coordinator().lease(
+                                           std::move(id), static_cast<std::uint32_t>(max), wait));
   if (const Result<> authorized = check_token(api, request.principal); !authorized) {
-    co_await take_back(api, *offers);
+    co_await take_back(api, offers);
     co_return std::unexpected(authorized.error());
   }
-  auto inputs = co_await server::read_inputs(api.coordinator(), *offers);
+  auto inputs = co_await server::read_inputs(api.coordinator(), offers);
   const Time now = api.now();
   protocol::Leases given;
-  given.leases.reserve(offers->size());
-  for (std::size_t i = 0; i < offers->size(); ++i) {
-    const scheduler::Offer& offer = (*offers)[i];
+  given.leases.reserve(offers.size());
+  for (std::size_t i = 0; i < offers.size(); ++i) {
+    const scheduler::Offer& offer = offers[i];
     given.leases.push_back(
         server::to_lease(*offer.task, offer.lease, offer.deadline - now, std::move(inputs[i])));
     given.leases.back().deadline = to_rfc3339(offer.deadline);

@@ -9,6 +9,7 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "tasks/routes/render.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -101,10 +102,9 @@ Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   Coordinator::Command<NodePtr> command = [id, draining](Coordinator::Transaction& transaction) {
     return transaction.scheduler.set_draining(transaction.now, id, draining);
   };
-  const auto node = co_await api.coordinator().apply(std::move(command));
-  if (!node) co_return std::unexpected(node.error());
+  VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator().apply(std::move(command)));
   log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
-  co_return json_response(render_node(**node));
+  co_return json_response(render_node(*node));
 }
 
 }  // namespace
@@ -118,18 +118,15 @@ Result<> check_acts_for(const Principal& who, std::string_view node) {
 
 Async<Handled> post_node(State& api, Request& request) {
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   auto registration = protocol::read_object(
-      *body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
-  if (!registration) co_return std::unexpected(registration.error());
+      body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
+  VCP_CO_TRY(registration);
   const NodeId id = registration->node.id;
-  const auto idempotency_key = idempotency_key_of(request, sha256(request.body), id.value);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key,
+                    idempotency_key_of(request, sha256(request.body), id.value));
   const Principal& who = request.principal;
-  if (const Result<> own = check_acts_for(who, id.value); !own) {
-    co_return std::unexpected(own.error());
-  }
+  VCP_CO_TRY(check_acts_for(who, id.value));
   if (id.value == api.services.own_node) {
     co_return fail(Code::conflict, "the node " + api.services.own_node + " is the server itself");
   }
@@ -140,12 +137,11 @@ Async<Handled> post_node(State& api, Request& request) {
   Coordinator::Command<Coordinator::Render> command =
       [again, &who, &id, &secret, registration = std::move(*registration)](
           Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
-    if (const Result<> may = check_limit(transaction, who); !may)
-      return std::unexpected(may.error());
+    VCP_TRY(check_limit(transaction, who));
     auto node =
         transaction.scheduler.register_node(transaction.now, std::move(registration.node), again);
     if (node && registration.leaving) node = transaction.scheduler.set_offline(transaction.now, id);
-    if (!node) return std::unexpected(node.error());
+    VCP_TRY(node);
     if (!again) secret = renew_token(transaction, id, (*node)->registration.owner);
     return [node = *node, again] {
       return StoredResponse{.status = again ? 200U : 201U,
@@ -164,15 +160,14 @@ Async<Handled> post_node(State& api, Request& request) {
     return true;
   };
   Coordinator::Creation creation{.token = token_of(who),
-                                 .idempotency_key = *idempotency_key,
+                                 .idempotency_key = idempotency_key,
                                  .command = std::move(command),
                                  .still_exists = std::move(still_exists)};
-  auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(std::move(creation)));
   // A node re-registers with its own token at every start and stop, which is not worth logging.
-  if (!secret.empty()) log_change(request, "node " + created->response.subject + " was registered");
-  if (!secret.empty()) add_token(created->response, secret);
-  http::Response response = created_response(*created, "/api/v1/nodes/");
+  if (!secret.empty()) log_change(request, "node " + created.response.subject + " was registered");
+  if (!secret.empty()) add_token(created.response, secret);
+  http::Response response = created_response(created, "/api/v1/nodes/");
   response.headers.emplace_back("Cache-Control", "no-store");
   co_return response;
 }
@@ -219,22 +214,17 @@ std::optional<Position> read_position(std::string_view cursor, NodeOrder order) 
 }  // namespace
 
 Async<Handled> list_nodes(State& api, Request& request) {
-  const auto query =
-      Query::parse(request, {kLimitName, kCursorName, "status", "region", "type", "sort"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
-  const auto status = query->choice("status", model::parse_node_status);
-  if (!status) co_return std::unexpected(status.error());
-  const auto type = query->choice("type", model::parse_node_type);
-  if (!type) co_return std::unexpected(type.error());
-  const auto region = query->find("region");
-  const auto sort = query->choice("sort", parse_node_order);
-  if (!sort) co_return std::unexpected(sort.error());
-  const NodeOrder order = sort->value_or(NodeOrder::id);
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "status",
+                                                             "region", "type", "sort"}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
+  VCP_CO_TRY_ASSIGN(const auto status, query.choice("status", model::parse_node_status));
+  VCP_CO_TRY_ASSIGN(const auto type, query.choice("type", model::parse_node_type));
+  const auto region = query.find("region");
+  VCP_CO_TRY_ASSIGN(const auto sort, query.choice("sort", parse_node_order));
+  const NodeOrder order = sort.value_or(NodeOrder::id);
   std::optional<Position> after;
-  if (asked->cursor) {
-    after = read_position(*asked->cursor, order);
+  if (asked.cursor) {
+    after = read_position(*asked.cursor, order);
     if (!after) co_return fail_field("?cursor", "is from a list with a different sort order");
   }
 
@@ -242,12 +232,11 @@ Async<Handled> list_nodes(State& api, Request& request) {
   std::uint64_t commit = 0;
   std::erase_if(nodes, [&](const NodePtr& node) {
     return (after && position_of(*node, order) <= *after) ||
-           (*status && node->status() != **status) ||
-           (*type && node->registration.type != **type) ||
+           (status && node->status() != *status) || (type && node->registration.type != *type) ||
            (region && node->registration.region != *region);
   });
-  bool more = nodes.size() > asked->limit;
-  const std::size_t shown = std::min(nodes.size(), asked->limit);
+  bool more = nodes.size() > asked.limit;
+  const std::size_t shown = std::min(nodes.size(), asked.limit);
   const auto middle = nodes.begin() + static_cast<std::ptrdiff_t>(shown);
   std::ranges::partial_sort(nodes, middle, {},
                             [order](const NodePtr& node) { return position_of(*node, order); });
@@ -266,8 +255,7 @@ Async<Handled> list_nodes(State& api, Request& request) {
     break;
   }
   writer.end_array();
-  const Result<> durable = co_await api.coordinator().durable(commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(commit));
   std::optional<std::string> next;
   if (more) next = std::move(last);
   co_return list_response(request, std::move(items), next);
@@ -276,21 +264,17 @@ Async<Handled> list_nodes(State& api, Request& request) {
 Async<Handled> get_node(State& api, Request& request) {
   const NodePtr node = find_node(api, request);
   if (!node) co_return not_found("node");
-  const Result<> durable = co_await api.coordinator().durable(node->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(node->commit));
   co_return json_response(render_node(*node));
 }
 
 Async<Handled> delete_node(State& api, Request& request) {
   const NodeId id{std::string(request.param("id"))};
   Coordinator::Command<bool> command = [id](Coordinator::Transaction& transaction) -> Result<bool> {
-    if (const Result<> removed = transaction.remove_node(id); !removed) {
-      return std::unexpected(removed.error());
-    }
+    VCP_TRY(transaction.remove_node(id));
     return true;
   };
-  const auto removed = co_await api.coordinator().apply(std::move(command));
-  if (!removed) co_return std::unexpected(removed.error());
+  VCP_CO_TRY(co_await api.coordinator().apply(std::move(command)));
   log_change(request, "node " + id.value + " was removed");
   co_return no_content();
 }
@@ -303,18 +287,14 @@ Async<Handled> undrain_node(State& api, Request& request) {
 
 Async<Handled> put_heartbeat(State& api, Request& request) {
   const NodeId id{std::string(request.param("id"))};
-  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
-    co_return std::unexpected(own.error());
-  }
+  VCP_CO_TRY(check_acts_for(request.principal, id.value));
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
-  const auto beat = protocol::read_message<protocol::Heartbeat>(*body);
-  if (!beat) co_return std::unexpected(beat.error());
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_CO_TRY_ASSIGN(const auto beat, protocol::read_message<protocol::Heartbeat>(body));
 
-  const auto reply = co_await server::handle_heartbeat(api.coordinator(), id, *beat);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return json_response(protocol::to_json(*reply));
+  VCP_CO_TRY_ASSIGN(const auto reply,
+                    co_await server::handle_heartbeat(api.coordinator(), id, beat));
+  co_return json_response(protocol::to_json(reply));
 }
 
 }  // namespace vcp::rest

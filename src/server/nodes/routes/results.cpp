@@ -5,6 +5,7 @@
 #include "nodes/node_protocol.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
@@ -90,42 +91,37 @@ Result<SentReport> read_report(const http::Request& request, std::string_view te
   const auto id = TaskId::parse(request.param("id"));
   if (!id) return not_found("task");
   json::Document document;
-  const auto body = document.parse(text);
-  if (!body) return std::unexpected(body.error());
+  VCP_TRY_ASSIGN(const auto body, document.parse(text));
   ReportContext known;
   known.task = *id;
-  auto sent = parse_report(*body, known);
-  if (!sent) return sent;
-  if (const Result<> own = check_acts_for(request.principal, sent->node.value); !own) {
-    return std::unexpected(own.error());
-  }
+  auto sent = parse_report(body, known);
+  VCP_TRY(sent);
+  VCP_TRY(check_acts_for(request.principal, sent->node.value));
   return sent;
 }
 
 Async<Handled> accept_report(State& api, const http::Principal& who, SentReport sent,
                              std::optional<server::ReceivedFiles> files) {
-  auto prepared = co_await server::prepare_report(api.coordinator(), std::move(sent.node),
-                                                  std::move(sent.report), std::move(files));
-  if (!prepared) co_return std::unexpected(prepared.error());
-  const RunStatus reported = prepared->report.outcome;
-  const auto task = co_await settle(api, who, std::move(*prepared));
-  if (!task) co_return std::unexpected(task.error());
-  co_return json_response(render_report_response(who, reported, **task));
+  VCP_CO_TRY_ASSIGN(auto prepared,
+                    co_await server::prepare_report(api.coordinator(), std::move(sent.node),
+                                                    std::move(sent.report), std::move(files)));
+  const RunStatus reported = prepared.report.outcome;
+  VCP_CO_TRY_ASSIGN(const auto task, co_await settle(api, who, std::move(prepared)));
+  co_return json_response(render_report_response(who, reported, *task));
 }
 
 /// Reads the first line of the body. Sets `rest` to any bytes that were read beyond it.
 Async<Result<std::string>> read_line(http::Exchange& exchange, std::string_view& rest) {
   std::string line;
   while (line.size() <= kMaxResultBytes) {
-    const auto part = co_await exchange.read();
-    if (!part) co_return std::unexpected(part.error());
-    if (part->empty()) {
+    VCP_CO_TRY_ASSIGN(const auto part, co_await exchange.read());
+    if (part.empty()) {
       co_return fail(Code::malformed, "the result must end with a newline, before its files");
     }
-    const std::size_t end = part->find('\n');
-    line += part->substr(0, end);
+    const std::size_t end = part.find('\n');
+    line += part.substr(0, end);
     if (end == std::string_view::npos) continue;
-    rest = part->substr(end + 1);
+    rest = part.substr(end + 1);
     co_return line;
   }
   co_return fail(Code::too_large, "the result is too large, not counting its files");
@@ -149,24 +145,21 @@ class RemainingBody final : public server::IncomingBytes {
 
 Async<Handled> accept_report_with_files(State& api, http::Exchange& exchange) {
   std::string_view behind;
-  const auto line = co_await read_line(exchange, behind);
-  if (!line) co_return std::unexpected(line.error());
-  auto sent = read_report(exchange.request(), *line);
-  if (!sent) co_return std::unexpected(sent.error());
+  VCP_CO_TRY_ASSIGN(const auto line, co_await read_line(exchange, behind));
+  VCP_CO_TRY_ASSIGN(auto sent, read_report(exchange.request(), line));
   RemainingBody rest(exchange, behind);
-  auto received = co_await server::receive_files(api.coordinator(), sent->node, sent->report, rest);
-  if (!received) co_return std::unexpected(received.error());
-  std::optional<server::ReceivedFiles> files(std::move(*received));
-  co_return co_await accept_report(api, exchange.request().principal, std::move(*sent),
+  VCP_CO_TRY_ASSIGN(auto received, co_await server::receive_files(api.coordinator(), sent.node,
+                                                                  sent.report, rest));
+  std::optional<server::ReceivedFiles> files(std::move(received));
+  co_return co_await accept_report(api, exchange.request().principal, std::move(sent),
                                    std::move(files));
 }
 
 }  // namespace
 
 Async<Handled> post_result(State& api, http::Request& request) {
-  auto sent = read_report(request, request.body);
-  if (!sent) co_return std::unexpected(sent.error());
-  co_return co_await accept_report(api, request.principal, std::move(*sent), std::nullopt);
+  VCP_CO_TRY_ASSIGN(auto sent, read_report(request, request.body));
+  co_return co_await accept_report(api, request.principal, std::move(sent), std::nullopt);
 }
 
 Async<void> post_result_files(State& api, http::Exchange& exchange) {

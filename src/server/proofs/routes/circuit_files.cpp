@@ -6,6 +6,7 @@
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/circom/witness.hpp"
 #include "vcp/zk/prover.hpp"
 
@@ -33,8 +34,7 @@ struct FileKind {
 Result<zk::Prover> open_prover(State& api, const Digest& proving_key) {
   server::Coordinator& coordinator = api.coordinator();
   const store::ContentStore& files = coordinator.contents().files();
-  if (const auto fetched = files.size(proving_key); !fetched)
-    return std::unexpected(fetched.error());
+  VCP_TRY(files.size(proving_key));
   return zk::Prover::open(files.path(proving_key), api.services.spool_directory / "checked-zkeys",
                           1, coordinator.random());
 }
@@ -56,19 +56,17 @@ Result<> check_fit(const std::string& witness_generator, const zk::Prover& prove
 
 Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) {
   server::Coordinator& coordinator = api.coordinator();
-  const auto known = coordinator.proofs().load(circuit.digest);
-  if (!known) return std::unexpected(known.error());
-  const auto prover = open_prover(api, content);
-  if (!prover) return std::unexpected(prover.error());
-  if (!known->has(prover->verifying_key())) {
+  VCP_TRY_ASSIGN(const auto known, coordinator.proofs().load(circuit.digest));
+  VCP_TRY_ASSIGN(const auto prover, open_prover(api, content));
+  if (!known.has(prover.verifying_key())) {
     return fail(Code::invalid, "the proving key's verification key is not this circuit's");
   }
   const std::uint64_t bytes =
-      circuit.proving_key->size + prover->memory_bytes(1) + prover->witness_bytes();
+      circuit.proving_key->size + prover.memory_bytes(1) + prover.witness_bytes();
   circuit.proving_mb = static_cast<std::uint32_t>((bytes >> 20) + 1);
   if (!circuit.witness_generator) return {};
   const auto generator = coordinator.contents().files().read(circuit.witness_generator->digest);
-  return generator ? check_fit(*generator, *prover) : std::unexpected(generator.error());
+  return generator ? check_fit(*generator, prover) : std::unexpected(generator.error());
 }
 
 Result<> check_witness_generator(State& api, const Digest& content, Circuit& circuit) {
@@ -79,15 +77,14 @@ Result<> check_witness_generator(State& api, const Digest& content, Circuit& cir
         "manifest was registered by mistake, replace both: run vcp circuits add --replace, or "
         "repeat this request with ?replace=true and then upload the right manifest");
   }
-  const auto binary = api.coordinator().contents().files().read(content);
-  if (!binary) return std::unexpected(binary.error());
+  VCP_TRY_ASSIGN(const auto binary, api.coordinator().contents().files().read(content));
   const auto info =
-      circom::inspect_calculator(*binary, {.module_bytes = api.services.limits.module_bytes});
+      circom::inspect_calculator(binary, {.module_bytes = api.services.limits.module_bytes});
   if (!info) return fail(Code::invalid, info.error().message);
-  const Result<> valid = api.services.compiler.validate(*binary);
+  const Result<> valid = api.services.compiler.validate(binary);
   if (!valid || !circuit.proving_key) return valid;
   const auto prover = open_prover(api, circuit.proving_key->digest);
-  return prover ? check_fit(*binary, *prover) : std::unexpected(prover.error());
+  return prover ? check_fit(binary, *prover) : std::unexpected(prover.error());
 }
 
 constexpr FileKind kProvingKey{.name = "proving key",
@@ -110,8 +107,7 @@ Result<bool> record(Coordinator::Transaction& transaction, const Circuit& checke
   if (before && transaction.scheduler.uses_content(known->owner, before->digest)) {
     return fail(Code::conflict, "unfinished tasks need the current " + std::string(kind.name));
   }
-  const Result<> may = transaction.views.may_store(known->owner, *(checked.*kind.file));
-  if (!may) return std::unexpected(may.error());
+  VCP_TRY(transaction.views.may_store(known->owner, *(checked.*kind.file)));
   Circuit changed = *known;
   changed.*kind.file = checked.*kind.file;
   if (kind.file == &Circuit::proving_key) changed.proving_mb = checked.proving_mb;
@@ -122,48 +118,41 @@ Result<bool> record(Coordinator::Transaction& transaction, const Circuit& checke
 /// Parses `?replace=`. A query without it is ignored, for backward compatibility.
 Result<bool> replaces_manifest(const http::Request& request, const FileKind& kind) {
   if (kind.file != &Circuit::witness_generator || !request.query.contains("replace")) return false;
-  const auto query = Query::parse(request, {"replace"});
-  if (!query) return std::unexpected(query.error());
-  const std::string_view value = query->find("replace").value_or("false");
+  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"replace"}));
+  const std::string_view value = query.find("replace").value_or("false");
   if (value != "true" && value != "false") return fail_field("?replace", "must be true or false");
   return value == "true";
 }
 
 Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const FileKind& kind) {
-  const auto found = find_in_path(api.views().circuits, exchange.request(), "circuit");
-  if (!found) co_return std::unexpected(found.error());
-  if ((*found)->format != zk::Format::snarkjs) {
+  VCP_CO_TRY_ASSIGN(const auto found,
+                    find_in_path(api.views().circuits, exchange.request(), "circuit"));
+  if (found->format != zk::Format::snarkjs) {
     co_return fail(Code::conflict, "nodes can only prove snarkjs circuits, and this one is for " +
-                                       std::string(to_string((*found)->format)));
+                                       std::string(to_string(found->format)));
   }
-  const auto replaces = replaces_manifest(exchange.request(), kind);
-  if (!replaces) co_return std::unexpected(replaces.error());
+  VCP_CO_TRY_ASSIGN(const auto replaces, replaces_manifest(exchange.request(), kind));
   CheckPart anything = [](std::string_view) { return Result<>(); };
-  const auto received =
-      co_await receive_content(api, exchange, (*found)->owner, std::move(anything));
-  if (!received) co_return std::unexpected(received.error());
+  VCP_CO_TRY_ASSIGN(const auto received,
+                    co_await receive_content(api, exchange, found->owner, std::move(anything)));
 
-  Circuit circuit = **found;
+  Circuit circuit = *found;
   // A manifest and its generator refer to each other, so one of them must be replaced first. Only
   // the check ignores the manifest: the stored one remains until a new one is uploaded.
-  if (*replaces) circuit.function.reset();
-  circuit.*kind.file = {.digest = received->pin.digest(), .size = received->size};
+  if (replaces) circuit.function.reset();
+  circuit.*kind.file = {.digest = received.pin.digest(), .size = received.size};
   std::move_only_function<Result<bool>()> check = [&]() -> Result<bool> {
-    if (const Result<> good = kind.check(api, received->pin.digest(), circuit); !good) {
-      return std::unexpected(good.error());
-    }
+    VCP_TRY(kind.check(api, received.pin.digest(), circuit));
     return true;
   };
-  const auto checked = co_await api.coordinator().pools().slow.run(std::move(check));
-  if (!checked) co_return std::unexpected(checked.error());
+  VCP_CO_TRY(co_await api.coordinator().pools().slow.run(std::move(check)));
   Coordinator::Command<bool> command = [&circuit, &kind](Coordinator::Transaction& transaction) {
     return record(transaction, circuit, kind);
   };
   auto guarded = with_token_check(exchange.request().principal, std::move(command));
-  const auto fresh = co_await api.coordinator().apply(std::move(guarded));
-  if (!fresh) co_return std::unexpected(fresh.error());
+  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().apply(std::move(guarded)));
   const CircuitPtr now = api.views().circuits.find(circuit.owner, circuit.digest);
-  co_return json_response(render_circuit(now ? *now : circuit), *fresh ? 201 : 200);
+  co_return json_response(render_circuit(now ? *now : circuit), fresh ? 201 : 200);
 }
 
 Async<void> put_file(State& api, Exchange& exchange, const FileKind& kind) {
@@ -184,9 +173,9 @@ Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request
   for (CircuitPtr& circuit : api.views().circuits.find_all(*digest)) {
     const auto& file = *circuit.*kind.file;
     if (!file) continue;
-    const auto held = co_await holds_lease_for(api, request.principal.subject, file->digest);
-    if (!held) co_return std::unexpected(held.error());
-    if (*held) co_return std::move(circuit);
+    VCP_CO_TRY_ASSIGN(const auto held,
+                      co_await holds_lease_for(api, request.principal.subject, file->digest));
+    if (held) co_return std::move(circuit);
   }
   co_return not_found("circuit");
 }

@@ -7,6 +7,7 @@
 #include "rest/handlers.hpp"
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -48,22 +49,18 @@ struct StoredCircuit {
 /// Parses, validates and stores the circuit in the request body. Runs on a thread pool.
 Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) return std::unexpected(body.error());
-  const auto circuit = api.coordinator().proofs().read(*body);
-  if (!circuit) return std::unexpected(circuit.error());
-  const Result<> may = check_storage(api, request.principal.owner, circuit->canonical());
-  if (!may) return std::unexpected(may.error());
-  auto pin = api.coordinator().contents().put(circuit->canonical());
-  if (!pin) return std::unexpected(pin.error());
+  VCP_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_TRY_ASSIGN(const auto circuit, api.coordinator().proofs().read(body));
+  VCP_TRY(check_storage(api, request.principal.owner, circuit.canonical()));
+  VCP_TRY_ASSIGN(auto pin, api.coordinator().contents().put(circuit.canonical()));
   return StoredCircuit{
-      .record = {.digest = circuit->id(),
+      .record = {.digest = circuit.id(),
                  .owner = request.principal.owner,
-                 .size = circuit->canonical().size(),
-                 .format = circuit->format(),
-                 .public_signals = static_cast<std::uint32_t>(circuit->public_signals()),
+                 .size = circuit.canonical().size(),
+                 .format = circuit.format(),
+                 .public_signals = static_cast<std::uint32_t>(circuit.public_signals()),
                  .created_at = api.now()},
-      .pin = std::move(*pin)};
+      .pin = std::move(pin)};
 }
 
 }  // namespace
@@ -81,8 +78,7 @@ std::string render_circuit(const Circuit& circuit) {
 }
 
 Async<Handled> post_circuit(State& api, http::Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::move_only_function<Result<StoredCircuit>()> store = [&api, &request] {
     return store_circuit(api, request);
   };
@@ -98,19 +94,16 @@ Async<Handled> post_circuit(State& api, http::Request& request) {
                           .body = render_circuit(known ? *known : circuit),
                           .subject = circuit.digest.to_string()};
     if (!known) {
-      const Result<> may =
-          transaction.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1);
-      if (!may) return std::unexpected(may.error());
+      VCP_TRY(transaction.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1));
       transaction.put_circuit(std::move(circuit));
     }
     return [answer = std::move(answer)] { return answer; };
   };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = *idempotency_key,
+                                 .idempotency_key = idempotency_key,
                                  .command = std::move(record)};
-  const auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
-  co_return created_response(*created, "/api/v1/circuits/");
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  co_return created_response(created, "/api/v1/circuits/");
 }
 
 Async<Handled> list_circuits(State& api, http::Request& request) {
@@ -119,11 +112,9 @@ Async<Handled> list_circuits(State& api, http::Request& request) {
 }
 
 Async<Handled> get_circuit(State& api, http::Request& request) {
-  const auto circuit = find_in_path(api.views().circuits, request, "circuit");
-  if (!circuit) co_return std::unexpected(circuit.error());
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
-  co_return json_response(render_circuit(**circuit));
+  VCP_CO_TRY_ASSIGN(const auto circuit, find_in_path(api.views().circuits, request, "circuit"));
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  co_return json_response(render_circuit(*circuit));
 }
 
 }  // namespace vcp::rest

@@ -10,6 +10,7 @@
 #include "content/routes/content.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/fields.hpp"
 
 namespace vcp::rest {
@@ -47,25 +48,20 @@ Result<zk::Presentation> parse_presentation(const zk::Circuit& circuit, const Va
       fields.errors().add(wrong.pointer, wrong.detail);
     }
   }
-  if (const Result<> right = fields.errors().result(); !right) {
-    return std::unexpected(right.error());
-  }
+  VCP_TRY(fields.errors().result());
   return presentation;
 }
 
 Result<std::string> verify_one(State& api, const http::Request& request) {
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) return std::unexpected(body.error());
+  VCP_TRY_ASSIGN(const auto body, document.parse(request.body));
   FieldErrors errors;
-  Fields fields(*body, errors);
+  Fields fields(body, errors);
   const auto task = fields.text("task_id", {0, kMaxTaskId});
-  const auto circuit = load_circuit(api, request.principal, fields);
-  if (!circuit) return std::unexpected(circuit.error());
-  const auto presentation = parse_presentation(*circuit, *body, fields);
-  if (!presentation) return std::unexpected(presentation.error());
+  VCP_TRY_ASSIGN(const auto circuit, load_circuit(api, request.principal, fields));
+  VCP_TRY_ASSIGN(const auto presentation, parse_presentation(circuit, body, fields));
 
-  const CheckedProof checked = api.coordinator().proofs().verify(*presentation);
+  const CheckedProof checked = api.coordinator().proofs().verify(presentation);
   if (const auto& misread = checked.outcome.misread) {
     return fail_field(misread->pointer, misread->detail);
   }
@@ -73,7 +69,7 @@ Result<std::string> verify_one(State& api, const http::Request& request) {
   json::Writer writer(response);
   writer.begin_object()
       .member("valid", checked.outcome.valid)
-      .member("circuit_id", circuit->id().to_string());
+      .member("circuit_id", circuit.id().to_string());
   if (task) writer.member("task_id", *task);
   writer.member("verified_at", to_rfc3339(api.now()))
       .member("verification_time_ms", checked.seconds * 1e3);
@@ -92,10 +88,9 @@ struct Batch {
 };
 
 Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) {
-  const auto body = batch.document.parse(request.body);
-  if (!body) return std::unexpected(body.error());
+  VCP_TRY_ASSIGN(const auto body, batch.document.parse(request.body));
   FieldErrors errors;
-  Fields fields(*body, errors);
+  Fields fields(body, errors);
   const auto proofs = fields.value("proofs");
   if (!proofs) {
     fields.fail("proofs", "missing");
@@ -104,10 +99,9 @@ Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) 
   }
   static_cast<void>(fields.value("circuit_id"));
   fields.finish();
-  auto circuit = load_circuit(api, request.principal, fields);
-  if (!circuit) return std::unexpected(circuit.error());
-  if (const Result<> right = errors.result(); !right) return std::unexpected(right.error());
-  batch.circuit = std::move(*circuit);
+  VCP_TRY_ASSIGN(auto circuit, load_circuit(api, request.principal, fields));
+  VCP_TRY(errors.result());
+  batch.circuit = std::move(circuit);
   for (const json::Item& item : *proofs) batch.proofs.push_back(item.value);
   batch.outcomes.resize(batch.proofs.size());
   return true;
@@ -179,9 +173,8 @@ Async<Handled> post_proof(State& api, http::Request& request) {
   std::move_only_function<Result<std::string>()> verify = [&api, &request] {
     return verify_one(api, request);
   };
-  auto response = co_await api.coordinator().pools().quick.run(std::move(verify));
-  if (!response) co_return std::unexpected(response.error());
-  co_return json_response(std::move(*response));
+  VCP_CO_TRY_ASSIGN(auto response, co_await api.coordinator().pools().quick.run(std::move(verify)));
+  co_return json_response(std::move(response));
 }
 
 Async<Handled> post_proofs(State& api, http::Request& request) {
@@ -195,7 +188,7 @@ Async<Handled> post_proofs(State& api, http::Request& request) {
     const std::size_t parts = (batch.proofs.size() + kProofsPerJob - 1) / kProofsPerJob;
     done = co_await verify_rest(api, batch, std::min(parts, pool.threads()));
   }
-  if (!done) co_return std::unexpected(done.error());
+  VCP_CO_TRY(done);
   co_return json_response(render(batch));
 }
 
@@ -203,19 +196,16 @@ Async<Handled> post_proofs(State& api, http::Request& request) {
 Async<Handled> get_proof(State& api, http::Request& request) {
   const auto id = Digest::parse(request.param("id"));
   if (!id) co_return not_found("proof");
-  const auto task = api.views().tasks.find_proven(*id, visible_owner(request.principal));
-  if (!task) co_return std::unexpected(task.error());
-  const model::Evidence* evidence = *task ? (*task)->evidence() : nullptr;
+  VCP_CO_TRY_ASSIGN(const auto task,
+                    api.views().tasks.find_proven(*id, visible_owner(request.principal)));
+  const model::Evidence* evidence = task ? task->evidence() : nullptr;
   if (!evidence) co_return not_found("proof");
-  const auto document = co_await read_payload(api, evidence->document);
-  if (!document) co_return std::unexpected(document.error());
+  VCP_CO_TRY_ASSIGN(const auto document, co_await read_payload(api, evidence->document));
   std::string body;
   json::Writer writer(body);
-  writer.begin_object()
-      .member("proof_id", id->to_string())
-      .member("task_id", (*task)->id.to_string());
+  writer.begin_object().member("proof_id", id->to_string()).member("task_id", task->id.to_string());
   // The document is a JSON object too, so splice its members into this one.
-  co_return json_response(body + "," + document->substr(1));
+  co_return json_response(body + "," + document.substr(1));
 }
 
 }  // namespace vcp::rest

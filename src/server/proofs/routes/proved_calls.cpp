@@ -6,6 +6,7 @@
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
 namespace vcp::rest {
@@ -59,9 +60,7 @@ Result<bool> record(Coordinator::Transaction& transaction, const Circuit& given)
   const auto known = transaction.views.circuits.find(given.owner, given.digest);
   if (!known) return not_found("circuit");
   if (known->function == given.function) return false;
-  if (const Result<> good = check_manifest(*known, *given.function); !good) {
-    return std::unexpected(good.error());
-  }
+  VCP_TRY(check_manifest(*known, *given.function));
   if (known->function && known->proving_key &&
       transaction.scheduler.uses_content(known->owner, known->proving_key->digest)) {
     return fail(Code::conflict, "unfinished tasks need the current manifest");
@@ -105,23 +104,22 @@ Result<> tie_to_call(State& api, const std::string& owner, Submission& submissio
                       "the circuit keeps no argument private");
   }
   if (!function) return fail_field("/verification/circuit_id", "there is no such circuit");
-  if (const Result<> same = check_program(*function, spec); !same) return same;
-  const auto input = function->takes_bytes
-                         ? server::read_payload(spec.input, api.coordinator().contents().files())
-                         : Result<std::string>();
-  if (!input) return std::unexpected(input.error());
-  const auto call = wasm2r1cs::Call::read(*function, spec.args, *input);
-  if (!call) return std::unexpected(call.error());
+  VCP_TRY(check_program(*function, spec));
+  VCP_TRY_ASSIGN(const auto input,
+                 function->takes_bytes
+                     ? server::read_payload(spec.input, api.coordinator().contents().files())
+                     : Result<std::string>());
+  VCP_TRY_ASSIGN(const auto call, wasm2r1cs::Call::read(*function, spec.args, input));
 
   const zk::Fr salt =
       submission.salt ? *submission.salt : wasm2r1cs::random_salt(api.coordinator().random());
-  model::ProvedCall proved{.signals = call->signals(salt),
+  model::ProvedCall proved{.signals = call.signals(salt),
                            .r1cs = function->r1cs,
                            .salt_is_given = submission.salt.has_value()};
   if (function->takes_bytes) proved.input_bytes = function->input_bytes;
-  if (const auto commitment = call->commitment(salt)) {
+  if (const auto commitment = call.commitment(salt)) {
     proved.commitment = commitment->to_decimal();
-    proved.private_args = std::exchange(spec.args, call->public_args());
+    proved.private_args = std::exchange(spec.args, call.public_args());
   }
   demand.call = std::move(proved);
   spec.verification.proof = std::move(demand);
@@ -162,34 +160,29 @@ void write_function(json::Writer& writer, const ProvedFunction& function) {
 }
 
 Async<Handled> put_manifest(State& api, http::Request& request) {
-  const auto found = find_in_path(api.views().circuits, request, "circuit");
-  if (!found) co_return std::unexpected(found.error());
-  if ((*found)->format != zk::Format::snarkjs) {
+  VCP_CO_TRY_ASSIGN(const auto found, find_in_path(api.views().circuits, request, "circuit"));
+  if (found->format != zk::Format::snarkjs) {
     co_return fail(Code::conflict, "only snarkjs circuits can have a manifest");
   }
   std::move_only_function<Result<ProvedFunction>()> read = [&request] {
     return wasm2r1cs::read_manifest(request.body);
   };
-  auto function = co_await api.coordinator().pools().quick.run(std::move(read));
-  if (!function) co_return std::unexpected(function.error());
-  Circuit circuit = **found;
-  circuit.function = std::move(*function);
+  VCP_CO_TRY_ASSIGN(auto function, co_await api.coordinator().pools().quick.run(std::move(read)));
+  Circuit circuit = *found;
+  circuit.function = std::move(function);
   Coordinator::Command<bool> command = [&circuit](Coordinator::Transaction& transaction) {
     return record(transaction, circuit);
   };
   auto guarded = with_token_check(request.principal, std::move(command));
-  const auto fresh = co_await api.coordinator().apply(std::move(guarded));
-  if (!fresh) co_return std::unexpected(fresh.error());
-  co_return json_response(render_circuit(circuit), *fresh ? 201 : 200);
+  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().apply(std::move(guarded)));
+  co_return json_response(render_circuit(circuit), fresh ? 201 : 200);
 }
 
 Async<Handled> get_opening(State& api, http::Request& request) {
-  const auto task = find_task(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  const TaskSpec& spec = *(*task)->spec;
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  const TaskSpec& spec = *task->spec;
   if (!spec.is_private()) co_return fail(Code::conflict, "the task has no private arguments");
-  const Result<> durable = co_await api.coordinator().durable((*task)->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
   const model::ProvedCall& call = *spec.verification.proof->call;
   const auto salt = salt_of(call);
   if (!salt) co_return fail(Code::corrupt, "the task's signals have no salt");

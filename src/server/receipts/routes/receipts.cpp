@@ -2,6 +2,7 @@
 // Handlers for receipts and the transparency log that contains them.
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -31,9 +32,8 @@ const ReceiptLog::Ended* find_ended(State& api, const Request& request) {
 }
 
 Result<bool> wants_witnessed(const Request& request) {
-  const auto query = Query::parse_if_named(request, "witnessed");
-  if (!query) return std::unexpected(query.error());
-  const std::string_view value = query->find("witnessed").value_or("false");
+  VCP_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "witnessed"));
+  const std::string_view value = query.find("witnessed").value_or("false");
   if (value != "true" && value != "false") return fail_field("?witnessed", "must be true or false");
   return value == "true";
 }
@@ -49,37 +49,32 @@ Witnessing::Checkpoint cosigned_or(State& api, std::uint64_t leaves,
 }  // namespace
 
 Async<Handled> get_receipt(State& api, Request& request) {
-  const Result<bool> witnessed = wants_witnessed(request);
-  if (!witnessed) co_return std::unexpected(witnessed.error());
-  const auto task = find_task(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  if ((*task)->status != model::TaskStatus::completed) {
+  VCP_CO_TRY_ASSIGN(const bool witnessed, wants_witnessed(request));
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  if (task->status != model::TaskStatus::completed) {
     co_return fail(Code::conflict, "only completed tasks have a receipt; this one is " +
-                                       std::string(to_string((*task)->status)));
+                                       std::string(to_string(task->status)));
   }
-  const Result<> durable = co_await api.coordinator().durable((*task)->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
 
   ReceiptLog& log = api.coordinator().receipts();
-  const auto issued = log.find((*task)->id);
-  if (!issued) co_return std::unexpected(issued.error());
-  if (!*issued) co_return not_found("receipt");
-  const auto published = co_await log.covering((*issued)->leaf_index, kMaxPublishWait);
-  if ((*issued)->leaf_index >= published->tree.size()) {
+  VCP_CO_TRY_ASSIGN(const auto issued, log.find(task->id));
+  if (!issued) co_return not_found("receipt");
+  const auto published = co_await log.covering(issued->leaf_index, kMaxPublishWait);
+  if (issued->leaf_index >= published->tree.size()) {
     co_return fail(Code::unavailable, "no checkpoint covers the receipt yet: try again soon");
   }
-  const std::uint64_t leaves = *witnessed ? (*issued)->leaf_index + 1 : published->tree.size();
-  auto evidence = log.with_evidence(**issued, *cosigned_or(api, leaves, published));
-  if (!evidence) co_return std::unexpected(evidence.error());
-  co_return json_response(std::move(*evidence));
+  const std::uint64_t leaves = witnessed ? issued->leaf_index + 1 : published->tree.size();
+  VCP_CO_TRY_ASSIGN(auto evidence,
+                    log.with_evidence(*issued, *cosigned_or(api, leaves, published)));
+  co_return json_response(std::move(evidence));
 }
 
 Handled get_checkpoint(State& api, Request& request) {
-  const Result<bool> witnessed = wants_witnessed(request);
-  if (!witnessed) return std::unexpected(witnessed.error());
+  VCP_TRY_ASSIGN(const bool witnessed, wants_witnessed(request));
   const auto published = api.coordinator().receipts().published();
-  const auto shown = *witnessed ? api.services.witnessing.latest_agreed()
-                                : cosigned_or(api, published->tree.size(), published);
+  const auto shown = witnessed ? api.services.witnessing.latest_agreed()
+                               : cosigned_or(api, published->tree.size(), published);
   return log_response(shown->checkpoint, "text/plain; charset=utf-8", kRevalidate);
 }
 
@@ -103,9 +98,8 @@ Handled get_ended_log_key(State& api, Request& request) {
 Handled get_tile(State& api, Request& request) {
   const auto path = log::parse_tile_path("tile/" + std::string(request.param("path")));
   if (!path) return not_found("tile");
-  auto bytes = api.coordinator().receipts().read(*path);
-  if (!bytes) return std::unexpected(bytes.error());
-  return log_response(std::move(*bytes), "application/octet-stream", kCacheForever);
+  VCP_TRY_ASSIGN(auto bytes, api.coordinator().receipts().read(*path));
+  return log_response(std::move(bytes), "application/octet-stream", kCacheForever);
 }
 
 }  // namespace vcp::rest

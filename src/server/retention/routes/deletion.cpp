@@ -14,6 +14,7 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -107,36 +108,30 @@ struct DeletionScope {
 
 Result<DeletionScope> deletion_scope(const http::Principal& who, const Query& query,
                                      std::initializer_list<std::string_view> filters) {
-  auto owner = owner_to_free(who, query);
-  if (!owner) return std::unexpected(owner.error());
-  const auto ended_before = query.time("ended_before");
-  if (!ended_before) return std::unexpected(ended_before.error());
-  const auto all = query.flag("all");
-  if (!all) return std::unexpected(all.error());
+  VCP_TRY_ASSIGN(auto owner, owner_to_free(who, query));
+  VCP_TRY_ASSIGN(const auto ended_before, query.time("ended_before"));
+  VCP_TRY_ASSIGN(const auto all, query.flag("all"));
   const auto is_given = [&query](std::string_view name) { return query.find(name).has_value(); };
-  if (!*all && !*ended_before && std::ranges::none_of(filters, is_given)) {
+  if (!all && !ended_before && std::ranges::none_of(filters, is_given)) {
     return fail_field("?all", "must be true to delete without a filter");
   }
-  return DeletionScope{.owner = std::move(*owner), .ended_before = *ended_before};
+  return DeletionScope{.owner = std::move(owner), .ended_before = ended_before};
 }
 
 Result<BlobDeletion::Filter> blob_filter_of(const http::Request& request) {
-  const auto query = deletion_query(request, {"which", "used_before", "dry_run", "owner"});
-  if (!query) return std::unexpected(query.error());
-  const std::string_view which = query->find("which").value_or("");
+  VCP_TRY_ASSIGN(const auto query,
+                 deletion_query(request, {"which", "used_before", "dry_run", "owner"}));
+  const std::string_view which = query.find("which").value_or("");
   if (which != "orphaned" && which != "unused") {
     return fail_field("?which", "must be orphaned or unused");
   }
-  auto owner = owner_to_free(request.principal, *query);
-  if (!owner) return std::unexpected(owner.error());
-  const auto used_before = query->time("used_before");
-  if (!used_before) return std::unexpected(used_before.error());
-  const auto dry_run = query->flag("dry_run");
-  if (!dry_run) return std::unexpected(dry_run.error());
-  return BlobDeletion::Filter{.owner = std::move(*owner),
-                              .used_before = used_before->value_or(Time::max()),
+  VCP_TRY_ASSIGN(auto owner, owner_to_free(request.principal, query));
+  VCP_TRY_ASSIGN(const auto used_before, query.time("used_before"));
+  VCP_TRY_ASSIGN(const auto dry_run, query.flag("dry_run"));
+  return BlobDeletion::Filter{.owner = std::move(owner),
+                              .used_before = used_before.value_or(Time::max()),
                               .only_orphaned = which == "orphaned",
-                              .dry_run = *dry_run};
+                              .dry_run = dry_run};
 }
 
 // --- Steps
@@ -147,13 +142,11 @@ Async<Result<>> run_steps(State& api, const http::Principal& who,
   while (!deletion->done()) {
     Coordinator::Command<bool> step =
         [deletion](Coordinator::Transaction& transaction) -> Result<bool> {
-      if (const Result<> done = deletion->step(transaction); !done)
-        return std::unexpected(done.error());
+      VCP_TRY(deletion->step(transaction));
       return true;
     };
     step = with_token_check(who, std::move(step));
-    const auto stepped = co_await api.coordinator().apply(std::move(step));
-    if (!stepped) co_return std::unexpected(stepped.error());
+    VCP_CO_TRY(co_await api.coordinator().apply(std::move(step)));
   }
   co_return Result<>();
 }
@@ -161,8 +154,7 @@ Async<Result<>> run_steps(State& api, const http::Principal& who,
 Async<Result<DeletedTasks>> delete_in_one_cycle(State& api, const http::Principal& who,
                                                 std::vector<EndedTask> tasks) {
   // The command looks up the tasks' index entries in the store, so those must be written first.
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
   Coordinator::Command<DeletedTasks> command =
       [tasks = std::move(tasks)](Coordinator::Transaction& transaction) {
         return server::delete_tasks(transaction, tasks);
@@ -181,11 +173,10 @@ struct DeletionBatch {
 /// Finds the next batch of tasks to delete. Blocks on disk I/O.
 Result<DeletionBatch> find_batch(const server::TaskStore& tasks, const server::TaskFilter& filter,
                                  const DeletionScope& scope, const std::optional<TaskId>& before) {
-  const auto page = tasks.list(filter, before, kDeletionPage);
-  if (!page) return std::unexpected(page.error());
-  DeletionBatch batch{.tasks = {}, .next = page->next};
+  VCP_TRY_ASSIGN(const auto page, tasks.list(filter, before, kDeletionPage));
+  DeletionBatch batch{.tasks = {}, .next = page.next};
   std::size_t weight = 0;
-  for (const model::TaskPtr& task : page->tasks) {
+  for (const model::TaskPtr& task : page.tasks) {
     if (!scope.admits(is_final(task->status), task->updated_at)) continue;
     if (!is_final(task->status)) {
       ++batch.unfinished;
@@ -208,24 +199,21 @@ Async<Result<TasksOutcome>> delete_matching(State& api, const http::Principal& w
     std::move_only_function<Result<DeletionBatch>()> find = [&api, filter, scope, before] {
       return find_batch(api.views().tasks, filter, scope, before);
     };
-    auto batch = co_await api.coordinator().pools().quick.run(std::move(find));
-    if (!batch) co_return std::unexpected(batch.error());
-    const auto counts = co_await delete_in_one_cycle(api, who, std::move(batch->tasks));
-    if (!counts) co_return std::unexpected(counts.error());
-    outcome.unfinished += batch->unfinished;
-    outcome.ended.deleted += counts->deleted;
-    outcome.ended.in_sets += counts->in_sets;
-    outcome.ended.needed += counts->needed;
-    before = batch->next;
+    VCP_CO_TRY_ASSIGN(auto batch, co_await api.coordinator().pools().quick.run(std::move(find)));
+    VCP_CO_TRY_ASSIGN(const auto counts,
+                      co_await delete_in_one_cycle(api, who, std::move(batch.tasks)));
+    outcome.unfinished += batch.unfinished;
+    outcome.ended.deleted += counts.deleted;
+    outcome.ended.in_sets += counts.in_sets;
+    outcome.ended.needed += counts.needed;
+    before = batch.next;
   } while (before);
   co_return outcome;
 }
 
 Async<Result<>> delete_whole_set(State& api, const http::Principal& who, model::SetPtr set) {
-  const auto hold = hold_set(api, set->id);
-  if (!hold) co_return std::unexpected(hold.error());
-  const Result<> durable = co_await api.coordinator().durable(set->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set->id));
+  VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
   auto deletion = std::make_shared<SetDeletion>(std::move(set));
   co_return co_await run_steps(api, who, std::move(deletion));
 }
@@ -257,81 +245,71 @@ std::vector<Schema> deletion_schemas() {
 }
 
 Async<Handled> delete_task(State& api, http::Request& request) {
-  const auto found = find_task(api, request);
-  if (!found) co_return std::unexpected(found.error());
-  const model::Task& task = **found;
+  VCP_CO_TRY_ASSIGN(const auto found, find_task(api, request));
+  const model::Task& task = *found;
   if (!is_final(task.status)) {
     co_return fail(Code::conflict, "the task has not ended; cancel it or wait for it first");
   }
   std::vector<EndedTask> tasks;
   tasks.emplace_back(task);
-  const auto counts = co_await delete_in_one_cycle(api, request.principal, std::move(tasks));
-  if (!counts) co_return std::unexpected(counts.error());
-  if (counts->in_sets > 0) {
+  VCP_CO_TRY_ASSIGN(const auto counts,
+                    co_await delete_in_one_cycle(api, request.principal, std::move(tasks)));
+  if (counts.in_sets > 0) {
     co_return fail(Code::conflict, "the task can only be deleted with its set: `vcp sets rm " +
                                        task.spec->set->set.to_string() + "`");
   }
-  if (counts->needed > 0) {
+  if (counts.needed > 0) {
     co_return fail(Code::conflict, "unfinished tasks need the files of this task");
   }
-  if (counts->deleted == 0) co_return not_found("task");
+  if (counts.deleted == 0) co_return not_found("task");
   co_return no_content();
 }
 
 Async<Handled> delete_tasks(State& api, http::Request& request) {
-  const auto query = deletion_query(request,
-                                    {"all", "status", "task_type", "module_id", "name", "tag",
-                                     "created_after", "created_before", "ended_before", "owner"},
-                                    "tag");
-  if (!query) co_return std::unexpected(query.error());
-  auto scope = deletion_scope(
-      request.principal, *query,
-      {"status", "task_type", "module_id", "name", "tag", "created_after", "created_before"});
-  if (!scope) co_return std::unexpected(scope.error());
-  auto filter = task_filter_of(*query);
-  if (!filter) co_return std::unexpected(filter.error());
-  const auto outcome =
-      co_await delete_matching(api, request.principal, std::move(*filter), std::move(*scope));
-  if (!outcome) co_return std::unexpected(outcome.error());
-  co_return json_response(protocol::to_json(*outcome, Empty::written));
+  VCP_CO_TRY_ASSIGN(const auto query,
+                    deletion_query(request,
+                                   {"all", "status", "task_type", "module_id", "name", "tag",
+                                    "created_after", "created_before", "ended_before", "owner"},
+                                   "tag"));
+  VCP_CO_TRY_ASSIGN(auto scope, deletion_scope(request.principal, query,
+                                               {"status", "task_type", "module_id", "name", "tag",
+                                                "created_after", "created_before"}));
+  VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
+  VCP_CO_TRY_ASSIGN(
+      const auto outcome,
+      co_await delete_matching(api, request.principal, std::move(filter), std::move(scope)));
+  co_return json_response(protocol::to_json(outcome, Empty::written));
 }
 
 Async<Handled> delete_set(State& api, http::Request& request) {
-  auto set = find_set(api, request);
-  if (!set) co_return std::unexpected(set.error());
-  const Result<> deleted = co_await delete_whole_set(api, request.principal, std::move(*set));
-  if (!deleted) co_return std::unexpected(deleted.error());
+  VCP_CO_TRY_ASSIGN(auto set, find_set(api, request));
+  VCP_CO_TRY(co_await delete_whole_set(api, request.principal, std::move(set)));
   co_return no_content();
 }
 
 Async<Handled> delete_sets(State& api, http::Request& request) {
-  const auto query = deletion_query(request, {"all", "name", "ended_before", "owner"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto scope = deletion_scope(request.principal, *query, {"name"});
-  if (!scope) co_return std::unexpected(scope.error());
-  const auto name = query->find("name");
+  VCP_CO_TRY_ASSIGN(const auto query,
+                    deletion_query(request, {"all", "name", "ended_before", "owner"}));
+  VCP_CO_TRY_ASSIGN(const auto scope, deletion_scope(request.principal, query, {"name"}));
+  const auto name = query.find("name");
   if (name && name->empty()) co_return fail_field("?name", "must not be empty");
 
   SetsOutcome outcome;
-  auto page = api.views().sets.list(scope->owner, std::nullopt, kDeletionPage);
-  for (; !page.empty();
-       page = api.views().sets.list(scope->owner, page.back()->id, kDeletionPage)) {
+  auto page = api.views().sets.list(scope.owner, std::nullopt, kDeletionPage);
+  for (; !page.empty(); page = api.views().sets.list(scope.owner, page.back()->id, kDeletionPage)) {
     for (const model::SetPtr& set : page) {
       if (name && set->spec.name != *name) continue;
-      if (!scope->admits(set->has_ended(), set->updated_at)) continue;
-      const Result<> tried = co_await try_to_delete(api, request.principal, set, outcome);
-      if (!tried) co_return std::unexpected(tried.error());
+      if (!scope.admits(set->has_ended(), set->updated_at)) continue;
+      VCP_CO_TRY(co_await try_to_delete(api, request.principal, set, outcome));
     }
   }
   co_return json_response(protocol::to_json(outcome, Empty::written));
 }
 
 Async<Handled> delete_blobs(State& api, http::Request& request) {
-  auto filter = blob_filter_of(request);
-  if (!filter) co_return std::unexpected(filter.error());
-  const auto deletion = std::make_shared<BlobDeletion>(std::move(*filter));
-  const Result<> done = co_await run_steps(api, request.principal, deletion);
-  if (!done) co_return std::unexpected(done.error());
+  VCP_CO_TRY_ASSIGN(auto filter, blob_filter_of(request));
+  const auto deletion = std::make_shared<BlobDeletion>(std::move(filter));
+  VCP_CO_TRY(co_await run_steps(api, request.principal, deletion));
   const BlobsOutcome outcome{.deleted = deletion->blobs(), .bytes = deletion->bytes()};
   co_return json_response(protocol::to_json(outcome, Empty::written));
 }

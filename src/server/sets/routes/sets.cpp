@@ -11,6 +11,7 @@
 #include "rest/responses.hpp"
 #include "retention/deletion.hpp"
 #include "tasks/routes/submission.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -72,13 +73,12 @@ std::string render_set(const model::Set& set, Time now) {
 }
 
 Async<Handled> show(State& api, SetPtr set) {
-  const Result<> durable = co_await api.coordinator().durable(set->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
   co_return json_response(render_set(*set, api.now()));
 }
 
 Async<Handled> show(State& api, Result<SetPtr> set) {
-  if (!set) co_return std::unexpected(set.error());
+  VCP_CO_TRY(set);
   co_return co_await show(api, std::move(*set));
 }
 
@@ -105,23 +105,21 @@ Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<
                             Renewed& renewed) {
   std::vector<Coordinator::Creation> creations;
   for (const TaskPtr& task : tasks) {
-    auto submission = co_await submission_of(api, *task);
-    if (!submission) co_return std::unexpected(submission.error());
+    VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
     http::Principal owner = who;
     owner.owner = task->spec->owner;
-    auto prepared = prepare_now(api, owner, *submission);
-    if (!prepared) prepared = co_await prepare(api, owner, std::move(*submission));
+    auto prepared = prepare_now(api, owner, submission);
+    if (!prepared) prepared = co_await prepare(api, owner, std::move(submission));
     if (!*prepared) co_return std::unexpected(prepared->error());
     (*prepared)->replaced_status = task->status;
     Coordinator::Command<Coordinator::Render> command =
         [prepared = std::move(**prepared), old = task->id,
          &renewed](Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
       follow_renewed(prepared.spec, renewed);
-      const auto made = submit(transaction, std::move(prepared));
-      if (!made) return std::unexpected(made.error());
-      server::note_replaced(transaction.batch, (*made)->spec->set->set, old);
-      renewed[{old.bytes}] = {(*made)->id.bytes};
-      return [id = (*made)->id] {
+      VCP_TRY_ASSIGN(const auto made, submit(transaction, std::move(prepared)));
+      server::note_replaced(transaction.batch, made->spec->set->set, old);
+      renewed[{old.bytes}] = {made->id.bytes};
+      return [id = made->id] {
         return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
       };
     };
@@ -129,10 +127,10 @@ Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<
         {.token = token_of(who), .idempotency_key = {}, .command = std::move(command)});
   }
   if (creations.empty()) co_return Result<>{};
-  const auto outcomes = co_await api.coordinator().create_all(std::move(creations));
-  if (!outcomes) co_return std::unexpected(outcomes.error());
-  for (const auto& outcome : *outcomes) {
-    if (!outcome) co_return std::unexpected(outcome.error());
+  VCP_CO_TRY_ASSIGN(const auto outcomes,
+                    co_await api.coordinator().create_all(std::move(creations)));
+  for (const auto& outcome : outcomes) {
+    VCP_CO_TRY(outcome);
   }
   co_return Result<>{};
 }
@@ -142,16 +140,14 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) 
     return transaction.scheduler.reopen_set(transaction.now, id);
   };
   // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
-  const auto reopened = co_await api.coordinator().apply(std::move(reopen));
-  if (!reopened) co_return std::unexpected(reopened.error());
+  VCP_CO_TRY(co_await api.coordinator().apply(std::move(reopen)));
   Renewed renewed;
   for (std::optional<std::uint32_t> next = 0; next;) {
-    Result<SetPage> page = api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether);
-    if (!page) co_return std::unexpected(page.error());
-    next = page->next;
-    std::erase_if(page->tasks, [](const TaskPtr& task) { return !can_be_retried(*task); });
-    const Result<> retried = co_await retry_tasks(api, who, std::move(page->tasks), renewed);
-    if (!retried) co_return retried;
+    VCP_CO_TRY_ASSIGN(SetPage page,
+                      api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether));
+    next = page.next;
+    std::erase_if(page.tasks, [](const TaskPtr& task) { return !can_be_retried(*task); });
+    VCP_CO_TRY(co_await retry_tasks(api, who, std::move(page.tasks), renewed));
   }
   co_return Result<>();
 }
@@ -172,9 +168,8 @@ Async<Handled> respond_once(State& api, const http::Principal& who,
   };
   Coordinator::Creation creation{
       .token = token_of(who), .idempotency_key = idempotency_key, .command = std::move(command)};
-  auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
-  co_return json_response(std::move(created->response.body));
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(std::move(creation)));
+  co_return json_response(std::move(created.response.body));
 }
 
 Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
@@ -208,46 +203,40 @@ Result<InFlightKeys::Hold> hold_set(State& api, const SetId& id) {
 }
 
 Async<Handled> post_set(State& api, Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
-  auto spec = protocol::read_message<model::SetSpec>(*body);
-  if (!spec) co_return std::unexpected(spec.error());
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  auto spec = protocol::read_message<model::SetSpec>(body);
+  VCP_CO_TRY(spec);
   spec->owner = request.principal.owner;
   Coordinator::Command<Coordinator::Render> command =
       [spec =
            std::move(*spec)](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    const Result<> may = transaction.views.may_store(spec.owner, 0, 1);
-    if (!may) return std::unexpected(may.error());
+    VCP_TRY(transaction.views.may_store(spec.owner, 0, 1));
     return [set = transaction.scheduler.create_set(transaction.now, spec), now = transaction.now] {
       return StoredResponse{
           .status = 201, .body = render_set(*set, now), .subject = set->id.to_string()};
     };
   };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = *idempotency_key,
+                                 .idempotency_key = idempotency_key,
                                  .command = std::move(command)};
-  const auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
-  co_return created_response(*created, kSets);
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  co_return created_response(created, kSets);
 }
 
 Async<Handled> list_sets(State& api, Request& request) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<SetId> before;
-  if (asked->cursor) {
-    before = SetId::parse(*asked->cursor);
+  if (asked.cursor) {
+    before = SetId::parse(*asked.cursor);
     if (!before) co_return fail_field("?cursor", "is not a cursor from this list");
   }
   std::vector<SetPtr> sets =
-      api.views().sets.list(visible_owner(request.principal), before, asked->limit + 1);
+      api.views().sets.list(visible_owner(request.principal), before, asked.limit + 1);
   std::optional<std::string> next;
-  if (sets.size() > asked->limit) {
+  if (sets.size() > asked.limit) {
     sets.pop_back();
     next = sets.back()->id.to_string();
   }
@@ -260,65 +249,55 @@ Async<Handled> list_sets(State& api, Request& request) {
     writer.raw(render_set(*set, api.now()));
   }
   writer.end_array();
-  const Result<> durable = co_await api.coordinator().durable(commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(commit));
   co_return list_response(request, std::move(items), next);
 }
 
 Async<Handled> get_set(State& api, Request& request) {
-  const auto query = Query::parse(request, {"wait"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto wait = query->wait(kMaxSetWait);
-  if (!wait) co_return std::unexpected(wait.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"wait"}));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxSetWait));
   auto set = find_set(api, request);
-  if (!set) co_return std::unexpected(set.error());
-  if (*wait > Duration::zero() && !(*set)->has_ended()) {
-    set = co_await api.coordinator().ended((*set)->id, *wait);
+  VCP_CO_TRY(set);
+  if (wait > Duration::zero() && !(*set)->has_ended()) {
+    set = co_await api.coordinator().ended((*set)->id, wait);
     if (set && !*set) co_return not_found("set");
   }
   co_return co_await show(api, std::move(set));
 }
 
 Async<Handled> list_set_tasks(State& api, Request& request) {
-  const auto set = find_set(api, request);
-  if (!set) co_return std::unexpected(set.error());
-  const auto query = Query::parse(request, {kLimitName, kCursorName, "status"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
-  const auto status = query->choice("status", model::parse_task_status);
-  if (!status) co_return std::unexpected(status.error());
-  const auto first = first_index(asked->cursor);
-  if (!first) co_return std::unexpected(first.error());
-  const auto page = api.views().tasks.list_set((*set)->id, *first, *status, asked->limit);
-  if (!page) co_return std::unexpected(page.error());
+  VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "status"}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
+  VCP_CO_TRY_ASSIGN(const auto status, query.choice("status", model::parse_task_status));
+  VCP_CO_TRY_ASSIGN(const auto first, first_index(asked.cursor));
+  VCP_CO_TRY_ASSIGN(const auto page,
+                    api.views().tasks.list_set(set->id, first, status, asked.limit));
 
   std::string items;
   json::Writer writer(items);
   writer.begin_array();
   std::uint64_t commit = 0;
-  std::optional<std::uint32_t> next = page->next;
-  for (const TaskPtr& task : page->tasks) {
+  std::optional<std::uint32_t> next = page.next;
+  for (const TaskPtr& task : page.tasks) {
     const auto shown = co_await render_with_output(api, task);
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
-    if (!shown) co_return std::unexpected(shown.error());
+    VCP_CO_TRY(shown);
     commit = std::max(commit, task->commit);
     writer.raw(*shown);
-    if (items.size() < kPageBytes || task == page->tasks.back()) continue;
+    if (items.size() < kPageBytes || task == page.tasks.back()) continue;
     next = task->spec->set->index + 1;
     break;
   }
   writer.end_array();
-  const Result<> durable = co_await api.coordinator().durable(commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(commit));
   co_return list_response(request, std::move(items),
                           next ? std::optional(std::to_string(*next)) : std::nullopt);
 }
 
 Async<Handled> cancel_set(State& api, Request& request) {
-  const auto set = find_set(api, request);
-  if (!set) co_return std::unexpected(set.error());
-  Coordinator::Command<SetPtr> command = [id = (*set)->id](Coordinator::Transaction& transaction) {
+  VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
+  Coordinator::Command<SetPtr> command = [id = set->id](Coordinator::Transaction& transaction) {
     return transaction.scheduler.cancel_set(transaction.now, id);
   };
   auto cancelled = co_await api.coordinator().apply(std::move(command));
@@ -326,25 +305,20 @@ Async<Handled> cancel_set(State& api, Request& request) {
 }
 
 Async<Handled> retry_set(State& api, Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::optional<InFlightKeys::Hold> key;
-  if (*idempotency_key) {
-    auto held = api.keys.hold(**idempotency_key);
-    if (!held) co_return std::unexpected(held.error());
-    key.emplace(std::move(*held));
+  if (idempotency_key) {
+    VCP_CO_TRY_ASSIGN(auto held, api.keys.hold(*idempotency_key));
+    key.emplace(std::move(held));
     // A retry spans many commit cycles, so look for a stored response first and store ours last.
-    Handled earlier = co_await respond_once(api, request.principal, *idempotency_key, std::nullopt);
+    Handled earlier = co_await respond_once(api, request.principal, idempotency_key, std::nullopt);
     if (earlier || earlier.error().code != Code::not_found) co_return earlier;
   }
-  const auto set = find_set(api, request);
-  if (!set) co_return std::unexpected(set.error());
-  const SetId id = (*set)->id;
-  const auto hold = hold_set(api, id);
-  if (!hold) co_return std::unexpected(hold.error());
-  const Result<> retried = co_await retry_members(api, request.principal, id);
-  if (!retried) co_return std::unexpected(retried.error());
-  co_return co_await respond_once(api, request.principal, *idempotency_key, id);
+  VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
+  const SetId id = set->id;
+  VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, id));
+  VCP_CO_TRY(co_await retry_members(api, request.principal, id));
+  co_return co_await respond_once(api, request.principal, idempotency_key, id);
 }
 
 }  // namespace vcp::rest

@@ -6,6 +6,7 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -132,15 +133,13 @@ Handled get_whoami(State&, Request& request) {
 
 Async<Handled> get_statistics(State& api, Request&) {
   const server::Statistics now = api.coordinator().statistics();
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
   co_return respond(StatisticsResponse{.now = now});
 }
 
 Async<Handled> get_history(State& api, Request&) {
   const History::Series series = api.views().history.read(api.now());
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
   co_return respond(series);
 }
 

@@ -14,6 +14,7 @@
 #include "submission.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/base/text/append.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -90,9 +91,8 @@ struct BatchContext {
 
 Result<Submission> read_submission(json::Document& document, const LineGroup::Line& line) {
   if (line.too_long) return line_too_long();
-  const auto body = document.parse(line.text);
-  if (!body) return std::unexpected(body.error());
-  return parse_submission(*body);
+  VCP_TRY_ASSIGN(const auto body, document.parse(line.text));
+  return parse_submission(body);
 }
 
 std::optional<IdempotencyKey> key_for_line(const BatchContext& context,
@@ -110,10 +110,9 @@ Coordinator::Creation creation_of(const http::Principal& who, Result<Prepared>& 
                                   std::optional<IdempotencyKey> idempotency_key) {
   Coordinator::Command<Coordinator::Render> command =
       [&prepared](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    if (!prepared) return std::unexpected(prepared.error());
-    const auto task = submit(transaction, std::move(*prepared));
-    if (!task) return std::unexpected(task.error());
-    return [id = (*task)->id] {
+    VCP_TRY(prepared);
+    VCP_TRY_ASSIGN(const auto task, submit(transaction, std::move(*prepared)));
+    return [id = task->id] {
       return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
     };
   };
@@ -213,12 +212,10 @@ Async<Result<server::PreparedReport>> prepare_result_line(State& api, const Repo
                                                           LineGroup::Line line) {
   if (line.too_long) co_return line_too_long();
   json::Document document;
-  const auto body = document.parse(line.text);
-  if (!body) co_return std::unexpected(body.error());
-  auto sent = parse_report(*body, known);
-  if (!sent) co_return std::unexpected(sent.error());
-  co_return co_await server::prepare_report(api.coordinator(), std::move(sent->node),
-                                            std::move(sent->report));
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(line.text));
+  VCP_CO_TRY_ASSIGN(auto sent, parse_report(body, known));
+  co_return co_await server::prepare_report(api.coordinator(), std::move(sent.node),
+                                            std::move(sent.report));
 }
 
 Async<std::string> settle_group(State& api, const http::Principal& who, const ReportContext& known,

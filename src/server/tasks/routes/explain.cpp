@@ -7,6 +7,7 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -140,9 +141,8 @@ Schema explanation_schema() {
 }
 
 Async<Handled> explain_task(State& api, http::Request& request) {
-  const auto found = find_task(api, request);
-  if (!found) co_return std::unexpected(found.error());
-  const Task task = visible(**found);
+  VCP_CO_TRY_ASSIGN(const auto found, find_task(api, request));
+  const Task task = visible(*found);
   const std::vector<NodePtr> nodes = api.views().nodes.all();
 
   const Suitable counted = suitable(nodes, task);
@@ -150,13 +150,11 @@ Async<Handled> explain_task(State& api, http::Request& request) {
                                                         Coordinator::Transaction& transaction) {
     return transaction.scheduler.wait_status(transaction.now, id, counted.nodes, counted.with_room);
   };
-  const auto wait_status = co_await api.coordinator().apply(std::move(ask));
-  if (!wait_status) co_return std::unexpected(wait_status.error());
+  VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator().apply(std::move(ask)));
 
-  const Result<> durable = co_await api.coordinator().durable(task.commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(task.commit));
   const ExplanationResponse response{
-      .task = task, .wait_status = *wait_status, .nodes = nodes, .eligible = counted.nodes};
+      .task = task, .wait_status = wait_status, .nodes = nodes, .eligible = counted.nodes};
   co_return json_response(protocol::to_json(response, Empty::written));
 }
 

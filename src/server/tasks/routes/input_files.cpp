@@ -7,6 +7,7 @@
 #include <unordered_set>
 
 #include "nodes/node_protocol.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -87,7 +88,7 @@ Result<model::TaskPtr> find_lender(State& api, const std::string& owner, const m
                                    const std::string& pointer) {
   const auto set = api.views().sets.find({id.bytes});
   auto task = set ? Result<model::TaskPtr>() : api.views().tasks.find({id.bytes});
-  if (!task) return task;
+  VCP_TRY(task);
   const bool is_known =
       set ? set->spec.owner == owner : *task != nullptr && (*task)->spec->owner == owner;
   if (!is_known) return fail_field(pointer + "/from", "there is no such task or set");
@@ -106,11 +107,10 @@ Result<> check_borrowed(State& api, const std::string& owner, const std::vector<
     if (files[i].from) by_lender[lender_id(files[i])].push_back(i);
   }
   for (const auto& [id, indexes] : by_lender) {
-    const auto lender = find_lender(api, owner, id, json::pointer("/files", indexes.front()));
-    if (!lender) return std::unexpected(lender.error());
+    VCP_TRY_ASSIGN(const auto lender,
+                   find_lender(api, owner, id, json::pointer("/files", indexes.front())));
     for (const std::size_t i : indexes) {
-      Result<> good = check_lender(*lender, files[i].from_path, json::pointer("/files", i));
-      if (!good) return good;
+      VCP_TRY(check_lender(lender, files[i].from_path, json::pointer("/files", i)));
     }
   }
   return {};
@@ -131,7 +131,7 @@ void borrow(std::vector<BorrowedFiles> files, model::TaskSpec& spec) {
 }  // namespace
 
 Result<> resolve_files(State& api, const Principal& who, Submission& submission) {
-  if (Result<> good = check_borrowed(api, who.owner, submission.files); !good) return good;
+  VCP_TRY(check_borrowed(api, who.owner, submission.files));
   GivenFiles files(api.views().blobs);
   std::vector<BorrowedFiles> borrowed;
   for (std::size_t i = 0; i < submission.files.size(); ++i) {
@@ -154,11 +154,11 @@ Result<std::vector<Contents::Pin>> store_files(Contents& contents, model::TaskFi
   std::vector<Contents::Pin> pins;
   for (model::Payload& content : files.contents) {
     if (!content.content && content.bytes.size() <= server::kMaxRecordBytes) continue;
-    auto pin = content.content ? contents.pin(*content.content) : contents.put(content.bytes);
-    if (!pin) return std::unexpected(pin.error());
-    content.content = pin->digest();
+    VCP_TRY_ASSIGN(auto pin,
+                   content.content ? contents.pin(*content.content) : contents.put(content.bytes));
+    content.content = pin.digest();
     content.bytes.clear();
-    pins.push_back(std::move(*pin));
+    pins.push_back(std::move(pin));
   }
   return pins;
 }

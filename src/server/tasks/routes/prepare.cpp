@@ -9,6 +9,7 @@
 #include "proofs/routes/proved_calls.hpp"
 #include "rest/responses.hpp"
 #include "submission.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -143,58 +144,37 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   if (submission.wasm_module || is_large(spec.input)) return false;
   if (!submission.files.empty() || spec.files || spec.borrowed || spec.keeps_files()) return false;
   if (!has_room_) {
-    if (const Result<> room = api_.coordinator().has_room(); !room) {
-      return std::unexpected(room.error());
-    }
+    VCP_TRY(api_.coordinator().has_room());
     has_room_ = true;
   }
-  if (const Result<> found = resolve_module_name(api_, who_, submission); !found) {
-    return std::unexpected(found.error());
-  }
+  VCP_TRY(resolve_module_name(api_, who_, submission));
   if (runs_module(spec)) {
-    if (const Result<> found = find_module(spec.module); !found) {
-      return std::unexpected(found.error());
-    }
+    VCP_TRY(find_module(spec.module));
     if (!info_) return false;
   }
-  const Result<> provable = prepare_proof(api_.views(), who_.owner, spec);
-  if (!provable) return std::unexpected(provable.error());
+  VCP_TRY(prepare_proof(api_.views(), who_.owner, spec));
   if (is_proved_call(api_, who_.owner, submission)) return false;
-  if (const Result<> found = resolve_input_blob(api_, who_, submission); !found) {
-    return std::unexpected(found.error());
-  }
-  const Result<> callable = runs_module(spec) ? check_call(*info_, spec) : Result<>();
-  if (!callable) return std::unexpected(callable.error());
+  VCP_TRY(resolve_input_blob(api_, who_, submission));
+  VCP_TRY(runs_module(spec) ? check_call(*info_, spec) : Result<>());
   spec.owner = who_.owner;
   return true;
 }
 
 std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& who,
                                             Submission& submission) {
-  const Result<bool> done = QuickPreparer(api, who)(submission);
-  if (!done) return std::unexpected(done.error());
-  if (!*done) return std::nullopt;
+  VCP_TRY_ASSIGN(const bool done, QuickPreparer(api, who)(submission));
+  if (!done) return std::nullopt;
   return std::make_optional<Result<Prepared>>(std::in_place, std::move(submission.spec));
 }
 
 Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submission submission) {
   Prepared prepared;
   model::TaskSpec& spec = submission.spec;
-  if (const Result<> may = check_storage(api, who.owner, spec.input.bytes); !may) {
-    co_return std::unexpected(may.error());
-  }
-  if (const Result<> found = resolve_module_name(api, who, submission); !found) {
-    co_return std::unexpected(found.error());
-  }
-  if (const Result<> found = resolve_input_blob(api, who, submission); !found) {
-    co_return std::unexpected(found.error());
-  }
-  if (const Result<> found = resolve_files(api, who, submission); !found) {
-    co_return std::unexpected(found.error());
-  }
-  if (const Result<> provable = prepare_proof(api.views(), who.owner, spec); !provable) {
-    co_return std::unexpected(provable.error());
-  }
+  VCP_CO_TRY(check_storage(api, who.owner, spec.input.bytes));
+  VCP_CO_TRY(resolve_module_name(api, who, submission));
+  VCP_CO_TRY(resolve_input_blob(api, who, submission));
+  VCP_CO_TRY(resolve_files(api, who, submission));
+  VCP_CO_TRY(prepare_proof(api.views(), who.owner, spec));
 
   ModuleInfoCache::Ptr info;
   if (submission.wasm_module) {
@@ -213,25 +193,19 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
     }
   } else if (runs_module(spec)) {
     if (!api.views().modules.find(who.owner, spec.module)) co_return no_such_module();
-    auto found = co_await module_info(api, spec.module);
-    if (!found) co_return std::unexpected(found.error());
-    info = *found;
+    VCP_CO_TRY_ASSIGN(auto found, co_await module_info(api, spec.module));
+    info = found;
   }
-  if (const Result<> callable = info ? check_call(*info, spec) : Result<>(); !callable) {
-    co_return std::unexpected(callable.error());
-  }
+  VCP_CO_TRY(info ? check_call(*info, spec) : Result<>());
 
-  if (const Result<> possible = info ? check_files(api, *info, spec) : Result<>(); !possible) {
-    co_return std::unexpected(possible.error());
-  }
+  VCP_CO_TRY(info ? check_files(api, *info, spec) : Result<>());
   if (spec.files) {
     model::TaskFiles files = *spec.files;
     std::move_only_function<Result<std::vector<Contents::Pin>>()> keep = [&api, &files] {
       return store_files(api.coordinator().contents(), files);
     };
-    auto pins = co_await api.coordinator().pools().quick.run(std::move(keep));
-    if (!pins) co_return std::unexpected(pins.error());
-    std::ranges::move(*pins, std::back_inserter(prepared.pins));
+    VCP_CO_TRY_ASSIGN(auto pins, co_await api.coordinator().pools().quick.run(std::move(keep)));
+    std::ranges::move(pins, std::back_inserter(prepared.pins));
     spec.files = std::move(files);
   }
   if (is_proved_call(api, who.owner, submission)) {
@@ -239,18 +213,16 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
       const Result<> tied = tie_to_call(api, who.owner, submission);
       return tied ? Result<bool>(true) : std::unexpected(tied.error());
     };
-    const auto tied = co_await api.coordinator().pools().quick.run(std::move(tie));
-    if (!tied) co_return std::unexpected(tied.error());
+    VCP_CO_TRY(co_await api.coordinator().pools().quick.run(std::move(tie)));
   }
   if (is_large(spec.input)) {
     std::move_only_function<Result<Contents::Pin>()> put = [&api, &spec] {
       return api.coordinator().contents().put(spec.input.bytes);
     };
-    auto pin = co_await api.coordinator().pools().quick.run(std::move(put));
-    if (!pin) co_return std::unexpected(pin.error());
-    spec.input.content = pin->digest();
+    VCP_CO_TRY_ASSIGN(auto pin, co_await api.coordinator().pools().quick.run(std::move(put)));
+    spec.input.content = pin.digest();
     spec.input.bytes.clear();
-    prepared.pins.push_back(std::move(*pin));
+    prepared.pins.push_back(std::move(pin));
   }
   spec.owner = who.owner;
   prepared.spec = std::move(spec);
@@ -268,14 +240,12 @@ Result<model::TaskPtr> submit(Coordinator::Transaction& transaction, Prepared&& 
   const bool begins_run = spec.segments && !spec.set;
   const std::uint64_t objects =
       std::uint64_t{prepared.module.has_value()} + std::uint64_t{begins_run};
-  const Result<> may = transaction.views.may_store(spec.owner, bytes, objects);
-  if (!may) return std::unexpected(may.error());
+  VCP_TRY(transaction.views.may_store(spec.owner, bytes, objects));
   const auto known = [&] { return transaction.has_module(spec.owner, spec.module); };
   if (prepared.module && !known()) transaction.put_module(std::move(*prepared.module));
   if (runs_module(spec) && !known()) return no_such_module();
   // Check the circuit again: its files may have been replaced since the task was prepared.
-  const Result<> provable = prepare_proof(transaction.views, spec.owner, spec);
-  if (!provable) return std::unexpected(provable.error());
+  VCP_TRY(prepare_proof(transaction.views, spec.owner, spec));
   const auto pins_input = [&spec](const Contents::Pin& pin) {
     return pin.digest() == *spec.input.content;
   };

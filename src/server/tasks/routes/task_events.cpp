@@ -8,6 +8,7 @@
 #include "rest/event_stream.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -30,15 +31,11 @@ struct Extent {
 };
 
 Result<Extent> extent_of(const http::Request& request) {
-  const auto query = Query::parse(request, {"for", "from"});
-  if (!query) return std::unexpected(query.error());
-  const auto lasts = query->integer("for", 0, kMaxFollowSeconds, kMaxFollowSeconds);
-  if (!lasts) return std::unexpected(lasts.error());
-  const auto from = query->integer("from", 0, LiveLogs::kMaxBytes, 0);
-  if (!from) return std::unexpected(from.error());
-  const auto last_id = last_event_id(request);
-  if (!last_id) return std::unexpected(last_id.error());
-  return Extent{.from = last_id->value_or(*from), .lasts = std::chrono::seconds(*lasts)};
+  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"for", "from"}));
+  VCP_TRY_ASSIGN(const auto lasts, query.integer("for", 0, kMaxFollowSeconds, kMaxFollowSeconds));
+  VCP_TRY_ASSIGN(const auto from, query.integer("from", 0, LiveLogs::kMaxBytes, 0));
+  VCP_TRY_ASSIGN(const auto last_id, last_event_id(request));
+  return Extent{.from = last_id.value_or(from), .lasts = std::chrono::seconds(lasts)};
 }
 
 /// The event stream of one task. Each event's id is the number of log bytes delivered so far.
@@ -55,9 +52,9 @@ class TaskStream {
   /// followed.
   Result<> begin(const Task& task) {
     if (is_final(task.status)) return {};
-    auto follower = api_.coordinator().live_logs().follow(task, {wake_, &wake_->signal});
-    if (!follower) return std::unexpected(follower.error());
-    follower_ = std::move(*follower);
+    VCP_TRY_ASSIGN(auto follower,
+                   api_.coordinator().live_logs().follow(task, {wake_, &wake_->signal}));
+    follower_ = std::move(follower);
     return {};
   }
 
@@ -205,26 +202,18 @@ Async<void> get_task_events(State& api, http::Exchange& exchange) {
 
 Async<Handled> post_logs(State& api, http::Request& request) {
   NodeId id{std::string(request.param("id"))};
-  if (const Result<> own = check_acts_for(request.principal, id.value); !own) {
-    co_return std::unexpected(own.error());
-  }
-  const auto query = Query::parse(request, {"wait"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto wait = query->wait(kMaxLogsWait);
-  if (!wait) co_return std::unexpected(wait.error());
+  VCP_CO_TRY(check_acts_for(request.principal, id.value));
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"wait"}));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxLogsWait));
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
-  auto sent = protocol::read_message<protocol::LogParts>(*body);
-  if (!sent) co_return std::unexpected(sent.error());
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_CO_TRY_ASSIGN(auto sent, protocol::read_message<protocol::LogParts>(body));
   if (!api.views().nodes.find(id)) co_return not_found("node");
 
   protocol::FollowedLogs response;
   response.followed =
-      co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent->parts), *wait);
-  if (const Result<> authorized = check_token(api, request.principal); !authorized) {
-    co_return std::unexpected(authorized.error());
-  }
+      co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent.parts), wait);
+  VCP_CO_TRY(check_token(api, request.principal));
   co_return json_response(protocol::to_json(response));
 }
 

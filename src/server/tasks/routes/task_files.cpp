@@ -9,6 +9,7 @@
 #include "rest/responses.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -23,7 +24,7 @@ constexpr std::uint32_t kMode = 0644;
 /// Returns the task named in the path. Fails with `conflict` if it has no output files.
 Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
   auto task = find_task(api, request);
-  if (!task) return task;
+  VCP_TRY(task);
   if (!(*task)->spec->keeps_files()) return fail(Code::conflict, "the task keeps no files");
   if ((*task)->next && !(*task)->spec->keep_state) {
     return fail(Code::conflict, "the next segment has the files: " + (*task)->next->to_string());
@@ -45,30 +46,27 @@ struct ChosenFiles {
 
 Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
   static const model::TaskFiles kNoFiles;
-  const auto task = find_task(api, request);
-  if (!task) return std::unexpected(task.error());
-  const model::TaskSpec& spec = *(*task)->spec;
+  VCP_TRY_ASSIGN(const auto task, find_task(api, request));
+  const model::TaskSpec& spec = *task->spec;
   if (spec.borrowed)
     return fail(Code::conflict, "the task has not received all of its input files");
-  if ((*task)->next && !spec.keep_state && spec.set->index > 0) {
+  if (task->next && !spec.keep_state && spec.set->index > 0) {
     return fail(Code::conflict, "the run has continued, so the state of this segment is gone");
   }
-  return ChosenFiles{.task = *task, .files = spec.files ? &*spec.files : &kNoFiles};
+  return ChosenFiles{.task = task, .files = spec.files ? &*spec.files : &kNoFiles};
 }
 
 /// Finds the task's input files if `?given=true`, and otherwise its output files.
 Result<ChosenFiles> choose_files(State& api, const http::Request& request) {
   // A query without `given` is ignored here, since it may only hold cache-busting parameters.
   if (request.query.contains("given")) {
-    const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
-    if (!query) return std::unexpected(query.error());
-    const std::string_view given = query->find("given").value_or("false");
+    VCP_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "given"}));
+    const std::string_view given = query.find("given").value_or("false");
     if (given == "true") return find_given_files(api, request);
     if (given != "false") return fail_field("?given", "must be true or false");
   }
-  const auto task = find_task_with_files(api, request);
-  if (!task) return std::unexpected(task.error());
-  return ChosenFiles{.task = *task, .files = &files_of(**task)};
+  VCP_TRY_ASSIGN(const auto task, find_task_with_files(api, request));
+  return ChosenFiles{.task = task, .files = &files_of(*task)};
 }
 
 /// A tar archive of a task's files, generated as it is sent.
@@ -88,7 +86,7 @@ class Archive {
   [[nodiscard]] Result<std::string> next() {
     std::string part;
     while (part.size() < kPart && !ended_) {
-      if (const Result<> added = add_to(part); !added) return std::unexpected(added.error());
+      VCP_TRY(add_to(part));
     }
     return part;
   }
@@ -110,12 +108,11 @@ class Archive {
     const TaskFile& file = files.list[next_];
     if (sent_ == 0) part += header(file);
     const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(file.size - sent_, kPart));
-    const auto bytes =
-        server::read_payload(files.contents[file.content], store_, file.offset + sent_, length);
-    if (!bytes) return std::unexpected(bytes.error());
-    if (bytes->size() != length) return fail(Code::corrupt, file.path + " is too short on disk");
-    hash_.update(*bytes);
-    part += *bytes;
+    VCP_TRY_ASSIGN(const auto bytes, server::read_payload(files.contents[file.content], store_,
+                                                          file.offset + sent_, length));
+    if (bytes.size() != length) return fail(Code::corrupt, file.path + " is too short on disk");
+    hash_.update(bytes);
+    part += bytes;
     sent_ += length;
     return sent_ == file.size ? end_file(file, part) : Result<>();
   }
@@ -141,21 +138,17 @@ class Archive {
 }  // namespace
 
 Async<Handled> list_files(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName, "given"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
-  const auto chosen = choose_files(api, request);
-  if (!chosen) co_return std::unexpected(chosen.error());
-  const Result<> durable = co_await api.coordinator().durable(chosen->task->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "given"}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
+  VCP_CO_TRY_ASSIGN(const auto chosen, choose_files(api, request));
+  VCP_CO_TRY(co_await api.coordinator().durable(chosen.task->commit));
 
-  const std::vector<TaskFile>& all = chosen->files->list;
-  const auto begin = asked->cursor
-                         ? std::ranges::upper_bound(all, *asked->cursor, {}, &TaskFile::path)
+  const std::vector<TaskFile>& all = chosen.files->list;
+  const auto begin = asked.cursor
+                         ? std::ranges::upper_bound(all, *asked.cursor, {}, &TaskFile::path)
                          : all.begin();
   const auto count =
-      std::min<std::ptrdiff_t>(all.end() - begin, static_cast<std::ptrdiff_t>(asked->limit));
+      std::min<std::ptrdiff_t>(all.end() - begin, static_cast<std::ptrdiff_t>(asked.limit));
   const std::span<const TaskFile> page(begin, begin + count);
   std::string items;
   json::Writer writer(items);

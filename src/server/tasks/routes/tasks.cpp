@@ -9,6 +9,7 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "submission.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 
 namespace vcp::rest {
@@ -36,17 +37,15 @@ constexpr std::size_t kMaxIds = 200;  ///< about as many as fit in a request lin
 Async<Result<std::string>> render_with_output(State& api, TaskPtr task) {
   Outputs outputs;
   if (const model::TaskResult* result = task->result()) {
-    auto read = co_await read_payload(api, result->output);
-    if (!read) co_return std::unexpected(read.error());
-    outputs.whole = std::move(*read);
+    VCP_CO_TRY_ASSIGN(auto read, co_await read_payload(api, result->output));
+    outputs.whole = std::move(read);
   }
   for (std::uint32_t rank = 0; task->assembled && rank < task->spec->requirements.min_nodes;
        ++rank) {
     const model::NodeResult* answer = task->accepted(rank);
     if (!answer) break;
-    auto read = co_await read_payload(api, answer->result->output);
-    if (!read) co_return std::unexpected(read.error());
-    outputs.parts.push_back(std::move(*read));
+    VCP_CO_TRY_ASSIGN(auto read, co_await read_payload(api, answer->result->output));
+    outputs.parts.push_back(std::move(read));
   }
   co_return render_task(*task, &outputs);
 }
@@ -54,9 +53,8 @@ Async<Result<std::string>> render_with_output(State& api, TaskPtr task) {
 namespace {
 
 Async<Handled> show(State& api, TaskPtr task, unsigned status) {
-  auto shown = co_await render_with_output(api, std::move(task));
-  if (!shown) co_return std::unexpected(shown.error());
-  co_return json_response(std::move(*shown), status);
+  VCP_CO_TRY_ASSIGN(auto shown, co_await render_with_output(api, std::move(task)));
+  co_return json_response(std::move(shown), status);
 }
 
 /// Waits until the task ends or `wait` elapses, and returns its current state.
@@ -67,35 +65,32 @@ Async<Result<TaskPtr>> wait_for(State& api, TaskId id, Duration wait) {
 }
 
 Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter filter) {
-  const auto asked = page_of(query);
-  if (!asked) co_return std::unexpected(asked.error());
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<TaskId> before;
-  if (asked->cursor) {
+  if (asked.cursor) {
     before.emplace();
-    if (asked->cursor->size() != before->bytes.size()) {
+    if (asked.cursor->size() != before->bytes.size()) {
       co_return fail_field("?cursor", "is not a valid cursor");
     }
-    std::ranges::copy(*asked->cursor, before->bytes.begin());
+    std::ranges::copy(*asked.cursor, before->bytes.begin());
   }
   filter.owner = visible_owner(request.principal);
 
-  const Result<TaskPage> page = api.views().tasks.list(filter, before, asked->limit);
-  if (!page) co_return std::unexpected(page.error());
+  VCP_CO_TRY_ASSIGN(const TaskPage page, api.views().tasks.list(filter, before, asked.limit));
   std::string items;
   json::Writer writer(items);
   writer.begin_array();
   std::uint64_t commit = 0;
-  std::optional<TaskId> next_id = page->next;
-  for (const TaskPtr& task : page->tasks) {
+  std::optional<TaskId> next_id = page.next;
+  for (const TaskPtr& task : page.tasks) {
     commit = std::max(commit, task->commit);
     writer.raw(render_task(*task, nullptr));
-    if (items.size() < kPageBytes || task == page->tasks.back()) continue;
+    if (items.size() < kPageBytes || task == page.tasks.back()) continue;
     next_id = task->id;
     break;
   }
   writer.end_array();
-  const Result<> durable = co_await api.coordinator().durable(commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(commit));
   std::optional<std::string> next;
   if (next_id) next = next_id->view();
   co_return list_response(request, std::move(items), next);
@@ -119,36 +114,31 @@ Result<std::vector<TaskId>> read_ids(std::string_view text) {
 /// Lists the tasks in `?ids=` in that order, with their outputs, and skips unknown ids. The cursor
 /// is the number of ids already processed.
 Async<Handled> list_by_ids(State& api, Request& request) {
-  const auto query = Query::parse(request, {"ids", kCursorName});
-  if (!query) co_return std::unexpected(query.error());
-  const auto ids = read_ids(*query->find("ids"));
-  if (!ids) co_return std::unexpected(ids.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
-  if (asked->cursor && asked->cursor->size() != 1) {
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"ids", kCursorName}));
+  VCP_CO_TRY_ASSIGN(const auto ids, read_ids(*query.find("ids")));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
+  if (asked.cursor && asked.cursor->size() != 1) {
     co_return fail_field("?cursor", "is not a cursor from this list");
   }
-  std::size_t next = asked->cursor ? static_cast<unsigned char>(asked->cursor->front()) : 0;
+  std::size_t next = asked.cursor ? static_cast<unsigned char>(asked.cursor->front()) : 0;
 
   std::string items;
   json::Writer writer(items);
   writer.begin_array();
   std::uint64_t commit = 0;
-  for (; next < ids->size() && items.size() < kPageBytes; ++next) {
-    const auto task = api.views().tasks.find((*ids)[next]);
-    if (!task) co_return std::unexpected(task.error());
-    if (!*task || !can_see(request.principal, (*task)->spec->owner)) continue;
-    const auto shown = co_await render_with_output(api, *task);
+  for (; next < ids.size() && items.size() < kPageBytes; ++next) {
+    VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(ids[next]));
+    if (!task || !can_see(request.principal, task->spec->owner)) continue;
+    const auto shown = co_await render_with_output(api, task);
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
-    if (!shown) co_return std::unexpected(shown.error());
-    commit = std::max(commit, (*task)->commit);
+    VCP_CO_TRY(shown);
+    commit = std::max(commit, task->commit);
     writer.raw(*shown);
   }
   writer.end_array();
-  const Result<> durable = co_await api.coordinator().durable(commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(commit));
   std::optional<std::string> rest;
-  if (next < ids->size()) rest.emplace(1, static_cast<char>(next));
+  if (next < ids.size()) rest.emplace(1, static_cast<char>(next));
   co_return list_response(request, std::move(items), rest);
 }
 
@@ -200,9 +190,9 @@ Async<Result<Created>> create_task(State& api, const http::Principal& who,
   Coordinator::Command<Coordinator::Render> command =
       [&prepared](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
     // Report the error only now, so that a repeated request still gets the stored response.
-    if (!prepared) return std::unexpected(prepared.error());
+    VCP_TRY(prepared);
     auto task = submit(transaction, std::move(*prepared));
-    if (!task) return std::unexpected(task.error());
+    VCP_TRY(task);
     return [task = std::move(*task)] {
       const Outputs no_output;
       return StoredResponse{
@@ -232,21 +222,19 @@ void drop_deleted_predecessors(const server::Views& views, model::TaskSpec& spec
 }
 
 Async<Result<Prepared>> prepare_retry(State& api, const Request& request) {
-  const auto task = find_task(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  if (!is_final((*task)->status)) co_return fail(Code::conflict, "the task has not ended");
-  if ((*task)->spec->training) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
+  if (task->spec->training) {
     co_return fail(Code::conflict, "only its job can repeat a training task");
   }
-  if ((*task)->next) {
+  if (task->next) {
     co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
   }
-  auto submission = co_await submission_of(api, **task);
-  if (!submission) co_return std::unexpected(submission.error());
-  submission->spec.set.reset();  // the original task keeps its place in the set
+  VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
+  submission.spec.set.reset();  // the original task keeps its place in the set
   http::Principal owner = request.principal;
-  owner.owner = (*task)->spec->owner;
-  co_return co_await prepare(api, owner, std::move(*submission));
+  owner.owner = task->spec->owner;
+  co_return co_await prepare(api, owner, std::move(submission));
 }
 
 }  // namespace
@@ -265,40 +253,33 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
     again.input_blob = *input.content;
     co_return again;
   }
-  auto bytes = co_await read_payload(api, input);
-  if (!bytes) co_return std::unexpected(bytes.error());
-  again.spec.input = {.bytes = std::move(*bytes), .content = {}, .size = input.size};
+  VCP_CO_TRY_ASSIGN(auto bytes, co_await read_payload(api, input));
+  again.spec.input = {.bytes = std::move(bytes), .content = {}, .size = input.size};
   co_return again;
 }
 
 Result<TaskFilter> task_filter_of(const Query& query) {
   TaskFilter filter;
-  const auto status = query.choice("status", model::parse_task_status);
-  if (!status) return std::unexpected(status.error());
-  const auto type = query.choice("task_type", model::parse_task_type);
-  if (!type) return std::unexpected(type.error());
-  const auto module = query.choice("module_id", Digest::parse);
-  if (!module) return std::unexpected(module.error());
-  const auto after = query.time("created_after");
-  if (!after) return std::unexpected(after.error());
-  const auto before = query.time("created_before");
-  if (!before) return std::unexpected(before.error());
-  auto tags = tags_of(query);
-  if (!tags) return std::unexpected(tags.error());
+  VCP_TRY_ASSIGN(const auto status, query.choice("status", model::parse_task_status));
+  VCP_TRY_ASSIGN(const auto type, query.choice("task_type", model::parse_task_type));
+  VCP_TRY_ASSIGN(const auto module, query.choice("module_id", Digest::parse));
+  VCP_TRY_ASSIGN(const auto after, query.time("created_after"));
+  VCP_TRY_ASSIGN(const auto before, query.time("created_before"));
+  VCP_TRY_ASSIGN(auto tags, tags_of(query));
   return TaskFilter{.owner = {},
-                    .status = *status,
-                    .type = *type,
-                    .module = *module,
-                    .created_after = *after,
-                    .created_before = *before,
-                    .tags = std::move(*tags)};
+                    .status = status,
+                    .type = type,
+                    .module = module,
+                    .created_after = after,
+                    .created_before = before,
+                    .tags = std::move(tags)};
 }
 
 Result<TaskPtr> find_task(State& api, const Request& request) {
   const auto id = TaskId::parse(request.param("id"));
   if (!id) return not_found("task");
   auto task = api.views().tasks.find(*id);
-  if (!task) return std::unexpected(task.error());
+  VCP_TRY(task);
   if (!*task || !can_see(request.principal, (*task)->spec->owner)) return not_found("task");
   return task;
 }
@@ -320,77 +301,65 @@ InFlightKeys::Hold::~Hold() {
 }
 
 Async<Handled> post_task(State& api, Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
-  const auto query = Query::parse(request, {"wait"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto wait = query->wait(kMaxTaskWait);
-  if (!wait) co_return std::unexpected(wait.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"wait"}));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxTaskWait));
 
   std::optional<InFlightKeys::Hold> hold;
-  if (*idempotency_key) {
-    auto held = api.keys.hold(**idempotency_key);
-    if (!held) co_return std::unexpected(held.error());
-    hold.emplace(std::move(*held));
+  if (idempotency_key) {
+    VCP_CO_TRY_ASSIGN(auto held, api.keys.hold(*idempotency_key));
+    hold.emplace(std::move(held));
   }
 
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
-  auto submission = parse_submission(*body);
-  if (!submission) co_return std::unexpected(submission.error());
-  auto prepared = prepare_now(api, request.principal, *submission);
-  if (!prepared) prepared = co_await prepare(api, request.principal, std::move(*submission));
-  auto created = co_await create_task(api, request.principal, *idempotency_key, *prepared);
-  if (!created) co_return std::unexpected(created.error());
-  if (*wait > Duration::zero()) {
-    co_await await_end(api, *wait, created->response);
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_CO_TRY_ASSIGN(auto submission, parse_submission(body));
+  auto prepared = prepare_now(api, request.principal, submission);
+  if (!prepared) prepared = co_await prepare(api, request.principal, std::move(submission));
+  VCP_CO_TRY_ASSIGN(auto created,
+                    co_await create_task(api, request.principal, idempotency_key, *prepared));
+  if (wait > Duration::zero()) {
+    co_await await_end(api, wait, created.response);
   }
-  co_return created_response(std::move(*created), kTasks);
+  co_return created_response(std::move(created), kTasks);
 }
 
 Async<Handled> retry_task(State& api, Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   auto prepared = co_await prepare_retry(api, request);
-  auto created = co_await create_task(api, request.principal, *idempotency_key, prepared);
-  if (!created) co_return std::unexpected(created.error());
-  co_return created_response(std::move(*created), kTasks);
+  VCP_CO_TRY_ASSIGN(auto created,
+                    co_await create_task(api, request.principal, idempotency_key, prepared));
+  co_return created_response(std::move(created), kTasks);
 }
 
 Async<Handled> list_tasks(State& api, Request& request) {
-  const auto query = Query::parse(request,
-                                  {kLimitName, kCursorName, "status", "task_type", "ids",
-                                   "module_id", "created_after", "created_before", "name", "tag"},
-                                  "tag");
-  if (!query) co_return std::unexpected(query.error());
-  if (query->find("ids")) co_return co_await list_by_ids(api, request);
-  auto filter = task_filter_of(*query);
-  if (!filter) co_return std::unexpected(filter.error());
-  co_return co_await list(api, request, *query, std::move(*filter));
+  VCP_CO_TRY_ASSIGN(const auto query,
+                    Query::parse(request,
+                                 {kLimitName, kCursorName, "status", "task_type", "ids",
+                                  "module_id", "created_after", "created_before", "name", "tag"},
+                                 "tag"));
+  if (query.find("ids")) co_return co_await list_by_ids(api, request);
+  VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
+  co_return co_await list(api, request, query, std::move(filter));
 }
 
 Async<Handled> list_dead_tasks(State& api, Request& request) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName});
-  if (!query) co_return std::unexpected(query.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
   TaskFilter failed;
   failed.status = TaskStatus::failed;
-  co_return co_await list(api, request, *query, std::move(failed));
+  co_return co_await list(api, request, query, std::move(failed));
 }
 
 Async<Handled> get_task(State& api, Request& request) {
-  const auto query = Query::parse(request, {"wait"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto wait = query->wait(kMaxTaskWait);
-  if (!wait) co_return std::unexpected(wait.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"wait"}));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxTaskWait));
   auto task = find_task(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  if (*wait > Duration::zero() && !is_final((*task)->status)) {
-    task = co_await wait_for(api, (*task)->id, *wait);
-    if (!task) co_return std::unexpected(task.error());
+  VCP_CO_TRY(task);
+  if (wait > Duration::zero() && !is_final((*task)->status)) {
+    task = co_await wait_for(api, (*task)->id, wait);
+    VCP_CO_TRY(task);
   }
-  const Result<> durable = co_await api.coordinator().durable((*task)->commit);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable((*task)->commit));
   co_return co_await show(api, *task, 200);
 }
 
@@ -429,28 +398,23 @@ Async<void> get_input(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> cancel_task(State& api, Request& request) {
-  const auto task = find_task(api, request);
-  if (!task) co_return std::unexpected(task.error());
-  const TaskId id = (*task)->id;
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  const TaskId id = task->id;
   Coordinator::Command<TaskPtr> command = [id](Coordinator::Transaction& transaction) {
     return transaction.cancel(id);
   };
-  const auto cancelled = co_await api.coordinator().apply(std::move(command));
-  if (!cancelled) co_return std::unexpected(cancelled.error());
-  co_return co_await show(api, *cancelled, 200);
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().apply(std::move(command)));
+  co_return co_await show(api, cancelled, 200);
 }
 
 Async<Handled> cancel_tasks(State& api, Request& request) {
-  const auto query = Query::parse(request, {"ids"});
-  if (!query) co_return std::unexpected(query.error());
-  const auto ids = read_ids(query->find("ids").value_or(""));
-  if (!ids) co_return std::unexpected(ids.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"ids"}));
+  VCP_CO_TRY_ASSIGN(const auto ids, read_ids(query.find("ids").value_or("")));
   std::vector<TaskId> active;
-  for (const TaskId& id : *ids) {
-    const auto task = api.views().tasks.find(id);
-    if (!task) co_return std::unexpected(task.error());
-    const bool seen = *task && can_see(request.principal, (*task)->spec->owner);
-    if (seen && !is_final((*task)->status)) active.push_back(id);
+  for (const TaskId& id : ids) {
+    VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(id));
+    const bool seen = task && can_see(request.principal, task->spec->owner);
+    if (seen && !is_final(task->status)) active.push_back(id);
   }
   // Cancel them all in one command, which takes a single disk write.
   Coordinator::Command<std::vector<TaskId>> command =
@@ -459,12 +423,11 @@ Async<Handled> cancel_tasks(State& api, Request& request) {
     std::erase_if(active, [&transaction](const TaskId& id) { return !transaction.cancel(id); });
     return std::move(active);
   };
-  const auto cancelled = co_await api.coordinator().apply(std::move(command));
-  if (!cancelled) co_return std::unexpected(cancelled.error());
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().apply(std::move(command)));
   std::string body;
   json::Writer writer(body);
   writer.begin_object().key("cancelled").begin_array();
-  for (const TaskId& id : *cancelled) writer.value(id.to_string());
+  for (const TaskId& id : cancelled) writer.value(id.to_string());
   writer.end_array().end_object();
   co_return json_response(std::move(body));
 }

@@ -8,6 +8,7 @@
 #include "rest/responses.hpp"
 #include "training/routes/terms.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -125,22 +126,19 @@ Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
                            .expires_at = {}});
     return Result<bool>(true);
   };
-  const auto recorded = co_await coordinator.apply(std::move(record));
-  if (!recorded) co_return std::unexpected(recorded.error());
+  VCP_CO_TRY(co_await coordinator.apply(std::move(record)));
   co_return secret;
 }
 
 Async<Handled> post_token(State& api, http::Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
-  if (!may_make(request.principal.role, *body)) {
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  if (!may_make(request.principal.role, body)) {
     co_return fail(Code::forbidden, "submitters can only create fl_client tokens");
   }
   auto token = protocol::read_object(
-      *body, [&](Fields& fields) { return read_token(fields, api, request.principal); });
+      body, [&](Fields& fields) { return read_token(fields, api, request.principal); });
   const std::string secret = make_secret(api.coordinator().random());
   Result<Token>* const made = &token;
   Coordinator::Command<Coordinator::Render> record =
@@ -152,8 +150,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
     Token& fresh = **made;
     if (fresh.fl) {
       if (!jobs.find(fresh.fl->job)) return not_found("FL job");  // deleted meanwhile
-      const Result<> may = transaction.views.may_store(fresh.owner, 0, 1);
-      if (!may) return std::unexpected(may.error());
+      VCP_TRY(transaction.views.may_store(fresh.owner, 0, 1));
     }
     fresh.secret = sha256(secret);
     fresh.id = transaction.next_token_id();
@@ -168,30 +165,26 @@ Async<Handled> post_token(State& api, http::Request& request) {
     return id && transaction.views.tokens.find(*id);
   };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = *idempotency_key,
+                                 .idempotency_key = idempotency_key,
                                  .command = std::move(record),
                                  .still_exists = std::move(still_exists)};
-  auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
-  if (!created->replayed) {
-    created->response.body = render(*token, secret);
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(std::move(creation)));
+  if (!created.replayed) {
+    created.response.body = render(*token, secret);
     log_change(request, "token " + token->id.to_string() + " was created: " + token->role + " of " +
                             token->owner);
   }
-  http::Response response = created_response(*created, "/api/v1/tokens/");
+  http::Response response = created_response(created, "/api/v1/tokens/");
   response.headers.emplace_back("Cache-Control", "no-store");
   co_return response;
 }
 
 Async<Handled> list_tokens(State& api, http::Request& request) {
-  const auto query = Query::parse(request, {kLimitName, kCursorName});
-  if (!query) co_return std::unexpected(query.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
 
   std::vector<TokenPtr> tokens = api.views().tokens.all();
-  const Result<> durable = co_await api.coordinator().durable_now();
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
   std::string items;
   json::Writer writer(items);
   writer.begin_array();
@@ -199,8 +192,8 @@ Async<Handled> list_tokens(State& api, http::Request& request) {
   std::optional<std::string> next;
   std::size_t count = 0;
   for (const TokenPtr& token : tokens) {
-    if (asked->cursor && token->id.view() <= std::string_view(*asked->cursor)) continue;
-    if (count == asked->limit) {
+    if (asked.cursor && token->id.view() <= std::string_view(*asked.cursor)) continue;
+    if (count == asked.limit) {
       next = last;
       break;
     }
@@ -221,8 +214,7 @@ Async<Handled> delete_token(State& api, http::Request& request) {
     if (!token->node.empty()) transaction.scheduler.end_polls(NodeId{token->node});
     return true;
   };
-  const auto erased = co_await api.coordinator().apply(std::move(erase));
-  if (!erased) co_return std::unexpected(erased.error());
+  VCP_CO_TRY(co_await api.coordinator().apply(std::move(erase)));
   log_change(request, "token " + id->to_string() + " was revoked");
   co_return no_content();
 }

@@ -8,6 +8,7 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "terms.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
@@ -35,14 +36,12 @@ using Change = Result<FlJobView> (FlJobs::*)(FlJobs::Transaction&, const FlJobId
 
 /// Applies `change` to the job named in the path and responds with the updated job.
 Async<Handled> change_job(State& api, Request& request, Change change) {
-  const auto job = find_fl_job(api, request);
-  if (!job) co_return std::unexpected(job.error());
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
   Coordinator::Command<FlJobView> command =
-      [&jobs = api.services.fl_jobs, change, id = job->job->id](
+      [&jobs = api.services.fl_jobs, change, id = job.job->id](
           Coordinator::Transaction& transaction) { return (jobs.*change)(transaction, id); };
-  const auto changed = co_await api.coordinator().apply(std::move(command));
-  if (!changed) co_return std::unexpected(changed.error());
-  co_return json_response(render_fl_job(*changed));
+  VCP_CO_TRY_ASSIGN(const auto changed, co_await api.coordinator().apply(std::move(command)));
+  co_return json_response(render_fl_job(changed));
 }
 
 /// Returns whether the node holds a lease on, or has finished, one of the job's current trainings.
@@ -69,9 +68,8 @@ Async<Result<>> check_trainer(State& api, const std::string& owner, const FlTerm
   if (!api.views().modules.find(owner, terms.trainer->module)) {
     co_return fail_field("/client/module_id", "there is no such module");
   }
-  const auto info = co_await module_info(api, terms.trainer->module);
-  if (!info) co_return std::unexpected(info.error());
-  if ((*info)->abi == wasm::Abi::wasi_command) co_return Result<>();
+  VCP_CO_TRY_ASSIGN(const auto info, co_await module_info(api, terms.trainer->module));
+  if (info->abi == wasm::Abi::wasi_command) co_return Result<>();
   co_return fail_field("/client/module_id", "must be a wasi-command, because it reads files");
 }
 
@@ -82,10 +80,9 @@ Result<FlRound> find_round(State& api, const FlJobView& view, std::optional<FlRo
   const server::FlJob& job = *view.job;
   const bool is_open = job.state == FlState::running || job.state == FlState::paused;
   if (is_open && number == job.round && open && open->round == number) return std::move(*open);
-  auto closed = api.services.fl_jobs.closed_round(job.id, number);
-  if (!closed) return std::unexpected(closed.error());
-  if (!*closed) return not_found("round");
-  return std::move(**closed);
+  VCP_TRY_ASSIGN(auto closed, api.services.fl_jobs.closed_round(job.id, number));
+  if (!closed) return not_found("round");
+  return std::move(*closed);
 }
 
 }  // namespace
@@ -109,12 +106,10 @@ Result<std::uint64_t> fl_round_of(const Request& request) {
 }
 
 Async<Handled> post_fl_job(State& api, Request& request) {
-  const auto idempotency_key = idempotency_key_of(request);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
-  const auto body = document.parse(request.body);
-  if (!body) co_return std::unexpected(body.error());
-  auto asked = parse_fl_job(*body, api.services.limits);
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  auto asked = parse_fl_job(body, api.services.limits);
   if (asked) {
     const Result<> good = co_await check_trainer(api, request.principal.owner, asked->terms);
     if (!good) asked = std::unexpected(good.error());
@@ -126,10 +121,10 @@ Async<Handled> post_fl_job(State& api, Request& request) {
     // Report the error only now, so that a repeated request still gets the stored response.
     if (!*parsed) return std::unexpected(parsed->error());
     FlRequest& fresh = **parsed;
-    const auto job = jobs.create(transaction, owner, std::move(fresh.terms), std::move(fresh.plan));
-    if (!job) return std::unexpected(job.error());
+    VCP_TRY_ASSIGN(const auto job,
+                   jobs.create(transaction, owner, std::move(fresh.terms), std::move(fresh.plan)));
     StoredResponse answer{
-        .status = 201, .body = render_fl_job(*job), .subject = job->job->id.to_string()};
+        .status = 201, .body = render_fl_job(job), .subject = job.job->id.to_string()};
     return [answer = std::move(answer)] { return answer; };
   };
   Coordinator::StillExists still_exists = [&jobs = api.services.fl_jobs](
@@ -139,35 +134,30 @@ Async<Handled> post_fl_job(State& api, Request& request) {
     return id && jobs.find(*id);
   };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = *idempotency_key,
+                                 .idempotency_key = idempotency_key,
                                  .command = std::move(command),
                                  .still_exists = std::move(still_exists)};
-  const auto created = co_await api.coordinator().create(std::move(creation));
-  if (!created) co_return std::unexpected(created.error());
-  co_return created_response(*created, "/api/v1/fl/jobs/");
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  co_return created_response(created, "/api/v1/fl/jobs/");
 }
 
 Async<Handled> list_fl_jobs(State& api, Request& request) {
-  const auto query = Query::parse(request, {"state", kLimitName, kCursorName});
-  if (!query) co_return std::unexpected(query.error());
-  const auto state = query->choice("state", parse_state);
-  if (!state) co_return std::unexpected(state.error());
-  const auto asked = page_of(*query);
-  if (!asked) co_return std::unexpected(asked.error());
+  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"state", kLimitName, kCursorName}));
+  VCP_CO_TRY_ASSIGN(const auto state, query.choice("state", parse_state));
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<FlJobId> before;
-  if (asked->cursor) {
-    before = FlJobId::parse(*asked->cursor);
+  if (asked.cursor) {
+    before = FlJobId::parse(*asked.cursor);
     if (!before) co_return fail_field("?cursor", "is not a valid cursor");
   }
   auto jobs =
-      api.services.fl_jobs.list(visible_owner(request.principal), *state, before, asked->limit + 1);
+      api.services.fl_jobs.list(visible_owner(request.principal), state, before, asked.limit + 1);
   std::uint64_t newest = 0;
   for (const FlJobView& job : jobs) newest = std::max(newest, job.commit);
-  const Result<> durable = co_await api.coordinator().durable(newest);
-  if (!durable) co_return std::unexpected(durable.error());
+  VCP_CO_TRY(co_await api.coordinator().durable(newest));
 
   std::optional<std::string> next;
-  if (jobs.size() > asked->limit) {
+  if (jobs.size() > asked.limit) {
     jobs.pop_back();
     next = jobs.back().job->id.to_string();
   }
@@ -185,25 +175,19 @@ Async<Handled> list_fl_jobs(State& api, Request& request) {
 }
 
 Async<Handled> get_fl_job(State& api, Request& request) {
-  const auto job = find_fl_job(api, request);
-  if (!job) co_return std::unexpected(job.error());
-  const Result<> durable = co_await api.coordinator().durable(job->commit);
-  if (!durable) co_return std::unexpected(durable.error());
-  co_return json_response(render_fl_job(*job));
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
+  VCP_CO_TRY(co_await api.coordinator().durable(job.commit));
+  co_return json_response(render_fl_job(job));
 }
 
 Async<Handled> delete_fl_job(State& api, Request& request) {
-  const auto job = find_fl_job(api, request);
-  if (!job) co_return std::unexpected(job.error());
-  Coordinator::Command<bool> command = [&jobs = api.services.fl_jobs, id = job->job->id](
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
+  Coordinator::Command<bool> command = [&jobs = api.services.fl_jobs, id = job.job->id](
                                            Coordinator::Transaction& transaction) -> Result<bool> {
-    if (const Result<> erased = jobs.erase(transaction, id); !erased) {
-      return std::unexpected(erased.error());
-    }
+    VCP_TRY(jobs.erase(transaction, id));
     return true;
   };
-  const auto erased = co_await api.coordinator().apply(std::move(command));
-  if (!erased) co_return std::unexpected(erased.error());
+  VCP_CO_TRY(co_await api.coordinator().apply(std::move(command)));
   co_return no_content();
 }
 
@@ -216,19 +200,15 @@ Async<Handled> resume_fl_job(State& api, Request& request) {
 }
 
 Async<Handled> get_fl_round(State& api, Request& request) {
-  const auto number = fl_round_of(request);
-  if (!number) co_return std::unexpected(number.error());
-  const auto job = find_fl_job(api, request);
-  if (!job) co_return std::unexpected(job.error());
-  auto open = api.services.fl_jobs.open_round(job->job->id);
+  VCP_CO_TRY_ASSIGN(const auto number, fl_round_of(request));
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
+  auto open = api.services.fl_jobs.open_round(job.job->id);
   // Fetch the job again after the open round, so that its commit covers that round too.
-  const auto view = api.services.fl_jobs.find(job->job->id);
+  const auto view = api.services.fl_jobs.find(job.job->id);
   if (!view) co_return not_found("FL job");
-  const Result<> durable = co_await api.coordinator().durable(view->commit);
-  if (!durable) co_return std::unexpected(durable.error());
-  const auto round = find_round(api, *view, std::move(open), *number);
-  if (!round) co_return std::unexpected(round.error());
-  co_return json_response(render_fl_round(*view, *round));
+  VCP_CO_TRY(co_await api.coordinator().durable(view->commit));
+  VCP_CO_TRY_ASSIGN(const auto round, find_round(api, *view, std::move(open), number));
+  co_return json_response(render_fl_round(*view, round));
 }
 
 }  // namespace vcp::rest

@@ -9,6 +9,7 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "terms.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/fl/incoming.hpp"
 #include "vcp/fl/round.hpp"
 
@@ -63,9 +64,7 @@ Result<> check_length(const Request& request, std::uint64_t max_bytes) {
 /// Validates the body while streaming it to disk.
 Async<Result<Received>> receive(State& api, Exchange& exchange, const std::string& owner,
                                 fl::IncomingModel incoming, std::uint64_t max_bytes) {
-  if (const Result<> fits = check_length(exchange.request(), max_bytes); !fits) {
-    co_return std::unexpected(fits.error());
-  }
+  VCP_CO_TRY(check_length(exchange.request(), max_bytes));
   std::uint64_t size = 0;
   std::optional<fl::Layout> layout;
   CheckPart check = [&](std::string_view part) -> Result<> {
@@ -74,41 +73,36 @@ Async<Result<Received>> receive(State& api, Exchange& exchange, const std::strin
       size += part.size();
       return fine && size > max_bytes ? std::unexpected(too_large(max_bytes)) : fine;
     }
-    auto whole = incoming.finish();
-    if (!whole) return std::unexpected(whole.error());
-    layout = std::move(*whole);
+    VCP_TRY_ASSIGN(auto whole, incoming.finish());
+    layout = std::move(whole);
     return {};
   };
-  auto received = co_await receive_content(api, exchange, owner, std::move(check));
-  if (!received) co_return std::unexpected(received.error());
+  VCP_CO_TRY_ASSIGN(auto received,
+                    co_await receive_content(api, exchange, owner, std::move(check)));
   co_return Received{
-      .pin = std::move(received->pin), .size = received->size, .layout = std::move(*layout)};
+      .pin = std::move(received.pin), .size = received.size, .layout = std::move(*layout)};
 }
 
 Result<fl::Layout> read_layout(const ContentStore& files, const StoredFile& model) {
-  const auto prefix = files.read(model.digest, 0, fl::kLengthBytes);
-  if (!prefix) return std::unexpected(prefix.error());
-  const auto length = fl::parse_header_length(*prefix);
-  if (!length) return std::unexpected(length.error());
-  const auto header = files.read(model.digest, fl::kLengthBytes, *length);
-  if (!header) return std::unexpected(header.error());
-  return fl::parse_header(*header);
+  VCP_TRY_ASSIGN(const auto prefix, files.read(model.digest, 0, fl::kLengthBytes));
+  VCP_TRY_ASSIGN(const auto length, fl::parse_header_length(prefix));
+  VCP_TRY_ASSIGN(const auto header, files.read(model.digest, fl::kLengthBytes, length));
+  return fl::parse_header(header);
 }
 
 // --- The first model
 
 Async<Result<FlJobView>> set_model(State& api, Exchange& exchange) {
-  const auto job = find_fl_job(api, exchange.request());
-  if (!job) co_return std::unexpected(job.error());
-  if (job->job->state != FlState::waiting) {
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, exchange.request()));
+  if (job.job->state != FlState::waiting) {
     co_return fail(Code::conflict, "the job already has its first model");
   }
   fl::IncomingModel incoming;
-  const auto received = co_await receive(api, exchange, job->job->owner, std::move(incoming),
-                                         api.services.limits.fl_model_bytes);
-  if (!received) co_return std::unexpected(received.error());
+  VCP_CO_TRY_ASSIGN(const auto received,
+                    co_await receive(api, exchange, job.job->owner, std::move(incoming),
+                                     api.services.limits.fl_model_bytes));
   Coordinator::Command<FlJobView> command =
-      [&jobs = api.services.fl_jobs, id = job->job->id, file = received->file()](
+      [&jobs = api.services.fl_jobs, id = job.job->id, file = received.file()](
           Coordinator::Transaction& transaction) { return jobs.set_model(transaction, id, file); };
   auto guarded = with_token_check(exchange.request().principal, std::move(command));
   co_return co_await api.coordinator().apply(std::move(guarded));
@@ -165,13 +159,10 @@ Result<> read_terms(const Query& query, const std::map<std::string, std::string>
 
 /// Parses the properties of an update that are known before its file arrives.
 Result<FlUpdate> parse_update(const Request& request, const FlJob& job, std::uint64_t round) {
-  const auto query = parse_query(request);
-  if (!query) return std::unexpected(query.error());
-  auto client = sender_of(request, *query);
-  if (!client) return std::unexpected(client.error());
-  FlUpdate update{.client = std::move(*client), .round = round, .file = {}, .num_samples = 0};
-  const Result<> told = read_terms(*query, {}, job, update);
-  if (!told) return std::unexpected(told.error());
+  VCP_TRY_ASSIGN(const auto query, parse_query(request));
+  VCP_TRY_ASSIGN(auto client, sender_of(request, query));
+  FlUpdate update{.client = std::move(client), .round = round, .file = {}, .num_samples = 0};
+  VCP_TRY(read_terms(query, {}, job, update));
   return update;
 }
 
@@ -201,12 +192,12 @@ Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile
                             .file = files.path(update.file.digest),
                             .num_samples = update.num_samples,
                             .kind = update.kind};
-  const auto norms = fl::update_norms(files.path(model.digest), measured, fl::serial());
-  if (!norms) return std::unexpected(norms.error());
-  if (must_be_finite && !(std::isfinite(norms->l1) && std::isfinite(norms->l2))) {
+  VCP_TRY_ASSIGN(const auto norms,
+                 fl::update_norms(files.path(model.digest), measured, fl::serial()));
+  if (must_be_finite && !(std::isfinite(norms.l1) && std::isfinite(norms.l2))) {
     return fail(Code::invalid, "the norm of the update is not finite");
   }
-  return norms->l2;
+  return norms.l2;
 }
 
 /// Receives the update's file, and completes `update` with its metadata and norm.
@@ -218,32 +209,26 @@ Async<Result<Contents::Pin>> receive_update(State& api, Exchange& exchange, cons
   std::move_only_function<Result<fl::Layout>()> read = [&api, &file = model->file] {
     return read_layout(api.coordinator().contents().files(), file);
   };
-  auto expected = co_await pool.run(std::move(read));
-  if (!expected) co_return std::unexpected(expected.error());
-  fl::IncomingModel incoming(std::move(*expected));
-  auto received =
-      co_await receive(api, exchange, job.owner, std::move(incoming), job.terms.max_update_bytes);
-  if (!received) co_return std::unexpected(received.error());
-  update.file = received->file();
-  const auto query = parse_query(exchange.request());
-  if (!query) co_return std::unexpected(query.error());
-  const Result<> told = read_terms(*query, received->layout.metadata, job, update);
-  if (!told) co_return std::unexpected(told.error());
+  VCP_CO_TRY_ASSIGN(auto expected, co_await pool.run(std::move(read)));
+  fl::IncomingModel incoming(std::move(expected));
+  VCP_CO_TRY_ASSIGN(auto received, co_await receive(api, exchange, job.owner, std::move(incoming),
+                                                    job.terms.max_update_bytes));
+  update.file = received.file();
+  VCP_CO_TRY_ASSIGN(const auto query, parse_query(exchange.request()));
+  VCP_CO_TRY(read_terms(query, received.layout.metadata, job, update));
   if (update.num_samples == 0) {
     co_return fail_field("?num_samples", "missing: set it in the query or in the file's metadata");
   }
-  auto metrics = read_metrics(received->layout);
-  if (!metrics) co_return std::unexpected(metrics.error());
+  VCP_CO_TRY_ASSIGN(auto metrics, read_metrics(received.layout));
   const bool is_private = job.terms.privacy.has_value();
-  if (!is_private) update.metrics = std::move(*metrics);
+  if (!is_private) update.metrics = std::move(metrics);
   std::move_only_function<Result<double>()> measure = [&api, &update, &file = model->file,
                                                        is_private] {
     return measure_norm(api, update, file, is_private);
   };
-  const auto norm = co_await pool.run(std::move(measure));
-  if (!norm) co_return std::unexpected(norm.error());
-  update.norm = *norm;
-  co_return std::move(received->pin);
+  VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run(std::move(measure)));
+  update.norm = norm;
+  co_return std::move(received.pin);
 }
 
 /// Returns the digest that identifies an update for idempotency. It covers the file and the query.
@@ -258,23 +243,20 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const FlJob
                                      std::uint64_t round) {
   const Request& request = exchange.request();
   auto update = parse_update(request, *view.job, round);
-  if (!update) co_return std::unexpected(update.error());
+  VCP_CO_TRY(update);
   if (!request.has_header("Idempotency-Key")) {
     // Fail early. A request with a key may be a repeat, which is only known once the body is read.
-    const Result<> may = api.services.fl_jobs.may_send(view.job->id, round, update->client);
-    if (!may) co_return std::unexpected(may.error());
+    VCP_CO_TRY(api.services.fl_jobs.may_send(view.job->id, round, update->client));
   }
-  const auto pin = co_await receive_update(api, exchange, *view.job, *update);
-  if (!pin) co_return std::unexpected(pin.error());
-  const auto idempotency_key =
-      idempotency_key_of(request, fingerprint(request, pin->digest()), update->client);
-  if (!idempotency_key) co_return std::unexpected(idempotency_key.error());
+  VCP_CO_TRY_ASSIGN(const auto pin, co_await receive_update(api, exchange, *view.job, *update));
+  VCP_CO_TRY_ASSIGN(
+      const auto idempotency_key,
+      idempotency_key_of(request, fingerprint(request, pin.digest()), update->client));
   Coordinator::Command<Coordinator::Render> command =
       [&jobs = api.services.fl_jobs, &job = *view.job,
        &update = *update](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    const auto repeated = jobs.accept(transaction, job.id, update);
-    if (!repeated) return std::unexpected(repeated.error());
-    StoredResponse answer{.status = *repeated ? 200U : 202U,
+    VCP_TRY_ASSIGN(const auto repeated, jobs.accept(transaction, job.id, update));
+    StoredResponse answer{.status = repeated ? 200U : 202U,
                           .body = render_fl_update(job, update),
                           .subject = update.client};
     return [answer = std::move(answer)] { return answer; };
@@ -285,7 +267,7 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const FlJob
         return jobs.find(job.id) && kept.response.subject == client;
       };
   Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = *idempotency_key,
+                                 .idempotency_key = idempotency_key,
                                  .command = std::move(command),
                                  .still_exists = std::move(still_exists)};
   co_return co_await api.coordinator().create(std::move(creation));
@@ -310,15 +292,12 @@ struct KeptModel {
 };
 
 Result<KeptModel> find_model(State& api, const Request& request) {
-  const auto job = find_fl_job(api, request);
-  if (!job) return std::unexpected(job.error());
-  const auto query = Query::parse(request, {"round"});
-  if (!query) return std::unexpected(query.error());
-  const auto round = query->integer("round", 1, UINT64_MAX, job->job->round);
-  if (!round) return std::unexpected(round.error());
-  const FlModel* const model = job->job->model(*round);
+  VCP_TRY_ASSIGN(const auto job, find_fl_job(api, request));
+  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"round"}));
+  VCP_TRY_ASSIGN(const auto round, query.integer("round", 1, UINT64_MAX, job.job->round));
+  const FlModel* const model = job.job->model(round);
   if (model == nullptr) return not_found("model: it does not exist yet, or is no longer kept");
-  return KeptModel{.model = *model, .commit = job->commit};
+  return KeptModel{.model = *model, .commit = job.commit};
 }
 
 }  // namespace

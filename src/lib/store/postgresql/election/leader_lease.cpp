@@ -2,6 +2,7 @@
 #include "leader_lease.hpp"
 
 #include "postgresql/database_error.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 
@@ -17,11 +18,10 @@ bool LeaderLease::holds() const {
 Result<> LeaderLease::renew(SharedTables& tables) {
   BootClock::time_point until = until_;
   const BootClock::time_point sent = clock_.now();
-  const Result<SharedTables::Outcome> renewed = tables.renew(term_);
-  if (!renewed) return std::unexpected(renewed.error());
+  VCP_TRY_ASSIGN(const SharedTables::Outcome renewed, tables.renew(term_));
   // A renewal that the standby has not confirmed could be lost, so it does not extend the lease.
-  if (*renewed == SharedTables::Outcome::unconfirmed) return standby_did_not_confirm();
-  if (*renewed == SharedTables::Outcome::refused) {
+  if (renewed == SharedTables::Outcome::unconfirmed) return standby_did_not_confirm();
+  if (renewed == SharedTables::Outcome::refused) {
     lose();
   } else if (until != BootClock::time_point::min()) {
     until_.compare_exchange_strong(until, sent + kLeaseDuration);

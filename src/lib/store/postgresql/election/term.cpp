@@ -10,6 +10,7 @@
 #include "postgresql/libpq/probe.hpp"
 #include "postgresql/libpq/schema.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -47,10 +48,9 @@ Result<> SharedStore::Term::set_complete(bool complete) {
 Result<> SharedStore::Term::set(const char* statement, const Connection::Value& value) {
   Result<> done = retrier_.run(Work::commit, [&] {
     return pool_.use(wait_policy(), [&](Connection& connection) -> Result<> {
-      const auto changed = connection.run(statement, {value, lease_.term()});
-      if (!changed) return std::unexpected(changed.error());
+      VCP_TRY_ASSIGN(const auto changed, connection.run(statement, {value, lease_.term()}));
       if (connection.warned()) return standby_did_not_confirm();
-      if (changed->count() == 0) return leadership_lost();
+      if (changed.count() == 0) return leadership_lost();
       return {};
     });
   });
@@ -62,7 +62,7 @@ Result<Renewals::Duration> SharedStore::Term::flush() {
   if (is_ending_ || retrier_.is_overdue()) {
     return fail(Code::unavailable, "the server is shutting down");
   }
-  if (const Result<> flushed = renewals_.flush(); !flushed) return std::unexpected(flushed.error());
+  VCP_TRY(renewals_.flush());
   return renewals_.round_trip();
 }
 

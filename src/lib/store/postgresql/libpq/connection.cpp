@@ -13,6 +13,7 @@
 
 #include "postgresql/database_error.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -107,12 +108,10 @@ Result<Connection> Connection::open(const std::string& url, WaitPolicy wait_poli
 
 Result<Connection> Connection::open(const std::string& url, WaitPolicy wait_policy,
                                     Endpoint& last) {
-  const Result<DatabaseUrl> parsed = DatabaseUrl::parse(url);
-  if (!parsed) return std::unexpected(parsed.error());
-  Result<LibpqConnection> connected = connect_to_primary(*parsed, last, wait_policy);
-  if (!connected) return std::unexpected(connected.error());
-  Connection made(std::move(*connected), std::move(wait_policy));
-  if (const Result<> ready = made.set_up(); !ready) return std::unexpected(ready.error());
+  VCP_TRY_ASSIGN(const DatabaseUrl parsed, DatabaseUrl::parse(url));
+  VCP_TRY_ASSIGN(LibpqConnection connected, connect_to_primary(parsed, last, wait_policy));
+  Connection made(std::move(connected), std::move(wait_policy));
+  VCP_TRY(made.set_up());
   return made;
 }
 
@@ -125,40 +124,36 @@ Result<> Connection::set_up() {
 }
 
 Result<Connection::Rows> Connection::run(const char* statement, Values values) {
-  if (const Result<> sent = send(statement, values); !sent) return std::unexpected(sent.error());
-  const Result<PGresult*> result = next_result();
-  if (!result) return std::unexpected(result.error());
-  Rows rows(*result);
-  const Result<PGresult*> end = next_result();
-  if (!end) return std::unexpected(end.error());
+  VCP_TRY(send(statement, values));
+  VCP_TRY_ASSIGN(PGresult* const result, next_result());
+  Rows rows(result);
+  VCP_TRY(next_result());
   return rows;
 }
 
 Result<> Connection::execute(const char* statement, Values values) {
-  const Result<Rows> rows = run(statement, values);
-  if (!rows) return std::unexpected(rows.error());
+  VCP_TRY(run(statement, values));
   return {};
 }
 
 Result<> Connection::commit(const char* statement, Values values) {
-  if (Result<> done = execute(statement, values); !done) return done;
+  VCP_TRY(execute(statement, values));
   if (warned()) return standby_did_not_confirm();
   return {};
 }
 
 Result<> Connection::for_each(const char* statement, Values values,
                               const std::function<Result<>(const Rows&)>& visit) {
-  if (const Result<> sent = send(statement, values); !sent) return sent;
+  VCP_TRY(send(statement, values));
   if (PQsetSingleRowMode(connection_.get()) != 1) return failure();
   while (true) {
     // A steady stream of rows never triggers a wait, so check for a stop request here too.
     if (!wait_policy_({})) return database_error("the query was abandoned");
-    const Result<PGresult*> result = next_result();
-    if (!result) return std::unexpected(result.error());
-    if (*result == nullptr) return {};
-    const Rows row(*result);
+    VCP_TRY_ASSIGN(PGresult* const result, next_result());
+    if (result == nullptr) return {};
+    const Rows row(result);
     if (row.count() == 0) continue;  // an empty result follows the last row
-    if (Result<> visited = visit(row); !visited) return visited;
+    VCP_TRY(visit(row));
   }
 }
 
@@ -178,7 +173,7 @@ Result<> Connection::flush() {
     const int left = PQflush(connection_.get());
     if (left == 0) return {};
     if (left < 0) return failure();
-    if (const Result<> ready = wait(POLLIN | POLLOUT); !ready) return ready;
+    VCP_TRY(wait(POLLIN | POLLOUT));
     // The database may be blocked until its output is read.
     if (PQconsumeInput(connection_.get()) != 1) return failure();
   }
@@ -187,7 +182,7 @@ Result<> Connection::flush() {
 /// Waits for the next result. Returns null after a statement's last result.
 Result<PGresult*> Connection::next_result() {
   while (PQisBusy(connection_.get()) == 1) {
-    if (const Result<> ready = wait(POLLIN); !ready) return std::unexpected(ready.error());
+    VCP_TRY(wait(POLLIN));
     if (PQconsumeInput(connection_.get()) != 1) return failure();
   }
   PGresult* const result = PQgetResult(connection_.get());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connection_pool.hpp"
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::store {
 
 Result<Connection> ConnectionPool::take(WaitPolicy wait_policy) {
@@ -36,11 +38,10 @@ void ConnectionPool::close_idle() {
 
 Result<> ConnectionPool::use(WaitPolicy wait_policy,
                              const std::function<Result<>(Connection&)>& work) {
-  Result<Connection> connection = take(std::move(wait_policy));
-  if (!connection) return std::unexpected(connection.error());
-  Result<> done = work(*connection);
+  VCP_TRY_ASSIGN(Connection connection, take(std::move(wait_policy)));
+  Result<> done = work(connection);
   if (done) {
-    give_back(std::move(*connection));
+    give_back(std::move(connection));
   } else {
     close_idle();
   }

@@ -6,6 +6,7 @@
 
 #include "postgresql/database_error.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -61,13 +62,13 @@ Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
   if (is_leftover(digest)) return bytes;
   const Result<> read = run(Work::download, [&](Connection& connection) -> Result<> {
     if (retrier_.is_overdue()) return fail(Code::unavailable, "the server is shutting down");
-    const auto found = connection.run(
-        "select piece from vcp_content where digest = $1 and number = $2", {digest.view(), number});
-    if (!found) return std::unexpected(found.error());
-    if (found->count() == 1) bytes = found->bytes(0, 0);
+    VCP_TRY_ASSIGN(const auto found,
+                   connection.run("select piece from vcp_content where digest = $1 and number = $2",
+                                  {digest.view(), number}));
+    if (found.count() == 1) bytes = found.bytes(0, 0);
     return {};
   });
-  if (!read) return std::unexpected(read.error());
+  VCP_TRY(read);
   return bytes;
 }
 
@@ -138,20 +139,18 @@ Result<> DatabaseContents::run(Work work, const std::function<Result<>(Connectio
 /// Commits even if the content exists, since the standby may not have confirmed it yet. Piece sizes
 /// vary between attempts, so a conflict with another attempt must be an error.
 Result<> DatabaseContents::insert(Connection& connection, const Digest& digest, const File& file) {
-  const Result<std::uint64_t> size = file.size();
-  if (!size) return std::unexpected(size.error());
-  if (Result<> begun = connection.execute("begin"); !begun) return begun;
-  const auto there =
-      connection.run("select from vcp_content where digest = $1 and number = 0", {digest.view()});
-  if (!there) return std::unexpected(there.error());
-  if (there->count() == 1) return commit_as_leader(connection);
+  VCP_TRY_ASSIGN(const std::uint64_t size, file.size());
+  VCP_TRY(connection.execute("begin"));
+  VCP_TRY_ASSIGN(
+      const auto there,
+      connection.run("select from vcp_content where digest = $1 and number = 0", {digest.view()}));
+  if (there.count() == 1) return commit_as_leader(connection);
   std::uint64_t number = 0;
   const Result<> sent =
-      Pace(pacer_).in_steps(*size, [&](std::uint64_t offset, std::size_t length) -> Result<> {
-        const Result<std::string> piece = file.read_at(offset, length);
-        if (!piece) return std::unexpected(piece.error());
+      Pace(pacer_).in_steps(size, [&](std::uint64_t offset, std::size_t length) -> Result<> {
+        VCP_TRY_ASSIGN(const std::string piece, file.read_at(offset, length));
         return connection.execute("insert into vcp_content values ($1, $2, $3)",
-                                  {digest.view(), number++, *piece});
+                                  {digest.view(), number++, piece});
       });
   return sent ? commit_as_leader(connection) : sent;
 }
@@ -162,7 +161,7 @@ Result<> DatabaseContents::erase(Connection& connection, const Digest& digest) {
   Result<> done = connection.execute("begin");
   if (done) done = delete_in_steps(connection, pacer_, pieces, digest.view());
   if (done) done = commit_as_leader(connection);
-  if (!done) return done;
+  VCP_TRY(done);
   const std::lock_guard lock(mutex_);
   leftovers_.erase(digest);
   return {};
@@ -170,10 +169,10 @@ Result<> DatabaseContents::erase(Connection& connection, const Digest& digest) {
 
 /// Commits the transaction only if this coordinator's term is still current, and locks the term.
 Result<> DatabaseContents::commit_as_leader(Connection& connection) {
-  const auto leads =
-      connection.run("select from vcp_mesh where term = $1 for key share", {lease_.term()});
-  if (!leads) return std::unexpected(leads.error());
-  if (leads->count() == 1) return connection.commit("commit");
+  VCP_TRY_ASSIGN(
+      const auto leads,
+      connection.run("select from vcp_mesh where term = $1 for key share", {lease_.term()}));
+  if (leads.count() == 1) return connection.commit("commit");
   lease_.lose();
   return leadership_lost();
 }

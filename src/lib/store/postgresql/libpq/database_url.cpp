@@ -10,6 +10,8 @@
 #include <memory>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::store {
 namespace {
 
@@ -157,9 +159,8 @@ Result<DatabaseUrl> DatabaseUrl::parse(const std::string& text) {
       std::ranges::any_of(given, has_separator) || std::ranges::count(text, '@') > 1;
   UrlParameters all = with_defaults(url.parameters_);
   all.insert(given.begin(), given.end());  // libpq fills in nothing if a service file is missing
-  Result<std::vector<Endpoint>> endpoints = endpoints_of(std::move(all));
-  if (!endpoints) return std::unexpected(endpoints.error());
-  url.endpoints_ = std::move(*endpoints);
+  VCP_TRY_ASSIGN(std::vector<Endpoint> endpoints, endpoints_of(std::move(all)));
+  url.endpoints_ = std::move(endpoints);
   return url;
 }
 

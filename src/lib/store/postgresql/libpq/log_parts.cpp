@@ -2,6 +2,7 @@
 #include "log_parts.hpp"
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 
@@ -21,11 +22,11 @@ Result<> insert_parts(Connection& connection, Pace& pace, Position row, std::str
 }
 
 Result<std::uint64_t> log_bytes_after_snapshot(Connection& connection) {
-  const auto bytes = connection.run(
-      "select coalesce(sum(length(batch)), 0)::bigint from vcp_log, vcp_mesh"
-      " where position > snapshot or position < -(snapshot + 1) * 1048576");
-  if (!bytes) return std::unexpected(bytes.error());
-  return bytes->number(0, 0);
+  VCP_TRY_ASSIGN(
+      const auto bytes,
+      connection.run("select coalesce(sum(length(batch)), 0)::bigint from vcp_log, vcp_mesh"
+                     " where position > snapshot or position < -(snapshot + 1) * 1048576"));
+  return bytes.number(0, 0);
 }
 
 /// Deletes rows before their parts, oldest first, so that readers see complete rows without gaps.
@@ -34,7 +35,7 @@ Result<> cut_log(Connection& connection, Pacer& pacer, std::uint64_t row) {
                 .key = "position",
                 .column = "batch",
                 .condition = "position >= 0 and position < $1::bigint"};
-  if (Result<> cut = delete_in_steps(connection, pacer, rows, row); !cut) return cut;
+  VCP_TRY(delete_in_steps(connection, pacer, rows, row));
   rows.condition = "position < 0 and position >= -$1::bigint * 1048576";
   return delete_in_steps(connection, pacer, rows, row);
 }

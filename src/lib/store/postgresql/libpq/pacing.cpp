@@ -7,6 +7,7 @@
 #include <string>
 
 #include "postgresql/shared_tables.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -46,10 +47,9 @@ Pace::Pace(Pacer& pacer, std::size_t step_bytes)
 
 Result<> Pace::wait() {
   if (size_ > 0) {
-    const auto round_trip = pacer_.flush_();
-    if (!round_trip) return std::unexpected(round_trip.error());
+    VCP_TRY_ASSIGN(const auto round_trip, pacer_.flush_());
     // Subtract one round trip for the step and one for the flush.
-    const auto delay = std::chrono::steady_clock::now() - begun_ - 2 * *round_trip;
+    const auto delay = std::chrono::steady_clock::now() - begun_ - 2 * round_trip;
     step_bytes_ = next_step_bytes(std::exchange(size_, 0), stored_, delay, pacer_.writers_);
   }
   begun_ = std::chrono::steady_clock::now();
@@ -64,9 +64,9 @@ void Pace::wrote(std::size_t size, std::size_t stored) {
 Result<> Pace::in_steps(std::uint64_t size,
                         const std::function<Result<>(std::uint64_t, std::size_t)>& write) {
   for (std::uint64_t offset = 0;;) {
-    if (Result<> ready = wait(); !ready) return ready;
+    VCP_TRY(wait());
     const std::size_t length = std::min<std::uint64_t>(step_bytes_, size - offset);
-    if (Result<> written = write(offset, length); !written) return written;
+    VCP_TRY(write(offset, length));
     wrote(length, length);
     offset += length;
     if (offset == size) return {};
@@ -80,12 +80,12 @@ Result<> delete_in_steps(Connection& connection, Pacer& pacer, const Deletion& r
   Pace pace(pacer);
   std::uint64_t from = std::uint64_t{1} << 63;  // the smallest bigint
   while (true) {
-    const auto left = connection.run(statement.c_str(), {value, from, kDeletionStepBytes});
-    if (!left) return std::unexpected(left.error());
-    if (left->number(0, 1) == 0) return {};
-    from = left->number(0, 0);
+    VCP_TRY_ASSIGN(const auto left,
+                   connection.run(statement.c_str(), {value, from, kDeletionStepBytes}));
+    if (left.number(0, 1) == 0) return {};
+    from = left.number(0, 0);
     pace.wrote(kDeletionStepBytes, kDeletionStepBytes);
-    if (Result<> ready = pace.wait(); !ready) return ready;
+    VCP_TRY(pace.wait());
   }
 }
 

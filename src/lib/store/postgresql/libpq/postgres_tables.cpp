@@ -7,6 +7,7 @@
 #include "schema.hpp"
 #include "snapshot.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -49,18 +50,18 @@ void PostgresTables::release() {
 }
 
 Result<Leader> PostgresTables::leader() {
-  const auto row =
+  VCP_TRY_ASSIGN(
+      const auto row,
       run("select term, beat, schema, leader, note from vcp_mesh where 4 = (select count(*)"
           " from pg_index where indisprimary and indrelid in ('vcp_mesh'::regclass,"
-          " 'vcp_log'::regclass, 'vcp_snapshot'::regclass, 'vcp_content'::regclass))");
-  if (!row) return std::unexpected(row.error());
-  if (row->count() == 0) return fail(Code::unavailable, std::string(kBeingRestored));
-  if (row->count() != 1) return fail(Code::corrupt, "the database's table vcp_mesh is damaged");
-  return Leader{.term = row->number(0, 0),
-                .beat = row->number(0, 1),
-                .schema = row->number(0, 2),
-                .url = std::string(row->bytes(0, 3)),
-                .note = std::string(row->bytes(0, 4))};
+          " 'vcp_log'::regclass, 'vcp_snapshot'::regclass, 'vcp_content'::regclass))"));
+  if (row.count() == 0) return fail(Code::unavailable, std::string(kBeingRestored));
+  if (row.count() != 1) return fail(Code::corrupt, "the database's table vcp_mesh is damaged");
+  return Leader{.term = row.number(0, 0),
+                .beat = row.number(0, 1),
+                .schema = row.number(0, 2),
+                .url = std::string(row.bytes(0, 3)),
+                .note = std::string(row.bytes(0, 4))};
 }
 
 Result<SharedTables::Outcome> PostgresTables::take_over(const Leader& last, std::uint64_t term,
@@ -86,38 +87,37 @@ Result<SharedTables::Outcome> PostgresTables::resign(std::uint64_t term) {
 
 Result<SharedTables::Outcome> PostgresTables::append(Position row, std::string_view batch) {
   if (!needs_parts(batch)) return change(kInsert, {row.term, row.number, batch});
-  if (const auto begun = run("begin"); !begun) return std::unexpected(begun.error());
-  if (const Result<> sent = write_parts(row, batch); !sent) return std::unexpected(sent.error());
-  const auto inserted = run(kInsert, {row.term, row.number, length_marker(batch.size())});
-  if (!inserted) return std::unexpected(inserted.error());
-  return end_transaction(inserted->count() == 1);
+  VCP_TRY(run("begin"));
+  VCP_TRY(write_parts(row, batch));
+  VCP_TRY_ASSIGN(const auto inserted,
+                 run(kInsert, {row.term, row.number, length_marker(batch.size())}));
+  return end_transaction(inserted.count() == 1);
 }
 
 Result<SharedTables::Outcome> PostgresTables::settle(Position row, std::string_view batch) {
   // Nothing large is sent under the lock below: freezing halfway through would block a takeover.
   step_bytes_ = 0;
-  if (const auto begun = run("begin"); !begun) return std::unexpected(begun.error());
+  VCP_TRY(run("begin"));
   Result<bool> there = has(row);
-  if (!there) return std::unexpected(there.error());
+  VCP_TRY(there);
   // Write the parts before taking the lock, because it blocks the renewals that pace them.
   const bool in_parts = !*there && needs_parts(batch);
   if (in_parts) {
-    if (const Result<> sent = write_parts(row, batch); !sent) return std::unexpected(sent.error());
+    VCP_TRY(write_parts(row, batch));
   }
   // The lock waits for any statement from a broken connection that the database is still running.
-  const auto leads = run("select from vcp_mesh where term = $1 for update", {row.term});
-  if (!leads) return std::unexpected(leads.error());
+  VCP_TRY_ASSIGN(const auto leads,
+                 run("select from vcp_mesh where term = $1 for update", {row.term}));
   if (!*there) there = has(row);
-  if (!there) return std::unexpected(there.error());
-  if (leads->count() == 0) return end_transaction(false);
+  VCP_TRY(there);
+  if (leads.count() == 0) return end_transaction(false);
   if (!*there) {
     const std::string marker = length_marker(batch.size());
-    const auto inserted = run(kInsert, {row.term, row.number, in_parts ? marker : batch});
-    if (!inserted) return std::unexpected(inserted.error());
-    if (inserted->count() == 0) return end_transaction(false);
+    VCP_TRY_ASSIGN(const auto inserted,
+                   run(kInsert, {row.term, row.number, in_parts ? marker : batch}));
+    if (inserted.count() == 0) return end_transaction(false);
   }
-  const auto renewed = run(kRenew, {row.term});
-  if (!renewed) return std::unexpected(renewed.error());
+  VCP_TRY(run(kRenew, {row.term}));
   return end_transaction(true);
 }
 
@@ -146,10 +146,9 @@ Result<SharedTables::Outcome> PostgresTables::end_transaction(bool is_written) {
 }
 
 Result<bool> PostgresTables::has(Position row) {
-  const auto found =
-      run("select from vcp_log where position = $1 and term = $2", {row.number, row.term});
-  if (!found) return std::unexpected(found.error());
-  return found->count() == 1;
+  VCP_TRY_ASSIGN(const auto found, run("select from vcp_log where position = $1 and term = $2",
+                                       {row.number, row.term}));
+  return found.count() == 1;
 }
 
 Result<> PostgresTables::rows_after(std::uint64_t number, const VisitRow& visit) {
@@ -163,52 +162,48 @@ Result<> PostgresTables::rows_after(std::uint64_t number, const VisitRow& visit)
 Result<Position> PostgresTables::snapshot(
     const std::function<Result<>(Position)>& begin,
     const std::function<Result<>(std::string_view batch)>& visit) {
-  const auto begun = run("begin isolation level repeatable read read only");
-  if (!begun) return std::unexpected(begun.error());
-  const auto from =
-      run("select position, vcp_log.term from vcp_log join vcp_mesh on position = snapshot");
-  if (!from) return std::unexpected(from.error());
-  if (from->count() != 1) {
+  VCP_TRY(run("begin isolation level repeatable read read only"));
+  VCP_TRY_ASSIGN(
+      const auto from,
+      run("select position, vcp_log.term from vcp_log join vcp_mesh on position = snapshot"));
+  if (from.count() != 1) {
     connection_.reset();
     return fail(Code::corrupt, "the database has no row for its snapshot");
   }
-  const Position row{.number = from->number(0, 0), .term = from->number(0, 1)};
+  const Position row{.number = from.number(0, 0), .term = from.number(0, 1)};
   Result<> read = begin(row);
   if (read) read = use([&](Connection& connection) { return read_snapshot(connection, visit); });
   if (!read) {
     connection_.reset();  // also aborts the transaction
     return std::unexpected(read.error());
   }
-  if (const auto ended = run("commit"); !ended) return std::unexpected(ended.error());
+  VCP_TRY(run("commit"));
   return row;
 }
 
 Result<Connection::Rows> PostgresTables::run(const char* statement, Connection::Values values) {
   Connection::Rows rows(nullptr);
   const Result<> done = use([&](Connection& connection) -> Result<> {
-    Result<Connection::Rows> found = connection.run(statement, values);
-    if (!found) return std::unexpected(found.error());
-    rows = std::move(*found);
+    VCP_TRY_ASSIGN(Connection::Rows found, connection.run(statement, values));
+    rows = std::move(found);
     return {};
   });
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   return rows;
 }
 
 /// Runs a statement that returns a row if it changes anything, and reports the outcome.
 Result<SharedTables::Outcome> PostgresTables::change(const char* statement,
                                                      Connection::Values values) {
-  const auto rows = run(statement, values);
-  if (!rows) return std::unexpected(rows.error());
+  VCP_TRY_ASSIGN(const auto rows, run(statement, values));
   if (!connection_ || connection_->warned()) return Outcome::unconfirmed;
-  return rows->count() == 0 ? Outcome::refused : Outcome::confirmed;
+  return rows.count() == 0 ? Outcome::refused : Outcome::confirmed;
 }
 
 Result<> PostgresTables::use(const std::function<Result<>(Connection&)>& work) {
   if (!connection_) {
-    Result<Connection> taken = pool_.take(wait_policy_);
-    if (!taken) return std::unexpected(taken.error());
-    connection_.emplace(std::move(*taken));
+    VCP_TRY_ASSIGN(Connection taken, pool_.take(wait_policy_));
+    connection_.emplace(std::move(taken));
   }
   Result<> done = work(*connection_);
   if (!done) {

@@ -5,6 +5,8 @@
 #include <array>
 #include <string>
 
+#include "vcp/base/try.hpp"
+
 namespace vcp::store {
 namespace {
 
@@ -38,35 +40,33 @@ Result<> create(Connection& connection) {
                       " (the role needs its own schema, first in its search_path)");
     }
   }
-  const auto first = connection.run("insert into vcp_mesh values (0, 0, $1, '', '', 0)", {kSchema});
-  if (!first) return std::unexpected(first.error());
+  VCP_TRY(connection.run("insert into vcp_mesh values (0, 0, $1, '', '', 0)", {kSchema}));
   return {};
 }
 
 }  // namespace
 
 Result<> prepare_schema(Connection& connection) {
-  const auto encoding = connection.run("select current_setting('server_encoding')");
-  if (!encoding) return std::unexpected(encoding.error());
-  if (encoding->bytes(0, 0) != "UTF8") {
+  VCP_TRY_ASSIGN(const auto encoding, connection.run("select current_setting('server_encoding')"));
+  if (encoding.bytes(0, 0) != "UTF8") {
     return fail(Code::invalid, "the database has the encoding " +
-                                   std::string(encoding->bytes(0, 0)) +
+                                   std::string(encoding.bytes(0, 0)) +
                                    ": create one with the encoding UTF8");
   }
   // Take a lock, or two coordinators that start together would both create the tables.
   for (const char* statement :
        {"begin", "set local lock_timeout = 0", "select pg_advisory_xact_lock(8122018)"}) {
-    if (const auto done = connection.run(statement); !done) return std::unexpected(done.error());
+    VCP_TRY(connection.run(statement));
   }
-  const auto there = connection.run("select coalesce(to_regclass('vcp_mesh')::text, '')");
-  if (!there) return std::unexpected(there.error());
-  if (there->bytes(0, 0).empty()) {
-    if (const Result<> created = create(connection); !created) return created;
+  VCP_TRY_ASSIGN(const auto there,
+                 connection.run("select coalesce(to_regclass('vcp_mesh')::text, '')"));
+  if (there.bytes(0, 0).empty()) {
+    VCP_TRY(create(connection));
   }
   const auto schema = connection.run("select schema from vcp_mesh");
   if (!schema) return fail(Code::forbidden, schema.error().message);
   if (schema->count() != 1) return fail(Code::unavailable, std::string(kBeingRestored));
-  if (Result<> committed = connection.commit("commit"); !committed) return committed;
+  VCP_TRY(connection.commit("commit"));
   return check_schema(schema->number(0, 0));
 }
 

@@ -7,6 +7,7 @@
 #include "log_parts.hpp"
 #include "postgresql/database_error.hpp"
 #include "postgresql/replica.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -18,7 +19,7 @@ class Pieces {
 
   Result<> add(Table table, std::string_view key, std::string_view value) {
     if (batch_.bytes() + key.size() + value.size() > pace_.step_bytes()) {
-      if (Result<> sent = send(); !sent) return sent;
+      VCP_TRY(send());
     }
     batch_.put(table, key, value);
     return {};
@@ -39,23 +40,24 @@ class Pieces {
  private:
   /// Tables differ in how well they compress, so the pace is based on the size actually stored.
   Result<> send_whole(std::string_view bytes) {
-    if (Result<> ready = pace_.wait(); !ready) return ready;
-    if (Result<> inserted = insert(bytes); !inserted) return inserted;
-    const auto stored = connection_.run(
-        "select coalesce(sum(pg_column_size(piece)), 0) from vcp_snapshot where number = $1",
-        {number_ - 1});
-    if (!stored) return std::unexpected(stored.error());
-    pace_.wrote(bytes.size(), stored->number(0, 0));
+    VCP_TRY(pace_.wait());
+    VCP_TRY(insert(bytes));
+    VCP_TRY_ASSIGN(
+        const auto stored,
+        connection_.run(
+            "select coalesce(sum(pg_column_size(piece)), 0) from vcp_snapshot where number = $1",
+            {number_ - 1}));
+    pace_.wrote(bytes.size(), stored.number(0, 0));
     return {};
   }
 
   Result<> send_in_parts(std::string_view bytes) {
-    if (Result<> announced = insert(length_marker(bytes.size())); !announced) return announced;
+    VCP_TRY(insert(length_marker(bytes.size())));
     for (std::string_view rest = bytes; !rest.empty();) {
       const std::string_view part = rest.substr(0, pace_.step_bytes());
       Result<> sent = send_whole(part);
       if (sent) sent = pace_.wait();
-      if (!sent) return sent;
+      VCP_TRY(sent);
       rest.remove_prefix(part.size());
     }
     return {};
@@ -95,7 +97,7 @@ Result<std::uint64_t> replace_pieces(Connection& connection, Pacer& pacer, const
     sent = send_table(records, static_cast<Table>(table), pieces);
   }
   if (sent) sent = pieces.send();
-  if (!sent) return std::unexpected(sent.error());
+  VCP_TRY(sent);
   return pieces.bytes();
 }
 
@@ -103,21 +105,22 @@ Result<std::uint64_t> replace_pieces(Connection& connection, Pacer& pacer, const
 
 Result<std::uint64_t> write_snapshot(Connection& connection, Pacer& pacer, const Backend& records,
                                      std::uint64_t from, std::uint64_t term) {
-  const auto last = connection.run("select snapshot from vcp_mesh where term = $1", {term});
-  if (!last) return std::unexpected(last.error());
-  if (last->count() == 0) return leadership_lost();
+  VCP_TRY_ASSIGN(const auto last,
+                 connection.run("select snapshot from vcp_mesh where term = $1", {term}));
+  if (last.count() == 0) return leadership_lost();
   // Keep the log back to the previous snapshot, for followers that are behind.
-  Result<> done = cut_log(connection, pacer, last->number(0, 0));
+  Result<> done = cut_log(connection, pacer, last.number(0, 0));
   if (done) done = connection.execute("begin");
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   Result<std::uint64_t> bytes = replace_pieces(connection, pacer, records);
-  if (!bytes) return bytes;
-  const auto noted = connection.run(
-      "update vcp_mesh set snapshot = $1 where term = $2 returning snapshot", {from, term});
-  if (!noted) return std::unexpected(noted.error());
-  if (noted->count() == 0) return leadership_lost();
+  VCP_TRY(bytes);
+  VCP_TRY_ASSIGN(
+      const auto noted,
+      connection.run("update vcp_mesh set snapshot = $1 where term = $2 returning snapshot",
+                     {from, term}));
+  if (noted.count() == 0) return leadership_lost();
   done = connection.commit("commit");
-  if (!done) return std::unexpected(done.error());
+  VCP_TRY(done);
   return bytes;
 }
 

@@ -11,6 +11,7 @@
 #include "rocksdb/commit_chain.hpp"
 #include "rocksdb/commit_record.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -40,8 +41,8 @@ Result<std::optional<std::string>> read_meta(rocksdb::DB& meta, std::string_view
 Result<> find_log(rocksdb::DB& meta, Inspection& found) {
   const auto secret = read_meta(meta, kSecretKey);
   const auto applied = read_meta(meta, kAppliedKey);
-  if (!secret) return std::unexpected(secret.error());
-  if (!applied) return std::unexpected(applied.error());
+  VCP_TRY(secret);
+  VCP_TRY(applied);
   if (!*secret) return {};
   LogSecret& bytes = found.secret.emplace();
   if ((*secret)->size() != bytes.size() || (*applied && (*applied)->size() != 8)) {
@@ -56,12 +57,11 @@ Result<> find_log(rocksdb::DB& meta, Inspection& found) {
 Result<> read_commits(const std::filesystem::path& log, Inspection& found) {
   const Result<LogEnd> end =
       read_log(log, *found.secret, found.applied, [&found](std::string_view contents) -> Result<> {
-        const Result<Batch> batch = Batch::decode(std::string(contents));
-        if (!batch) return std::unexpected(batch.error());
-        if (const auto record = find_commit_record(*batch)) found.last = record->number;
+        VCP_TRY_ASSIGN(const Batch batch, Batch::decode(std::string(contents)));
+        if (const auto record = find_commit_record(batch)) found.last = record->number;
         return {};
       });
-  if (!end) return std::unexpected(end.error());
+  VCP_TRY(end);
   found.hole = end->hole;
   return {};
 }
@@ -72,25 +72,22 @@ Result<Inspection> inspect(const std::filesystem::path& store, const std::filesy
                            rocksdb::DBOptions options) {
   CommitChain chain;
   options.wal_filter = &chain;
-  const Result<std::unique_ptr<rocksdb::DB>> meta = open_meta(store, options);
-  if (!meta) return std::unexpected(meta.error());
-  const Result<std::uint8_t> format = read_format(**meta);
-  if (!format) return std::unexpected(format.error());
-  const Result<std::uint64_t> stored = stored_commit(**meta);
-  if (!stored) return std::unexpected(stored.error());
+  VCP_TRY_ASSIGN(const std::unique_ptr<rocksdb::DB> meta, open_meta(store, options));
+  VCP_TRY_ASSIGN(const std::uint8_t format, read_format(*meta));
+  VCP_TRY_ASSIGN(const std::uint64_t stored, stored_commit(*meta));
 
   Inspection found;
-  found.format = *format;
-  found.stored = found.last = *stored;
+  found.format = format;
+  found.stored = found.last = stored;
   found.log = chain.log();
-  if (const Result<> read = find_log(**meta, found); !read) return std::unexpected(read.error());
+  VCP_TRY(find_log(*meta, found));
   if (found.secret) {
-    if (const Result<> read = read_commits(log, found); !read) return std::unexpected(read.error());
+    VCP_TRY(read_commits(log, found));
     return found;
   }
   if (!chain.follows()) return found;
-  const bool joins = *chain.follows() <= *stored;
-  if (joins) found.last = std::max(*stored, chain.last());
+  const bool joins = *chain.follows() <= stored;
+  if (joins) found.last = std::max(stored, chain.last());
   found.hole = !joins || chain.broken();
   return found;
 }
@@ -117,10 +114,9 @@ Result<bool> ends_with_torn_record(const std::filesystem::path& store, std::uint
   if (error) return fail(Code::io, "cannot list " + store.string() + ": " + error.message());
   bool damaged = false;
   for (const auto& [number, path] : logs) {
-    const Result<LogTail> tail = read_log_tail(path);
-    if (!tail) return std::unexpected(tail.error());
-    if (tail->has_later_record || (damaged && tail->end > 0)) return false;
-    damaged = damaged || tail->damaged;
+    VCP_TRY_ASSIGN(const LogTail tail, read_log_tail(path));
+    if (tail.has_later_record || (damaged && tail.end > 0)) return false;
+    damaged = damaged || tail.damaged;
   }
   return damaged;
 }

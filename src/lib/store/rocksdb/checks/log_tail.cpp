@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -109,14 +110,12 @@ class Reader {
 }  // namespace
 
 Result<LogTail> read_log_tail(const std::filesystem::path& path) {
-  const Result<File> file = File::open(path, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
+  VCP_TRY_ASSIGN(const File file, File::open(path, O_RDONLY));
   Reader reader;
   for (std::uint64_t offset = 0;; offset += kBlockBytes) {
-    const Result<std::string> block = file->read_at(offset, kBlockBytes);
-    if (!block) return std::unexpected(block.error());
-    reader.read(*block, offset);
-    if (block->size() < kBlockBytes) return reader.finish(offset + block->size());
+    VCP_TRY_ASSIGN(const std::string block, file.read_at(offset, kBlockBytes));
+    reader.read(block, offset);
+    if (block.size() < kBlockBytes) return reader.finish(offset + block.size());
   }
 }
 

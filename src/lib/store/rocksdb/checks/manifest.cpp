@@ -12,6 +12,7 @@
 
 #include "log_tail.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::store {
 namespace {
@@ -28,10 +29,9 @@ Result<File> open_required(const std::filesystem::path& path) {
 
 /// Reads the name of the current manifest from the file CURRENT.
 Result<std::string> current_name(const std::filesystem::path& store) {
-  const Result<File> current = open_required(store / "CURRENT");
-  if (!current) return std::unexpected(current.error());
-  Result<std::string> name = current->read_at(0, kMaxNameBytes);
-  if (!name) return name;
+  VCP_TRY_ASSIGN(const File current, open_required(store / "CURRENT"));
+  Result<std::string> name = current.read_at(0, kMaxNameBytes);
+  VCP_TRY(name);
   if (!name->starts_with(kPrefix) || !name->ends_with('\n')) {
     return fail(Code::corrupt, (store / "CURRENT").string() + " is damaged");
   }
@@ -47,9 +47,8 @@ std::uint64_t number_in(std::string_view name) {
 
 /// Fingerprints the first `size` bytes of a manifest, or the whole file if it is shorter.
 Result<Manifest> read_list(const File& file, std::uint64_t number, std::uint64_t size) {
-  const Result<std::string> bytes = file.read_at(0, size);
-  if (!bytes) return std::unexpected(bytes.error());
-  return Manifest{.number = number, .size = bytes->size(), .digest = sha256(*bytes)};
+  VCP_TRY_ASSIGN(const std::string bytes, file.read_at(0, size));
+  return Manifest{.number = number, .size = bytes.size(), .digest = sha256(bytes)};
 }
 
 /// Reads the first `size` bytes of a file.
@@ -95,45 +94,36 @@ class HidingTail final : public rocksdb::FileSystemWrapper {
 }  // namespace
 
 Result<Manifest> read_manifest(const std::filesystem::path& store) {
-  const Result<std::string> name = current_name(store);
-  if (!name) return std::unexpected(name.error());
-  Result<File> file = File::open(store / *name, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  const Result<std::uint64_t> size = file->size();
-  if (!size) return std::unexpected(size.error());
-  const Result<Manifest> manifest = read_list(*file, number_in(*name), *size);
-  if (const Result<> synced = file->sync(); !synced) return std::unexpected(synced.error());
+  VCP_TRY_ASSIGN(const std::string name, current_name(store));
+  VCP_TRY_ASSIGN(File file, File::open(store / name, O_RDONLY));
+  VCP_TRY_ASSIGN(const std::uint64_t size, file.size());
+  const Result<Manifest> manifest = read_list(file, number_in(name), size);
+  VCP_TRY(file.sync());
   // RocksDB may have just renamed CURRENT, and the commit marker must not be ahead of the disk.
-  if (const Result<> synced = sync_directory(store); !synced) {
-    return std::unexpected(synced.error());
-  }
+  VCP_TRY(sync_directory(store));
   return manifest;
 }
 
 Result<> check_manifest(const std::filesystem::path& store, const Manifest& known) {
-  const Result<std::string> name = current_name(store);
-  if (!name) return std::unexpected(name.error());
-  const std::uint64_t number = number_in(*name);
-  const Result<File> file = open_required(store / *name);
-  if (!file) return std::unexpected(file.error());
+  VCP_TRY_ASSIGN(const std::string name, current_name(store));
+  const std::uint64_t number = number_in(name);
+  VCP_TRY_ASSIGN(const File file, open_required(store / name));
   if (number > known.number) return {};
-  const Result<Manifest> found = read_list(*file, number, known.size);
-  if (!found) return std::unexpected(found.error());
-  const bool same = number == known.number && found->digest == known.digest;
-  if (!same) return fail(Code::corrupt, (store / *name).string() + " is truncated or damaged");
+  VCP_TRY_ASSIGN(const Manifest found, read_list(file, number, known.size));
+  const bool same = number == known.number && found.digest == known.digest;
+  if (!same) return fail(Code::corrupt, (store / name).string() + " is truncated or damaged");
   return {};
 }
 
 Result<std::optional<InvalidTail>> find_invalid_tail(const std::filesystem::path& store) {
-  const Result<std::string> name = current_name(store);
-  if (!name) return std::unexpected(name.error());
-  const Result<LogTail> tail = read_log_tail(store / *name);
+  VCP_TRY_ASSIGN(const std::string name, current_name(store));
+  const Result<LogTail> tail = read_log_tail(store / name);
   if (!tail && tail.error().code == Code::not_found) {
     return fail(Code::corrupt, tail.error().message);
   }
-  if (!tail) return std::unexpected(tail.error());
+  VCP_TRY(tail);
   if (!tail->damaged) return std::nullopt;
-  return InvalidTail{.file = store / *name, .begin = tail->end};
+  return InvalidTail{.file = store / name, .begin = tail->end};
 }
 
 std::unique_ptr<rocksdb::Env> make_tail_hiding_env(const InvalidTail& tail,

@@ -11,6 +11,7 @@
 #include "receipt_releases.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -92,9 +93,8 @@ Signals sp1_signals(const ReceiptRelease& release, const Program& program, std::
                     std::string_view output) {
   std::vector<Fr> signals{Fr::from_be(program.id).value(), hash_public_values(output)};
   if (release.layout == SignalLayout::sp1_v2) return signals;
-  const auto further = sp1_v6_words(release, words);
-  if (!further) return further;
-  signals.insert(signals.end(), further->begin(), further->end());
+  VCP_TRY_ASSIGN(const auto further, sp1_v6_words(release, words));
+  signals.insert(signals.end(), further.begin(), further.end());
   return signals;
 }
 
