@@ -13,11 +13,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import help_text
+
 HERE = Path(__file__).resolve().parent
 SETTING = re.compile(r"^(# )?(?P<key>\w+) = (?P<value>.+)$", re.MULTILINE)
-OPTION = re.compile(r"^ +(?:-\w,)?--(?P<name>[\w-]+) ?(?P<type>\S.*?)?(?:  |$)", re.MULTILINE)
-NO_SETTINGS = {"help", "version", "config", "check_config", "new_log_key",
-               "new_log", "move_in", "move_out"}
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("VCP_")}
 
 
@@ -27,12 +26,9 @@ def run(*command):
 
 
 def options(program):
-    """The settings of a program, each with the default that its help shows, or None."""
-    found = {}
-    for match in OPTION.finditer(run(program, "--help").stdout):
-        default = re.search(r"=(\S+)", match["type"] or "")
-        found[match["name"].replace("-", "_")] = default and default[1]
-    return {name: default for name, default in found.items() if name not in NO_SETTINGS}
+    """Returns the settings of a program, each with the default that its help shows, or None."""
+    return {option.key: option.default or None for option in help_text.read(program).options
+            if option.name not in help_text.COMMAND_LINE_ONLY}
 
 
 def settings(file):

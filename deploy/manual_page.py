@@ -6,12 +6,14 @@
 
 import datetime
 import gzip
-import os
 import re
-import subprocess
 import sys
+from collections.abc import Iterable
 from email.utils import parsedate_to_datetime
 from pathlib import Path
+
+import help_text
+from help_text import Command, Option
 
 NAMES = {
     "vcpd": "coordinator of a mesh that runs WebAssembly tasks",
@@ -47,7 +49,7 @@ SIGTERM and SIGINT stop it after running requests have finished. SIGHUP reloads 
 .SH SEE ALSO
 .BR vcp (1),
 .BR vcp\-node (8);
-.I /usr/share/doc/vcpd/operations.md
+.I /usr/share/doc/vcpd/operating/coordinator.md
 """,
     "vcp-node": r"""
 .SH SETTINGS
@@ -97,112 +99,39 @@ vcp submit wordcount.wasm \-\-input LICENSE
 """,
 }
 
-ITEM = re.compile(r"^  (?P<name>\S.*?)(?:  +(?P<text>\S.*))?$")
-
-Items = list[list[str]]  # Each has a name and a text.
-
 
 def roff(text: str) -> str:
-    """The text so that roff shows it as it is."""
+    """Escapes text so that roff shows it unchanged."""
     text = text.replace("\\", r"\e").replace("-", r"\-")
     return "\\&" + text if text.startswith((".", "'")) else text
 
 
-def parse(text: str) -> tuple[str, str, dict[str, Items]]:
-    """The paragraph before "Usage:", the usage, and the sections, each a list of [name, text]."""
-    intro, usage = [], ""
-    sections: dict[str, Items] = {}
-    items: Items | None = None
-    for line in text.splitlines():
-        heading = re.match(r"^(\[?[A-Za-z][\w -]*\]?):$", line)
-        item = ITEM.match(line)
-        if line.startswith("Usage:"):
-            usage = line.removeprefix("Usage:").strip()
-        elif heading:
-            items = sections.setdefault(heading[1], [])
-        elif items is None:
-            intro.append(line)
-        elif item:
-            items.append([item["name"], item["text"] or ""])
-        elif line.strip() and items:  # the text of an item that goes on
-            items[-1][1] = f"{items[-1][1]} {line.strip()}".strip()
-    return " ".join(filter(None, map(str.strip, intro))), usage, sections
+def option_lines(options: Iterable[Option]) -> list[str]:
+    lines = []
+    for option in options:
+        tag = rf"\fB{roff(', '.join(option.names))}\fR"
+        if option.is_flag and option.value:
+            tag += rf" \fI{roff(option.value)}\fR"
+        notes = [option.description(), option.default and f"default: {option.default}"]
+        lines += [".TP", tag, roff("; ".join(filter(None, notes)))]
+    return lines
 
 
-def argument(name: str, text: str) -> tuple[str, str, str]:
-    """An argument and its text for people: "--slots N" and "leases it may hold; 1 to 4096", of
-    "--slots UINT:INT in [1 - 4096]" and "leases it may hold"."""
-    name, required = re.subn(r" REQUIRED$", "", name)
-    name, _, kind = name.replace(",-", ", -").partition(" " if not name.startswith("-h,") else "\0")
-    kind, _, default = kind.partition("=")
-    kind, _, check = kind.partition(":")
-    bounds = re.search(r"in \[(\S+) - (\S+)\]", check)
-    notes = []
-    if required:
-        notes.append("required")
-    if bounds:
-        notes.append(f"{bounds[1]} to {bounds[2]}")
-    choices = check.strip("{}").split(",") if check.startswith("{") else []
-    if not all(choice in text for choice in choices):
-        notes.append("one of " + ", ".join(choices))
-    if default:
-        notes.append(f"default: {default}")
-    value = "N" if kind in ("INT", "UINT", "FLOAT") else kind
-    return name, value if name.startswith("-") else "", "; ".join([text, *notes])
-
-
-class Page:
-    """The manual page of a program."""
-
-    def __init__(self, executable: str) -> None:
-        self.executable = executable
-        self.program = Path(executable).name
-        self.lines: list[str] = []
-
-    def help_of(self, command: list[str]) -> tuple[str, str, dict[str, Items]]:
-        environment = {name: value for name, value in os.environ.items()
-                       if not name.startswith("VCP_")}
-        return parse(subprocess.run([self.executable, *command, "--help"], check=True, text=True,
-                                    capture_output=True, env=environment, timeout=60).stdout)
-
-    def add_items(self, items: Items) -> None:
-        for name, text in items:
-            flag, value, text = argument(name, text)
-            tag = rf"\fB{roff(flag)}\fR \fI{roff(value)}\fR".replace(r" \fI\fR", "")
-            self.lines += [".TP", tag, roff(text)]
-
-    def add_command(self, command: list[str]) -> None:
-        """A command with its arguments and options; of a group, each command in it."""
-        intro, usage, sections = self.help_of(command)
-        groups = sections.pop("Subcommands", [])
-        sections = {name: [item for item in items if not item[0].startswith("-h,")]
-                    for name, items in sections.items()}
-        if not groups or any(sections.values()):
-            heading = usage.replace(self.executable, self.program, 1)
-            heading = re.sub(r" \[(OPTIONS|SUBCOMMAND)\]", "", heading)
-            self.lines += [f".SS {roff(heading)}", roff(intro)]
-            for items in sections.values():
-                self.add_items(items)
-        for name, _ in groups:
-            self.add_command([*command, name])
-
-    def render(self, section: str, version: str, date: datetime.date) -> str:
-        intro, _, sections = self.help_of([])
-        commands = sections.pop("Subcommands", [])
-        self.lines = [
-            f'.TH {self.program.upper()} {section} {date} "Ambient VCP {version}"',
-            ".SH NAME", rf"{roff(self.program)} \- {roff(NAMES[self.program])}",
-            ".SH SYNOPSIS", f".B {roff(self.program)}", r"[\fIoption\fR ...]"]
-        if commands:
-            self.lines.append(r"[\fIcommand\fR [\fIargument\fR ...]]")
-        self.lines += [".SH DESCRIPTION", roff(intro), ".SH OPTIONS"]
-        for items in sections.values():
-            self.add_items(items)
-        if commands:
-            self.lines.append(".SH COMMANDS")
-            for name, _ in commands:
-                self.add_command([name])
-        return "\n".join(self.lines) + MORE[self.program]
+def render(program: Command, section: str, version: str, date: datetime.date) -> str:
+    lines = [
+        f'.TH {program.name.upper()} {section} {date} "Ambient VCP {version}"',
+        ".SH NAME", rf"{roff(program.name)} \- {roff(NAMES[program.name])}",
+        ".SH SYNOPSIS", f".B {roff(program.name)}", r"[\fIoption\fR ...]"]
+    if program.subcommands:
+        lines.append(r"[\fIcommand\fR [\fIargument\fR ...]]")
+    lines += [".SH DESCRIPTION", roff(program.intro), ".SH OPTIONS", *option_lines(program.options)]
+    if program.subcommands:
+        lines.append(".SH COMMANDS")
+    for command in program.descendants():
+        if command.options or not command.subcommands:
+            heading = f"{command.name} {command.arguments}".strip()
+            lines += [f".SS {roff(heading)}", roff(command.intro), *option_lines(command.options)]
+    return "\n".join(lines) + MORE[program.name]
 
 
 def compress(path: Path, text: str) -> None:
@@ -210,13 +139,13 @@ def compress(path: Path, text: str) -> None:
 
 
 def main(executable: str, section: str, version: str, changelog: str, directory: str) -> None:
-    page = Page(executable)
+    program = help_text.read(executable)
     log = Path(changelog).read_text()
     date = parsedate_to_datetime(re.findall(r"^ -- .*>  (.*)$", log, re.MULTILINE)[0]).date()
     place = Path(directory)
-    compress(place / f"{page.program}.{section}.gz", page.render(section, version, date))
+    compress(place / f"{program.name}.{section}.gz", render(program, section, version, date))
     compress(place / "changelog.gz",
-             re.sub(r"^ambient-vcp ", f"{page.program} ", log, flags=re.MULTILINE))
+             re.sub(r"^ambient-vcp ", f"{program.name} ", log, flags=re.MULTILINE))
 
 
 if __name__ == "__main__":
