@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two coordinators that share a database, and two nodes. `scripts/compose up` makes the packages that
-# the images install, and starts all of it; docs/postgresql.md says more.
+# the images install, and starts all of it; see docs/operating/postgresql.md.
 name: ambient-vcp
 
 x-vcpd: &vcpd

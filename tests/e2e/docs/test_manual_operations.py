@@ -25,7 +25,12 @@ from manual.shell import Shell
 
 pytest_plugins = ["harness.machine_fixtures"]
 
-OPERATIONS, NODE, POSTGRESQL = "docs/operations.md", "docs/node.md", "docs/postgresql.md"
+COORDINATOR = "docs/operating/coordinator.md"
+NODES = "docs/operating/nodes.md"
+BACKUPS = "docs/operating/backups.md"
+POSTGRESQL = "docs/operating/postgresql.md"
+SECURITY = "docs/operating/security.md"
+RELEASE_NOTES = "docs/release-notes.md"
 SETTINGS = "/etc/vcp/vcpd.toml"
 CERTIFICATES = "/etc/letsencrypt/live/vcp.example.org"
 COVERED = set()
@@ -58,6 +63,11 @@ def quoted(page, start):
     return found[1].replace(r"\|", "|")
 
 
+# Several tests use this block, through `Terminal.serve_tls`.
+[TLS_DROP_IN] = section(COORDINATOR, "TLS")
+COVERED.add(TLS_DROP_IN)
+
+
 class Terminal(Shell):
     """The operator's shell on a machine, in a folder that has the packages as the page has them."""
 
@@ -68,7 +78,7 @@ class Terminal(Shell):
         machine.run("ln -s build/pgo/*.deb .")
 
     def install_coordinator(self):
-        self.run_block(section(OPERATIONS, "A coordinator")[0])
+        self.run_block(section(COORDINATOR, "From the package")[0])
 
     def will_edit(self, command):
         """Makes the editor run a command on its file "$1", in place of a person who types."""
@@ -76,10 +86,10 @@ class Terminal(Shell):
         self.machine.write("/usr/bin/editor", f"#!/bin/sh\nshift $(($# - 1))\n{command}\n")
         self.machine.run("sudo chmod +x /usr/bin/editor")
 
-    def edit_unit(self, unit, text):
+    def edit_unit(self, page, unit, text):
         self.will_edit(f'printf %s {shlex.quote(text)} >"$1"')
         # systemctl edits only on a terminal, which `script` provides.
-        self.run(f"script -qec '{quoted(OPERATIONS, f'sudo systemctl edit {unit}')}' /dev/null")
+        self.run(f"script -qec '{quoted(page, f'sudo systemctl edit {unit}')}' /dev/null")
         assert text.strip() in self.machine.run(f"systemctl cat {unit}")
 
     def add_settings(self, text):
@@ -87,11 +97,10 @@ class Terminal(Shell):
 
     def serve_tls(self, certificate, more=""):
         """Follows the section on TLS, with a certificate that only root can read."""
-        [drop_in] = section(OPERATIONS, "TLS")
         self.machine.copy(certificate.iterdir(), CERTIFICATES)
         self.machine.run("sudo chmod -R go= /etc/letsencrypt")
-        self.edit_unit("vcpd", drop_in.text + more)
-        self.run(quoted(OPERATIONS, "sudo systemctl restart vcpd"))
+        self.edit_unit(COORDINATOR, "vcpd", TLS_DROP_IN.text + more)
+        self.run(quoted(COORDINATOR, "sudo systemctl restart vcpd"))
 
     def trust(self, certificate):
         """Makes the certificate count as one from a public authority."""
@@ -162,11 +171,12 @@ def certificate(tmp_path_factory):
 
 
 def test_every_block_has_a_test_or_a_reason():
-    assert [str(block) for page in (OPERATIONS, NODE, POSTGRESQL) for block in pages.blocks(page)
+    assert [str(block) for page in (COORDINATOR, NODES, BACKUPS, POSTGRESQL)
+            for block in pages.blocks(page)
             if block not in COVERED and block.marker != "not run"] == []
 
 
-@examples(OPERATIONS, "A coordinator", "Configure")
+@examples(COORDINATOR, "From the package", "Configure")
 def test_a_coordinator_is_installed_and_configured(blocks, terminal):
     install, check_settings = blocks
     shell = terminal("server")
@@ -174,25 +184,25 @@ def test_a_coordinator_is_installed_and_configured(blocks, terminal):
     shell.run_block(install)
     shell.run_block(check_settings)
 
-    shell.add_settings(f"local_slots = 1\n{quoted(OPERATIONS, 'owners = ')}\n")
-    shell.run(f"{quoted(OPERATIONS, 'VCP_OWNERS=')} vcpd --config {SETTINGS} --check-config")
+    shell.add_settings(f"local_slots = 1\n{quoted(COORDINATOR, 'owners = ')}\n")
+    shell.run(f"{quoted(COORDINATOR, 'VCP_OWNERS=')} vcpd --config {SETTINGS} --check-config")
     shell.run("sudo systemctl restart vcpd")
-    token = shell.run(f"{quoted(OPERATIONS, 'vcp tokens create --role submitter')} 2>/dev/null")
+    token = shell.run(f"{quoted(COORDINATOR, 'vcp tokens create --role submitter')} 2>/dev/null")
     with shell.machine.network():
         tasks.completed(shell.admin().using(token.strip()), modules.echo(), wait=TIMEOUT_SEC)
         waiting = tasks.park(shell.admin())["task_id"]
-    assert "placed" in shell.run(quoted(OPERATIONS, "vcp tasks explain").replace("ID", waiting))
-    assert "alice" in shell.run(quoted(OPERATIONS, "vcp usage"))
-    assert "alice" in shell.run(quoted(OPERATIONS, "vcp tokens list"))
-    assert "127.0.0.1:8080" in shell.run(quoted(OPERATIONS, "ss -"))
-    log = shell.run(quoted(OPERATIONS, "sudo journalctl -u vcpd"))
+    assert "placed" in shell.run(quoted(COORDINATOR, "vcp tasks explain").replace("ID", waiting))
+    assert "alice" in shell.run(quoted(COORDINATOR, "vcp usage"))
+    assert "alice" in shell.run(quoted(COORDINATOR, "vcp tokens list"))
+    assert "127.0.0.1:8080" in shell.run(quoted(COORDINATOR, "ss -"))
+    log = shell.run(quoted(COORDINATOR, "sudo journalctl -u vcpd"))
     assert "settings other than the defaults:" in log
-    assert "was made: submitter of alice by=admin" in log
+    assert "was created: submitter of alice by=admin" in log
 
 
-@examples(OPERATIONS, "TLS", "A node", "Reaching the coordinator")
+@examples(NODES, "Install the service", "Reaching the coordinator")
 def test_a_node_joins_over_tls_and_through_a_proxy(blocks, coordinator, garage, certificate):
-    _, make_token, install, proxy_drop_in = blocks  # `serve_tls` uses the first.
+    make_token, install, proxy_drop_in = blocks
     url = "https://vcp.example.org:8443"
     coordinator.run_block(make_token)
     coordinator.add_program()
@@ -204,31 +214,31 @@ def test_a_node_joins_over_tls_and_through_a_proxy(blocks, coordinator, garage, 
     garage.run_block(install)
 
     coordinator.assert_program_runs()
-    show_log = quoted(OPERATIONS, "sudo journalctl -u vcp-node")
+    show_log = quoted(NODES, "sudo journalctl -u vcp-node")
     garage.machine.wait_until(f"{show_log} | grep 'ran task'")
-    garage.machine.wait_until(f"{quoted(NODE, 'sudo vcp-node status')} | grep '^default  *1 '")
+    garage.machine.wait_until(f"{quoted(NODES, 'sudo vcp-node status')} | grep '^default  *1 '")
 
     coordinator.machine.write("/etc/tinyproxy/tinyproxy.conf", "Port 3128\nSyslog On\n")
     coordinator.run("sudo systemctl start tinyproxy")
     garage.run("sudo sed -i s/vcp.example.org// /etc/hosts")  # Now only the proxy can find it.
-    garage.edit_unit("vcp-node", proxy_drop_in.text)
+    garage.edit_unit(NODES, "vcp-node", proxy_drop_in.text)
     garage.run("sudo systemctl restart vcp-node")
     coordinator.assert_program_runs()
 
     coordinator.write("cert.pem", (certificate / "fullchain.pem").read_text())
-    assert "DNS:*.example.org" in coordinator.run(quoted(OPERATIONS, "openssl x509"))
-    coordinator.run(quoted(OPERATIONS, "sudo systemctl reload vcpd"))
-    coordinator.machine.wait_until("sudo journalctl -u vcpd | grep 'certificate was read again'")
+    assert "DNS:*.example.org" in coordinator.run(quoted(NODES, "openssl x509"))
+    coordinator.run(quoted(COORDINATOR, "sudo systemctl reload vcpd"))
+    coordinator.machine.wait_until("sudo journalctl -u vcpd | grep 'certificate was reloaded'")
 
 
-@examples(NODE, "vcp-node: running a node", "What it has done")
+@examples(NODES, "Run it by hand", "Check on a node")
 def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, certificate):
     start, show_status = blocks
     garage.write("join.token", coordinator.run("vcp tokens create --role join 2>/dev/null"))
-    low_port = [quoted(OPERATIONS, setting) for setting in
+    low_port = [quoted(COORDINATOR, setting) for setting in
                 ("AmbientCapabilities=", "CapabilityBoundingSet=", "PrivateUsers=")]
     coordinator.serve_tls(certificate, "\n".join(["Environment=VCP_LISTEN=0.0.0.0:443", *low_port]))
-    garage.run(quoted(OPERATIONS, "sudo apt install ./vcp-node_"))
+    garage.run(quoted(RELEASE_NOTES, "sudo apt install ./vcp-node_"))
 
     garage.run_block(start)
 
@@ -239,14 +249,14 @@ def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, cer
                         requirements=tasks.requirements(max_execution_time_sec=TIMEOUT_SEC))
     garage.machine.wait_until("vcp-node status | grep '^alice  *3 '")
     garage.run_block(show_status)
-    assert "--only-when" in garage.run(quoted(NODE, "vcp-node --help"))
+    assert "--only-when" in garage.run(quoted(NODES, "vcp-node --help"))
     garage.interrupt()
     assert "has stopped" in garage.run("vcp-node status")
-    coordinator.run(f"{quoted(NODE, 'vcp nodes rm')} garage --server https://vcp.example.org")
+    coordinator.run(f"{quoted(NODES, 'vcp nodes rm')} garage --server https://vcp.example.org")
     assert admin.items("nodes") == []
 
 
-@examples(OPERATIONS, "Without a package")
+@examples(COORDINATOR, "Without a package")
 def test_programs_run_without_a_package(blocks, terminal, programs, tmp_path):
     run_from_home, start_service = blocks
     shell = terminal("server")
@@ -254,7 +264,7 @@ def test_programs_run_without_a_package(blocks, terminal, programs, tmp_path):
     (tmp_path / "build").mkdir()
     (tmp_path / "build/release").symlink_to(programs.bin_dir.parent)
     for start in ("cmake --install", "sudo cmake --install"):
-        check("bash", "-c", quoted(OPERATIONS, start).removeprefix("sudo "), cwd=tmp_path,
+        check("bash", "-c", quoted(COORDINATOR, start).removeprefix("sudo "), cwd=tmp_path,
               env={**os.environ, "HOME": HOME, "DESTDIR": str(tmp_path / "root")}, umask=0o022)
     check("sh", "-c", 'tar -c --exclude "*.a" -C "$0" . | "$@"', tmp_path / "root",
           *shell.machine.prefix(), "sudo", "tar", "-x", "--no-overwrite-dir", "-C", "/")
@@ -268,10 +278,10 @@ def test_programs_run_without_a_package(blocks, terminal, programs, tmp_path):
 
     shell.run_block(start_service)
     shell.run("sudo /opt/vcp/bin/vcp --token-file /var/lib/vcpd/admin.token nodes list")
-    assert quoted(OPERATIONS, "/etc/opt") in shell.machine.unit("vcpd", "ExecStart")
+    assert quoted(COORDINATOR, "/etc/opt") in shell.machine.unit("vcpd", "ExecStart")
 
 
-@examples(OPERATIONS, "A proxy in front")
+@examples(COORDINATOR, "Behind a reverse proxy")
 def test_nginx_passes_waits_events_and_uploads(blocks, coordinator):
     [location] = blocks
     coordinator.machine.write("/etc/nginx/sites-enabled/default",
@@ -302,7 +312,7 @@ def test_nginx_passes_waits_events_and_uploads(blocks, coordinator):
         assert hashlib.sha256(content.read()).digest() == hashlib.sha256(data).digest()
 
 
-@examples(OPERATIONS, "Health and metrics")
+@examples(COORDINATOR, "Health and metrics")
 def test_prometheus_scrapes_the_metrics(blocks, coordinator):
     [scrape] = blocks
     token_file, make_token = re.search(r"credentials_file: (\S+)}\s*# (.*)", scrape.text).groups()
@@ -317,15 +327,15 @@ def test_prometheus_scrapes_the_metrics(blocks, coordinator):
         "promtool query instant http://127.0.0.1:9090 vcp_build_info | grep 'job=\"vcp\"'")
 
 
-@examples(OPERATIONS, "Backup", "Restore")
+@examples(BACKUPS, "Make a backup", "Restore")
 def test_a_backup_is_checked_and_restored(blocks, working_coordinator):
     back_up, restore_by_hand, restore_service = blocks
     shell = working_coordinator
 
     shell.run_block(back_up)
-    assert shell.run(quoted(OPERATIONS, "head -c")) == "-: OK\n"
+    assert shell.run(quoted(BACKUPS, "head -c")) == "-: OK\n"
     shell.run("age-keygen -o age.key")
-    shell.run(quoted(OPERATIONS, "set -o pipefail").replace("KEY", "$(age-keygen -y age.key)"))
+    shell.run(quoted(BACKUPS, "set -o pipefail").replace("KEY", "$(age-keygen -y age.key)"))
     assert "backup.sha256" in shell.run("age -d -i age.key vcp.tar.zst.age | zstd -d | tar -t")
     shell.run("vcp modules rm hello")
 
@@ -341,16 +351,16 @@ def test_a_backup_is_checked_and_restored(blocks, working_coordinator):
 
 def test_both_services_are_rated_as_the_page_says(terminal):
     shell = terminal("server")
-    shell.run(quoted(OPERATIONS, "sudo apt install ./vcpd_*.deb ./vcp_*.deb ./vcp-node"))
-    shown = float(re.search(r"rates both about (\d+\.\d)", source(OPERATIONS))[1])
+    shell.run(quoted(RELEASE_NOTES, "sudo apt install ./vcpd_*.deb ./vcp_*.deb ./vcp-node"))
+    shown = float(re.search(r"rates both about (\d+\.\d)", source(SECURITY))[1])
 
-    report = shell.run(quoted(OPERATIONS, "systemd-analyze security"))
+    report = shell.run(quoted(SECURITY, "systemd-analyze security"))
 
     ratings = [float(rating) for rating in re.findall(r"Overall exposure level .*: (\S+)", report)]
     assert ratings == pytest.approx([shown, shown], abs=0.25)  # systemd versions differ a little.
 
 
-@examples(POSTGRESQL, "Set up", "Moving a mesh")
+@examples(POSTGRESQL, "Set up", "Move back to a directory")
 def test_a_mesh_moves_into_postgresql_and_back(blocks, working_coordinator, terminal, certificate):
     create_database, move_in, settings, replace_directory, retry_drop_in, move_out = blocks
     first, second = working_coordinator, terminal("vcp-b")

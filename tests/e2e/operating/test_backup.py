@@ -33,7 +33,7 @@ def back_up(programs):
 
 @pytest.fixture
 def restore(make_daemon, tmp_path, names):
-    """Starts a server on what a backup holds, as docs/operations.md says."""
+    """Starts a server on what a backup holds, as docs/operating/backups.md says."""
     def start(file, **options):
         directory = tmp_path / names("restored")
         directory.mkdir(mode=0o700)
