@@ -37,7 +37,7 @@ install(FILES completion/vcp.bash DESTINATION "${share}/bash-completion/completi
 install(FILES completion/_vcp DESTINATION "${share}/zsh/vendor-completions" COMPONENT vcp)
 install(FILES completion/vcp.fish DESTINATION "${share}/fish/vendor_completions.d" COMPONENT vcp)
 install(DIRECTORY "${CMAKE_SOURCE_DIR}/docs/" DESTINATION "${doc}" COMPONENT vcpd
-        FILES_MATCHING PATTERN *.md PATTERN *.svg)
+        FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN *.svg)
 if(VCP_WITH_SYSTEMD AND VCP_WITH_POSTGRESQL)
   install(FILES systemd/vcpd.service.d/shared-database.conf DESTINATION "${doc}/examples"
           COMPONENT vcpd)
