@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "engine/coordinator.hpp"
+#include "lease.hpp"
 #include "tasks/written_files.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/model/protocol/node.hpp"
@@ -19,20 +20,10 @@ namespace vcp::server {
 /// Payloads up to this size are stored in the task's record; larger ones go to the content store.
 inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 
-/// A task's input as it appears in a lease.
-struct LeasedInput {
-  std::string bytes;
-  bool as_blob = false;  ///< the node must download the input as a blob
-};
-
 /// Returns the input for each offer, in order. The node must download an input itself if it is
 /// larger than 64 KiB, would bring the total above 8 MiB, or cannot be read right now.
 [[nodiscard]] Async<std::vector<LeasedInput>> read_inputs(
     Coordinator& coordinator, const std::vector<scheduler::Offer>& offers);
-
-/// Builds the lease message that is sent to the node.
-[[nodiscard]] protocol::Lease to_lease(const model::Task& task, const model::Lease& given,
-                                       Duration expires_in, LeasedInput input);
 
 /// Converts a node's registration message to the form that the core uses.
 [[nodiscard]] model::Registration to_registration(protocol::Registration given, std::string owner);
@@ -64,12 +55,5 @@ struct PreparedReport {
 /// (RFC 8785); `public_signals` is empty if there are none.
 [[nodiscard]] model::Evidence make_evidence(const Digest& circuit, std::string_view proof,
                                             std::string_view public_signals);
-
-/// Converts a status reported by a node to an outcome. A run that the node aborted counts as handed
-/// back, because only the coordinator cancels tasks.
-[[nodiscard]] RunStatus outcome_of(protocol::Status status);
-
-/// Like the overload above, but returns `ok` if a segment's exit code requests another segment.
-[[nodiscard]] RunStatus outcome_of(const model::TaskSpec& spec, const protocol::Report& report);
 
 }  // namespace vcp::server
