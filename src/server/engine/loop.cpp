@@ -136,6 +136,12 @@ void Loop::enqueue(Step step) {
   });
 }
 
+void Loop::enqueue_internal(Step step) {
+  const std::lock_guard lock(queue_mutex_);
+  queue_.push_back(std::move(step));
+  if (!std::exchange(scheduled_, true)) asio::post(io_, [this] { run(); });
+}
+
 std::size_t Loop::queued() const {
   const std::lock_guard lock(queue_mutex_);
   return queue_.size();

@@ -36,6 +36,9 @@ class Loop {
   void start();
 
   void enqueue(Step step);
+
+  /// Queues work of the server itself, which is accepted even if the queue is full.
+  void enqueue_internal(Step step);
   [[nodiscard]] std::size_t queued() const;
   [[nodiscard]] std::size_t queued_commits() const { return committer_.queued(); }
   [[nodiscard]] DurableGate& gate() { return gate_; }
