@@ -5,14 +5,17 @@ manual/pages.py describes the markers with which a page says how to run a block.
 """
 
 import re
+import socket
 
 import pytest
 
 from harness import models, zk
-from manual import contents, mentions, pages
+from harness.wait import eventually
+from manual import contents, links, mentions, pages
 from manual.pages import ROOT
 from manual.reader import Reader
 
+TUTORIAL = "docs/tutorial.md"
 USER_PAGES = contents.QUICK + contents.SLOW + contents.OPERATIONS
 SOURCE_PATH = re.compile(r"(?<![\w/.-])(?:bench|clients|deploy|examples|include|scripts|src|tests)"
                          r"/[\w/.*-]*[\w*]")
@@ -32,23 +35,80 @@ def prepare_rest(reader):
     reader.has("update.safetensors", models.model(w=[1, 2]))
 
 
-PREPARE = {"README.md": lambda reader: reader.has_python_package(), "docs/rest.md": prepare_rest}
+def prepare_verification(reader):
+    reader.has_python_package()
+    reader.has_another_node("second")
+
+
+PREPARE = {
+    "README.md": lambda reader: reader.has_python_package(),
+    "docs/guides/command-line.md": lambda reader: reader.has_programs("report"),
+    "docs/guides/many-tasks.md": lambda reader: reader.has_programs("fit", "split", "compare"),
+    "docs/guides/receipts.md":
+        lambda reader: reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body),
+    "docs/guides/rest.md": prepare_rest,
+    "docs/guides/verification.md": prepare_verification,
+}
 
 
 def has_examples(page):
     return any(block.marker != "not run" for block in pages.blocks(page))
 
 
-@pytest.mark.parametrize("page", list(filter(has_examples, contents.QUICK)))
+@pytest.mark.parametrize("page", [page for page in contents.QUICK
+                                  if page != TUTORIAL and has_examples(page)])
 def test_the_examples_work(reader, page):
     if page in PREPARE:
         PREPARE[page](reader)
     reader.follow(page)
 
 
+def test_the_tutorial(reader, programs):
+    """The page starts a mesh of its own. Here, both of its machines are on loopback."""
+    with socket.socket() as free:
+        free.bind(("127.0.0.1", 0))
+        port = free.getsockname()[1]
+    reader.replacements = {"192.0.2.10": "127.0.0.1", ":8443": f":{port}"}
+    reader.env = {name: value for name, value in reader.env.items() if not name.startswith("VCP_")}
+    folder = reader.checkout / "build/tutorial"
+
+    def vcp_nodes():
+        return programs.run("vcp", "--server", f"https://127.0.0.1:{port}",
+                            "--ca-file", folder / "cert.pem",
+                            "--token-file", folder / "coordinator/admin.token", "nodes")
+
+    def wait_as_a_person_would(block):
+        if block.marker == "keeps running" and "vcp-node" in block.text:
+            eventually(lambda: b"online" in vcp_nodes().stdout, "the node", 60, 0.1)
+        elif block.marker == "keeps running":
+            eventually(lambda: vcp_nodes().returncode == 0, "the coordinator", 60, 0.1)
+
+    reader.follow(TUTORIAL, after_block=wait_as_a_person_would)
+
+
+def test_every_relative_link_resolves():
+    files = list(links.markdown_files(ROOT))
+    assert ROOT / TUTORIAL in files
+    wrong = [f"{file.relative_to(ROOT)}:{line}: {target}"
+             for file in files for line, target in links.broken(file)]
+    assert not wrong, "\n".join(wrong)
+
+
+@pytest.mark.parametrize(("text", "is_broken"), [
+    ("[a](other.md#the-vcp-command)", False), ("[a](other.md#the-vcp-command-1)", False),
+    ("[a](#here)", False), ("[a](https://example.org/missing)", False), ("`a[i](x)`", False),
+    ("[a](missing.md)", True), ("![a](missing.png)", True), ("[a]: missing.md", True),
+    ("[`a`](#missing)", True), ("[a](other.md#here)", True), ("[a](other.md#comment)", True)])
+def test_a_broken_link_is_noticed(tmp_path, text, is_broken):
+    (tmp_path / "other.md").write_text("# The `vcp` command\n" * 2 + "```sh\n# comment\n```\n")
+    (tmp_path / "page.md").write_text(f"# Here\n{text}\n")
+    assert bool(list(links.broken(tmp_path / "page.md"))) == is_broken
+
+
 def test_every_page_is_tested_or_about_internals():
     found = [str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")]
-    listed = [page for page in USER_PAGES + contents.INTERNALS if page.startswith("docs/")]
+    listed = [page for page in USER_PAGES + contents.GENERATED + contents.INTERNALS
+              if page.startswith("docs/")]
     assert sorted(found) == sorted(listed), "put each page on one list in manual/contents.py"
 
 
@@ -57,7 +117,7 @@ def test_every_block_is_run_or_marked(page):
     blocks = pages.blocks(page)
     for block in blocks:
         if block.marker == "file":
-            name = block.argument.split("/")[0].removesuffix(".cpp")
+            name = block.argument.split("/")[0]
             assert any(name in later.text for later in blocks
                        if later.line > block.line and later.marker not in ("file", "not run")
                        ), f"{block}: no later example uses {block.argument}"

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The pages of the manual whose examples need an interpreter, snarkjs, pip or a C++ compiler."""
 
-import shlex
 import sys
 
 import pytest
@@ -12,7 +11,7 @@ from harness.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
 from harness.snarkjs import powers_of_tau, snarkjs_program
 from manual import contents
 from manual.pages import ROOT
-from manual.reader import FILES, Reader
+from manual.reader import FILES, TABLE, Reader
 
 WHEELS = [*FOR_THE_PACKAGE, "scikit-learn==1.9.1", "scipy==1.17.1"]
 
@@ -50,13 +49,12 @@ def test_the_readme_of_the_python_package(reader):
     reader.follow("clients/python/README.md")
 
 
-def test_the_command_line(reader):
+def test_writing_programs(reader):
     give_python_interpreter(reader)
     reader.has("build/javascript/js.wasm", javascript_interpreter())
-    reader.has_programs("report", "fit", "split", "compare")
+    reader.has("data.csv", TABLE)
     reader.has("fit.py", FILES / "fit.py")
-    reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body)
-    reader.follow("docs/cli.md")
+    reader.follow("docs/guides/programs.md")
 
 
 def test_python(reader):
@@ -72,10 +70,10 @@ def test_python(reader):
         succeed("git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org", *arguments,
                 cwd=reader.checkout, env=reader.env)
     reader.replacements["/srv/ambient-vcp"] = reader.checkout
-    reader.follow("docs/python.md")
+    reader.follow("docs/guides/python.md")
 
 
-def test_federated_learning(reader, start_node):
+def test_federated_learning(reader):
     give_wheels(reader)
     data = reader.checkout / "digits"
     reader.has("digits/digits.csv", "".join(f"{digit}{f',{digit}' * 64}\n" for digit in range(10)))
@@ -88,45 +86,23 @@ def test_federated_learning(reader, start_node):
 
     def start_the_other_machine(block):
         if block.marker == "keeps running":
-            start_node(reader.daemon, node_id="other", args=["--fl-data", f"digits={data}"])
+            reader.has_another_node("other", "--fl-data", f"digits={data}")
 
-    reader.follow("docs/federated-learning.md", after_block=start_the_other_machine)
+    reader.follow("docs/guides/federated-learning.md", after_block=start_the_other_machine)
 
 
 def test_proving(reader):
     reader.add_to_path(snarkjs_program().parent)
     reader.has_circuit()
     reader.has("input.json", '{"a": 3, "b": 11}')
-    reader.follow("docs/proving.md")
+    reader.follow("docs/guides/proving.md")
 
 
 def test_circuits(reader):
     reader.add_to_path(snarkjs_program().parent)
     reader.has("powers.ptau", powers_of_tau())
-    reader.follow("docs/circuits.md")
+    reader.follow("docs/guides/circuits.md")
 
 
 def test_the_libraries(reader):
-    reader.follow("docs/library.md")
-
-
-def link_command_of_vcp(build):
-    """Returns the words of the command with which CMake links vcp, and the directory to run it."""
-    if (build / "build.ninja").exists():
-        line = succeed("ninja", "-C", build, "-t", "commands", "-s", "bin/vcp")
-        return shlex.split(next(part for part in line.split("&&") if " -o " in part)), build
-    directory = build / "src/cli"
-    return shlex.split((directory / "CMakeFiles/vcp.dir/link.txt").read_text()), directory
-
-
-def test_the_sandbox(reader, programs):
-    def compile_program(block):
-        if block.argument == "sandbox.cpp":
-            words, directory = link_command_of_vcp(programs.bin_dir.parent)
-            words[words.index("-o") + 1] = str(reader.checkout / "sandbox")
-            compiler, *options = [word for word in words
-                                  if not word.endswith(".o") and "dependency-file" not in word]
-            succeed(compiler, "-std=c++23", "-I", ROOT / "include",
-                    reader.checkout / block.argument, *options, "-O0", cwd=directory)
-
-    reader.follow("docs/wasm.md", after_block=compile_program)
+    reader.follow("docs/reference/libraries.md")

@@ -1,19 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which test runs which page. A page that is on none of these lists fails test_manual.py."""
 
+
+def _in(folder, names):
+    return [f"{folder}/{name}.md" for name in names.split()]
+
+
 # test_manual.py
-QUICK = ["README.md", "examples/README.md", "docs/groth16.md", "docs/page.md", "docs/placement.md",
-         "docs/proof-formats.md", "docs/rest.md", "docs/security.md", "docs/transparency-log.md",
-         "docs/trust.md", "docs/witnesses.md"]
+QUICK = ["README.md", "SECURITY.md", "examples/README.md",
+         *_in("docs", "README concepts release-notes tutorial"),
+         *_in("docs/guides", "command-line many-tasks receipts rest verification web-page"),
+         *_in("docs/operating", "security witnesses"),
+         *_in("docs/reference", "errors limits proof-formats receipts rest sandbox")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
-SLOW = ["clients/python/README.md", "docs/circuits.md", "docs/cli.md", "docs/federated-learning.md",
-        "docs/library.md", "docs/proving.md", "docs/python.md", "docs/wasm.md"]
+SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
+        *_in("docs/guides", "circuits federated-learning programs proving python")]
 
 # test_manual_operations.py: these need a machine with systemd.
-OPERATIONS = ["docs/node.md", "docs/operations.md", "docs/postgresql.md"]
+OPERATIONS = _in("docs/operating", "backups coordinator nodes postgresql")
+
+# test_reference.py compares these with the programs' --help.
+GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
-INTERNALS = ["docs/architecture.md", "docs/clone-profiling.md", "docs/contributing.md",
-             "docs/dependencies.md", "docs/http.md", "docs/json.md", "docs/performance.md",
-             "docs/simulation.md", "docs/storage.md"]
+INTERNALS = _in("docs/internals", """
+    aggregation architecture circuit-compiler contributing dependencies groth16 http json
+    performance placement sandbox simulation storage transparency-log verification""")

@@ -57,7 +57,7 @@ class Block:
 
 
 def blocks(page):
-    """Returns the blocks of a page, such as "docs/cli.md", in order."""
+    """Returns the blocks of a page, such as "docs/tutorial.md", in order."""
     return parse((ROOT / page).read_text(encoding="utf-8"), page)
 
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The reader's compare.wasm: fails unless the three models are where docs/cli.md says.
+// The reader's compare.wasm: fails unless the three models are where the guide says.
 #include <stdio.h>
 
 int main(void) {
