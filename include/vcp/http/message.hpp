@@ -43,7 +43,7 @@ class Request {
   /// decoded, is not in `known`, or occurs twice and is not the one named by `repeatable`. A plus
   /// sign decodes to a space, as in HTML forms.
   [[nodiscard]] Result<std::vector<QueryParam>> query_params(
-      std::initializer_list<std::string_view> known, std::string_view repeatable = {}) const;
+      const std::vector<std::string_view>& known, std::string_view repeatable = {}) const;
 
   // Set by the connection.
   std::vector<std::pair<std::string_view, std::string_view>> headers;

@@ -44,7 +44,7 @@ std::string_view Request::param(std::string_view name) const {
 }
 
 Result<std::vector<Request::QueryParam>> Request::query_params(
-    std::initializer_list<std::string_view> known, std::string_view repeatable) const {
+    const std::vector<std::string_view>& known, std::string_view repeatable) const {
   std::vector<QueryParam> params_read;
   std::string_view rest = query;
   while (!rest.empty()) {
