@@ -5,11 +5,11 @@
 #include <filesystem>
 
 #include "files/files.hpp"
+#include "json/exact.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

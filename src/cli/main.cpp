@@ -14,6 +14,7 @@
 #include "commands/sets.hpp"
 #include "commands/usage.hpp"
 #include "ids.hpp"
+#include "json/exact.hpp"
 #include "session.hpp"
 #include "submit/run.hpp"
 #include "vcp/base/system/output.hpp"
@@ -21,7 +22,6 @@
 #include "vcp/base/version.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/config/config.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
 namespace {

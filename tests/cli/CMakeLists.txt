@@ -7,6 +7,7 @@ set(tested signal_callback.cpp
            output/curve.cpp
            files/files.cpp
            id_kinds.cpp
+           json/exact.cpp
            files/output_file.cpp
            output/progress.cpp
            submit/submission.cpp

@@ -7,10 +7,10 @@
 #include "commands/completion.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
+#include "json/exact.hpp"
 #include "output/curve.hpp"
 #include "output/progress.hpp"
 #include "submit/submission.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/table.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -20,25 +20,25 @@ namespace {
 using ::testing::HasSubstr;
 
 TEST(Table, AlignsItsColumns) {
-  Table table({"A", "LONG"});
+  terminal::Table table({"A", "LONG"});
   table.add({"wide cell", "x"});
   EXPECT_EQ(table.render(0), "A          LONG\nwide cell  x\n");
 }
 
 TEST(Table, CutsLinesToTheWidth) {
-  Table table({"A", "B"});
+  terminal::Table table({"A", "B"});
   table.add({"12345", "67890"});
   EXPECT_EQ(table.render(8), "A      B\n12345  …\n");
 }
 
 TEST(Table, CountsCharactersNotBytes) {
-  Table table({"°C", "B"});
+  terminal::Table table({"°C", "B"});
   table.add({"ü", "x"});
   EXPECT_EQ(table.render(0), "°C  B\nü   x\n");
 }
 
 TEST(Table, ControlCharactersDoNotReachTheTerminal) {
-  Table table({"A"});
+  terminal::Table table({"A"});
   table.add({"x\x1b[2Jy\n"});
   EXPECT_EQ(table.render(0), "A\nx [2Jy\n");
 }
@@ -57,11 +57,11 @@ TEST(Fields, TextIsFoundByItsPath) {
 
 TEST(Fields, AgesGrowCoarser) {
   Time now = *parse_rfc3339("2026-01-03T00:00:00Z");
-  EXPECT_EQ(age("2026-01-02T23:59:58Z", now), "2 s");
-  EXPECT_EQ(age("2026-01-02T23:50:00Z", now), "10 min");
-  EXPECT_EQ(age("2026-01-02T21:00:00Z", now), "3 h");
-  EXPECT_EQ(age("2025-12-24T00:00:00Z", now), "10 d");
-  EXPECT_EQ(age("never", now), "-");
+  EXPECT_EQ(terminal::age("2026-01-02T23:59:58Z", now), "2 s");
+  EXPECT_EQ(terminal::age("2026-01-02T23:50:00Z", now), "10 min");
+  EXPECT_EQ(terminal::age("2026-01-02T21:00:00Z", now), "3 h");
+  EXPECT_EQ(terminal::age("2025-12-24T00:00:00Z", now), "10 d");
+  EXPECT_EQ(terminal::age("never", now), "-");
 }
 
 TEST(Fields, DescriptionNamesNestedMembersAndLeavesOutWhatItIsTold) {
@@ -73,7 +73,7 @@ TEST(Fields, DescriptionNamesNestedMembersAndLeavesOutWhatItIsTold) {
 }
 
 TEST(Table, ShowsStatesInTheirColours) {
-  Table table({"A", "B"});
+  terminal::Table table({"A", "B"});
   table.add({"failed", "x"});
   table.add({"x", "online"});
   EXPECT_EQ(table.render(7, true), "\x1b[1mA     …\x1b[0m\n\x1b[31mfailed\x1b[0m…\nx     …\n");

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace vcp::cli {
+namespace vcp::terminal {
 
 /// A text table with aligned columns, two spaces apart, whose lines can be truncated to a width.
 class Table {
@@ -26,4 +26,4 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
-}  // namespace vcp::cli
+}  // namespace vcp::terminal

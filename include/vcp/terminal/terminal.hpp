@@ -5,8 +5,10 @@
 #include <string>
 #include <string_view>
 
+#include "vcp/base/time.hpp"
+
 /// Terminal output: size, colours, truncation, and escaping of untrusted text.
-namespace vcp::cli {
+namespace vcp::terminal {
 
 /// Returns the width of the terminal at `descriptor`, or 0 if it is not a terminal.
 [[nodiscard]] std::size_t terminal_width(int descriptor);
@@ -41,4 +43,10 @@ inline constexpr std::string_view kPlain = "\x1b[0m";
 /// Escapes the control characters in untrusted text, except for tabs and line breaks.
 [[nodiscard]] std::string escape_controls(std::string_view text);
 
-}  // namespace vcp::cli
+/// Returns the first digits of "sha256:…", enough to tell modules apart.
+[[nodiscard]] std::string short_hash(std::string_view hash);
+
+/// Formats the time elapsed since an API timestamp: "12 s", "3 min", "5 h" or "9 d".
+[[nodiscard]] std::string age(std::string_view rfc3339, Time now);
+
+}  // namespace vcp::terminal

@@ -6,9 +6,10 @@
 #include <vector>
 
 #include "deletion.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "vcp/base/time.hpp"
-#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -23,11 +24,11 @@ Columns blob_columns() {
   const Time now = SystemClock().now();
   return {.header = {"BLOB", "OWNER", "SIZE", "AGE", "LAST USED", "STATUS"},
           .row = [now](const json::Value& blob) -> std::vector<std::string> {
-            return {short_hash(text_at(blob, "blob_id")),
+            return {terminal::short_hash(text_at(blob, "blob_id")),
                     text_at(blob, "owner"),
                     text_at(blob, "size"),
-                    age(text_at(blob, "created_at"), now),
-                    age(text_at(blob, "used_at"), now),
+                    terminal::age(text_at(blob, "created_at"), now),
+                    terminal::age(text_at(blob, "used_at"), now),
                     blob_status(blob)};
           }};
 }

@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -8,11 +8,11 @@
 
 #include "command.hpp"
 #include "files/files.hpp"
+#include "json/exact.hpp"
 #include "output/curve.hpp"
 #include "output/print.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -138,12 +138,13 @@ Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& 
 std::string picture(const TrainingView& training) {
   std::string text = training.line + "\n\n";
   if (training.values.empty()) return text;
-  return text + training.metric + "\n" + curve(training.values, terminal_width(), kCurveHeight);
+  return text + training.metric + "\n" +
+         curve(training.values, terminal::terminal_width(), kCurveHeight);
 }
 
 /// Returns the text to print after a poll: a full screen on a terminal, or else a line per round.
 std::string news(const TrainingView& training, bool on_terminal) {
-  if (on_terminal) return screen(picture(training), {});
+  if (on_terminal) return terminal::screen(picture(training), {});
   std::string text;
   for (const std::string& line : training.news) text += line + "\n";
   return text;
@@ -191,7 +192,7 @@ Columns job_columns() {
                 text_at(job, "strategy.name"),
                 text_at(job, "cohort.accepted"),
                 rounded_at(job, "epsilon_spent"),
-                age(text_at(job, "created_at"), now)};
+                terminal::age(text_at(job, "created_at"), now)};
       }};
 }
 

@@ -7,12 +7,13 @@
 #include "command.hpp"
 #include "files/files.hpp"
 #include "ids.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -50,7 +51,7 @@ Columns module_columns() {
   return {.header = {"MODULE", "ABI", "SIZE", "AGE", "NAME"},
           .row = [now](const json::Value& module) -> std::vector<std::string> {
             return {text_at(module, "module_id"), text_at(module, "abi"), text_at(module, "size"),
-                    age(text_at(module, "created_at"), now), text_at(module, "name")};
+                    terminal::age(text_at(module, "created_at"), now), text_at(module, "name")};
           }};
 }
 

@@ -2,10 +2,11 @@
 #include <memory>
 
 #include "command.hpp"
+#include "json/exact.hpp"
 #include "node_columns.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -51,7 +52,7 @@ Columns node_columns() {
                     rounded_at(node, "telemetry.temperature_c"),
                     text_at(node, "completed"),
                     text_at(node, "failed"),
-                    age(text_at(node, "last_seen"), now)};
+                    terminal::age(text_at(node, "last_seen"), now)};
           }};
 }
 

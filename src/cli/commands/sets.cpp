@@ -5,13 +5,14 @@
 #include <memory>
 
 #include "deletion.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "sweep/set_results.hpp"
 #include "sweep/set_submit.hpp"
 #include "sweep/set_waiting.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -38,7 +39,7 @@ Columns set_columns() {
           .row = [now](const json::Value& set) -> std::vector<std::string> {
             return {text_at(set, "set_id"), text_at(set, "status"),
                     text_at(set, "tasks"),  text_at(set, "completed"),
-                    text_at(set, "failed"), age(text_at(set, "created_at"), now),
+                    text_at(set, "failed"), terminal::age(text_at(set, "created_at"), now),
                     text_at(set, "name")};
           }};
 }

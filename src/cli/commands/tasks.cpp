@@ -4,6 +4,7 @@
 #include "command.hpp"
 #include "deletion.hpp"
 #include "files/result_files.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "submit/delivery.hpp"
 #include "submit/run_segments.hpp"
@@ -12,7 +13,7 @@
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -39,9 +40,9 @@ Columns task_columns() {
           .row = [now](const json::Value& task) -> std::vector<std::string> {
             return {text_at(task, "task_id"),
                     text_at(task, "status"),
-                    short_hash(text_at(task, "module_id")),
+                    terminal::short_hash(text_at(task, "module_id")),
                     text_at(task, "owner"),
-                    age(text_at(task, "created_at"), now),
+                    terminal::age(text_at(task, "created_at"), now),
                     text_at(task, "attempts"),
                     text_at(task, "failure.reason"),
                     text_at(task, "name")};
@@ -68,7 +69,7 @@ Result<Exit> explain(Session& session, const TaskArguments& arguments) {
   VCP_TRY_ASSIGN(auto object, read(document, *response));
   std::string text = describe(object, "constraints").render();
   if (auto constraints = object.find("constraints")) {
-    Table table({"CONSTRAINT", "NODES REMOVED"});
+    terminal::Table table({"CONSTRAINT", "NODES REMOVED"});
     for (const auto& [name, constraint] : *constraints) {
       table.add({text_at(constraint, "constraint"), text_at(constraint, "nodes_removed")});
     }

@@ -2,10 +2,10 @@
 #include <memory>
 
 #include "command.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

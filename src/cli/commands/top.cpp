@@ -5,10 +5,10 @@
 #include <memory>
 
 #include "command.hpp"
+#include "json/exact.hpp"
 #include "node_columns.hpp"
 #include "proofs/key_reader.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -40,7 +40,7 @@ Result<Exit> watch(Session& session) {
       return std::unexpected(std::move(text.error()));
     }
     const std::string seen = text ? *text : text.error().message + "\n";
-    VCP_TRY(print(screen(seen, "q: quit")));
+    VCP_TRY(print(terminal::screen(seen, "q: quit")));
     if (keys.next(kTopRefresh) == 'q') return Exit::success;
   }
 }

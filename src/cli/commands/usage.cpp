@@ -3,8 +3,8 @@
 
 #include <memory>
 
+#include "json/exact.hpp"
 #include "output/print.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "json/exact.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -4,9 +4,9 @@
 #include <iostream>
 
 #include "files/output_file.hpp"
+#include "json/exact.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 
@@ -25,7 +25,7 @@ std::string items_json(const std::vector<std::string>& items) {
 }  // namespace
 
 Result<std::string> table_of(const std::vector<std::string>& items, const Columns& columns) {
-  Table table(columns.header);
+  terminal::Table table(columns.header);
   for (const std::string& item : items) {
     json::Document document;
     VCP_TRY_ASSIGN(auto object, read(document, item));

@@ -49,11 +49,11 @@ Progress::~Progress() { clear_line(); }
 void Progress::show(std::string_view status, std::optional<double> done,
                     const std::string& reason) {
   const auto elapsed = std::chrono::duration_cast<seconds>(Clock::now() - start_);
-  const std::string text = strip_controls(reason);
+  const std::string text = terminal::strip_controls(reason);
   if (visible_) {
-    const std::size_t width = terminal_width(STDERR_FILENO);
+    const std::size_t width = terminal::terminal_width(STDERR_FILENO);
     const std::string line = progress_line(status, done, elapsed, text);
-    std::cerr << kClearLine << cut(line, width > 0 ? width - 1 : 0) << std::flush;
+    std::cerr << kClearLine << terminal::cut(line, width > 0 ? width - 1 : 0) << std::flush;
   } else if (elapsed >= kLogDelay && !text.empty() && text != last_reason_) {
     std::cerr << "vcp: " << status << ": " << text << std::endl;
     last_reason_ = text;

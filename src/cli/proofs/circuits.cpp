@@ -5,12 +5,13 @@
 #include "compile.hpp"
 #include "file_kinds.hpp"
 #include "files/files.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "setup.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
+#include "vcp/terminal/terminal.hpp"
 #include "vcp/zk/files.hpp"
 
 namespace vcp::cli {
@@ -82,7 +83,8 @@ Columns circuit_columns() {
   return {.header = {"CIRCUIT", "FORMAT", "SIGNALS", "AGE"},
           .row = [now](const json::Value& circuit) -> std::vector<std::string> {
             return {text_at(circuit, "circuit_id"), text_at(circuit, "format"),
-                    text_at(circuit, "n_public"), age(text_at(circuit, "created_at"), now)};
+                    text_at(circuit, "n_public"),
+                    terminal::age(text_at(circuit, "created_at"), now)};
           }};
 }
 

@@ -8,12 +8,12 @@
 #include "file_kinds.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "proving.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/zk/files.hpp"
 
 namespace vcp::cli {

@@ -11,6 +11,7 @@
 
 #include "files/files.hpp"
 #include "files/secret_files.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "registration.hpp"
@@ -22,7 +23,6 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/model/protocol/node.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
 #include "vcp/zk/files.hpp"
 #include "vcp/zk/setup.hpp"

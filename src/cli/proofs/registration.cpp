@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "files/files.hpp"
+#include "json/exact.hpp"
 #include "proving.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -9,11 +9,11 @@
 #include <system_error>
 
 #include "file_kinds.hpp"
+#include "json/exact.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
 namespace vcp::cli {

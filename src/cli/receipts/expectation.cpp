@@ -11,6 +11,7 @@
 #include "files.hpp"
 #include "files/files.hpp"
 #include "folder.hpp"
+#include "json/exact.hpp"
 #include "proofs/commitments.hpp"
 #include "submit/task_files.hpp"
 #include "trust.hpp"
@@ -19,7 +20,6 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
 namespace vcp::cli {

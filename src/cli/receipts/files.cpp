@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "files/output_file.hpp"
+#include "json/exact.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -9,10 +9,10 @@
 
 #include "files/files.hpp"
 #include "files/result_record.hpp"
+#include "json/exact.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 #include "vcp/zk/mapped_file.hpp"
 
@@ -54,8 +54,9 @@ Result<std::vector<ListedFile>> list_received_files(const std::string& folder) t
     if (entry.is_directory() && !entry.is_symlink()) continue;
     if (!entry.is_regular_file()) {
       const std::string kind = entry.is_directory() ? "a link to a folder" : "not a regular file";
-      return fail(Code::invalid, strip_controls("--out: " + entry.path().string() + " is " + kind +
-                                                ", which no task can have written"));
+      return fail(Code::invalid,
+                  terminal::strip_controls("--out: " + entry.path().string() + " is " + kind +
+                                           ", which no task can have written"));
     }
     if (path == kResultRecordName) continue;
     if (files.size() == kMaxTaskFiles) {
@@ -82,10 +83,11 @@ std::string describe_folder_difference(const std::string& folder, const json::Va
                              (own.empty() ? "no files" : own + " bytes");
   const std::string names = compare_with_record(folder, *files);
   if (names.empty()) {
-    return strip_controls(totals + "; `vcp tasks files " + text_at(receipt, "task_id") +
-                          "` lists them");
+    return terminal::strip_controls(totals + "; `vcp tasks files " + text_at(receipt, "task_id") +
+                                    "` lists them");
   }
-  return strip_controls(totals + "; compared with " + std::string(kResultRecordName) + names);
+  return terminal::strip_controls(totals + "; compared with " + std::string(kResultRecordName) +
+                                  names);
 }
 
 }  // namespace vcp::cli

@@ -54,7 +54,7 @@ void keep_fork(const Error& error, const std::string& note, const std::string& s
   if (error.code != Code::corrupt) return;
   const std::string file = state + ".fork";
   std::cerr << "vcp: this checkpoint contradicts the one in " << state << ":\n"
-            << escape_controls(note);
+            << terminal::escape_controls(note);
   if (const Result<> saved = write_file(file, note, 0666); saved) {
     std::cerr << "vcp: it is saved in " << file << "; keep both files as evidence\n";
   } else {

@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "submit/run_segments.hpp"
 #include "trust.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "files.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "receipts.hpp"
 #include "rerun.hpp"
@@ -22,7 +23,6 @@
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -74,7 +74,7 @@ std::string find_handover_flaw(const Rerun& rerun, const json::Value& next) {
 }
 
 Result<Exit> print_verdict(const std::string& prefix, const Rerun& rerun) {
-  const Result<Exit> printed = print(strip_controls(prefix + rerun.verdict) + "\n");
+  const Result<Exit> printed = print(terminal::strip_controls(prefix + rerun.verdict) + "\n");
   return printed && !rerun.is_same ? Result<Exit>(Exit::failure) : printed;
 }
 
@@ -131,7 +131,8 @@ class Replayer {
       if (rerun) {
         if (auto exit = print_verdict(name + ": ", *rerun); !exit || !rerun->is_same) return exit;
       } else if (rerun.error().code == Code::conflict) {
-        std::cerr << "vcp: " << strip_controls(name) << ": " << rerun.error().message << '\n';
+        std::cerr << "vcp: " << terminal::strip_controls(name) << ": " << rerun.error().message
+                  << '\n';
         ++skipped;
       } else {
         return std::unexpected(rerun.error());
@@ -180,8 +181,8 @@ class Replayer {
     const bool follows =
         !receipt.find("previous") || text_at(receipt, "previous.task_id") == own.task();
     if (follows && receipt_wants_next(own.receipt())) return next;
-    return fail(Code::corrupt,
-                strip_controls("task " + after->task_id + " does not continue " + own.task()));
+    return fail(Code::corrupt, terminal::strip_controls("task " + after->task_id +
+                                                        " does not continue " + own.task()));
   }
 
   /// Reruns a task, and compares its final state with the start of the following segment, `after`.

@@ -14,12 +14,12 @@
 
 #include "files.hpp"
 #include "files/files.hpp"
+#include "json/exact.hpp"
 #include "submit/task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/node/wasm_execute.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -115,8 +115,8 @@ Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_
                            const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   if (engine.name() != replay.engine) {
-    std::cerr << "vcp: it ran on " << strip_controls(replay.engine) << ", this is " << engine.name()
-              << ": gas is not compared\n";
+    std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
+              << engine.name() << ": gas is not compared\n";
     replay.gas_used.reset();
   }
   VCP_TRY_ASSIGN(auto modules,

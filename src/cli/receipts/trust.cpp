@@ -12,13 +12,13 @@
 #include <utility>
 
 #include "files/files.hpp"
+#include "json/exact.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -79,7 +79,7 @@ Result<std::vector<log::VerifierKey>> read_log_keys(Session& session, const std:
   VCP_TRY_ASSIGN(const auto text, session.get_at_root("/log/key"));
   if (!quiet) {
     std::cerr << "vcp: no --key given: trusting the key that the server names\n"
-              << escape_controls(text);
+              << terminal::escape_controls(text);
   }
   return log::parse_verifier_keys(text);
 }
@@ -233,7 +233,7 @@ Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
   if (failed_in(report.error(), "witnesses")) {
     message += name_missing_witnesses(checkpoint_in(evidence).value_or(""), policy);
   }
-  message = strip_controls(std::move(message));
+  message = terminal::strip_controls(std::move(message));
   return report;
 }
 
@@ -247,7 +247,7 @@ void print_assurance(const log::ReceiptReport& report, const log::TrustPolicy& p
   }
   const log::WeakestLink& weakest = report.weakest;
   std::cerr << "weakest link: " << log::to_string(weakest.level) << ", task "
-            << strip_controls(weakest.task_id) << (weakest.reason.empty() ? "" : ": ")
+            << terminal::strip_controls(weakest.task_id) << (weakest.reason.empty() ? "" : ": ")
             << weakest.reason << '\n';
 }
 

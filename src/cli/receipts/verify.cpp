@@ -16,12 +16,12 @@
 #include "expectation.hpp"
 #include "files/files.hpp"
 #include "folder.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "receipts.hpp"
 #include "submit/run_segments.hpp"
 #include "trust.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

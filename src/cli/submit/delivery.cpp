@@ -8,13 +8,13 @@
 
 #include "files/output_file.hpp"
 #include "files/result_files.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "run_segments.hpp"
 #include "task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "waiting.hpp"
 
 namespace vcp::cli {

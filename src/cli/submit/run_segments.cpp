@@ -8,9 +8,9 @@
 #include <iterator>
 #include <string_view>
 
+#include "json/exact.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -71,9 +71,9 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
   const RunSegment& last = segments.back();
   if (last.is_completed() && !last.wants_next) return {};
   const std::string state = last.is_completed() ? "was not continued" : "is " + last.status;
-  return fail(Code::conflict,
-              strip_controls("the run has no result: segment " + std::to_string(segments.size()) +
-                             ", task " + last.task_id + ", " + state));
+  return fail(Code::conflict, terminal::strip_controls("the run has no result: segment " +
+                                                       std::to_string(segments.size()) + ", task " +
+                                                       last.task_id + ", " + state));
 }
 
 void print_segment_note(Session& session, const std::string& task, bool or_last) {
@@ -91,7 +91,7 @@ void print_segment_note(Session& session, const std::string& task, bool or_last)
     const std::string next = text_at(*object, "next_segment");
     text += next.empty() ? ", which was not continued" : ", which continues in task " + next;
   }
-  std::cerr << strip_controls(text)
+  std::cerr << terminal::strip_controls(text)
             << "\nvcp: `vcp tasks wait` gives a run's result, and `vcp receipts get` and `replay` "
                "take the run's id\n";
 }

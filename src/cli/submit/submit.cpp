@@ -9,6 +9,7 @@
 #include "delivery.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "proofs/commitments.hpp"
 #include "proofs/proved_call.hpp"
@@ -16,7 +17,6 @@
 #include "task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <thread>
 
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/progress.hpp"
 #include "vcp/base/json.hpp"
@@ -15,7 +16,6 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -136,7 +136,7 @@ std::string PrintedLog::next(std::string_view log) {
   }
   const std::string_view more = log.substr(printed_.size());
   printed_ += more;
-  return is_terminal_ ? escape_controls(more) : std::string(more);
+  return is_terminal_ ? terminal::escape_controls(more) : std::string(more);
 }
 
 Result<Exit> print_log(Session& session, const std::string& task, bool follow) {

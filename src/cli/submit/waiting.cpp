@@ -7,11 +7,11 @@
 #include <iostream>
 #include <set>
 
+#include "json/exact.hpp"
 #include "output/progress.hpp"
 #include "signal_callback.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -43,7 +43,7 @@ std::string stage_of(const json::Value& task) {
   stage += " segment " + std::to_string(index->as_uint64().value_or(0) + 1);
   stage += " of " + text_at(task, "segments");
   const std::string progress = text_at(task, "run_progress");
-  return progress.empty() ? stage : stage + ", " + strip_controls(progress);
+  return progress.empty() ? stage : stage + ", " + terminal::strip_controls(progress);
 }
 
 /// Asks what a task is waiting for. Without a terminal, returns "" for a task that is just running.

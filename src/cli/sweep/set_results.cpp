@@ -14,12 +14,12 @@
 #include "csv.hpp"
 #include "files/output_file.hpp"
 #include "files/result_files.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 
 namespace vcp::cli {
 

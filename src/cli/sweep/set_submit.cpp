@@ -18,6 +18,7 @@
 #include "csv_values.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
+#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/progress.hpp"
 #include "output/warning.hpp"
@@ -32,7 +33,6 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/config/config.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -306,7 +306,8 @@ class SweepSubmitter {
   }
 
   [[nodiscard]] std::unexpected<Error> refused(std::uint32_t index, const std::string& why) const {
-    return fail(Code::invalid, strip_controls(describe(all_.at(index), index)) + ": " + why);
+    return fail(Code::invalid,
+                terminal::strip_controls(describe(all_.at(index), index)) + ": " + why);
   }
 
   Result<> create() {

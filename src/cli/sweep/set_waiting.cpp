@@ -8,6 +8,7 @@
 #include <iostream>
 #include <utility>
 
+#include "json/exact.hpp"
 #include "output/progress.hpp"
 #include "set_results.hpp"
 #include "signal_callback.hpp"
@@ -15,7 +16,6 @@
 #include "submit/waiting.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -89,11 +89,11 @@ Result<> print_failures(Session& session, const std::string& id, const json::Val
     if (++named > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
     const std::string parameters = parameters_of(task);
     std::cerr << "vcp: task " << text_at(task, "set_index");
-    if (!parameters.empty()) std::cerr << " (" << strip_controls(parameters) << ')';
+    if (!parameters.empty()) std::cerr << " (" << terminal::strip_controls(parameters) << ')';
     std::cerr << " failed: " << text_at(task, "failure.reason") << ": "
-              << strip_controls(text_at(task, "failure.detail"));
+              << terminal::strip_controls(text_at(task, "failure.detail"));
     const std::string words = fetch_last_line(session, text_at(task, "task_id"));
-    if (!words.empty()) std::cerr << ": " << strip_controls(words);
+    if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
     std::cerr << '\n';
     return {};
   };

@@ -8,7 +8,7 @@
 
 #include "vcp/terminal/terminal.hpp"
 
-namespace vcp::cli {
+namespace vcp::terminal {
 
 void Table::add(std::vector<std::string> cells) {
   for (std::string& cell : cells) cell = strip_controls(std::move(cell));
@@ -52,4 +52,4 @@ std::string Table::render(std::size_t width, bool colours) const {
 
 std::string Table::render() const { return render(terminal_width(), has_colours(STDOUT_FILENO)); }
 
-}  // namespace vcp::cli
+}  // namespace vcp::terminal

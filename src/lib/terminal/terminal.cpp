@@ -6,12 +6,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <cstdlib>
 #include <utility>
 
 #include "vcp/base/text/plain_text.hpp"
 
-namespace vcp::cli {
+namespace vcp::terminal {
 
 namespace {
 
@@ -113,4 +114,20 @@ std::string escape_controls(std::string_view text) {
   }
 }
 
-}  // namespace vcp::cli
+std::string short_hash(std::string_view hash) {
+  constexpr std::string_view kPrefix = "sha256:";
+  if (hash.starts_with(kPrefix)) hash.remove_prefix(kPrefix.size());
+  return std::string(hash.substr(0, 12));
+}
+
+std::string age(std::string_view rfc3339, Time now) {
+  auto time = parse_rfc3339(rfc3339);
+  if (!time) return "-";
+  auto seconds = std::max<std::int64_t>((now - *time).count() / 1000, 0);
+  if (seconds < 120) return std::to_string(seconds) + " s";
+  if (seconds < 120 * 60) return std::to_string(seconds / 60) + " min";
+  if (seconds < 48 * 3600) return std::to_string(seconds / 3600) + " h";
+  return std::to_string(seconds / 86400) + " d";
+}
+
+}  // namespace vcp::terminal

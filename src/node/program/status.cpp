@@ -20,7 +20,6 @@
 #include "recorder.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/terminal/fields.hpp"
 #include "vcp/terminal/table.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -95,19 +94,19 @@ std::string owners_table(const Activity& activity, Time now) {
   std::ranges::sort(owners, [](const auto& a, const auto& b) {
     return std::tie(b.second.time, a.first) < std::tie(a.second.time, b.first);
   });
-  cli::Table table({"OWNER", "TASKS", "TIME", "GAS", "LAST"});
+  terminal::Table table({"OWNER", "TASKS", "TIME", "GAS", "LAST"});
   for (const auto& [owner, cost] : owners) {
     table.add({plain_text(owner), std::to_string(cost.tasks), describe(cost.time),
-               describe(cost.gas), cli::age(to_rfc3339(cost.last), now) + " ago"});
+               describe(cost.gas), terminal::age(to_rfc3339(cost.last), now) + " ago"});
   }
-  return table.render(cli::terminal_width());
+  return table.render(terminal::terminal_width());
 }
 
 std::string runs_table(const Activity& activity, Time now) {
-  cli::Table table({"TASK", "OWNER", "MODULE", "STATUS", "TIME", "GAS", "ENDED"});
+  terminal::Table table({"TASK", "OWNER", "MODULE", "STATUS", "TIME", "GAS", "ENDED"});
   const auto add = [&table](const Run& run, std::string status, std::chrono::milliseconds time,
                             std::string gas, std::string ended) {
-    table.add({plain_text(run.task_id), plain_text(run.owner), cli::short_hash(run.module_id),
+    table.add({plain_text(run.task_id), plain_text(run.owner), terminal::short_hash(run.module_id),
                std::move(status), describe(time), std::move(gas), std::move(ended)});
   };
   for (const auto& [number, run] : activity.running) {
@@ -115,9 +114,9 @@ std::string runs_table(const Activity& activity, Time now) {
   }
   for (const Run& run : activity.latest | std::views::take(kLatestShown)) {
     add(run, plain_text(run.status), run.cost.time, describe(run.cost.gas),
-        cli::age(to_rfc3339(run.cost.last), now) + " ago");
+        terminal::age(to_rfc3339(run.cost.last), now) + " ago");
   }
-  return table.render(cli::terminal_width());
+  return table.render(terminal::terminal_width());
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ def test_warnings_are_errors_in_the_presets(tmp_path):
 
 def test_the_programs_need_no_test_tools_and_no_optional_libraries(tmp_path):
     hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
-              for name in ("GTest", "benchmark", "nlohmann_json", "Python3")]
+              for name in ("GTest", "benchmark", "Python3")]
     flags = flags_of_the_server(
         tmp_path / "build", hiding_optional_libraries(tmp_path), *hidden, "-DBUILD_TESTING=OFF",
         "-DVCP_WITH_POSTGRESQL=OFF", "-DVCP_WITH_SYSTEMD=OFF", "-DVCP_WITH_TCMALLOC=OFF",

@@ -7,10 +7,9 @@
 
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/terminal/table.hpp"
 
-/// Reads fields from the server's JSON and formats them for display.
+/// Reads JSON whose exact bytes matter, such as receipts, proofs, salts and a task's arguments.
 namespace vcp::cli {
 
 /// Parses a response, which must outlive the document.
@@ -23,15 +22,9 @@ namespace vcp::cli {
 /// Returns the number at a dotted path, rounded to one decimal place, or "-" if there is none.
 [[nodiscard]] std::string rounded_at(const json::Value& object, std::string_view path);
 
-/// Returns the first digits of "sha256:…", enough to tell modules apart.
-[[nodiscard]] std::string short_hash(std::string_view hash);
-
-/// Formats the time elapsed since an API timestamp: "12 s", "3 min", "5 h" or "9 d".
-[[nodiscard]] std::string age(std::string_view rfc3339, Time now);
-
 /// Returns a table with one row per non-empty member, except members named `left_out`. Members of
 /// nested objects are listed by their dotted paths.
-[[nodiscard]] Table describe(const json::Value& object, std::string_view left_out);
+[[nodiscard]] terminal::Table describe(const json::Value& object, std::string_view left_out);
 
 /// Returns an unsigned integer member, or 0 if there is none.
 [[nodiscard]] std::uint64_t integer_at(const json::Value& object, std::string_view name);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vcp/terminal/fields.hpp"
+#include "exact.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -25,7 +25,7 @@ std::string text_of(const json::Value& value) {
 }
 
 void describe_members(const json::Value& object, const std::string& path, std::string_view left_out,
-                      Table& table) {
+                      terminal::Table& table) {
   for (const auto& [name, value] : object) {
     std::string full_name = path + std::string(name);
     if (value.is(json::Kind::object)) {
@@ -55,24 +55,8 @@ std::string rounded_at(const json::Value& object, std::string_view path) {
   return text.substr(0, text.find('.') + 2);
 }
 
-std::string short_hash(std::string_view hash) {
-  constexpr std::string_view kPrefix = "sha256:";
-  if (hash.starts_with(kPrefix)) hash.remove_prefix(kPrefix.size());
-  return std::string(hash.substr(0, 12));
-}
-
-std::string age(std::string_view rfc3339, Time now) {
-  auto time = parse_rfc3339(rfc3339);
-  if (!time) return "-";
-  auto seconds = std::max<std::int64_t>((now - *time).count() / 1000, 0);
-  if (seconds < 120) return std::to_string(seconds) + " s";
-  if (seconds < 120 * 60) return std::to_string(seconds / 60) + " min";
-  if (seconds < 48 * 3600) return std::to_string(seconds / 3600) + " h";
-  return std::to_string(seconds / 86400) + " d";
-}
-
-Table describe(const json::Value& object, std::string_view left_out) {
-  Table table({"MEMBER", "VALUE"});
+terminal::Table describe(const json::Value& object, std::string_view left_out) {
+  terminal::Table table({"MEMBER", "VALUE"});
   describe_members(object, {}, left_out, table);
   return table;
 }
