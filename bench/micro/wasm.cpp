@@ -65,7 +65,7 @@ void run_calls(benchmark::State& state, const CompiledModule& module,
                const Invocation& invocation) {
   for (auto _ : state) {
     const Outcome outcome = engine().execute(module, invocation);
-    if (outcome.status != Status::ok) state.SkipWithError(outcome.detail.c_str());
+    if (outcome.status != RunStatus::ok) state.SkipWithError(outcome.detail.c_str());
   }
 }
 

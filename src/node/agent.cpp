@@ -102,7 +102,7 @@ class Agent::Impl {
   void sample_machine();
   void set_paused(std::string reason);
   bool is_paused() const;
-  void run_finished(Status status, bool first);
+  void run_finished(RunStatus status, bool first);
   void on_fetch_done(std::size_t leases);
   void on_progress();
   void lost_registration();
@@ -184,7 +184,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       others_cpu_percent_(100),
       workers_(
           {.threads = options_.registration.threads, .rest = options_.rest}, lease_table_,
-          std::move(execute), [this](Status status, bool first) { run_finished(status, first); },
+          std::move(execute), [this](RunStatus status, bool first) { run_finished(status, first); },
           [this] { log_sharing_.notify(); }) {}
 
 Async<Result<>> Agent::Impl::run() {
@@ -350,10 +350,10 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
 
 // Results
 
-void Agent::Impl::run_finished(Status status, bool first) {
-  if (status != Status::cancelled) {
+void Agent::Impl::run_finished(RunStatus status, bool first) {
+  if (status != RunStatus::cancelled) {
     std::scoped_lock lock(mutex_);
-    status == Status::node_error ? breaker_.failed(clock_.steady()) : breaker_.succeeded();
+    status == RunStatus::node_error ? breaker_.failed(clock_.steady()) : breaker_.succeeded();
   }
   if (first) reporter_.notify();
   if (stage_ != Stage::running) settled_wakeup_.notify();

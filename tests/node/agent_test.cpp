@@ -41,7 +41,7 @@ Lease lease(std::uint64_t epoch) {
 }
 
 Report echo(const Job& job) {
-  return {.status = Status::ok,
+  return {.status = RunStatus::ok,
           .output = std::string(job.input) + " in " + std::string(job.module)};
 }
 
@@ -50,7 +50,7 @@ Report run_until_stopped(const Job& job) {
   std::condition_variable_any stopped;
   std::unique_lock lock(mutex);
   stopped.wait(lock, job.stop, [] { return false; });
-  return {.status = Status::cancelled};
+  return {.status = RunStatus::cancelled};
 }
 
 Error error(Code code) { return {.code = code, .message = "told to fail"}; }
@@ -105,7 +105,7 @@ TEST_F(AgentTest, RunsWhatItLeasesAndHandsInTheResult) {
   const Report& report = link_.reports.at(0);
   EXPECT_EQ(report.task_id, "t1");
   EXPECT_EQ(report.epoch, Epoch{1});
-  EXPECT_EQ(report.status, Status::ok);
+  EXPECT_EQ(report.status, RunStatus::ok);
   EXPECT_EQ(report.output, "input 1 in a module");
 }
 
@@ -113,7 +113,7 @@ TEST_F(AgentTest, FetchesAModuleOnceForManyLeases) {
   for (std::uint64_t epoch = 1; epoch <= 20; ++epoch) link_.pending.push_back(lease(epoch));
   ASSERT_TRUE(run_until([&] { return link_.reports.size() == 20; }));
   EXPECT_EQ(link_.downloads, 1);
-  EXPECT_THAT(link_.reports, Each(Field(&Report::status, Status::ok)));
+  EXPECT_THAT(link_.reports, Each(Field(&Report::status, RunStatus::ok)));
 }
 
 TEST_F(AgentTest, FetchesALargeInputAsABlob) {
@@ -136,14 +136,14 @@ TEST_F(AgentTest, ContentThatCannotBeFetchedIsTheNodesError) {
   link_.contents.clear();
   link_.pending.push_back(lease(1));
   ASSERT_TRUE(run_until([&] { return !link_.reports.empty(); }));
-  EXPECT_EQ(link_.reports.at(0).status, Status::node_error);
+  EXPECT_EQ(link_.reports.at(0).status, RunStatus::node_error);
 }
 
 TEST_F(AgentTest, OutlivesARunThatThrows) {
   link_.pending.push_back(lease(1));
   ASSERT_TRUE(run_until([&] { return !link_.reports.empty(); },
                         [](const Job&) -> Report { throw std::bad_alloc(); }));
-  EXPECT_EQ(link_.reports.at(0).status, Status::node_error);
+  EXPECT_EQ(link_.reports.at(0).status, RunStatus::node_error);
   EXPECT_EQ(link_.reports.at(0).task_id, "t1");
 }
 
@@ -303,7 +303,7 @@ TEST_F(AgentTest, FinishesWhatEndsWithinTheGrace) {
         return echo(job);
       }));
   ASSERT_EQ(link_.reports.size(), 1U);
-  EXPECT_EQ(link_.reports[0].status, Status::ok);
+  EXPECT_EQ(link_.reports[0].status, RunStatus::ok);
 }
 
 TEST_F(AgentTest, HandsBackWhatDoesNotEndWithinTheGrace) {
@@ -316,7 +316,7 @@ TEST_F(AgentTest, HandsBackWhatDoesNotEndWithinTheGrace) {
                           return run_until_stopped(job);
                         }));
   ASSERT_EQ(link_.reports.size(), 1U);
-  EXPECT_EQ(link_.reports[0].status, Status::handed_back);
+  EXPECT_EQ(link_.reports[0].status, RunStatus::handed_back);
 }
 
 TEST_F(AgentTest, HandsBackWhatNeedsMoreMemoryThanItGives) {
@@ -324,7 +324,7 @@ TEST_F(AgentTest, HandsBackWhatNeedsMoreMemoryThanItGives) {
   large.limits.memory_mb = 101;
   link_.pending.push_back(large);
   ASSERT_TRUE(run_until([&] { return !link_.reports.empty(); }));
-  EXPECT_EQ(link_.reports.at(0).status, Status::handed_back);
+  EXPECT_EQ(link_.reports.at(0).status, RunStatus::handed_back);
 }
 
 TEST_F(AgentTest, OutsideOfItsHoursItAsksForNothingAndKeepsInTouch) {

@@ -60,7 +60,7 @@ struct FieldSpec {
   std::uint32_t count = kAnyCount;  ///< maximum number of elements in a list
   std::uint32_t key = kAnyCount;    ///< maximum size of a map key, in bytes
   Text text = Text::any;            ///< allowed content of a string, or of each one in a list
-  std::span<const std::string_view> names = {};  ///< allowed values of a string
+  std::span<const std::string_view> names = {};  ///< allowed values of a string or enumeration
   std::uint8_t since = 1;           ///< first stored-record version that has the member
   bool required = false;            ///< whether requests must include the member
   std::optional<Empty> empty = {};  ///< overrides the message's default; ignored if required

@@ -8,18 +8,19 @@
 
 namespace vcp {
 
-/// How the run of a task on a node ended.
+/// How a run ended, as seen by the sandbox, the node or the coordinator. The values are stored, so
+/// add new ones at the end.
 enum class RunStatus : std::uint8_t {
   ok,
-  exit_code,
+  exit_code,  ///< A WASI program exited with a nonzero code. Its output is kept.
   trap,
-  stack_overflow,
+  stack_overflow,  ///< Separate from `trap` because the depth depends on the machine code.
   timeout,
   out_of_gas,
-  out_of_memory,
+  out_of_memory,  ///< The program failed after it reached its memory limit.
   output_too_large,
   module_invalid,
-  node_error,   ///< The run failed because of the node, not the program.
+  node_error,   ///< The run failed because of the machine, not the program.
   node_lost,    ///< The lease expired without a heartbeat or a result.
   handed_back,  ///< The node returned the lease unfinished.
   cancelled,

@@ -17,7 +17,6 @@ using protocol::Registration;
 using protocol::Renewal;
 using protocol::Report;
 using protocol::Settlement;
-using protocol::Status;
 using protocol::Telemetry;
 using protocol::TrainingOrder;
 

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "vcp/base/run_status.hpp"
 #include "vcp/wasm/files.hpp"
 
 namespace vcp::wasm {
@@ -53,26 +54,8 @@ struct Invocation {
   std::function<void(std::string_view)> on_log = {};
 };
 
-/// How a call ended.
-enum class Status : std::uint8_t {
-  ok,
-  exit_code,  ///< a command exited with a code other than 0
-  trap,
-  stack_overflow,  ///< the stack depth at which this happens depends on the machine code
-  timeout,
-  out_of_gas,
-  out_of_memory,  ///< the program failed after it reached its memory limit
-  output_too_large,
-  module_invalid,
-  host_failure,  ///< this machine's fault, not the program's
-  cancelled,
-};
-
-/// Returns the name used in the API, such as "out_of_gas".
-[[nodiscard]] std::string_view to_string(Status status);
-
 struct Outcome {
-  Status status = Status::ok;
+  RunStatus status = RunStatus::ok;
   std::string detail;  ///< a human-readable message; empty on success
   std::string output;  ///< empty unless the status is `ok` or `exit_code`
   /// Set if the status is `ok` or `exit_code` and the call had an output directory.

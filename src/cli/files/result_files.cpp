@@ -143,7 +143,7 @@ Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder) {
   for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
     VCP_TRY(copy_output(*outcome.files, i, folder));
   }
-  const bool worked = outcome.status == wasm::Status::ok;
+  const bool worked = outcome.status == RunStatus::ok;
   return folder.finish(worked ? EarlierResults::remove : EarlierResults::keep);
 }
 

@@ -143,7 +143,7 @@ Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_
     if (!replay.answered_gas.contains({replay.lease.rank, part.gas_used})) {
       replayed.has_answered_gas = false;
     }
-    if (part.status != node::Status::ok) break;
+    if (part.status != RunStatus::ok) break;
   }
   return replayed;
 }
@@ -156,8 +156,8 @@ Result<Rerun> compare_replay(const Replay& claimed, const Replayed& replayed) {
   const node::Report& found = replayed.report;
   const std::string output = sha256(found.output).to_string();
   // A segment that asks for the next one completes with an exit code, which is compared below.
-  const bool continues = claimed.lease.clock_ns && found.status == node::Status::exit_code;
-  if (found.status != node::Status::ok && !continues) {
+  const bool continues = claimed.lease.clock_ns && found.status == RunStatus::exit_code;
+  if (found.status != RunStatus::ok && !continues) {
     return rerun_differs("status", to_string(found.status), "ok");
   }
   if (output != claimed.output_sha256)

@@ -77,8 +77,11 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& fo
     ResultFolder results(folder, inputs);
     VCP_TRY(copy_files(outcome, results));
   }
-  if (outcome.status == wasm::Status::ok) return Exit::success;
-  std::cerr << "vcp: " << to_string(outcome.status) << ": " << outcome.detail << '\n';
+  if (outcome.status == RunStatus::ok) return Exit::success;
+  // No node is involved in a local run, so a fault of the machine has a different name here.
+  const bool is_host_failure = outcome.status == RunStatus::node_error;
+  std::cerr << "vcp: " << (is_host_failure ? "host_failure" : to_string(outcome.status)) << ": "
+            << outcome.detail << '\n';
   return Exit::failure;
 }
 

@@ -56,16 +56,16 @@ std::string_view describe_exception(std::int32_t code) {
              : kNames[0];
 }
 
-Code code_of(wasm::Status status) {
+Code code_of(RunStatus status) {
   switch (status) {
-    case wasm::Status::timeout:
+    case RunStatus::timeout:
       return Code::timed_out;
-    case wasm::Status::out_of_gas:
+    case RunStatus::out_of_gas:
       return Code::too_large;
-    case wasm::Status::out_of_memory:
+    case RunStatus::out_of_memory:
       return Code::no_space;
-    case wasm::Status::cancelled:
-    case wasm::Status::host_failure:
+    case RunStatus::cancelled:
+    case RunStatus::node_error:
       return Code::unavailable;
     default:
       return Code::invalid;
@@ -184,7 +184,7 @@ class Calculation {
 
   std::unexpected<Error> failure() {
     wasm::Outcome outcome = session_.finish();
-    if (outcome.status == wasm::Status::trap && !stopped_) {
+    if (outcome.status == RunStatus::trap && !stopped_) {
       outcome.detail = "the calculator trapped: " + outcome.detail;
     }
     return fail(code_of(outcome.status), std::move(outcome.detail));

@@ -230,6 +230,12 @@ std::optional<std::uint64_t> MemberReader::integer(std::uint64_t greatest, const
 
 std::optional<std::size_t> MemberReader::choice(std::span<const std::string_view> names,
                                                 const FieldSpec& about) {
+  if (!about.names.empty()) {
+    const auto allowed = fields_.choice(about.name.text(), about.names);
+    if (!allowed) return std::nullopt;
+    return static_cast<std::size_t>(std::ranges::find(names, about.names[*allowed]) -
+                                    names.begin());
+  }
   if (about.greatest != FieldSpec::kAny) {
     names = names.first(static_cast<std::size_t>(about.greatest) + 1);
   }

@@ -2,28 +2,10 @@
 #include "vcp/model/protocol/node.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "vcp/base/json.hpp"
 
 namespace vcp::protocol {
-
-namespace {
-
-constexpr std::array<std::string_view, 12> kStatuses{"ok",
-                                                     "exit_code",
-                                                     "trap",
-                                                     "stack_overflow",
-                                                     "timeout",
-                                                     "out_of_gas",
-                                                     "out_of_memory",
-                                                     "output_too_large",
-                                                     "module_invalid",
-                                                     "cancelled",
-                                                     "handed_back",
-                                                     "node_error"};
-
-}  // namespace
 
 std::string input_signals(const ProofOrder& order, std::string_view input) {
   if (!order.input_bytes) return order.signals;
@@ -58,10 +40,6 @@ std::vector<Digest> Lease::contents() const {
   }
   return all;
 }
-
-std::span<const std::string_view> names_of(Status) { return kStatuses; }
-
-std::string_view to_string(Status status) { return kStatuses[static_cast<std::size_t>(status)]; }
 
 Settlement settlement_of(Code refusal) {
   switch (refusal) {

@@ -162,7 +162,7 @@ void Fetcher::done(const Digest& content, const Result<>& result) {
     } else if (too_large) {
       lease_table_.refuse(held, why);
     } else {
-      lease_table_.abandon(held, no_room ? Status::handed_back : Status::node_error, why);
+      lease_table_.abandon(held, no_room ? RunStatus::handed_back : RunStatus::node_error, why);
     }
   }
   on_done_(result || too_large ? 0 : node.mapped().size());

@@ -67,7 +67,7 @@ LeaseEntryPtr LeaseTable::accept(Lease lease) {
   if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // duplicate lease
   ++unstarted_;
   if (std::optional<Refusal> refusal = refusal_of(held->lease)) {
-    end(held, Status::handed_back, std::move(refusal->reason), refusal->unfit);
+    end(held, RunStatus::handed_back, std::move(refusal->reason), refusal->unfit);
     return nullptr;
   }
   limit_output(*held);
@@ -115,7 +115,7 @@ void LeaseTable::ready(const LeaseEntryPtr& held) {
   startable_.notify_one();
 }
 
-void LeaseTable::abandon(const LeaseEntryPtr& held, Status status, std::string detail) {
+void LeaseTable::abandon(const LeaseEntryPtr& held, RunStatus status, std::string detail) {
   std::scoped_lock lock(mutex_);
   if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   end(held, status, std::move(detail));
@@ -124,7 +124,7 @@ void LeaseTable::abandon(const LeaseEntryPtr& held, Status status, std::string d
 void LeaseTable::refuse(const LeaseEntryPtr& held, std::string detail) {
   std::scoped_lock lock(mutex_);
   if (held->state != LeaseEntry::State::fetching || held->discarded) return;
-  end(held, Status::handed_back, std::move(detail), true);
+  end(held, RunStatus::handed_back, std::move(detail), true);
 }
 
 bool LeaseTable::can_start() const {
@@ -162,12 +162,12 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
   double previous = per_task_.value_or(thread_time).count();
   per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
   if (held->discarded) return false;
-  if (held->hand_back && report.status == Status::cancelled) {
-    end(held, Status::handed_back, "the node is shutting down");
-  } else if (held->output_capped && report.status == Status::output_too_large) {
+  if (held->hand_back && report.status == RunStatus::cancelled) {
+    end(held, RunStatus::handed_back, "the node is shutting down");
+  } else if (held->output_capped && report.status == RunStatus::output_too_large) {
     // Memory may be available later, but the owner's limit on files makes the node unfit.
     const bool unfit = held->lease.limits.files_bytes.has_value();
-    end(held, Status::handed_back, "it writes more output than this node has room for", unfit);
+    end(held, RunStatus::handed_back, "it writes more output than this node has room for", unfit);
   } else {
     enter(*held, LeaseEntry::State::finished);
     held->file_bytes = report.file_bytes.size;
@@ -178,7 +178,7 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
   return finished_.size() == 1;
 }
 
-void LeaseTable::end(const LeaseEntryPtr& held, Status status, std::string detail, bool unfit) {
+void LeaseTable::end(const LeaseEntryPtr& held, RunStatus status, std::string detail, bool unfit) {
   enter(*held, LeaseEntry::State::finished);
   held->report = Report{.task_id = held->lease.task_id,
                         .epoch = held->lease.epoch,
@@ -293,7 +293,7 @@ void LeaseTable::hand_back_ready_before(LeaseEntry::Clock::time_point time) {
 void LeaseTable::hand_back(const std::vector<LeaseEntryPtr>& leases) {
   for (const LeaseEntryPtr& held : leases) {
     if (held->state == LeaseEntry::State::waiting) drop_waiting(held);
-    end(held, Status::handed_back, "the node cannot start it in time");
+    end(held, RunStatus::handed_back, "the node cannot start it in time");
   }
 }
 

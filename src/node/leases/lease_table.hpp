@@ -69,7 +69,7 @@ class LeaseTable {
   void ready(const LeaseEntryPtr& held);
 
   /// Ends a lease that has not started to run.
-  void abandon(const LeaseEntryPtr& held, Status status, std::string detail);
+  void abandon(const LeaseEntryPtr& held, RunStatus status, std::string detail);
 
   /// Hands back a lease that can never run here.
   void refuse(const LeaseEntryPtr& held, std::string detail);
@@ -136,7 +136,7 @@ class LeaseTable {
   [[nodiscard]] std::optional<Refusal> refusal_of(const Lease& lease) const;
   void limit_output(LeaseEntry& held) const;
   void hand_back(const std::vector<LeaseEntryPtr>& leases);
-  void end(const LeaseEntryPtr& held, Status status, std::string detail, bool unfit = false);
+  void end(const LeaseEntryPtr& held, RunStatus status, std::string detail, bool unfit = false);
   void discard(const LeaseEntryPtr& held);
   void drop_waiting(const LeaseEntryPtr& held);
   void drop_finished(Epoch epoch);

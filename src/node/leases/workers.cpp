@@ -40,7 +40,7 @@ Report attempt(const Execute& execute, const Job& job) {
   try {
     return execute(job);
   } catch (const std::exception& error) {
-    return {.status = Status::node_error,
+    return {.status = RunStatus::node_error,
             .detail = std::string("this node could not run it: ") + error.what()};
   }
 }
@@ -84,7 +84,7 @@ void Workers::work(const std::stop_token& stop) {
     auto begin = LeaseEntry::Clock::now();
     Report report = run(execute_, on_log_, lease_table_, *held);
     Load::Seconds busy = LeaseEntry::Clock::now() - begin;
-    Status status = report.status;
+    RunStatus status = report.status;
     bool first = lease_table_.finish(held, std::move(report), busy * (1 + options_.rest));
     on_finished_(status, first);
     if (options_.rest > 0) {

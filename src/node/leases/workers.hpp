@@ -21,7 +21,7 @@ class Workers {
   };
 
   /// Called by a worker after each run. `first` is true if no other result is waiting to be sent.
-  using OnFinished = std::function<void(Status status, bool first)>;
+  using OnFinished = std::function<void(RunStatus status, bool first)>;
 
   /// Called by a worker when a program begins to write its log.
   using OnLog = std::function<void()>;

@@ -19,25 +19,25 @@ using SteadyClock = Deadline::Clock;
 constexpr std::size_t kOpenKeys = 2;
 
 /// Maps the error of a failed proof to the lease's status.
-Status status_of(const Error& error, const Job& job, const Deadline& deadline) {
-  if (job.stop.stop_requested()) return Status::cancelled;
+RunStatus status_of(const Error& error, const Job& job, const Deadline& deadline) {
+  if (job.stop.stop_requested()) return RunStatus::cancelled;
   switch (error.code) {
     case Code::malformed:
     case Code::invalid:
-      return Status::trap;
+      return RunStatus::trap;
     case Code::too_large:
-      return Status::out_of_gas;
+      return RunStatus::out_of_gas;
     case Code::no_space:
-      return Status::out_of_memory;
+      return RunStatus::out_of_memory;
     case Code::timed_out:
-      return Status::timeout;
+      return RunStatus::timeout;
     default:
-      return deadline.has_passed() ? Status::timeout : Status::node_error;
+      return deadline.has_passed() ? RunStatus::timeout : RunStatus::node_error;
   }
 }
 
 /// Turns `report` into the report of a run whose proof failed.
-Report failed(Report report, Status status, std::string detail) {
+Report failed(Report report, RunStatus status, std::string detail) {
   report.status = status;
   report.detail = std::move(detail);
   report.output.clear();
@@ -64,8 +64,8 @@ Result<std::unique_ptr<Proofs>> Proofs::open(wasm::Engine& engine, wasm::Compile
 Execute Proofs::after(Execute run) {
   return [this, run = std::move(run)](const Job& job) -> Report {
     if (!job.lease.proof) return run(job);
-    Report report = job.lease.proof_only() ? Report{.status = Status::ok} : run(job);
-    return report.status == Status::ok ? prove(job, std::move(report)) : report;
+    Report report = job.lease.proof_only() ? Report{.status = RunStatus::ok} : run(job);
+    return report.status == RunStatus::ok ? prove(job, std::move(report)) : report;
   };
 }
 
@@ -74,28 +74,30 @@ Report Proofs::prove(const Job& job, Report report) {
   job.on_preparing(true);  // compiling the generator and checking the key are not timed
   const auto generator = generators_.get(*order.witness_generator, job.witness_generator, job.stop);
   if (!generator) {
-    const Status status = job.stop.stop_requested() ? Status::cancelled : Status::node_error;
+    const RunStatus status =
+        job.stop.stop_requested() ? RunStatus::cancelled : RunStatus::node_error;
     return failed(std::move(report), status, "the witness generator: " + generator.error().message);
   }
   const auto key = prover(*order.proving_key, job.proving_key);
   job.on_preparing(false);
   if (!key) {
-    return failed(std::move(report), Status::node_error, "the proving key: " + key.error().message);
+    return failed(std::move(report), RunStatus::node_error,
+                  "the proving key: " + key.error().message);
   }
   // Repeat the coordinator's memory estimate instead of trusting it.
   const std::uint64_t proving_bytes =
       job.proving_key.bytes.size() + (*key)->memory_bytes(1) + (*key)->witness_bytes();
   if (proving_bytes >> 20 >= job.lease.needed_mb()) {
-    return failed(std::move(report), Status::handed_back,
+    return failed(std::move(report), RunStatus::handed_back,
                   "the proof needs more memory than the lease states");
   }
   const auto start = SteadyClock::now();
   const Deadline deadline(start + job.lease.max_execution_time - report.execution_time, job.stop);
   const auto failure_report = [&](const Error& error) {
-    const Status status = status_of(error, job, deadline);
+    const RunStatus status = status_of(error, job, deadline);
     const std::string limit = std::to_string(job.lease.max_execution_time.count()) + " s";
     return failed(std::move(report), status,
-                  status == Status::timeout ? "no proof after " + limit : error.message);
+                  status == RunStatus::timeout ? "no proof after " + limit : error.message);
   };
   const Limits& limits = job.lease.limits;
   const std::string own_signals =

@@ -9,18 +9,18 @@ namespace vcp::node {
 namespace {
 
 /// Maps the error of a failed update to the run's status.
-Status status_of(const Error& error, const std::stop_token& stop) {
-  if (stop.stop_requested()) return Status::cancelled;
+RunStatus status_of(const Error& error, const std::stop_token& stop) {
+  if (stop.stop_requested()) return RunStatus::cancelled;
   switch (error.code) {
     case Code::conflict:
     case Code::not_found:
-      return Status::handed_back;  // the round has finished without this update
+      return RunStatus::handed_back;  // the round has finished without this update
     case Code::invalid:
     case Code::malformed:
     case Code::too_large:
-      return Status::module_invalid;
+      return RunStatus::module_invalid;
     default:
-      return Status::node_error;
+      return RunStatus::node_error;
   }
 }
 
@@ -33,13 +33,13 @@ Execute with_training(Execute run, TrainingData data, SendUpdate send) {
     if (!round) return run(job);
     if (!data.directories.empty() &&
         std::ranges::find(data.owners, round->owner) == data.owners.end()) {
-      return {.status = Status::module_invalid,
+      return {.status = RunStatus::module_invalid,
               .detail = "this node does not share its data with modules of " + round->owner};
     }
     Job with_data = job;
     with_data.directories = data.directories;
     Report report = run(with_data);
-    if (report.status != Status::ok) return report;
+    if (report.status != RunStatus::ok) return report;
     const std::string update = std::exchange(report.output, {});
     const Result<> sent = send(*round, update, job.stop);
     if (sent) return report;

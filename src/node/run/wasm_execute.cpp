@@ -10,34 +10,6 @@ namespace vcp::node {
 
 namespace {
 
-Status status_of(wasm::Status status) {
-  switch (status) {
-    case wasm::Status::ok:
-      return Status::ok;
-    case wasm::Status::exit_code:
-      return Status::exit_code;
-    case wasm::Status::trap:
-      return Status::trap;
-    case wasm::Status::stack_overflow:
-      return Status::stack_overflow;
-    case wasm::Status::timeout:
-      return Status::timeout;
-    case wasm::Status::out_of_gas:
-      return Status::out_of_gas;
-    case wasm::Status::out_of_memory:
-      return Status::out_of_memory;
-    case wasm::Status::output_too_large:
-      return Status::output_too_large;
-    case wasm::Status::module_invalid:
-      return Status::module_invalid;
-    case wasm::Status::host_failure:
-      return Status::node_error;
-    case wasm::Status::cancelled:
-      return Status::cancelled;
-  }
-  return Status::node_error;
-}
-
 wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& storage) {
   const Lease& lease = job.lease;
   wasm::Invocation invocation{
@@ -85,12 +57,12 @@ Result<std::shared_ptr<const wasm::CompiledModule>> ready_module(wasm::ModuleCac
 /// Reports a failed compilation. A module that is too large for this machine is handed back,
 /// because it may run on another one.
 Report not_compiled(const Job& job, Error error) {
-  if (job.stop.stop_requested()) return {.status = Status::cancelled};
+  if (job.stop.stop_requested()) return {.status = RunStatus::cancelled};
   const bool invalid = error.code == Code::invalid || error.code == Code::malformed;
   const bool unfit = error.code == Code::too_large;
-  return {.status = invalid ? Status::module_invalid
-                    : unfit ? Status::handed_back
-                            : Status::node_error,
+  return {.status = invalid ? RunStatus::module_invalid
+                    : unfit ? RunStatus::handed_back
+                            : RunStatus::node_error,
           .unfit = unfit,
           .detail = std::move(error.message)};
 }
@@ -160,7 +132,7 @@ Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
     if (!module) return not_compiled(job, std::move(module.error()));
     wasm::Outcome outcome = engine.execute(**module, invocation_of(job, storage));
     Report report{
-        .status = status_of(outcome.status),
+        .status = outcome.status,
         .detail = std::move(outcome.detail),
         .output = std::move(outcome.output),
         .exit_code = outcome.exit_code,

@@ -215,7 +215,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
                                node->engine_, *node->modules_, agent_options.cache_directory))](
                               const node::Job& job) -> node::Report {
     if (!job.lease.training) return run(job);
-    return {.status = node::Status::module_invalid,
+    return {.status = RunStatus::module_invalid,
             .detail = "the coordinator's own node has no data to train with"};
   };
   VCP_TRY_ASSIGN(auto made, node::Agent::create(io, std::move(agent_options), node->link_,

@@ -21,7 +21,7 @@ constexpr std::uint64_t kMaxProofMb = 4'096;
 /// retrying cannot help.
 Code code_of(const node::Report& ran) {
   if (ran.unfit) return Code::too_large;
-  return ran.status == node::Status::timeout ? Code::timed_out : Code::unavailable;
+  return ran.status == RunStatus::timeout ? Code::timed_out : Code::unavailable;
 }
 
 Result<zk::MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
@@ -85,8 +85,8 @@ Result<node::Report> Recheck::execute(const model::Task& task, std::uint32_t ran
   if (!demand) return execute_(job);
   if (!demand->files || demand->files->memory_mb > kMaxProofMb) {
     // A program failure can still be confirmed here, but a prover failure cannot.
-    node::Report ran = has_module ? execute_(job) : node::Report{.status = node::Status::ok};
-    if (ran.status != node::Status::ok) return ran;
+    node::Report ran = has_module ? execute_(job) : node::Report{.status = RunStatus::ok};
+    if (ran.status != RunStatus::ok) return ran;
     return fail(Code::too_large, demand->files
                                      ? "the proof needs more than 4 GiB of memory"
                                      : "the circuit has no proving key or witness generator");

@@ -61,9 +61,8 @@ protocol::Lease to_lease(const model::Task& task, const model::Lease& given, Dur
   return lease;
 }
 
-RunStatus outcome_of(protocol::Status status) {
-  const RunStatus outcome = parse_run_status(to_string(status)).value();
-  return outcome == RunStatus::cancelled ? RunStatus::handed_back : outcome;
+RunStatus outcome_of(RunStatus status) {
+  return status == RunStatus::cancelled ? RunStatus::handed_back : status;
 }
 
 RunStatus outcome_of(const model::TaskSpec& spec, const protocol::Report& report) {

@@ -20,7 +20,7 @@ struct LeasedInput {
 
 /// Converts a status reported by a node to an outcome. A run that the node aborted counts as handed
 /// back, because only the coordinator cancels tasks.
-[[nodiscard]] RunStatus outcome_of(protocol::Status status);
+[[nodiscard]] RunStatus outcome_of(RunStatus status);
 
 /// Like the overload above, but returns `ok` if a segment's exit code requests another segment.
 [[nodiscard]] RunStatus outcome_of(const model::TaskSpec& spec, const protocol::Report& report);

@@ -228,10 +228,10 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
     co_return fail_field("/files", "must be sent with their bytes to /tasks/{id}/result/files");
   }
   if (files && !files->refusal.empty()) {
-    sent.status = protocol::Status::output_too_large;
+    sent.status = RunStatus::output_too_large;
     sent.detail = "its files cannot be kept: " + files->refusal;
   }
-  if (sent.unfit && sent.status != protocol::Status::handed_back) {
+  if (sent.unfit && sent.status != RunStatus::handed_back) {
     co_return fail_field("/unfit", "is only allowed with the status handed_back");
   }
   VCP_CO_TRY_ASSIGN(const auto proof, canonical(sent.proof, "/proof", kMaxProof));

@@ -106,7 +106,7 @@ class MemberSchemas {
   template <class T>
   void write_plain(const T& default_value, const FieldSpec& about) {
     if constexpr (Named<T>) {
-      write_names(names_of(default_value), about);
+      write_names(about.names.empty() ? names_of(default_value) : about.names, about);
     } else if constexpr (std::is_enum_v<T>) {
       write_named("Epoch", about);
     } else if constexpr (std::same_as<T, bool>) {

@@ -33,7 +33,7 @@ std::string command(std::string_view body) {
 }
 
 Numbers numbers(const Outcome& outcome) {
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   Numbers values(outcome.output.size() / 8);
   std::memcpy(values.data(), outcome.output.data(), values.size() * 8);
   return values;

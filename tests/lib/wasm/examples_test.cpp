@@ -24,7 +24,7 @@ Outcome run_example(const std::string& name, const Invocation& invocation) {
 TEST(Examples, WordCountCounts) {
   const Outcome outcome = run_example(
       "wordcount.wasm", {.argv = {"2"}, .input = "One fish, two fish.\nRed fish, one."});
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_EQ(outcome.output, "3 fish\n2 one\n");
   EXPECT_EQ(outcome.log, "7 words, 4 different\n");
 }

@@ -24,7 +24,7 @@ std::string run(const std::string& binary, std::string_view function, const Numb
   const std::string args = written(module->info().function(function)->params, arguments);
   const wasm::Outcome outcome =
       wasm::engine().execute(*module, {.function = function, .args = args});
-  return outcome.status == wasm::Status::ok ? outcome.output : outcome.detail;
+  return outcome.status == RunStatus::ok ? outcome.output : outcome.detail;
 }
 
 std::string prove(const Simulated& circuit, const wasm::FunctionType& type,

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -44,11 +46,26 @@ TEST(NodeMessages, ArriveAsTheyWereSent) {
                     .training = TrainingOrder{.job_id = "j", .round = 4, .owner = "ann"}};
   EXPECT_EQ(passed_on(lease), to_json(lease));
   const Report report{
-      .epoch = Epoch{7}, .status = Status::exit_code, .output = "x", .exit_code = -1};
+      .epoch = Epoch{7}, .status = RunStatus::exit_code, .output = "x", .exit_code = -1};
   EXPECT_EQ(passed_on(report), to_json(report));
   const Heartbeat beat{.telemetry = {.paused = "hot"},
                        .leases = {{.task_id = "t", .epoch = Epoch{7}, .progress = 0.5}}};
   EXPECT_EQ(passed_on(beat), to_json(beat));
+}
+
+TEST(NodeMessages, ReportOnlyStatusesThatANodeCanKnow) {
+  std::vector<std::string_view> refused;
+  for (const std::string_view name : names_of(RunStatus{})) {
+    const std::string text = R"({"epoch": 1, "status": )" + json::quote(name) + "}";
+    json::Document document;
+    if (const auto report = read_message<Report>(document.parse(text).value())) {
+      EXPECT_EQ(to_string(report->status), name);
+    } else {
+      refused.push_back(name);
+    }
+  }
+  EXPECT_EQ(refused, (std::vector<std::string_view>{"node_lost", "no_agreement", "refuted",
+                                                    "proof_invalid"}));
 }
 
 TEST(NodeMessages, HaveWhatIsEmptyAsOldProgramsExpectIt) {

@@ -36,7 +36,7 @@ class LeaseTableTest : public ::testing::Test {
   std::vector<Report> finished() { return lease_table_.take_finished(1000, 1 << 20); }
 
   static Report ok(const LeaseEntryPtr& held) {
-    return {.task_id = held->lease.task_id, .epoch = held->lease.epoch, .status = Status::ok};
+    return {.task_id = held->lease.task_id, .epoch = held->lease.epoch, .status = RunStatus::ok};
   }
 
   LeaseTable lease_table_{{.slots = 8, .threads = 2, .memory_mb = 100}};
@@ -57,7 +57,7 @@ TEST_F(LeaseTableTest, ALeaseCountsAsWaitingUntilItBeginsOrEndsInAnyWay) {
   EXPECT_EQ(lease_table_.accept(sized_lease(7, 1'000)), nullptr);  // too large
   EXPECT_EQ(lease_table_.load().waiting, 6U);
 
-  lease_table_.abandon(abandoned, Status::node_error, "no content");
+  lease_table_.abandon(abandoned, RunStatus::node_error, "no content");
   lease_table_.cancel(Epoch{2});
   lease_table_.ready(cancelled);
   lease_table_.cancel(Epoch{4});
@@ -104,7 +104,7 @@ TEST_F(LeaseTableTest, ALeaseThatWantsAProofWithoutItsFilesIsHandedBack) {
   Lease wanting = sized_lease(1);
   wanting.proof.emplace();
   EXPECT_EQ(lease_table_.accept(std::move(wanting)), nullptr);
-  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, Status::handed_back)));
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, RunStatus::handed_back)));
 }
 
 TEST_F(LeaseTableTest, OnlyTheFirstUnreportedResultAsksForTheReporter) {
@@ -120,7 +120,7 @@ TEST_F(LeaseTableTest, WhatCanNeverFitIsHandedBackAtOnce) {
   EXPECT_EQ(lease_table_.accept(sized_lease(1, 101)), nullptr);
   auto reports = finished();
   ASSERT_EQ(reports.size(), 1U);
-  EXPECT_EQ(reports[0].status, Status::handed_back);
+  EXPECT_EQ(reports[0].status, RunStatus::handed_back);
 }
 
 TEST_F(LeaseTableTest, WhatMayRunForLongerThanAnyTaskIsHandedBack) {
@@ -135,7 +135,7 @@ TEST_F(LeaseTableTest, WhatMayRunForLongerThanAnyTaskIsHandedBack) {
 TEST_F(LeaseTableTest, MoreLeasesThanSlotsAreHandedBack) {
   for (std::uint64_t epoch = 1; epoch <= 8; ++epoch) accept_ready(epoch);
   EXPECT_EQ(lease_table_.accept(sized_lease(9)), nullptr);
-  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, Status::handed_back)));
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, RunStatus::handed_back)));
 }
 
 TEST_F(LeaseTableTest, ALeaseInExchangeForAResultThatWasSentIsTaken) {
@@ -166,8 +166,8 @@ TEST_F(LeaseTableTest, OutputIsBoundedByTheMemoryOfTheNode) {
   lease_table_.ready(held);
   // That it wrote too much for this node says nothing of the task.
   const LeaseEntryPtr taken = lease_table_.take();
-  lease_table_.finish(taken, {.status = Status::output_too_large}, kQuick);
-  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, Status::handed_back)));
+  lease_table_.finish(taken, {.status = RunStatus::output_too_large}, kQuick);
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, RunStatus::handed_back)));
 }
 
 TEST_F(LeaseTableTest, FilesAreBoundedByTheDiskOfTheNode) {
@@ -177,9 +177,9 @@ TEST_F(LeaseTableTest, FilesAreBoundedByTheDiskOfTheNode) {
   const LeaseEntryPtr held = lease_table.accept(greedy);
   EXPECT_EQ(held->lease.limits.files_bytes, 500U);
   lease_table.ready(held);
-  lease_table.finish(lease_table.take(), {.status = Status::output_too_large}, kQuick);
+  lease_table.finish(lease_table.take(), {.status = RunStatus::output_too_large}, kQuick);
   const auto reports = lease_table.take_finished(1, 1);
-  ASSERT_THAT(reports, ElementsAre(Field(&Report::status, Status::handed_back)));
+  ASSERT_THAT(reports, ElementsAre(Field(&Report::status, RunStatus::handed_back)));
   EXPECT_TRUE(reports[0].unfit);
 }
 
@@ -296,10 +296,10 @@ TEST_F(LeaseTableTest, WhatIsStoppedByTheNodeIsHandedBack) {
   LeaseEntryPtr held = lease_table_.take();
   lease_table_.hand_back_running();
   EXPECT_TRUE(held->stop.stop_requested());
-  lease_table_.finish(held, {.epoch = Epoch{1}, .status = Status::cancelled}, kQuick);
+  lease_table_.finish(held, {.epoch = Epoch{1}, .status = RunStatus::cancelled}, kQuick);
   auto reports = finished();
   ASSERT_EQ(reports.size(), 1U);
-  EXPECT_EQ(reports[0].status, Status::handed_back);
+  EXPECT_EQ(reports[0].status, RunStatus::handed_back);
   EXPECT_EQ(reports[0].task_id, "t1");
 }
 
@@ -308,13 +308,13 @@ TEST_F(LeaseTableTest, WhatEndsAtTheLastMomentCounts) {
   LeaseEntryPtr held = lease_table_.take();
   lease_table_.hand_back_running();
   lease_table_.finish(held, ok(held), kQuick);
-  EXPECT_EQ(finished().at(0).status, Status::ok);
+  EXPECT_EQ(finished().at(0).status, RunStatus::ok);
 }
 
 TEST_F(LeaseTableTest, OnceClosedItHandsBackEverythingNew) {
   lease_table_.close();
   EXPECT_EQ(lease_table_.accept(sized_lease(1)), nullptr);
-  EXPECT_EQ(finished().at(0).status, Status::handed_back);
+  EXPECT_EQ(finished().at(0).status, RunStatus::handed_back);
 }
 
 TEST_F(LeaseTableTest, ReportsAreTakenUpToASize) {

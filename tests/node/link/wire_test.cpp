@@ -104,7 +104,7 @@ TEST(Wire, WritesAResult) {
   Report report{.task_id = "t",
                 .epoch = Epoch{7},
                 .rank = 1,
-                .status = Status::exit_code,
+                .status = RunStatus::exit_code,
                 .detail = "exited with 3",
                 .output = "hi",
                 .log = "log",
@@ -191,18 +191,18 @@ TEST(Wire, WritesARegistration) {
 }
 
 TEST(Wire, EveryStatusHasItsNameOnTheWire) {
-  EXPECT_EQ(to_string(Status::ok), "ok");
-  EXPECT_EQ(to_string(Status::exit_code), "exit_code");
-  EXPECT_EQ(to_string(Status::trap), "trap");
-  EXPECT_EQ(to_string(Status::stack_overflow), "stack_overflow");
-  EXPECT_EQ(to_string(Status::timeout), "timeout");
-  EXPECT_EQ(to_string(Status::out_of_gas), "out_of_gas");
-  EXPECT_EQ(to_string(Status::out_of_memory), "out_of_memory");
-  EXPECT_EQ(to_string(Status::output_too_large), "output_too_large");
-  EXPECT_EQ(to_string(Status::module_invalid), "module_invalid");
-  EXPECT_EQ(to_string(Status::cancelled), "cancelled");
-  EXPECT_EQ(to_string(Status::handed_back), "handed_back");
-  EXPECT_EQ(to_string(Status::node_error), "node_error");
+  EXPECT_EQ(to_string(RunStatus::ok), "ok");
+  EXPECT_EQ(to_string(RunStatus::exit_code), "exit_code");
+  EXPECT_EQ(to_string(RunStatus::trap), "trap");
+  EXPECT_EQ(to_string(RunStatus::stack_overflow), "stack_overflow");
+  EXPECT_EQ(to_string(RunStatus::timeout), "timeout");
+  EXPECT_EQ(to_string(RunStatus::out_of_gas), "out_of_gas");
+  EXPECT_EQ(to_string(RunStatus::out_of_memory), "out_of_memory");
+  EXPECT_EQ(to_string(RunStatus::output_too_large), "output_too_large");
+  EXPECT_EQ(to_string(RunStatus::module_invalid), "module_invalid");
+  EXPECT_EQ(to_string(RunStatus::cancelled), "cancelled");
+  EXPECT_EQ(to_string(RunStatus::handed_back), "handed_back");
+  EXPECT_EQ(to_string(RunStatus::node_error), "node_error");
 }
 
 TEST(Wire, ARefusedResultIsSettledAndATroubledServerIsNot) {

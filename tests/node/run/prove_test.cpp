@@ -78,35 +78,35 @@ class ProofsTest : public ::testing::Test {
 
 TEST_F(ProofsTest, ProveWhatTheCircuitTakes) {
   const Report report = prove();
-  ASSERT_EQ(report.status, Status::ok) << report.detail;
+  ASSERT_EQ(report.status, RunStatus::ok) << report.detail;
   EXPECT_EQ(report.output, "[\"" + kPublicSignal + "\"]");
   EXPECT_THAT(report.proof, HasSubstr("pi_a"));
 }
 
 TEST_F(ProofsTest, OfAWitnessThatDoesNotSatisfyTheCircuitAreATrap) {
   input_ = R"({"a": 1})";
-  EXPECT_EQ(prove().status, Status::trap);
+  EXPECT_EQ(prove().status, RunStatus::trap);
 }
 
 TEST_F(ProofsTest, HaveTheTimeThatTheRunHasLeft) {
   lease_.task_type = "wasm_execution";
   const auto run_for = [](seconds time) {
-    return [time](const Job&) { return Report{.status = Status::ok, .execution_time = time}; };
+    return [time](const Job&) { return Report{.status = RunStatus::ok, .execution_time = time}; };
   };
-  EXPECT_EQ(prove(run_for(seconds(1))).status, Status::ok);
+  EXPECT_EQ(prove(run_for(seconds(1))).status, RunStatus::ok);
   const Report late = prove(run_for(seconds(60)));
-  EXPECT_EQ(late.status, Status::timeout);
+  EXPECT_EQ(late.status, RunStatus::timeout);
   EXPECT_EQ(late.detail, "no proof after 60 s");
 }
 
 TEST_F(ProofsTest, EndWithTheirLease) {
   stop_.request_stop();
-  EXPECT_EQ(prove().status, Status::cancelled);
+  EXPECT_EQ(prove().status, RunStatus::cancelled);
 }
 
 TEST_F(ProofsTest, OfInputsThatAreTooMuchForTheMemoryAreNotTried) {
   input_ = R"({"a": [)" + std::string(1 << 20, ',') + "]}";
-  EXPECT_EQ(prove().status, Status::out_of_memory);
+  EXPECT_EQ(prove().status, RunStatus::out_of_memory);
 }
 
 TEST_F(ProofsTest, KeepCompiledGeneratorsWithinTheirSize) {
@@ -114,10 +114,10 @@ TEST_F(ProofsTest, KeepCompiledGeneratorsWithinTheirSize) {
     return std::distance(fs::directory_iterator(compiled_), {}) - 1;
   };
   disk_bytes_ = 1'000;
-  EXPECT_EQ(prove().status, Status::ok);
+  EXPECT_EQ(prove().status, RunStatus::ok);
   EXPECT_EQ(files(), 0);
   disk_bytes_ = 1'000'000;
-  EXPECT_EQ(prove().status, Status::ok);
+  EXPECT_EQ(prove().status, RunStatus::ok);
   EXPECT_EQ(files(), 1);
 }
 

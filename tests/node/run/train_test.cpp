@@ -21,7 +21,7 @@ class TrainTest : public ::testing::Test {
   std::string sent_;
   Execute execute_ = with_training(
       [](const Job& job) -> Report {
-        return {.status = Status::ok,
+        return {.status = RunStatus::ok,
                 .output = job.directories.empty() ? "" : job.directories.front().name};
       },
       {.directories = {{.name = "/data", .path = "/srv"}}, .owners = {"ann"}},
@@ -33,14 +33,14 @@ class TrainTest : public ::testing::Test {
 
 TEST_F(TrainTest, TheUpdateGoesToItsRoundAndNotIntoTheResult) {
   const Report report = train("ann");
-  EXPECT_EQ(report.status, Status::ok);
+  EXPECT_EQ(report.status, RunStatus::ok);
   EXPECT_EQ(report.output, "");
   EXPECT_EQ(sent_, "/data");
 }
 
 TEST_F(TrainTest, AModuleOfAnotherOwnerIsNotEvenRun) {
   const Report report = train("bob");
-  EXPECT_EQ(report.status, Status::module_invalid);
+  EXPECT_EQ(report.status, RunStatus::module_invalid);
   EXPECT_THAT(report.detail, HasSubstr("bob"));
   EXPECT_EQ(sent_, "");
 }
@@ -48,19 +48,19 @@ TEST_F(TrainTest, AModuleOfAnotherOwnerIsNotEvenRun) {
 TEST_F(TrainTest, AnUpdateThatIsWrongIsTheModulesFault) {
   answer_ = fail(Code::invalid, "tensor w has a NaN");
   const Report report = train("ann");
-  EXPECT_EQ(report.status, Status::module_invalid);
+  EXPECT_EQ(report.status, RunStatus::module_invalid);
   EXPECT_THAT(report.detail, HasSubstr("NaN"));
 }
 
 TEST_F(TrainTest, AnUpdateThatComesTooLateIsHandedBack) {
   answer_ = fail(Code::conflict, "round 3 is closed");
-  EXPECT_EQ(train("ann").status, Status::handed_back);
+  EXPECT_EQ(train("ann").status, RunStatus::handed_back);
 }
 
 TEST_F(TrainTest, AnUpdateThatWasBrokenOffIsCancelled) {
   stop_.request_stop();
   answer_ = fail(Code::unavailable, "it is no longer needed");
-  EXPECT_EQ(train("ann").status, Status::cancelled);
+  EXPECT_EQ(train("ann").status, RunStatus::cancelled);
 }
 
 TEST_F(TrainTest, OtherTasksSeeNoData) {

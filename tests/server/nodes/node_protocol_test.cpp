@@ -115,12 +115,12 @@ TEST_F(BusyHandoverTest, ContentIsLeftToFetchWhileThePoolIsFull) {
 }
 
 TEST(ReportedOutcome, IsTheOneOfThatName) {
-  EXPECT_EQ(outcome_of(protocol::Status::ok), RunStatus::ok);
-  EXPECT_EQ(outcome_of(protocol::Status::node_error), RunStatus::node_error);
+  EXPECT_EQ(outcome_of(RunStatus::ok), RunStatus::ok);
+  EXPECT_EQ(outcome_of(RunStatus::node_error), RunStatus::node_error);
 }
 
 TEST(ReportedOutcome, OfARunThatWasBrokenOffIsThatItWasHandedBack) {
-  EXPECT_EQ(outcome_of(protocol::Status::cancelled), RunStatus::handed_back);
+  EXPECT_EQ(outcome_of(RunStatus::cancelled), RunStatus::handed_back);
 }
 
 }  // namespace

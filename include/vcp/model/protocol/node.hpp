@@ -18,6 +18,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/run_status.hpp"
 
 /// The messages between a node and its coordinator. Each message lists its fields in a `describe`
 /// function, which defines its JSON in the REST API. The node inside vcpd passes the structures
@@ -220,26 +221,10 @@ void describe(Visitor& visit, Is<Leases> auto& r) {
   visit(r.leases, {.name = "leases", .required = true, .schema = "Lease"});
 }
 
-/// How a lease ended. The last three values concern the node, and all others concern the task.
-enum class Status : std::uint8_t {
-  ok,
-  exit_code,         ///< A WASI program exited with a nonzero code. Its output is kept.
-  trap,              ///< The program caused a WebAssembly trap.
-  stack_overflow,    ///< Separate from `trap` because it depends on the generated code.
-  timeout,           ///< The run exceeded max_execution_time.
-  out_of_gas,        ///< The run exceeded limits.gas.
-  out_of_memory,     ///< The run exceeded limits.memory_mb.
-  output_too_large,  ///< The run exceeded limits.output_bytes.
-  module_invalid,    ///< The module cannot be run; `detail` explains why.
-  cancelled,         ///< The coordinator told the node to stop.
-  handed_back,       ///< The node chose not to finish. The task is requeued without using a retry.
-  node_error,        ///< The node could not run the task.
-};
-
-[[nodiscard]] std::span<const std::string_view> names_of(Status);
-
-/// Returns the name used on the wire, such as "out_of_gas".
-[[nodiscard]] std::string_view to_string(Status status);
+/// The statuses that a node may report. The others are conclusions that only the coordinator draws.
+inline constexpr auto kReportedStatuses = std::to_array<std::string_view>(
+    {"ok", "exit_code", "trap", "stack_overflow", "timeout", "out_of_gas", "out_of_memory",
+     "output_too_large", "module_invalid", "cancelled", "handed_back", "node_error"});
 
 /// A file that a program wrote under /out.
 struct WrittenFile {
@@ -278,7 +263,7 @@ struct Report {
   std::string task_id = {};
   Epoch epoch{};
   std::uint32_t rank = 0;
-  Status status = Status::node_error;
+  RunStatus status = RunStatus::node_error;
   bool unfit = false;       ///< The node handed the task back and can never run it.
   std::string detail = {};  ///< A human-readable explanation. Empty if the status is `ok`.
   std::string output = {};
@@ -302,6 +287,7 @@ void describe(Visitor& visit, Is<Report> auto& r) {
   visit(r.status, {.name = "status",
                    .help = "`node_error`: the node itself could not run the task. `handed_back`: "
                            "it gives the lease back unfinished. Both, and `timeout`, are retried.",
+                   .names = kReportedStatuses,
                    .required = true});
   visit(r.unfit, {.name = "unfit",
                   .help = "With `handed_back`: this node can never run the task, and does not get "

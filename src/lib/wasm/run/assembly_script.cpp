@@ -77,11 +77,11 @@ wasm_trap_t* abort(void*, wasmtime_caller_t* caller, wasmtime_val_raw_t* values,
   try {
     const std::string message = read_string(*call, value(0));
     const std::string file = read_string(*call, value(1));
-    call->stop(Status::trap,
+    call->stop(RunStatus::trap,
                fmt::format("abort: {} in {}:{}:{}", message.empty() ? "no message" : message,
                            file.empty() ? "?" : file, value(2), value(3)));
   } catch (const std::exception& error) {
-    call->stop(Status::host_failure, error.what());
+    call->stop(RunStatus::node_error, error.what());
   }
   constexpr std::string_view kStopped = "stopped";
   return wasmtime_trap_new(kStopped.data(), kStopped.size());

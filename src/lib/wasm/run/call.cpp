@@ -45,7 +45,7 @@ void Call::arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t 
   wasmtime_store_epoch_deadline_callback(&store, on_epoch, this, nullptr);
 }
 
-void Call::stop(Status status, std::string detail) {
+void Call::stop(RunStatus status, std::string detail) {
   if (stopped()) return;
   stop_status_ = status;
   stop_detail_ = std::move(detail);
@@ -53,13 +53,14 @@ void Call::stop(Status status, std::string detail) {
 
 void Call::check_time() {
   if (memory.host_failed) {
-    stop(Status::host_failure, {});  // Run::finish adds the detail.
+    stop(RunStatus::node_error, {});  // Run::finish adds the detail.
   } else if (memory.over_exceptions) {
-    stop(Status::out_of_memory, {});
+    stop(RunStatus::out_of_memory, {});
   } else if (invocation.stop.stop_requested()) {
-    stop(Status::cancelled, "cancelled while running");
+    stop(RunStatus::cancelled, "cancelled while running");
   } else if (Clock::now() >= deadline_) {
-    stop(Status::timeout, fmt::format("not finished after {} ms", invocation.limits.time.count()));
+    stop(RunStatus::timeout,
+         fmt::format("not finished after {} ms", invocation.limits.time.count()));
   }
 }
 
@@ -67,7 +68,7 @@ bool Call::charge(std::uint64_t gas) {
   const std::uint64_t left = fuel_left();
   const bool enough = left > gas;
   const ErrorPtr error(wasmtime_context_set_fuel(context_, enough ? left - gas : 0));
-  if (!enough) stop(Status::out_of_gas, {});
+  if (!enough) stop(RunStatus::out_of_gas, {});
   return enough;
 }
 

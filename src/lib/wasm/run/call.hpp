@@ -28,7 +28,7 @@ class Call {
   void arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t tables);
 
   /// Ends the call at the engine's next check. Only the first reason is kept.
-  void stop(Status status, std::string detail);
+  void stop(RunStatus status, std::string detail);
   [[nodiscard]] bool stopped() const { return stop_status_.has_value(); }
 
   /// Stops the call if it has timed out, was cancelled, holds too many exceptions or ran out of
@@ -54,14 +54,14 @@ class Call {
   std::string output;
   LogBuffer log;
 
-  [[nodiscard]] const std::optional<Status>& stop_status() const { return stop_status_; }
+  [[nodiscard]] const std::optional<RunStatus>& stop_status() const { return stop_status_; }
   [[nodiscard]] std::string& stop_detail() { return stop_detail_; }
 
  private:
   wasmtime_context_t* context_ = nullptr;
   std::uint64_t gas_limit_;
   Clock::time_point deadline_;
-  std::optional<Status> stop_status_;
+  std::optional<RunStatus> stop_status_;
   std::string stop_detail_;
 };
 

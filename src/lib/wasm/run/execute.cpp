@@ -74,7 +74,7 @@ class Execution {
   void call_reactor() {
     const std::string_view input = call_.invocation.input;
     if (input.size() > UINT32_MAX) {
-      return call_.stop(Status::out_of_memory, "the input is larger than 4 GiB");
+      return call_.stop(RunStatus::out_of_memory, "the input is larger than 4 GiB");
     }
     const auto size = static_cast<std::uint32_t>(input.size());
     const auto pointer = allocate(size);
@@ -114,13 +114,13 @@ class Execution {
     const std::size_t limit = call_.invocation.limits.output_bytes;
     if (bytes.size() > limit) {
       return call_.stop(
-          Status::output_too_large,
+          RunStatus::output_too_large,
           fmt::format("the output is {} bytes long; at most {} are allowed", bytes.size(), limit));
     }
     call_.output = bytes;
   }
 
-  void trap(std::string detail) { call_.stop(Status::trap, std::move(detail)); }
+  void trap(std::string detail) { call_.stop(RunStatus::trap, std::move(detail)); }
 
   const ModuleInfo& info_;
   wasmtime_instance_pre_t& instance_pre_;
@@ -132,10 +132,10 @@ class Execution {
 std::optional<Outcome> check_preconditions(const ModuleInfo& info, const Invocation& invocation) {
   Outcome outcome;
   if (const auto checked = check_call(info, invocation.function, invocation.args); !checked) {
-    outcome.status = Status::module_invalid;
+    outcome.status = RunStatus::module_invalid;
     outcome.detail = checked.error().message;
   } else if (info.memory_min_bytes > invocation.limits.memory_bytes) {
-    outcome.status = Status::out_of_memory;
+    outcome.status = RunStatus::out_of_memory;
     outcome.detail = fmt::format("the module's initial memory is {} bytes; the limit is {}",
                                  info.memory_min_bytes, invocation.limits.memory_bytes);
   } else {
@@ -145,21 +145,6 @@ std::optional<Outcome> check_preconditions(const ModuleInfo& info, const Invocat
 }
 
 }  // namespace
-
-std::string_view to_string(Status status) {
-  constexpr std::array<std::string_view, 11> kNames{"ok",
-                                                    "exit_code",
-                                                    "trap",
-                                                    "stack_overflow",
-                                                    "timeout",
-                                                    "out_of_gas",
-                                                    "out_of_memory",
-                                                    "output_too_large",
-                                                    "module_invalid",
-                                                    "host_failure",
-                                                    "cancelled"};
-  return kNames[std::to_underlying(status)];
-}
 
 Outcome Engine::execute(const CompiledModule& module, const Invocation& invocation) const {
   const CompiledModule::State& compiled = *module.state_;

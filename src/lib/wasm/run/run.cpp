@@ -42,7 +42,7 @@ bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
   const bool found =
       wasmtime_instance_export_get(context_, &instance_, name.data(), name.size(), &item);
   if (!found || item.kind != WASMTIME_EXTERN_FUNC) {
-    call_.stop(Status::host_failure, fmt::format("the engine cannot find the function {}", name));
+    call_.stop(RunStatus::node_error, fmt::format("the engine cannot find the function {}", name));
     return false;
   }
   wasm_trap_t* trap = nullptr;
@@ -57,7 +57,7 @@ bool Run::succeeded(const wasmtime_error_t* error, const TrapPtr& failure) {
   if (error == nullptr && failure == nullptr) return !call_.stopped();
   if (call_.stopped()) return false;
   if (error != nullptr) {
-    call_.stop(Status::host_failure, message(*error));
+    call_.stop(RunStatus::node_error, message(*error));
   } else {
     classify(*failure);
   }
@@ -69,43 +69,43 @@ void Run::classify(const wasm_trap_t& failure) {
   const bool known = wasmtime_trap_code(&failure, &code);  // false for an uncaught exception
   gas_exact_ = !known || gas_is_exact(code);
   if (known && code == WASMTIME_TRAP_CODE_OUT_OF_FUEL) {
-    call_.stop(Status::out_of_gas, {});
+    call_.stop(RunStatus::out_of_gas, {});
   } else if (known && code == WASMTIME_TRAP_CODE_STACK_OVERFLOW) {
-    call_.stop(Status::stack_overflow, describe(failure));
+    call_.stop(RunStatus::stack_overflow, describe(failure));
   } else if (call_.memory.over_limit && (!known || is_failed_allocation(code))) {
-    call_.stop(Status::out_of_memory,
+    call_.stop(RunStatus::out_of_memory,
                fmt::format("{}, after the program hit its memory limit of {} bytes",
                            describe(failure), call_.memory.limit_bytes));
   } else {
-    call_.stop(Status::trap, describe(failure));
+    call_.stop(RunStatus::trap, describe(failure));
   }
 }
 
 Outcome Run::finish() {
   Outcome outcome;
-  outcome.status = call_.stop_status().value_or(Status::ok);
+  outcome.status = call_.stop_status().value_or(RunStatus::ok);
   outcome.detail = std::move(call_.stop_detail());
   if (call_.memory.over_exceptions) {  // overrides whatever happened before it was detected
-    outcome.status = Status::out_of_memory;
+    outcome.status = RunStatus::out_of_memory;
     outcome.detail =
         fmt::format("the program's live exceptions use more than {} bytes", kMaxExceptionBytes);
     gas_exact_ = false;
   }
   settle_gas(outcome);
   if (call_.memory.host_failed) {
-    outcome.status = Status::host_failure;
+    outcome.status = RunStatus::node_error;
     outcome.detail = "this machine is out of memory, although the task is within its limit" +
                      describe_limits({Resource::address_space, Resource::data});
-  } else if (outcome.status == Status::host_failure) {
+  } else if (outcome.status == RunStatus::node_error) {
     outcome.detail = with_limit_hint(std::move(outcome.detail));
   }
   outcome.exit_code = call_.wasi.exit_code;
   outcome.clock_ns = call_.wasi.clock.elapsed_ns();
-  if (outcome.status == Status::exit_code) {
+  if (outcome.status == RunStatus::exit_code) {
     outcome.detail = fmt::format("the program exited with code {}", outcome.exit_code);
   }
   take_files(outcome);
-  if (outcome.status == Status::ok || outcome.status == Status::exit_code) {
+  if (outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code) {
     outcome.output = std::move(call_.output);
   }
   KeptLog log = std::move(call_.log).take();
@@ -118,13 +118,13 @@ Outcome Run::finish() {
 
 /// Collects the files in the output directory, if there is one and the program exited normally.
 void Run::take_files(Outcome& outcome) {
-  const bool ended = outcome.status == Status::ok || outcome.status == Status::exit_code;
+  const bool ended = outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code;
   if (!ended || !call_.invocation.output_directory || !call_.wasi.files) return;
   auto written = call_.wasi.files->written();
   if (written) {
     outcome.files = std::make_shared<const OutputFiles>(std::move(*written));
   } else {
-    outcome.status = Status::output_too_large;
+    outcome.status = RunStatus::output_too_large;
     outcome.detail = std::move(written.error().message);
   }
 }
@@ -137,10 +137,10 @@ void Run::settle_gas(Outcome& outcome) {
   const std::uint64_t left = call_.fuel_left();
   outcome.gas_used = !gas_exact_ || left == 0 ? limit : limit + 1 - left;
   const bool ended_by_program =
-      outcome.status == Status::ok || outcome.status == Status::exit_code ||
-      outcome.status == Status::trap || outcome.status == Status::out_of_memory;
-  if (outcome.status == Status::out_of_gas || (left == 0 && gas_exact_ && ended_by_program)) {
-    outcome.status = Status::out_of_gas;
+      outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code ||
+      outcome.status == RunStatus::trap || outcome.status == RunStatus::out_of_memory;
+  if (outcome.status == RunStatus::out_of_gas || (left == 0 && gas_exact_ && ended_by_program)) {
+    outcome.status = RunStatus::out_of_gas;
     outcome.detail = fmt::format("the gas limit of {} is used up", limit);
     outcome.gas_used = limit;
   }

@@ -76,7 +76,7 @@ Result<std::vector<Descriptor>> hold_descriptors(int count) {
 }
 
 std::unexpected<Error> wrong_outcome(const Outcome& outcome) {
-  if (outcome.status == Status::host_failure) return fail(Code::unavailable, outcome.detail);
+  if (outcome.status == RunStatus::node_error) return fail(Code::unavailable, outcome.detail);
   return fail(Code::unavailable,
               fmt::format("a test program ended with {}: {}{}", to_string(outcome.status),
                           outcome.detail, outcome.output));
@@ -92,13 +92,13 @@ Result<> compile_and_run(const Engine& engine, const Compiler& compiler, const S
   const Outcome inside = engine.execute(*module, {.function = "f", .args = "[65536]"});
   if (inside.output != "[42]") return wrong_outcome(inside);
   const Outcome outside = engine.execute(*module, {.function = "f", .args = "[131072]"});
-  if (outside.status != Status::trap) return wrong_outcome(outside);
+  if (outside.status != RunStatus::trap) return wrong_outcome(outside);
 
   // Failures are only logged: only training needs the directories, and each run reopens them.
   for (const Directory& directory : use.directories) {
     const Outcome given =
         engine.execute(*module, {.function = "f", .args = "[0]", .directories = {directory}});
-    if (given.status == Status::ok) continue;
+    if (given.status == RunStatus::ok) continue;
     spdlog::error("training will fail while {} is unusable: {}", directory.path.string(),
                   given.detail);
   }

@@ -50,13 +50,13 @@ wasm_trap_t* run_host_function(void* environment, wasmtime_caller_t* caller,
   const auto& [function, ready] = *static_cast<const Binding*>(environment);
   auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
   try {
-    if (!*ready) call->stop(Status::trap, "the module called its host during instantiation");
+    if (!*ready) call->stop(RunStatus::trap, "the module called its host during instantiation");
     std::array<std::int32_t, kMaxParameters> arguments{};
     const std::size_t count = function.import.type.params.size();
     for (std::size_t i = 0; i < count; ++i) arguments[i] = values[i].i32;
     if (*ready) function.run(std::span(arguments).first(count));
   } catch (const std::exception& error) {
-    call->stop(Status::host_failure, error.what());
+    call->stop(RunStatus::node_error, error.what());
   }
   constexpr std::string_view kStopped = "stopped";
   return call->stopped() ? wasmtime_trap_new(kStopped.data(), kStopped.size()) : nullptr;
@@ -77,7 +77,7 @@ struct Session::State {
       bindings.push_back({.function = std::move(function), .ready = &ready});
     }
     if (info.memory_min_bytes > limits.memory_bytes) {
-      run.state().stop(Status::out_of_memory,
+      run.state().stop(RunStatus::out_of_memory,
                        fmt::format("the module's initial memory is {} bytes; the limit is {}",
                                    info.memory_min_bytes, limits.memory_bytes));
     } else {
@@ -93,14 +93,14 @@ struct Session::State {
       const ErrorPtr error(wasmtime_linker_define_func_unchecked(
           linker.get(), import.module.data(), import.module.size(), import.name.data(),
           import.name.size(), type.get(), run_host_function, &binding, nullptr));
-      if (error != nullptr) run.state().stop(Status::host_failure, message(*error));
+      if (error != nullptr) run.state().stop(RunStatus::node_error, message(*error));
     }
   }
 
   void instantiate(const wasmtime_module_t& module) {
     wasmtime_instance_pre_t* made = nullptr;
     const ErrorPtr error(wasmtime_linker_instantiate_pre(linker.get(), &module, &made));
-    if (error != nullptr) return run.state().stop(Status::module_invalid, message(*error));
+    if (error != nullptr) return run.state().stop(RunStatus::module_invalid, message(*error));
     const InstancePrePtr instance_pre(made);
     const MemoryUse::Scope scope(run.state().memory);
     run.state().check_time();
@@ -114,7 +114,7 @@ struct Session::State {
     if (call.stopped()) return nullptr;
     std::uint8_t* memory = call.memory_at(pointer, size);
     if (memory == nullptr)
-      call.stop(Status::trap, "the module gave a pointer that is out of bounds");
+      call.stop(RunStatus::trap, "the module gave a pointer that is out of bounds");
     return memory != nullptr && call.charge(size) ? memory : nullptr;
   }
 
@@ -140,7 +140,7 @@ std::optional<std::int32_t> Session::call(std::string_view function,
   if (run.state().stopped()) return std::nullopt;
   const FunctionType* type = state_->info.function(function);
   if (type == nullptr || !is_plain(*type) || type->params.size() != arguments.size()) {
-    run.state().stop(Status::module_invalid,
+    run.state().stop(RunStatus::module_invalid,
                      fmt::format("the module exports no function {} with {} i32 parameters",
                                  function, arguments.size()));
     return std::nullopt;
@@ -167,7 +167,7 @@ bool Session::read(std::uint32_t pointer, std::span<char> bytes) {
 }
 
 void Session::stop(std::string reason) {
-  state_->run.state().stop(Status::trap, std::move(reason));
+  state_->run.state().stop(RunStatus::trap, std::move(reason));
 }
 
 Outcome Session::finish() { return state_->run.finish(); }

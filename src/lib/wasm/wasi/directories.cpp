@@ -44,7 +44,7 @@ void open_directories(Call& call) {
   for (const Directory& directory : call.invocation.directories) {
     const int host = ::open(directory.path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (host < 0) {
-      return call.stop(Status::host_failure,
+      return call.stop(RunStatus::node_error,
                        fmt::format("this machine cannot open the directory for {}: {}",
                                    directory.name, std::generic_category().message(errno)));
     }

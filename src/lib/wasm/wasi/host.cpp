@@ -59,7 +59,7 @@ Errno host_error(Call& call, int error) {
     case EMFILE:
     case ENFILE:
     case ENOMEM:
-      call.stop(Status::host_failure,
+      call.stop(RunStatus::node_error,
                 "this machine cannot read a file: " + std::generic_category().message(error));
       [[fallthrough]];
     default:

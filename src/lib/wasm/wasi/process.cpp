@@ -73,7 +73,7 @@ Errno proc_raise(Call&, uint32_t) { return Errno::no_such_call; }
 
 void proc_exit(Call& call, uint32_t code) {
   call.wasi.exit_code = static_cast<std::int32_t>(code);
-  call.stop(code == 0 ? Status::ok : Status::exit_code, {});
+  call.stop(code == 0 ? RunStatus::ok : RunStatus::exit_code, {});
 }
 
 }  // namespace vcp::wasm::wasi

@@ -20,7 +20,7 @@ void append(Call& call, int stream, std::string_view bytes) {
   const CallLimits& limits = call.invocation.limits;
   if (stream == 1) {
     if (bytes.size() > limits.output_bytes - call.output.size()) {
-      return call.stop(Status::output_too_large,
+      return call.stop(RunStatus::output_too_large,
                        "standard output exceeds " + std::to_string(limits.output_bytes) + " bytes");
     }
     call.output += bytes;

@@ -20,7 +20,7 @@ constexpr auto kChange = FileTree::LastLink::change;
 /// Returns true if the tree has room for another entry. Otherwise stops the call.
 bool may_add(Call& call) {
   if (call.wasi.files->is_full()) {
-    call.stop(Status::output_too_large, "the program created too many files and directories");
+    call.stop(RunStatus::output_too_large, "the program created too many files and directories");
   }
   return !call.stopped();
 }
@@ -82,8 +82,8 @@ FileTree& mutable_tree(Call& call) {
 }
 
 void stop_on_file_error(Call& call, const Error& error) {
-  if (error.code == Code::too_large) return call.stop(Status::output_too_large, error.message);
-  call.stop(Status::host_failure,
+  if (error.code == Code::too_large) return call.stop(RunStatus::output_too_large, error.message);
+  call.stop(RunStatus::node_error,
             "this machine cannot store the program's files: " + error.message);
 }
 

@@ -46,7 +46,7 @@ wasm_trap_t* enter(wasmtime_caller_t* caller, const Body& body) noexcept {
   try {
     body(*call);
   } catch (const std::exception& error) {
-    call->stop(Status::host_failure, error.what());
+    call->stop(RunStatus::node_error, error.what());
   }
   constexpr std::string_view kStopped = "stopped";
   return call->stopped() ? wasmtime_trap_new(kStopped.data(), kStopped.size()) : nullptr;

@@ -59,7 +59,7 @@ Result<SentReport> parse_report(json::Value body, const ReportContext& known) {
     protocol::read_members(fields, names, sent.report);
     check_names(fields, std::move(names), known, sent);
     // For a zk_proof task, the public signals serve as the output.
-    if (sent.report.status == protocol::Status::ok && !fields.has("output") &&
+    if (sent.report.status == RunStatus::ok && !fields.has("output") &&
         !fields.has("public_signals")) {
       fields.fail("output", "missing");
     }

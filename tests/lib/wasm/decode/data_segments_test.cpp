@@ -83,7 +83,7 @@ TEST(DataSegments, OneThatDoesNotFitTrapsAsBefore) {
   std::string segments;
   for (int i = 0; i < 200; ++i) segments += segment(i * 8, "fits");
   const Outcome outcome = run(program(segments + segment(65'533, "four")));
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_THAT(outcome.detail, HasSubstr("out of bounds"));
 }
 

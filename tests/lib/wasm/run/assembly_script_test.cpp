@@ -20,13 +20,13 @@ constexpr std::string_view kModule = R"((module
 
 TEST(AssemblyScript, AbortIsATrapWithItsMessage) {
   const Outcome outcome = call(kModule, "fail");
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_EQ(outcome.detail, "abort: zü=😀 in a.ts:12:5");
 }
 
 TEST(AssemblyScript, StringsThatAreNotInMemoryAreLeftOut) {
   const Outcome outcome = call(kModule, "fail_wrongly");
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_EQ(outcome.detail, "abort: no message in ?:1:2");
 }
 

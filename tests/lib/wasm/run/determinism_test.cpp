@@ -30,7 +30,7 @@ constexpr std::string_view kMixed = R"((module
 
 TEST(Determinism, SameCallGivesTheSameBytesAndGasInOtherThreadsAndEngines) {
   const Outcome first = run(kMixed, {.seed = {9}});
-  ASSERT_EQ(first.status, Status::ok) << first.detail;
+  ASSERT_EQ(first.status, RunStatus::ok) << first.detail;
   ASSERT_EQ(first.output.size(), 272U);
 
   const std::string binary = assemble(kMixed);
@@ -78,7 +78,7 @@ TEST(Determinism, ModuleOutlivesItsEngine) {
     const Engine brief = Engine::create().value();
     module = brief.load(inspect(binary).value(), compiler().compile(binary).value()).value();
   }
-  EXPECT_EQ(engine().execute(*module, {}).status, Status::ok);
+  EXPECT_EQ(engine().execute(*module, {}).status, RunStatus::ok);
 }
 
 TEST(Engine, NameHasVersionConfigurationAndInstructionSet) {

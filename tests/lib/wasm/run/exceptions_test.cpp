@@ -54,13 +54,13 @@ TEST(Exceptions, GasIsExact) {
     return run(kThrower, {.function = "catch_often", .args = "[50]", .limits = {.gas = gas}});
   };
   const Outcome free = with_gas(1'000'000);
-  EXPECT_EQ(with_gas(free.gas_used).status, Status::ok);
-  EXPECT_EQ(with_gas(free.gas_used - 1).status, Status::out_of_gas);
+  EXPECT_EQ(with_gas(free.gas_used).status, RunStatus::ok);
+  EXPECT_EQ(with_gas(free.gas_used - 1).status, RunStatus::out_of_gas);
 }
 
 TEST(Exceptions, ThatNothingCatchesAreTraps) {
   const Outcome outcome = call(kThrower, "throw");
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_THAT(outcome.detail, HasSubstr("exception that nothing caught"));
 }
 
@@ -106,7 +106,7 @@ constexpr std::string_view kHolder = R"((module (memory 1)
 TEST(Exceptions, ThatAreHeldHaveALimit) {
   EXPECT_EQ(call(kHolder, "hold", "[500]").output, "[500]");
   const Outcome first = call(kHolder, "hold", "[3000]");
-  EXPECT_EQ(first.status, Status::out_of_memory);
+  EXPECT_EQ(first.status, RunStatus::out_of_memory);
   EXPECT_THAT(first.detail, HasSubstr("exceptions"));
   EXPECT_EQ(call(kHolder, "hold", "[3000]").gas_used, first.gas_used);
 }

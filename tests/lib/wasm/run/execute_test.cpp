@@ -12,7 +12,7 @@ constexpr std::string_view kAdd = R"((module
 
 TEST(Scalar, AddsTwoNumbers) {
   const Outcome outcome = call(kAdd, "add", "[2, 3]");
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_EQ(outcome.output, "[5]");
   EXPECT_GT(outcome.gas_used, 0U);
 }
@@ -29,7 +29,7 @@ constexpr std::string_view kHello = R"((module
 
 TEST(Command, WritesItsResultToStandardOutput) {
   const Outcome outcome = run(kHello);
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_EQ(outcome.output, "hello\n");
 }
 
@@ -42,7 +42,7 @@ constexpr std::string_view kEcho = R"((module
 
 TEST(Reactor, EchoesItsInput) {
   const Outcome outcome = run(kEcho, {.input = "some bytes"});
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_EQ(outcome.output, "some bytes");
 }
 

@@ -35,7 +35,7 @@ Outcome with_gas(std::string_view function, std::string_view args, std::uint64_t
 }
 
 /// What a call costs suffices as its limit, one less does not, and more changes nothing.
-void expect_exact(std::string_view function, std::string_view args, Status status) {
+void expect_exact(std::string_view function, std::string_view args, RunStatus status) {
   const Outcome free = with_gas(function, args, 1'000'000'000);
   ASSERT_EQ(free.status, status) << free.detail;
   const Outcome enough = with_gas(function, args, free.gas_used);
@@ -43,7 +43,7 @@ void expect_exact(std::string_view function, std::string_view args, Status statu
   EXPECT_EQ(enough.gas_used, free.gas_used);
   EXPECT_EQ(enough.output, free.output);
   const Outcome short_by_one = with_gas(function, args, free.gas_used - 1);
-  EXPECT_EQ(short_by_one.status, Status::out_of_gas) << function << args;
+  EXPECT_EQ(short_by_one.status, RunStatus::out_of_gas) << function << args;
   EXPECT_EQ(short_by_one.gas_used, free.gas_used - 1);
   EXPECT_EQ(short_by_one.output, "");
 }
@@ -51,13 +51,13 @@ void expect_exact(std::string_view function, std::string_view args, Status statu
 TEST(Gas, IsExactForLoopsCallsAndBulkOperations) {
   std::mt19937 random(7);
   for (int i = 0; i < 30; ++i) {
-    expect_exact("loop", "[" + std::to_string(1 + random() % 5'000) + "]", Status::ok);
-    expect_exact("fib", "[" + std::to_string(random() % 15) + "]", Status::ok);
-    expect_exact("fill", "[" + std::to_string(random() % 100'000) + "]", Status::ok);
+    expect_exact("loop", "[" + std::to_string(1 + random() % 5'000) + "]", RunStatus::ok);
+    expect_exact("fib", "[" + std::to_string(random() % 15) + "]", RunStatus::ok);
+    expect_exact("fill", "[" + std::to_string(random() % 100'000) + "]", RunStatus::ok);
   }
 }
 
-TEST(Gas, IsExactWhenTheProgramGivesUp) { expect_exact("give_up", "[1000]", Status::trap); }
+TEST(Gas, IsExactWhenTheProgramGivesUp) { expect_exact("give_up", "[1000]", RunStatus::trap); }
 
 TEST(Gas, GrowsByTheByteForBulkOperations) {
   const Outcome small = with_gas("fill", "[10]", 1'000'000);
@@ -67,20 +67,20 @@ TEST(Gas, GrowsByTheByteForBulkOperations) {
 
 TEST(Gas, WholeLimitIsChargedAfterATrapOfTheMachine) {
   const Outcome outcome = with_gas("divide", "[1000]", 123'456);
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_EQ(outcome.detail.substr(0, 24), "integer division by zero");
   EXPECT_EQ(outcome.gas_used, 123'456U);
 }
 
 TEST(Gas, NoneAtAllIsOutOfGas) {
   const Outcome outcome = with_gas("loop", "[1]", 0);
-  EXPECT_EQ(outcome.status, Status::out_of_gas);
+  EXPECT_EQ(outcome.status, RunStatus::out_of_gas);
   EXPECT_EQ(outcome.gas_used, 0U);
 }
 
 TEST(Gas, LargestLimitDoesNotOverflow) {
   const Outcome outcome = with_gas("loop", "[10]", UINT64_MAX);
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_EQ(outcome.gas_used, with_gas("loop", "[10]", 1'000'000).gas_used);
 }
 
@@ -99,13 +99,13 @@ constexpr std::string_view kWrite = R"((module
 
 TEST(Gas, IsExactAcrossHostFunctions) {
   const Outcome free = run(kWrite);
-  ASSERT_EQ(free.status, Status::exit_code) << free.detail;
+  ASSERT_EQ(free.status, RunStatus::exit_code) << free.detail;
   EXPECT_GT(free.gas_used, 5'777U);  // a unit for each byte that the host moves
-  EXPECT_EQ(run(kWrite, {.limits = {.gas = free.gas_used}}).status, Status::exit_code);
+  EXPECT_EQ(run(kWrite, {.limits = {.gas = free.gas_used}}).status, RunStatus::exit_code);
   for (std::uint64_t gas = 0; gas < free.gas_used; gas += 97) {
-    EXPECT_EQ(run(kWrite, {.limits = {.gas = gas}}).status, Status::out_of_gas) << gas;
+    EXPECT_EQ(run(kWrite, {.limits = {.gas = gas}}).status, RunStatus::out_of_gas) << gas;
   }
-  EXPECT_EQ(run(kWrite, {.limits = {.gas = free.gas_used - 1}}).status, Status::out_of_gas);
+  EXPECT_EQ(run(kWrite, {.limits = {.gas = free.gas_used - 1}}).status, RunStatus::out_of_gas);
 }
 
 TEST(Gas, OfTheStartFunctionIsCharged) {
@@ -117,7 +117,7 @@ TEST(Gas, OfTheStartFunctionIsCharged) {
   const Outcome free = call(kStart, "f");
   EXPECT_GT(free.gas_used, 1'000U);
   const Outcome short_by_one = run(kStart, {.function = "f", .limits = {.gas = free.gas_used - 1}});
-  EXPECT_EQ(short_by_one.status, Status::out_of_gas);
+  EXPECT_EQ(short_by_one.status, RunStatus::out_of_gas);
 }
 
 }  // namespace

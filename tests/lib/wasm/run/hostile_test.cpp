@@ -24,7 +24,7 @@ TEST(Hostile, EndlessStartFunctionTimesOut) {
     (func $forever (loop $again (br $again))) (start $forever) (func (export "f"))))";
   const Outcome outcome =
       run(kModule, {.function = "f", .limits = {.gas = kMuchGas, .time = milliseconds(50)}});
-  EXPECT_EQ(outcome.status, Status::timeout);
+  EXPECT_EQ(outcome.status, RunStatus::timeout);
   EXPECT_THAT(outcome.detail, HasSubstr("50 ms"));
 }
 
@@ -32,20 +32,20 @@ TEST(Hostile, EndlessStartFunctionRunsOutOfGas) {
   constexpr std::string_view kModule = R"((module
     (func $forever (loop $again (br $again))) (start $forever) (func (export "f"))))";
   EXPECT_EQ(run(kModule, {.function = "f", .limits = {.gas = 1'000'000}}).status,
-            Status::out_of_gas);
+            RunStatus::out_of_gas);
 }
 
 TEST(Hostile, EndlessInitializeRunsOutOfGas) {
   constexpr std::string_view kModule = R"((module
     (func (export "_initialize") (loop $again (br $again))) (func (export "f"))))";
   EXPECT_EQ(run(kModule, {.function = "f", .limits = {.gas = 1'000'000}}).status,
-            Status::out_of_gas);
+            RunStatus::out_of_gas);
 }
 
 TEST(Hostile, DeepRecursionIsAStackOverflow) {
   const Outcome outcome = call(
       R"((module (func $f (export "f") (result i32) (i32.add (i32.const 1) (call $f)))))", "f");
-  EXPECT_EQ(outcome.status, Status::stack_overflow);
+  EXPECT_EQ(outcome.status, RunStatus::stack_overflow);
   EXPECT_THAT(outcome.detail, Not(HasSubstr(std::to_string(SIZE_MAX))));
   EXPECT_EQ(outcome.gas_used, CallLimits{}.gas);
 }
@@ -73,7 +73,7 @@ TEST(Hostile, GrowthToTheLimitIsAllowedAndNoFurther) {
 
 TEST(Hostile, ProgramThatFailsForWantOfMemoryIsOutOfMemory) {
   const Outcome outcome = grow("grow_or_die", "[]", 100 * 65'536);
-  EXPECT_EQ(outcome.status, Status::out_of_memory);
+  EXPECT_EQ(outcome.status, RunStatus::out_of_memory);
   EXPECT_THAT(outcome.detail, HasSubstr("6553600 bytes was refused"));
 }
 
@@ -108,7 +108,7 @@ TEST(Hostile, GrowthThatTheMachineCannotServeIsItsFailure) {
   (void)load(kGrow);
   const LittleMemory little(rlim_t{64} << 20);
   const Outcome outcome = grow("grow", "[16384]", std::uint64_t{4} << 30);
-  EXPECT_EQ(outcome.status, Status::host_failure);
+  EXPECT_EQ(outcome.status, RunStatus::node_error);
   EXPECT_THAT(outcome.detail, HasSubstr("this machine has no memory"));
   EXPECT_EQ(outcome.output, "");
 }
@@ -119,7 +119,7 @@ TEST(Hostile, InitialMemoryThatTheMachineCannotServeIsItsFailure) {
   const LittleMemory little(rlim_t{64} << 20);
   const Outcome outcome =
       run(kModule, {.function = "f", .limits = {.memory_bytes = std::uint64_t{4} << 30}});
-  EXPECT_EQ(outcome.status, Status::host_failure);
+  EXPECT_EQ(outcome.status, RunStatus::node_error);
 }
 
 TEST(Hostile, MemoryOfOneCallIsGoneInTheNext) {
@@ -132,7 +132,7 @@ TEST(Hostile, MemoryOfOneCallIsGoneInTheNext) {
 TEST(Hostile, InitialMemoryOverTheTasksLimitIsOutOfMemory) {
   constexpr std::string_view kModule = R"((module (memory 65536) (func (export "f"))))";
   const Outcome outcome = call(kModule, "f");
-  EXPECT_EQ(outcome.status, Status::out_of_memory);
+  EXPECT_EQ(outcome.status, RunStatus::out_of_memory);
   EXPECT_THAT(outcome.detail, HasSubstr("begins with 4294967296 bytes"));
 }
 
@@ -140,7 +140,7 @@ TEST(Hostile, FourGiBOfInitialMemoryWithinTheLimitRun) {
   constexpr std::string_view kModule = R"((module (memory 65536) (func (export "f"))))";
   EXPECT_EQ(
       run(kModule, {.function = "f", .limits = {.memory_bytes = std::uint64_t{4} << 30}}).status,
-      Status::ok);
+      RunStatus::ok);
 }
 
 TEST(Hostile, OverlappingDataSegmentsCostWhatTheyHold) {
@@ -166,7 +166,7 @@ TEST(Hostile, DataSegmentsFarApartTakeNoMoreThanTheyTouch) {
 TEST(Hostile, DataSegmentOutOfBoundsIsATrap) {
   const Outcome outcome =
       call(R"((module (memory 1) (data (i32.const 65535) "ab") (func (export "f"))))", "f");
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_THAT(outcome.detail, HasSubstr("out of bounds"));
 }
 
@@ -204,7 +204,7 @@ TEST(Hostile, TrapsSayWhatAndWhere) {
   };
   for (const auto& [function, detail] : expected) {
     const Outcome outcome = call(kModule, function);
-    EXPECT_EQ(outcome.status, Status::trap) << function;
+    EXPECT_EQ(outcome.status, RunStatus::trap) << function;
     EXPECT_THAT(outcome.detail, HasSubstr(detail));
   }
 }
@@ -228,13 +228,13 @@ std::string flood(char descriptor) {
 
 TEST(Hostile, EndlessStandardOutputIsTooLarge) {
   const Outcome outcome = run(flood('1'));
-  EXPECT_EQ(outcome.status, Status::output_too_large);
+  EXPECT_EQ(outcome.status, RunStatus::output_too_large);
   EXPECT_EQ(outcome.output, "");
 }
 
 TEST(Hostile, EndlessStandardErrorIsCutAndRunsOutOfGas) {
   const Outcome outcome = run(flood('2'), {.limits = {.gas = 10'000'000}});
-  EXPECT_EQ(outcome.status, Status::out_of_gas);
+  EXPECT_EQ(outcome.status, RunStatus::out_of_gas);
   EXPECT_EQ(outcome.log.size(), std::size_t{64} << 10);
   EXPECT_TRUE(outcome.log_truncated);
   EXPECT_EQ(outcome.log_cut_at, std::size_t{32} << 10);
@@ -242,7 +242,7 @@ TEST(Hostile, EndlessStandardErrorIsCutAndRunsOutOfGas) {
 
 TEST(Hostile, LoopOfHostCallsTimesOut) {
   const Outcome outcome = run(flood('2'), {.limits = {.gas = kMuchGas, .time = milliseconds(50)}});
-  EXPECT_EQ(outcome.status, Status::timeout);
+  EXPECT_EQ(outcome.status, RunStatus::timeout);
 }
 
 TEST(Hostile, OneLongHostCallTimesOut) {
@@ -254,7 +254,7 @@ TEST(Hostile, OneLongHostCallTimesOut) {
   const Outcome outcome = run(kModule, {.limits = {.gas = kMuchGas,
                                                    .memory_bytes = std::uint64_t{4} << 30,
                                                    .time = milliseconds(1)}});
-  EXPECT_EQ(outcome.status, Status::timeout);
+  EXPECT_EQ(outcome.status, RunStatus::timeout);
 }
 
 TEST(Hostile, SleepTakesTheProgramsTimeNotOurs) {
@@ -275,7 +275,7 @@ TEST(Hostile, SleepTakesTheProgramsTimeNotOurs) {
         (then (call $exit (i32.const 1))))
       (if (i32.ne (i32.load (i32.const 200)) (i32.const 1)) (then (call $exit (i32.const 2)))))))";
   const Outcome outcome = run(kModule, {.limits = {.time = milliseconds(30'000)}});
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_LT(outcome.execution_time, std::chrono::seconds(30));
 }
 
@@ -285,7 +285,7 @@ TEST(Hostile, CancelledCallEnds) {
   constexpr std::string_view kModule = R"((module (func (export "f") (loop $again (br $again)))))";
   const Outcome outcome =
       run(kModule, {.function = "f", .limits = {.gas = kMuchGas}, .stop = source.get_token()});
-  EXPECT_EQ(outcome.status, Status::cancelled);
+  EXPECT_EQ(outcome.status, RunStatus::cancelled);
 }
 
 TEST(Hostile, CallCancelledBeforeItBeganDoesNotRun) {
@@ -293,7 +293,7 @@ TEST(Hostile, CallCancelledBeforeItBeganDoesNotRun) {
   source.request_stop();
   const Outcome outcome =
       run(R"((module (func (export "f"))))", {.function = "f", .stop = source.get_token()});
-  EXPECT_EQ(outcome.status, Status::cancelled);
+  EXPECT_EQ(outcome.status, RunStatus::cancelled);
   EXPECT_EQ(outcome.gas_used, 0U);
 }
 
@@ -311,12 +311,12 @@ std::string bad_reactor(std::string_view alloc, std::string_view result) {
 TEST(Hostile, ReactorsPointersAreChecked) {
   for (const auto* alloc : {"65535", "65536", "-1", "0xfffffffe"}) {
     const Outcome outcome = run(bad_reactor(alloc, "0"), {.input = "xy"});
-    EXPECT_EQ(outcome.status, Status::trap);
+    EXPECT_EQ(outcome.status, RunStatus::trap);
     EXPECT_THAT(outcome.detail, HasSubstr("alloc returned"));
   }
   for (const auto* result : {"0x0000ffff00000002", "-1", "0x00000000ffffffff"}) {
     const Outcome outcome = run(bad_reactor("0", result), {.input = "xy"});
-    EXPECT_EQ(outcome.status, Status::trap);
+    EXPECT_EQ(outcome.status, RunStatus::trap);
     EXPECT_THAT(outcome.detail, HasSubstr("run returned"));
   }
 }
@@ -324,7 +324,7 @@ TEST(Hostile, ReactorsPointersAreChecked) {
 TEST(Hostile, ReactorsOutputIsLimitedExactly) {
   const std::string wat = bad_reactor("0", "0x0000000000000400");  // 1,024 bytes at 0
   EXPECT_EQ(run(wat, {.limits = {.output_bytes = 1'024}}).output.size(), 1'024U);
-  EXPECT_EQ(run(wat, {.limits = {.output_bytes = 1'023}}).status, Status::output_too_large);
+  EXPECT_EQ(run(wat, {.limits = {.output_bytes = 1'023}}).status, RunStatus::output_too_large);
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ constexpr std::string_view kIdentities = R"((module
 /// What the identity of a type makes of one argument, without the array around it.
 std::string identity(std::string_view type, std::string_view argument) {
   const Outcome outcome = call(kIdentities, type, "[" + std::string(argument) + "]");
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   if (outcome.output.size() < 2) return outcome.output;
   return outcome.output.substr(1, outcome.output.size() - 2);
 }

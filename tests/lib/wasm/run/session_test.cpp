@@ -44,7 +44,7 @@ TEST_F(HostedModule, KeepsItsStateBetweenCalls) {
   const auto session = open(kCounter);
   EXPECT_EQ(session->call("add", {2}), 2);
   EXPECT_EQ(session->call("add", {3}), 5);
-  EXPECT_EQ(session->finish().status, Status::ok);
+  EXPECT_EQ(session->finish().status, RunStatus::ok);
 }
 
 TEST_F(HostedModule, CallsItsHostWhichMayCallBack) {
@@ -72,7 +72,7 @@ TEST_F(HostedModule, EndsWhereMemoryIsNotThere) {
   const auto session = open(kCounter);
   EXPECT_FALSE(session->write(65'535, "ab"));
   EXPECT_FALSE(session->call("add", {1}));
-  EXPECT_EQ(session->finish().status, Status::trap);
+  EXPECT_EQ(session->finish().status, RunStatus::trap);
 }
 
 TEST_F(HostedModule, StoppedByItsHostDoesNotGoOn) {
@@ -81,7 +81,7 @@ TEST_F(HostedModule, StoppedByItsHostDoesNotGoOn) {
   EXPECT_FALSE(session->call("tell_count"));
   EXPECT_FALSE(session->call("add", {1}));
   const Outcome outcome = session->finish();
-  EXPECT_EQ(outcome.status, Status::trap);
+  EXPECT_EQ(outcome.status, RunStatus::trap);
   EXPECT_EQ(outcome.detail, "enough");
 }
 
@@ -91,20 +91,20 @@ TEST_F(HostedModule, HasOneGasLimitForAllItsCalls) {
   while (session->call("add", {1})) ++calls;
   EXPECT_GT(calls, 10);
   EXPECT_LT(calls, 1000);
-  EXPECT_EQ(session->finish().status, Status::out_of_gas);
+  EXPECT_EQ(session->finish().status, RunStatus::out_of_gas);
 }
 
 TEST_F(HostedModule, IsStoppedInALoop) {
   const auto session = open(kCounter, {.gas = 1'000'000});
   EXPECT_FALSE(session->call("spin"));
-  EXPECT_EQ(session->finish().status, Status::out_of_gas);
+  EXPECT_EQ(session->finish().status, RunStatus::out_of_gas);
 }
 
 TEST_F(HostedModule, GetsNoMemoryBeyondItsLimit) {
   EXPECT_EQ(open(kCounter, {.memory_bytes = 1 << 20})->call("grow"), -1);
   const auto session = open(kCounter, {.memory_bytes = 1 << 10});
   EXPECT_FALSE(session->call("add", {1}));
-  EXPECT_EQ(session->finish().status, Status::out_of_memory);
+  EXPECT_EQ(session->finish().status, RunStatus::out_of_memory);
 }
 
 TEST_F(HostedModule, IsNotCalledByTheWrongType) {
@@ -112,7 +112,7 @@ TEST_F(HostedModule, IsNotCalledByTheWrongType) {
   EXPECT_FALSE(open(kCounter)->call("add"));
   const auto session = open(kCounter);
   EXPECT_FALSE(session->call("missing"));
-  EXPECT_EQ(session->finish().status, Status::module_invalid);
+  EXPECT_EQ(session->finish().status, RunStatus::module_invalid);
 }
 
 TEST_F(HostedModule, MayNotCallItsHostBeforeThereIsASession) {
@@ -123,7 +123,7 @@ TEST_F(HostedModule, MayNotCallItsHostBeforeThereIsASession) {
     (func $early (call $tell (i32.const 1)))
     (start $early)))");
   EXPECT_FALSE(called);
-  EXPECT_EQ(session->finish().status, Status::trap);
+  EXPECT_EQ(session->finish().status, RunStatus::trap);
 }
 
 TEST_F(HostedModule, ImportsOnlyWhatItsHostHas) {
@@ -140,7 +140,7 @@ TEST_F(HostedModule, ImportsOnlyWhatItsHostHas) {
 TEST_F(HostedModule, IsNoTask) {
   const auto module = load_binary(assemble(kCounter), std::span(&kTell, 1));
   EXPECT_EQ(engine().execute(*module, {.function = "add", .args = "[1]"}).status,
-            Status::module_invalid);
+            RunStatus::module_invalid);
 }
 
 }  // namespace

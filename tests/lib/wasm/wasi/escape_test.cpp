@@ -188,11 +188,11 @@ TEST_F(DataDirectory, IsClosedAtTheEndWhateverTheEndIs) {
   const auto before = open_descriptors();
   EXPECT_EQ(see(body), (Numbers{33, 63}));
   EXPECT_EQ(open_descriptors(), before);
-  EXPECT_EQ(run(command(body + "unreachable"), invocation()).status, Status::trap);
+  EXPECT_EQ(run(command(body + "unreachable"), invocation()).status, RunStatus::trap);
   EXPECT_EQ(open_descriptors(), before);
   Invocation little = invocation();
   little.limits.gas = 500;
-  EXPECT_EQ(run(command(body), little).status, Status::out_of_gas);
+  EXPECT_EQ(run(command(body), little).status, RunStatus::out_of_gas);
   EXPECT_EQ(open_descriptors(), before);
 }
 
@@ -207,14 +207,14 @@ TEST_F(DataDirectory, DoesNotKeepAProgramFromItsDeadline) {
   Invocation brief = invocation();
   brief.limits = {.gas = kAmpleGas, .time = std::chrono::milliseconds(50)};
   const std::string body = must(open("file")) + must(read(1'000)) + std::string(kReadForEver);
-  EXPECT_EQ(run(command(body), brief).status, Status::timeout);
+  EXPECT_EQ(run(command(body), brief).status, RunStatus::timeout);
 
   std::stop_source source;
   Invocation stopped = invocation();
   stopped.limits.gas = kAmpleGas;
   stopped.stop = source.get_token();
   std::jthread canceller([&source] { source.request_stop(); });
-  EXPECT_EQ(run(command(body), stopped).status, Status::cancelled);
+  EXPECT_EQ(run(command(body), stopped).status, RunStatus::cancelled);
 }
 
 TEST_F(DataDirectory, DoesNotKeepOneLongReadFromItsDeadline) {
@@ -229,7 +229,7 @@ TEST_F(DataDirectory, DoesNotKeepOneLongReadFromItsDeadline) {
                            "(i32.store (i32.const 20) (i32.const 0x7fff0000))" +
                            put(on_file("fd_read", "(i32.const 16) (i32.const 1) (i32.const 32)"));
   const Outcome outcome = run(command(body), brief);
-  EXPECT_EQ(outcome.status, Status::timeout);
+  EXPECT_EQ(outcome.status, RunStatus::timeout);
   EXPECT_LT(outcome.gas_used, 0x7fff0000U);  // it was not read to the end
 }
 

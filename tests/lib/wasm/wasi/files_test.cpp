@@ -227,16 +227,16 @@ TEST_F(DataDirectory, CostsGasByTheByte) {
   write("small", std::string(1, 'x'));
   const auto gas = [&](std::string_view name) {
     const Outcome outcome = run(command(must(open(name)) + must(read(50'000))), invocation());
-    EXPECT_EQ(outcome.status, Status::ok);
+    EXPECT_EQ(outcome.status, RunStatus::ok);
     return outcome.gas_used;
   };
   EXPECT_EQ(gas("large"), gas("small") + 49'999);
   const std::string reading = command(must(open("large")) + must(read(50'000)));
   Invocation tight = invocation();
   tight.limits.gas = gas("large");
-  EXPECT_EQ(run(reading, tight).status, Status::ok);
+  EXPECT_EQ(run(reading, tight).status, RunStatus::ok);
   --tight.limits.gas;
-  EXPECT_EQ(run(reading, tight).status, Status::out_of_gas);
+  EXPECT_EQ(run(reading, tight).status, RunStatus::out_of_gas);
 }
 
 TEST_F(DataDirectory, ChangesNothingForAProgramThatDoesNotLook) {
@@ -247,7 +247,7 @@ TEST_F(DataDirectory, ChangesNothingForAProgramThatDoesNotLook) {
 TEST_F(DataDirectory, ThatIsMissingIsTheMachinesFailure) {
   const Outcome outcome =
       run(command(""), {.directories = {{"/data", data}, {"/models", outside / "none"}}});
-  EXPECT_EQ(outcome.status, Status::host_failure);
+  EXPECT_EQ(outcome.status, RunStatus::node_error);
   EXPECT_THAT(outcome.detail, HasSubstr("/models"));
   EXPECT_THAT(outcome.detail, Not(HasSubstr(outside.string())));
 }

@@ -20,7 +20,7 @@ TEST_F(DataDirectory, IsReadByAProgramInC) {
   Invocation call = invocation();
   call.argv = {"/data"};
   const Outcome outcome = engine().execute(*load_binary(program), call);
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_EQ(outcome.output,
             "/data/a/one.csv: 5 -1 0.5\n"
             "/data/b.csv: 2 30\n"

@@ -74,7 +74,7 @@ TEST_F(OwnFiles, LookTheSameHoweverTheyWereListed) {
   const std::vector<InputFile> files{{"a", "1"}, {"b/c", "22"}, {"d", "333"}};
   const std::vector<InputFile> others{files.rbegin(), files.rend()};
   const Outcome outcome = run(command(body), {.files = files});
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_THAT(outcome.output, HasSubstr("d"));
   const Outcome again = run(command(body), {.files = others});
   EXPECT_EQ(again.output, outcome.output);
@@ -110,7 +110,7 @@ TEST_F(OwnFiles, AreTheResultIfTheyAreLeftBelowOut) {
       must(open("out/a/c", kNew)) + must(put_path(7)) + must(put_path(3)) +
       must(open("out/gone", kNew)) + must(put_path(4)) + path_call("path_unlink_file", "out/gone");
   const Outcome outcome = run(command(body), with_output());
-  EXPECT_EQ(outcome.status, Status::ok) << outcome.detail;
+  EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
   EXPECT_THAT(contents(outcome), testing::ElementsAre(testing::Pair("a/c", "out/a/cout"),
                                                       testing::Pair("b", "out/b")));
   EXPECT_EQ(run(command("")).files, nullptr);
@@ -118,14 +118,14 @@ TEST_F(OwnFiles, AreTheResultIfTheyAreLeftBelowOut) {
 
 TEST_F(OwnFiles, EndTheCallWhenTheyGrowPastTheLimit) {
   const std::string body = must(open("out/ab", kNew)) + must(put_path(6)) + must(put_path(4));
-  EXPECT_EQ(run(command(body), with_output({}, 10)).status, Status::ok);
+  EXPECT_EQ(run(command(body), with_output({}, 10)).status, RunStatus::ok);
   const Outcome outcome = run(command(body), with_output({}, 9));
-  EXPECT_EQ(outcome.status, Status::output_too_large);
+  EXPECT_EQ(outcome.status, RunStatus::output_too_large);
   EXPECT_THAT(outcome.detail, HasSubstr("/out/ab"));
   EXPECT_EQ(outcome.files, nullptr);
   const std::string sparse =
       must(open("out/ab", kNew)) + must(on_file("fd_filestat_set_size", "(i64.const 1000000)"));
-  EXPECT_EQ(run(command(sparse), with_output()).status, Status::output_too_large);
+  EXPECT_EQ(run(command(sparse), with_output()).status, RunStatus::output_too_large);
 }
 
 TEST_F(OwnFiles, CostGasByTheByte) {
@@ -144,7 +144,7 @@ TEST_F(OwnFiles, CostNothingIfTheProgramDoesNotLook) {
 TEST_F(OwnFiles, NeedAMachineWithRoomForThem) {
   Invocation invocation = with_output();
   invocation.output_directory->storage = outside / "none";
-  EXPECT_EQ(run(command(""), invocation).status, Status::host_failure);
+  EXPECT_EQ(run(command(""), invocation).status, RunStatus::node_error);
 }
 
 }  // namespace

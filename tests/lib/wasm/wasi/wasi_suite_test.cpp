@@ -77,7 +77,7 @@ TEST_F(DataDirectory, PassesTheSuiteOfPreviewOne) {
     expected.invocation.files = files;
     const Outcome outcome = engine().execute(*load_binary(content_of(path)), expected.invocation);
     EXPECT_EQ(outcome.exit_code, expected.exit_code) << outcome.detail << "\n" << outcome.log;
-    EXPECT_EQ(outcome.status, expected.exit_code == 0 ? Status::ok : Status::exit_code)
+    EXPECT_EQ(outcome.status, expected.exit_code == 0 ? RunStatus::ok : RunStatus::exit_code)
         << outcome.detail << "\n"
         << outcome.log;
     EXPECT_EQ(outcome.output, expected.output.value_or(outcome.output));

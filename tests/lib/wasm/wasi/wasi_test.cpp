@@ -18,7 +18,7 @@ using testing::HasSubstr;
 
 TEST(Wasi, AllFortySixFunctionsLink) {
   EXPECT_EQ(kWasiSignatures.size(), 46U);
-  EXPECT_EQ(run(command("")).status, Status::ok);
+  EXPECT_EQ(run(command("")).status, RunStatus::ok);
 }
 
 TEST(Wasi, ArgumentsFollowTheProgramsName) {
@@ -161,14 +161,14 @@ TEST(ProgramRandom, DoesNotDependOnHowItIsAskedFor) {
 TEST(Wasi, ExitCodeIsTheProgramsAndItsOutputIsKept) {
   const Outcome outcome =
       run(command("(call $put32 (i32.const 5)) (call $proc_exit (i32.const 42)) unreachable"));
-  EXPECT_EQ(outcome.status, Status::exit_code);
+  EXPECT_EQ(outcome.status, RunStatus::exit_code);
   EXPECT_EQ(outcome.exit_code, 42);
   EXPECT_EQ(outcome.output.size(), 8U);
   EXPECT_THAT(outcome.detail, HasSubstr("code 42"));
 }
 
 TEST(Wasi, ExitWithZeroIsSuccess) {
-  EXPECT_EQ(run(command("(call $proc_exit (i32.const 0)) unreachable")).status, Status::ok);
+  EXPECT_EQ(run(command("(call $proc_exit (i32.const 0)) unreachable")).status, RunStatus::ok);
 }
 
 TEST(Wasi, UnknownDescriptorsAreBad) {
@@ -289,8 +289,8 @@ TEST(Wasi, ALongLogLosesItsMiddleUnnoticedByTheProgram) {
 
 TEST(Wasi, OutputOfExactlyTheLimitIsFine) {
   const std::string wat = command("(call $put32 (i32.const 1)) (call $put32 (i32.const 2))");
-  EXPECT_EQ(run(wat, {.limits = {.output_bytes = 16}}).status, Status::ok);
-  EXPECT_EQ(run(wat, {.limits = {.output_bytes = 15}}).status, Status::output_too_large);
+  EXPECT_EQ(run(wat, {.limits = {.output_bytes = 16}}).status, RunStatus::ok);
+  EXPECT_EQ(run(wat, {.limits = {.output_bytes = 15}}).status, RunStatus::output_too_large);
 }
 
 }  // namespace
