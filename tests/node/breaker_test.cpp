@@ -21,7 +21,7 @@ TEST(Breaker, OpensStrictlyAboveItsTemperature) {
   EXPECT_EQ(breaker.admits(7, 0, kStart), 7U);
   breaker.measured(cpu(80.1), kStart);
   EXPECT_EQ(breaker.admits(7, 0, kStart), 0U);
-  EXPECT_EQ(breaker.reason(kStart), "too hot: coretemp/Core 0 says 80 °C");
+  EXPECT_EQ(breaker.reason(kStart), "too hot: coretemp/Core 0 reads 80 °C");
 }
 
 TEST(Breaker, WaitsUntilItHasCooledWellBelow) {

@@ -73,7 +73,8 @@ TEST(ReadNumbers, WarnsOfFormattedCells) {
 }
 
 TEST(ReadNumbers, GuessesNoSeparatorsOfThousands) {
-  expect_table("a,b\n\"1,234.5\",2\n", "", "line 2: a: write '1,234.5' without separators");
+  expect_table("a,b\n\"1,234.5\",2\n", "",
+               "line 2: a: write '1,234.5' without thousands separators");
   expect_table("a;b\n\"x\ny\";1\n1.234,5;2\n", "", "line 4: a: write '1.234,5' without");
   expect_table("a\tb\n12,000\t2\n", "", "line 2: a: '12,000' may have a decimal comma or");
 }

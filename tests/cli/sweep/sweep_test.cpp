@@ -58,7 +58,7 @@ TEST(ReadCsv, NamesTheLineThatIsWrong) {
   EXPECT_EQ(refusal("a,a\n1,2\n"), "line 1: several columns are called 'a'");
   EXPECT_EQ(refusal("a,,b\n1,2,3\n"), "line 1: column 2 has no name");
   EXPECT_EQ(refusal("a\n\"1\n"), "line 2: a quote is not closed");
-  EXPECT_EQ(refusal("a\n\"1\"2\n"), "line 2: there is text behind a closing quote");
+  EXPECT_EQ(refusal("a\n\"1\"2\n"), "line 2: there is text after a closing quote");
   EXPECT_EQ(refusal("a\n1\nk\xfchl\n"), "line 3: is not UTF-8; save the table as \"CSV UTF-8\"");
   EXPECT_EQ(refusal("a,b\n"), "has no rows below the names of the columns");
 }

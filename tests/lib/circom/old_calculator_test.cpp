@@ -87,7 +87,7 @@ TEST(OldCalculator, GivesTheWitness) {
 
 // Without the table, a third value of `a` would be mistaken for `b`.
 TEST(OldCalculator, GetsNoValueTooMany) {
-  EXPECT_EQ(run(R"({"a": [5, 6, 7]})").error().message, "/a: has 3 values; the circuit takes 2");
+  EXPECT_EQ(run(R"({"a": [5, 6, 7]})").error().message, "/a: has 3 values; the circuit expects 2");
 }
 
 TEST(OldCalculator, GetsNoSignalThatItDoesNotHave) {
@@ -100,7 +100,7 @@ TEST(OldCalculator, IsNotReadBeforeAllValuesAreSet) {
 
 TEST(OldCalculator, TellsWhichAssertionFails) {
   EXPECT_THAT(run(R"({"a": [5, 6], "b": 7})", "(call $exception (i32.const 4))").error().message,
-              HasSubstr("an assertion fails (line 7)"));
+              HasSubstr("an assertion failed (line 7)"));
 }
 
 TEST(OldCalculator, LogsEachNumberOnALineOfItsOwn) {

@@ -56,12 +56,12 @@ TEST(WitnessCalculator, OfCircom1IsRefusedByName) {
 }
 
 TEST(WitnessCalculator, OverAnotherFieldIsRefused) {
-  EXPECT_THAT(refusal(Calculator{.prime = "\\07"}), HasSubstr("another field"));
+  EXPECT_THAT(refusal(Calculator{.prime = "\\07"}), HasSubstr("a field other than BN254's"));
 }
 
 TEST(WitnessCalculator, ThatRefusesIsReported) {
   EXPECT_THAT(refusal(Calculator{.set = "(call $exception (i32.const 4))"}),
-              HasSubstr("an assertion fails"));
+              HasSubstr("an assertion failed"));
   EXPECT_THAT(refusal(Calculator{.set = "(call $exception (i32.const -7))"}),
               HasSubstr("an unknown error"));
 }
@@ -86,7 +86,8 @@ TEST(WitnessCalculator, WithAMessageWithoutEndRunsOutOfGas) {
 
 TEST(WitnessCalculator, WithAWitnessBeyondTheLimitIsRefused) {
   for (const char* size : {"32769", "2147483647", "-1"}) {
-    EXPECT_THAT(refusal(Calculator{.witness_size = size}), HasSubstr("of another circuit")) << size;
+    EXPECT_THAT(refusal(Calculator{.witness_size = size}), HasSubstr("belongs to another circuit"))
+        << size;
   }
 }
 

@@ -92,7 +92,7 @@ TEST(Round, RefusesToPublishAnInfinity) {
 
 TEST(Round, RefusesNoUpdates) {
   TestRound round("fedavg", vector_model({0}));
-  EXPECT_THAT(refusal(round), HasSubstr("needs an update"));
+  EXPECT_THAT(refusal(round), HasSubstr("needs at least one update"));
 }
 
 TEST(Round, RefusesTwoUpdatesOfOneClient) {
@@ -127,7 +127,7 @@ TEST(Round, RefusesAStaleUpdateButForFedBuff) {
   TestRound round("fedavg", vector_model({0}));
   round.add("a", vector_model({1}), 1, Kind::delta);
   round.round().updates[0].staleness = 1;
-  EXPECT_THAT(refusal(round), HasSubstr("earlier versions"));
+  EXPECT_THAT(refusal(round), HasSubstr("earlier model versions"));
 }
 
 TEST(Round, SaysWhenTheModelIsNotThere) {

@@ -53,18 +53,18 @@ TEST(Checkpoint, IsRefusedWithTheReason) {
            {"o\n1\n", "fewer than three lines"},
            {"o\n1\n" + root, "fewer than three lines"},
            {"\n1\n" + root + "\n", "no origin"},
-           {"o\n\n" + root + "\n", "no tree size"},
-           {"o\n01\n" + root + "\n", "no tree size"},
-           {"o\n00\n" + root + "\n", "no tree size"},
-           {"o\n-1\n" + root + "\n", "no tree size"},
-           {"o\n+1\n" + root + "\n", "no tree size"},
-           {"o\n1 \n" + root + "\n", "no tree size"},
-           {"o\n0x1\n" + root + "\n", "no tree size"},
-           {"o\n18446744073709551616\n" + root + "\n", "no tree size"},
-           {"o\n1\n\n", "no root hash"},
-           {"o\n1\n" + root.substr(1) + "\n", "no root hash"},
-           {"o\n1\n" + to_base64(std::string(31, 'r')) + "\n", "no root hash"},
-           {"o\n1\n" + to_base64(std::string(33, 'r')) + "\n", "no root hash"},
+           {"o\n\n" + root + "\n", "not a tree size"},
+           {"o\n01\n" + root + "\n", "not a tree size"},
+           {"o\n00\n" + root + "\n", "not a tree size"},
+           {"o\n-1\n" + root + "\n", "not a tree size"},
+           {"o\n+1\n" + root + "\n", "not a tree size"},
+           {"o\n1 \n" + root + "\n", "not a tree size"},
+           {"o\n0x1\n" + root + "\n", "not a tree size"},
+           {"o\n18446744073709551616\n" + root + "\n", "not a tree size"},
+           {"o\n1\n\n", "not a root hash"},
+           {"o\n1\n" + root.substr(1) + "\n", "not a root hash"},
+           {"o\n1\n" + to_base64(std::string(31, 'r')) + "\n", "not a root hash"},
+           {"o\n1\n" + to_base64(std::string(33, 'r')) + "\n", "not a root hash"},
            {"o\n1\n" + root + "\n\n", "empty or unfinished line"},
            {"o\n1\n" + root + "\nextension", "empty or unfinished line"}}) {
     const auto result = parse_checkpoint(text);
@@ -94,13 +94,14 @@ TEST(Checkpoint, DoesNotOpenByAKeyOfAnotherLog) {
   const SignerKey key = make_key("witness.example", 1);
   const std::string note = sign_note(to_text({"vcp.example/log", {7, sha256("root")}}), {{key}});
   EXPECT_THAT(why(open_checkpoint(note, std::vector{key.verifier()})),
-              HasSubstr("none of its signers is named after"));
+              HasSubstr("none of its signers has that name"));
 }
 
 TEST(Checkpoint, DoesNotOpenIfTheSignedTextIsNone) {
   const SignerKey key = make_key("log", 1);
   const std::string note = sign_note("log\nseven\nroot\n", {{key}});
-  EXPECT_THAT(why(open_checkpoint(note, std::vector{key.verifier()})), HasSubstr("no tree size"));
+  EXPECT_THAT(why(open_checkpoint(note, std::vector{key.verifier()})),
+              HasSubstr("not a tree size"));
 }
 
 }  // namespace

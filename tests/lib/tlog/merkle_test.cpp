@@ -228,7 +228,7 @@ TEST(Inclusion, ProofWithAHashTooFewIsRefused) {
   proof.pop_back();
   const auto root = root_from_inclusion(4, leaves.size(), leaves[4], proof);
   ASSERT_FALSE(root);
-  EXPECT_THAT(root.error().message, HasSubstr("has 4 hashes, fewer than it takes"));
+  EXPECT_THAT(root.error().message, HasSubstr("has 4 hashes, fewer than expected"));
 }
 
 TEST(Inclusion, ProofWithAHashTooManyIsRefused) {
@@ -237,7 +237,7 @@ TEST(Inclusion, ProofWithAHashTooManyIsRefused) {
   proof.push_back(leaves[0]);
   const auto root = root_from_inclusion(4, leaves.size(), leaves[4], proof);
   ASSERT_FALSE(root);
-  EXPECT_THAT(root.error().message, HasSubstr("has 6 hashes, more than it takes"));
+  EXPECT_THAT(root.error().message, HasSubstr("has 6 hashes, more than expected"));
 }
 
 TEST(Inclusion, LeafOutsideTheTreeIsRefused) {
@@ -314,7 +314,8 @@ TEST(Consistency, HistoryThatWasRewrittenIsRefused) {
   flip_bit(leaves[3]);
   const auto result = verify_consistency(before, head(leaves), reference::proof(12, leaves));
   ASSERT_FALSE(result);
-  EXPECT_EQ(result.error().message, "the proof leads to another root of the old tree of 12 leaves");
+  EXPECT_EQ(result.error().message,
+            "the proof does not lead to the root of the old tree of 12 leaves");
 }
 
 }  // namespace

@@ -59,7 +59,8 @@ TEST(Monitor, RefusesAHistoryThatWasRewritten) {
   const Log seen(700);
   const Log next(900, 300);
   const auto result = check_growth(seen.checkpoint(), next.checkpoint(), next.reader());
-  EXPECT_EQ(verdict_of(result), "the proof leads to another root of the old tree of 700 leaves");
+  EXPECT_EQ(verdict_of(result),
+            "the proof does not lead to the root of the old tree of 700 leaves");
   EXPECT_EQ(result.error().code, Code::corrupt);
 }
 
@@ -68,7 +69,7 @@ TEST(Monitor, RefusesTilesThatAreNotThoseOfTheCheckpoint) {
   const Log next(900);
   const Log other(900, 800);
   EXPECT_EQ(verdict_of(check_growth(seen.checkpoint(), next.checkpoint(), other.reader())),
-            "the proof leads to another root of the new tree of 900 leaves");
+            "the proof does not lead to the root of the new tree of 900 leaves");
 }
 
 TEST(Monitor, RefusesTheCheckpointOfAnotherLog) {
@@ -76,7 +77,7 @@ TEST(Monitor, RefusesTheCheckpointOfAnotherLog) {
   Checkpoint other = log.checkpoint();
   other.origin = "elsewhere.example/log";
   EXPECT_THAT(verdict_of(check_growth(log.checkpoint(), other, log.reader())),
-              HasSubstr("two logs"));
+              HasSubstr("different logs"));
 }
 
 TEST(Monitor, PassesOnThatATileCannotBeRead) {

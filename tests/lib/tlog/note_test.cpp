@@ -62,22 +62,22 @@ TEST(Key, IsRefusedWithTheReason) {
            {"PeterNeumann+c74f20a+" + key, "8 hexadecimal digits"},
            {"PeterNeumann+c74f20a300+" + key, "8 hexadecimal digits"},
            {"PeterNeumann+c74f20ag+" + key, "8 hexadecimal digits"},
-           {"PeterNeumann+c74f20a4+" + key, "of another key"},
-           {"PeterNewmann+c74f20a3+" + key, "of another key"},
+           {"PeterNeumann+c74f20a4+" + key, "hash does not match the key"},
+           {"PeterNewmann+c74f20a3+" + key, "hash does not match the key"},
            {"PeterNeumann+c74f20a3+" + key + "\n", "base64"},
            {"PeterNeumann+c74f20a3+!", "base64"},
-           {"PeterNeumann+c74f20a3+", "no Ed25519 key"},
-           {"PeterNeumann+c74f20a3+" + short_key, "no Ed25519 key"},
-           {"PeterNeumann+c74f20a3+" + other_type, "no Ed25519 key"}}) {
+           {"PeterNeumann+c74f20a3+", "not an Ed25519 key"},
+           {"PeterNeumann+c74f20a3+" + short_key, "not an Ed25519 key"},
+           {"PeterNeumann+c74f20a3+" + other_type, "not an Ed25519 key"}}) {
     EXPECT_THAT(why(VerifierKey::parse(text)), HasSubstr(reason)) << text;
   }
 }
 
 TEST(Key, SecretIsRefusedWithTheReason) {
-  EXPECT_THAT(why(SignerKey::parse(kPublicVerifier)), HasSubstr("begins with PRIVATE+KEY+"));
+  EXPECT_THAT(why(SignerKey::parse(kPublicVerifier)), HasSubstr("must begin with PRIVATE+KEY+"));
   std::string other_name(kPublicSecret);
   other_name[14] = 'X';
-  EXPECT_THAT(why(SignerKey::parse(other_name)), HasSubstr("of another key"));
+  EXPECT_THAT(why(SignerKey::parse(other_name)), HasSubstr("hash does not match the key"));
 }
 
 TEST(Key, NamesHoldNoSpaceNoPlusNoControlCharacterNoBrokenUtf8) {
@@ -142,7 +142,7 @@ TEST(Note, WithAnotherTextIsRefused) {
   std::string note(kPublicNote);
   note[0] = 'i';
   EXPECT_THAT(why(verify(note, {VerifierKey::parse(kPublicVerifier).value()})),
-              HasSubstr("does not hold"));
+              HasSubstr("is invalid"));
 }
 
 TEST(Note, WithAFlippedBitInItsSignatureIsRefused) {
@@ -160,7 +160,7 @@ TEST(Note, WithASignatureOfAnotherLengthIsRefused) {
   const SignerKey key = make_key("k", 1);
   Note note = parse_note(sign("text\n", {key})).value();
   note.signatures[0].bytes += 'x';
-  EXPECT_THAT(why(verify_note(note, std::vector{key.verifier()})), HasSubstr("does not hold"));
+  EXPECT_THAT(why(verify_note(note, std::vector{key.verifier()})), HasSubstr("is invalid"));
 }
 
 TEST(Note, IsRefusedIfNoGivenKeySigned) {
@@ -190,7 +190,7 @@ TEST(Note, WithOneGoodAndOneBadSignatureOfKnownKeysIsRefused) {
   const std::string other = sign("other\n", {bad});
   note += other.substr(other.find("\n\n") + 2);
   EXPECT_TRUE(verify(note, {good.verifier()}));
-  EXPECT_THAT(why(verify(note, {good.verifier(), bad.verifier()})), HasSubstr("does not hold"));
+  EXPECT_THAT(why(verify(note, {good.verifier(), bad.verifier()})), HasSubstr("is invalid"));
 }
 
 TEST(Note, NamesASignerOnce) {
@@ -216,16 +216,16 @@ TEST(Note, IsRefusedWithTheReason) {
            {"text\n\n", "no signature"},
            {"text\n\n" + signature + "\n", "no signature"},
            {"text\n\n" + signature.substr(0, signature.size() - 1), "end with a newline"},
-           {"text\n\nsignature\n", "is no signature"},
-           {"text\n\n- k AAAAAAAA\n", "is no signature"},
-           {"text\n\n" + dash + "k AAAAAAAA\n", "is no signature"},
-           {"text\n\n" + dash + " k\n", "is no signature"},
-           {"text\n\n" + dash + " AAAAAAAA\n", "is no signature"},
-           {"text\n\n" + dash + " k+k AAAAAAAA\n", "is no signature"},
-           {"text\n\n" + dash + " k  AAAAAAAA\n", "is no signature"},
-           {"text\n\n" + dash + " k AAAAAAA\n", "is no signature"},
-           {"text\n\n" + dash + " k AAAAAA==\n", "is no signature"},  // an id and nothing more
-           {"text\n\n" + dash + " k AAAAAAAA \n", "is no signature"},
+           {"text\n\nsignature\n", "is not a signature"},
+           {"text\n\n- k AAAAAAAA\n", "is not a signature"},
+           {"text\n\n" + dash + "k AAAAAAAA\n", "is not a signature"},
+           {"text\n\n" + dash + " k\n", "is not a signature"},
+           {"text\n\n" + dash + " AAAAAAAA\n", "is not a signature"},
+           {"text\n\n" + dash + " k+k AAAAAAAA\n", "is not a signature"},
+           {"text\n\n" + dash + " k  AAAAAAAA\n", "is not a signature"},
+           {"text\n\n" + dash + " k AAAAAAA\n", "is not a signature"},
+           {"text\n\n" + dash + " k AAAAAA==\n", "is not a signature"},  // an id and nothing more
+           {"text\n\n" + dash + " k AAAAAAAA \n", "is not a signature"},
            {"te\txt\n\n" + signature, "control character"},
            {"text\r\n\n" + signature, "control character"},
            {std::string("te\0xt\n\n", 7) + signature, "control character"},

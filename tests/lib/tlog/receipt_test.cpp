@@ -105,13 +105,13 @@ TEST_F(Receipt, WithAnyChangeInItIsRefused) {
                                  {"\"epoch\":7,", ""},
                                  {"\"version\":1", "\"version\":1,\"x\":null"}}) {
     EXPECT_THAT(why(replaced(json(), from, to)),
-                HasSubstr("/inclusion_proof: leads from the receipt, sha256 "));
+                HasSubstr("/inclusion_proof: does not lead from the receipt (sha256 "));
   }
 }
 
 TEST_F(Receipt, AsAnotherLeafIsRefused) {
   evidence_.leaf_index = kLeaf + 1;
-  EXPECT_THAT(why(json()), HasSubstr("to another root than the checkpoint's"));
+  EXPECT_THAT(why(json()), HasSubstr("leaf 201) to the checkpoint's root"));
   evidence_.leaf_index = 300;
   EXPECT_EQ(why(json()), "/leaf_index: there is no leaf 300 in a tree of 300 leaves");
 }
@@ -123,18 +123,18 @@ TEST_F(Receipt, WithAnotherTreeSizeThanItsCheckpointIsRefused) {
 
 TEST_F(Receipt, WithATruncatedProofIsRefused) {
   evidence_.inclusion_proof.pop_back();
-  EXPECT_EQ(why(json()), "/inclusion_proof: the proof has 8 hashes, fewer than it takes");
+  EXPECT_EQ(why(json()), "/inclusion_proof: the proof has 8 hashes, fewer than expected");
 }
 
 TEST_F(Receipt, WithAHashTooManyIsRefused) {
   evidence_.inclusion_proof.push_back({});
-  EXPECT_EQ(why(json()), "/inclusion_proof: the proof has 10 hashes, more than it takes");
+  EXPECT_EQ(why(json()), "/inclusion_proof: the proof has 10 hashes, more than expected");
 }
 
 TEST_F(Receipt, WithAFlippedBitInItsProofIsRefused) {
   for (Digest& hash : evidence_.inclusion_proof) {
     hash.bytes[0] ^= 1;
-    EXPECT_THAT(why(json()), HasSubstr("/inclusion_proof: leads"));
+    EXPECT_THAT(why(json()), HasSubstr("/inclusion_proof: does not lead"));
     hash.bytes[0] ^= 1;
   }
 }
@@ -163,9 +163,11 @@ TEST_F(Receipt, MalformedIsRefusedWithTheMember) {
            {"\"receipt\"", "\"receip\"", "/receipt: must be an object"},
            {std::string(kReceipt), "[]", "/receipt: must be an object"},
            {"1234", "1.5", "/receipt/gas_used: not an integer below 2^53"},
-           {"\"leaf_index\":200", "\"leaf_index\":-1", "/leaf_index: must be an integer from 0"},
-           {"\"leaf_index\":200,", "", "/leaf_index: must be an integer from 0"},
-           {"\"tree_size\":300", "\"tree_size\":\"300\"", "/tree_size: must be an integer from 0"},
+           {"\"leaf_index\":200", "\"leaf_index\":-1",
+            "/leaf_index: must be a non-negative integer"},
+           {"\"leaf_index\":200,", "", "/leaf_index: must be a non-negative integer"},
+           {"\"tree_size\":300", "\"tree_size\":\"300\"",
+            "/tree_size: must be a non-negative integer"},
            {"\"inclusion_proof\":[", "\"p\":[", "/inclusion_proof: must be an array"},
            {'"' + hash + '"', "7", "/inclusion_proof/1: must be 32 bytes in base64"},
            {hash, hash.substr(4), "/inclusion_proof/1: must be 32 bytes in base64"},
@@ -177,7 +179,7 @@ TEST_F(Receipt, MalformedIsRefusedWithTheMember) {
 
 TEST_F(Receipt, WithMoreHashesThanAnyTreeTakesIsRefused) {
   evidence_.inclusion_proof.resize(65);
-  EXPECT_EQ(why(json()), "/inclusion_proof: must be of at most 64 hashes");
+  EXPECT_EQ(why(json()), "/inclusion_proof: must be an array of at most 64 hashes");
 }
 
 TEST_F(Receipt, CutOffAnywhereIsRefused) {

@@ -260,7 +260,7 @@ TEST(Compile, RefusesByNameWhatCannotBeProved) {
   };
   const auto in_f = AllOf(HasSubstr("(f)"), HasSubstr("at byte"));
   EXPECT_THAT(refused("(i32.trunc_f32_s (f32.sqrt (f32.convert_i32_s (local.get 0))))"),
-              AllOf(HasSubstr("a conversion of floats"), in_f));
+              AllOf(HasSubstr("a floating-point conversion"), in_f));
   EXPECT_THAT(refused("(f32.lt (f32.const 1) (f32.reinterpret_i32 (local.get 0)))"),
               AllOf(HasSubstr("f32.lt"), in_f));
   EXPECT_THAT(refused("(call $f (i32.add (local.get 0) (i32.const 1)))"),
@@ -268,12 +268,12 @@ TEST(Compile, RefusesByNameWhatCannotBeProved) {
   EXPECT_THAT(refused("(i32x4.extract_lane 0 (i32x4.splat (local.get 0)))"),
               AllOf(HasSubstr("SIMD"), in_f));
   EXPECT_THAT(refused("(memory.grow (local.get 0))"),
-              AllOf(HasSubstr("memory.grow by what depends on the inputs"), in_f));
+              AllOf(HasSubstr("memory.grow by an amount that depends on the inputs"), in_f));
   EXPECT_THAT(refused("(i32.div_u (local.get 0) (i32.const 0))"),
               AllOf(HasSubstr("traps whatever"), HasSubstr("division by zero"), in_f));
   EXPECT_THAT(refusal("(module (func (export \"f\") (param f64) (result i32) (i32.const 1)))",
                       {.function = "f"}),
-              HasSubstr("argument 0 is no integer"));
+              HasSubstr("argument 0 is not an integer"));
   EXPECT_THAT(refusal(kMixed, {.function = "g"}), HasSubstr("no function g"));
   EXPECT_THAT(refusal(kMixed, {.function = "score", .private_arguments = {3}}),
               HasSubstr("no argument 3"));

@@ -61,7 +61,7 @@ TEST(Schedule, IdleAndMainsMustHoldBesides) {
     return schedule.pause_reason({.time_of_day = time, .idle = idle, .on_mains = on_mains});
   };
   EXPECT_EQ(why_not(hours(1), true, true), "");
-  EXPECT_EQ(why_not(hours(1), false, true), "somebody uses the machine");
+  EXPECT_EQ(why_not(hours(1), false, true), "the machine is in use");
   EXPECT_EQ(why_not(hours(1), true, false), "on battery");
   EXPECT_EQ(why_not(hours(3), true, true), "outside of its owner's hours, until 01:00");
 }

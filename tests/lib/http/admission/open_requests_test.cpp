@@ -52,7 +52,7 @@ TEST(OpenRequests, AreRefusedWithTheNumbers) {
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, Code::rate_limited);
   EXPECT_EQ(second.error().message,
-            "owner ann has 1 waits, streams and transfers open, and may have 1");
+            "owner ann has 1 waits, streams and transfers open; the limit is 1");
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ TEST(Compiler, MachineCodeIsLimited) {
       compiler({.artifact_bytes = 1'000}).compile(assemble(R"((module (func (export "f"))))"));
   ASSERT_FALSE(artifact);
   EXPECT_EQ(artifact.error().code, Code::too_large);
-  EXPECT_THAT(artifact.error().message, HasSubstr("more than 1000 bytes"));
+  EXPECT_THAT(artifact.error().message, HasSubstr("larger than 1000 bytes"));
 }
 
 #if !VCP_SANITIZED

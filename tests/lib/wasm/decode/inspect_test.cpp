@@ -135,7 +135,7 @@ TEST(Inspect, WasiFunctionOfAnotherTypeIsRefused) {
   EXPECT_THAT(refusal_of(R"((module
     (import "wasi_snapshot_preview1" "fd_close" (func (param i64) (result i32)))
     (func (export "_start"))))"),
-              HasSubstr("fd_close as (i64) -> i32, which is (i32) -> i32"));
+              HasSubstr("fd_close as (i64) -> i32 instead of (i32) -> i32"));
 }
 
 TEST(Inspect, ImportsNeedACommand) {
@@ -181,7 +181,7 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{R"((module (func (export "f") (atomic.fence))))", "atomics"},
         Refused{R"((module (memory i64 1) (func (export "f"))))", "memory64"},
         Refused{R"((module (table i64 1 funcref) (func (export "f"))))", "memory64"},
-        Refused{R"((module (memory 1) (memory 1) (func (export "f"))))", "several memories"},
+        Refused{R"((module (memory 1) (memory 1) (func (export "f"))))", "multiple memories"},
         Refused{R"((module (type (struct (field i32))) (func (export "f"))))", "GC"},
         Refused{R"((module (rec (type (func))) (func (export "f"))))", "GC"},
         Refused{R"((module (func (export "f") (drop (ref.i31 (i32.const 1))))))", "GC"},
@@ -214,7 +214,7 @@ TEST(Inspect, OtherFilesAreToldByName) {
   };
   EXPECT_THAT(said(""), HasSubstr("empty"));
   EXPECT_THAT(said("\x1f\x8b\x08\x01"), HasSubstr("compressed"));
-  EXPECT_THAT(said("\x7f\x45LF\x02"), HasSubstr("another machine"));
+  EXPECT_THAT(said("\x7f\x45LF\x02"), HasSubstr("a native executable"));
   EXPECT_THAT(said("#!/usr/bin/python3\nprint(1)\n"), HasSubstr("interpreter"));
   EXPECT_THAT(said("import sys\n\nprint(sys.argv)\n"), HasSubstr("interpreter"));
 }
@@ -237,12 +237,12 @@ TEST(Shape, InitialMemoryOverTheLimitIsRefused) {
   limits.memory_bytes = 65'536;
   const auto info = inspect(assemble(R"((module (memory 2) (func (export "f"))))"), limits);
   ASSERT_FALSE(info);
-  EXPECT_THAT(info.error().message, HasSubstr("the memory begins with 131072 bytes"));
+  EXPECT_THAT(info.error().message, HasSubstr("the initial memory is 131072 bytes"));
 }
 
 TEST(Shape, FiftyThousandLocalsAreRefused) {
   EXPECT_THAT(refusal_of(R"((module (func (export "f") (local )" + repeat("i32 ", 50'000) + ")))"),
-              HasSubstr("function 0: a function of 50000 locals"));
+              HasSubstr("function 0: a function has 50000 or more locals"));
 }
 
 TEST(Shape, LocalsThatOverflowAreRefused) {
@@ -255,13 +255,13 @@ TEST(Shape, LocalsThatOverflowAreRefused) {
   binary.replace(at, 7, groups);
   binary[at - 1] = static_cast<char>(binary[at - 1] + 12);  // the body's size
   binary[at - 3] = static_cast<char>(binary[at - 3] + 12);  // the section's size
-  EXPECT_THAT(refusal(binary), HasSubstr("2147483648 locals"));
+  EXPECT_THAT(refusal(binary), HasSubstr("2147483648 or more locals"));
 }
 
 TEST(Shape, GiantBranchTableIsRefused) {
   EXPECT_THAT(refusal_of(R"((module (func (export "f") (br_table )" + repeat("0 ", 30'000) +
                          "(i32.const 0))))"),
-              HasSubstr("br_tables have 29999 targets"));
+              HasSubstr("br_tables have 29999 or more targets"));
 }
 
 TEST(Shape, ManyBranchTablesInOneFunctionAreRefused) {
@@ -272,7 +272,7 @@ TEST(Shape, ManyBranchTablesInOneFunctionAreRefused) {
 
 TEST(Shape, CallsOfAThousandValuesAreRefused) {
   EXPECT_THAT(refusal_of("(module (func (export \"f\") (param " + repeat("i32 ", 1'000) + ")))"),
-              HasSubstr("1000 parameters of one type"));
+              HasSubstr("1000 parameters in one type"));
 }
 
 TEST(Shape, ManyCallsOfManyValuesAreRefused) {
@@ -287,7 +287,7 @@ TEST(Shape, ManyCallsOfManyValuesAreRefused) {
 TEST(Shape, ManyLoopsAroundManyLocalsAreRefused) {
   EXPECT_THAT(refusal_of(R"((module (func (export "f") (local )" + repeat("i32 ", 1'000) + ")" +
                          repeat("loop ", 101) + repeat("end ", 101) + "))"),
-              HasSubstr("1000 locals with loops nested 101 deep"));
+              HasSubstr("1000 locals and loops nested 101 deep"));
 }
 
 TEST(Shape, DeepNestingIsRefused) {

@@ -61,7 +61,7 @@ TEST(Exceptions, GasIsExact) {
 TEST(Exceptions, ThatNothingCatchesAreTraps) {
   const Outcome outcome = call(kThrower, "throw");
   EXPECT_EQ(outcome.status, RunStatus::trap);
-  EXPECT_THAT(outcome.detail, HasSubstr("exception that nothing caught"));
+  EXPECT_THAT(outcome.detail, HasSubstr("uncaught exception"));
 }
 
 TEST(Exceptions, ThatAreOverTakeNoMemory) {
@@ -132,7 +132,7 @@ TEST(Exceptions, CostGasForTheTimeThatTheyTake) {
 TEST(Exceptions, NeedAMemoryToBeChargedFor) {
   const auto info = inspect(assemble(R"((module (tag $e) (func (export "f") (throw $e))))"));
   ASSERT_FALSE(info);
-  EXPECT_THAT(info.error().message, HasSubstr("needs a memory"));
+  EXPECT_THAT(info.error().message, HasSubstr("needs an initial memory"));
 }
 
 TEST(Exceptions, TheProgramsMemoryWorksBesideThem) {
@@ -162,7 +162,7 @@ TEST(Exceptions, ManyHandlersAtManyCallsAreRefused) {
   for (int i = 0; i < 600; ++i) wat += "))";
   const auto info = inspect(assemble(wat + "))"));
   ASSERT_FALSE(info);
-  EXPECT_THAT(info.error().message, HasSubstr("handlers of exceptions"));
+  EXPECT_THAT(info.error().message, HasSubstr("exception handlers"));
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ TEST(Hostile, GrowthToTheLimitIsAllowedAndNoFurther) {
 TEST(Hostile, ProgramThatFailsForWantOfMemoryIsOutOfMemory) {
   const Outcome outcome = grow("grow_or_die", "[]", 100 * 65'536);
   EXPECT_EQ(outcome.status, RunStatus::out_of_memory);
-  EXPECT_THAT(outcome.detail, HasSubstr("6553600 bytes was refused"));
+  EXPECT_THAT(outcome.detail, HasSubstr("hit its memory limit of 6553600 bytes"));
 }
 
 TEST(Hostile, FourGiBOfMemoryWork) {
@@ -109,7 +109,7 @@ TEST(Hostile, GrowthThatTheMachineCannotServeIsItsFailure) {
   const LittleMemory little(rlim_t{64} << 20);
   const Outcome outcome = grow("grow", "[16384]", std::uint64_t{4} << 30);
   EXPECT_EQ(outcome.status, RunStatus::node_error);
-  EXPECT_THAT(outcome.detail, HasSubstr("this machine has no memory"));
+  EXPECT_THAT(outcome.detail, HasSubstr("this machine is out of memory"));
   EXPECT_EQ(outcome.output, "");
 }
 
@@ -133,7 +133,7 @@ TEST(Hostile, InitialMemoryOverTheTasksLimitIsOutOfMemory) {
   constexpr std::string_view kModule = R"((module (memory 65536) (func (export "f"))))";
   const Outcome outcome = call(kModule, "f");
   EXPECT_EQ(outcome.status, RunStatus::out_of_memory);
-  EXPECT_THAT(outcome.detail, HasSubstr("begins with 4294967296 bytes"));
+  EXPECT_THAT(outcome.detail, HasSubstr("initial memory is 4294967296 bytes"));
 }
 
 TEST(Hostile, FourGiBOfInitialMemoryWithinTheLimitRun) {
@@ -200,7 +200,7 @@ TEST(Hostile, TrapsSayWhatAndWhere) {
       {"far", "memory access out of bounds"},
       {"table", "table access out of bounds"},
       {"null", "indirect call to null"},
-      {"signature", "indirect call of a function of another type"},
+      {"signature", "indirect call to a function of the wrong type"},
   };
   for (const auto& [function, detail] : expected) {
     const Outcome outcome = call(kModule, function);

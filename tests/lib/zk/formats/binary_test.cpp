@@ -117,7 +117,8 @@ TEST_P(BinaryForm, ProofCutAnywhereIsInvalid) {
 }
 
 TEST_P(BinaryForm, ProofWithTrailingBytesIsInvalid) {
-  EXPECT_THAT(proof_error(intact(), intact().proof + '\0'), HasSubstr("follow the end"));
+  EXPECT_THAT(proof_error(intact(), intact().proof + '\0'),
+              HasSubstr("unexpected bytes at the end"));
 }
 
 TEST_P(BinaryForm, ProofWithACoordinateNotBelowPIsInvalid) {

@@ -73,7 +73,7 @@ TEST(R1csFile, WithACoefficientNotBelowRIsRefused) {
 }
 
 TEST(R1csFile, OfAnotherPrimeIsRefused) {
-  EXPECT_THAT(reason(read_r1cs(with_u32(file("r1cs"), 1, 4, 7))), HasSubstr("another curve"));
+  EXPECT_THAT(reason(read_r1cs(with_u32(file("r1cs"), 1, 4, 7))), HasSubstr("a different curve"));
 }
 
 TEST(R1csFile, WithMoreInputsThanWiresIsRefused) {
@@ -97,7 +97,8 @@ TEST(WtnsFile, WithAValueNotBelowRIsRefused) {
 }
 
 TEST(WtnsFile, ThatDoesNotBeginWithOneIsRefused) {
-  EXPECT_THAT(reason(read_wtns(with_u32(file("wtns"), 2, 0, 2))), HasSubstr("one"));
+  EXPECT_THAT(reason(read_wtns(with_u32(file("wtns"), 2, 0, 2))),
+              HasSubstr("does not begin with the value 1"));
 }
 
 TEST(WtnsFile, OfAnotherVersionIsRefused) {
@@ -107,14 +108,14 @@ TEST(WtnsFile, OfAnotherVersionIsRefused) {
 }
 
 TEST(WtnsFile, OfAnotherKindIsRefused) {
-  EXPECT_THAT(reason(read_wtns(file("r1cs"))), HasSubstr("the file is no .wtns"));
+  EXPECT_THAT(reason(read_wtns(file("r1cs"))), HasSubstr("the file is not a .wtns"));
 }
 
 TEST(WtnsFile, WithASectionTwiceIsRefused) {
   std::string bytes = file("wtns");
   const std::string second = bytes.substr(place(bytes, 2).size_at - 4);
   bytes[8] = 3;
-  EXPECT_THAT(reason(read_wtns(bytes + second)), HasSubstr("twice"));
+  EXPECT_THAT(reason(read_wtns(bytes + second)), HasSubstr("a duplicate section"));
 }
 
 /// The file with another section behind the others.
@@ -195,12 +196,12 @@ INSTANTIATE_TEST_SUITE_P(Sizes, ZkeyDomain, ::testing::Values(0u, 3u, 1u << 28, 
 
 TEST(ZkeyFile, WithALargerDomainThanPointsIsRefused) {
   EXPECT_THAT(reason(read_zkey(with_u32(file("zkey"), 2, kDomainAt, 1U << 27))),
-              HasSubstr("section 9 has another number of points"));
+              HasSubstr("section 9 has the wrong number of points"));
 }
 
 TEST(ZkeyFile, WithMoreWiresThanPointsIsRefused) {
   EXPECT_THAT(reason(read_zkey(with_u32(file("zkey"), 2, kWiresAt, 0xffffffff))),
-              HasSubstr("section 5 has another number of points"));
+              HasSubstr("section 5 has the wrong number of points"));
 }
 
 TEST(ZkeyFile, WithMorePublicSignalsThanWiresIsRefused) {

@@ -102,12 +102,12 @@ TEST(SnarkjsSignals, AnObjectIsOfTheWrongType) {
 
 TEST(SnarkjsSignals, TooFewAreRefused) {
   EXPECT_THAT(reason_after([](Json& body) { body["public_signals"] = Json::array(); }),
-              HasSubstr("there are 0 public signals, and the circuit has 1"));
+              HasSubstr("there are 0 public signals, but the circuit has 1"));
 }
 
 TEST(SnarkjsSignals, TooManyAreRefused) {
   EXPECT_THAT(reason_after([](Json& body) { body["public_signals"].push_back("0"); }),
-              HasSubstr("there are 2 public signals, and the circuit has 1"));
+              HasSubstr("there are 2 public signals, but the circuit has 1"));
 }
 
 class SnarkjsCoordinate : public ::testing::TestWithParam<const char*> {};

@@ -114,7 +114,7 @@ TEST_F(Proving, WithAMissingFileIsRefused) {
 
 TEST_F(Proving, WithADirectoryIsRefused) {
   EXPECT_THAT(reason(Prover::open(fs::temp_directory_path(), checked(), 1, random)),
-              HasSubstr("no ordinary file"));
+              HasSubstr("not a regular file"));
 }
 
 TEST_F(Proving, WithAKeyCutAnywhereIsRefused) {

@@ -190,7 +190,7 @@ TEST_F(Contributing, ToAKeyWithAnotherDeltaThanItsContributionsMadeIsRefused) {
   const std::size_t delta = circom::u32(zkey, circom::place(zkey, 2).size_at) - 3 * kG1Bytes;
   const std::string other = packed(x * G1::generator()) + packed(x * G2::generator());
   EXPECT_THAT(refusal(contribute_to(circom::with_bytes(zkey, 2, delta, other))),
-              HasSubstr("not what its contributions made"));
+              HasSubstr("does not match its contributions"));
 }
 
 TEST_F(Contributing, ToAKeyWithAPointOffTheCurveIsRefused) {

@@ -50,7 +50,7 @@ TEST(Explanation, TellsNodesThatPrepareFromThoseThatRun) {
   shared.leases[1].epoch = Epoch{2};
   WaitStatus wait_status{.waiting_for = WaitReason::result, .preparing = {Epoch{2}}};
   EXPECT_EQ(explain(shared, wait_status, {}),
-            "it runs on a; b is still downloading and compiling what it needs");
+            "it is running on a; b is still downloading and compiling what it needs");
   wait_status.preparing = {Epoch{1}, Epoch{2}};
   EXPECT_EQ(explain(shared, wait_status, {}),
             "a, b are still downloading and compiling what it needs");
@@ -60,7 +60,7 @@ TEST(Explanation, SaysHowTheLastAttemptEnded) {
   model::Task tried = task();
   tried.failures = {{.node = {"a"}, .outcome = RunStatus::node_error, .detail = "disk full"}};
   EXPECT_EQ(explain(tried, {.waiting_for = WaitReason::turn, .position = 1}, {node("a")}),
-            "1 task comes before it; the last attempt ended on a by node_error: disk full");
+            "1 task comes before it; the last attempt ended on a with node_error: disk full");
 }
 
 }  // namespace
