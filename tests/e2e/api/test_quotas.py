@@ -81,7 +81,7 @@ def test_an_owner_has_so_many_modules_blobs_circuits_and_tokens_for_clients(star
                     ann.post("circuits", json=zk.snarkjs("product", "verification_key")),
                     ann.post("tokens", json=client)):
         told = problem(refused, 507)["detail"]
-        assert "has 2 modules, blobs, circuits" in told and "may have 2" in told
+        assert "has 2 modules, blobs, circuits" in told and "the limit is 2" in told
     status(ann.send("POST", "blobs", "text/plain", b"one"), 200)
     tasks.park(ann, module)
     tasks.park(bob)
@@ -95,7 +95,7 @@ def test_an_owner_has_so_many_fl_jobs(start_daemon):
     daemon = start_daemon(args=["--max-fl-jobs-per-owner", "1"])
     ann = daemon.submitter("ann")
     job = Job(ann)
-    assert "may have 1" in problem(ann.post("fl/jobs", json=job_body()), 507)["detail"]
+    assert "the limit is 1" in problem(ann.post("fl/jobs", json=job_body()), 507)["detail"]
     Job(daemon.submitter("bob"))
     status(ann.delete(job.path), 204)
     Job(ann)

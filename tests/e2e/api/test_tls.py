@@ -115,7 +115,7 @@ def test_sighup_keeps_the_old_certificate_if_the_new_one_is_none(secure, identit
     before = shown_by(secure)
     identity.certificate.write_text("no certificate\n")
     secure.signal(signal.SIGHUP)
-    eventually(lambda: "the old certificate stays" in secure.log(), "the complaint")
+    eventually(lambda: "keeping the old certificate" in secure.log(), "the complaint")
     assert shown_by(secure) == before
 
 
@@ -227,7 +227,7 @@ def test_vcp_refuses_a_certificate_for_another_name(programs, secure, identity):
     run = vcp(programs, secure, "--ca-file", identity.certificate, "tasks")
     assert run.returncode == 1
     assert b"certificate" in run.stderr
-    assert b"another name" in run.stderr
+    assert b"was not issued for" in run.stderr
 
 
 def test_vcp_tells_http_from_https(programs, secure, identity, server):

@@ -218,7 +218,7 @@ def test_cells_are_read_as_meant_or_named(
     ('"a" "b"\n"1" 0.5 2\n', "write.csv"),
     ('"a"\t"b"\n"1"\t0.5\t2\n', "row.names = FALSE"),
     ("a,b\nx,1\ny,0,5\n", "if 0,5 has a decimal comma, write it with a point"),
-    ('a,b\n3, "x,y"\n', "no blank before them"),
+    ('a,b\n3, "x,y"\n', "no space before them"),
     ('a,b\n"x\ny",1\n', "the value of a has a line break"),
 ])
 def test_a_refused_table_is_told_its_fix(

@@ -152,7 +152,7 @@ def test_a_node_with_training_data_starts(mesh):
     mesh.machine.run("sudo systemctl restart vcp-node")
 
     mesh.run_task()
-    assert "training fails" not in mesh.machine.run("sudo journalctl -u vcp-node")
+    assert "training will fail" not in mesh.machine.run("sudo journalctl -u vcp-node")
     mesh.assert_no_unit_failed()
 
 

@@ -123,7 +123,7 @@ def test_a_node_notices_a_frozen_coordinator_and_can_stop(
     for each in (node, starting):
         each.signal(signal.SIGTERM)
     assert (node.wait(15), starting.wait(15)) == (0, 0)
-    assert "the coordinator was not told" in node.log()
+    assert "cannot notify the coordinator of the shutdown" in node.log()
 
 
 def test_a_node_whose_token_was_revoked_says_why_it_has_stopped(
@@ -193,7 +193,7 @@ def test_all_explain_a_problem_with_tls(
         url_of[identity] = start_daemon(env=settings, ca_file=identity.certificate).url
     problems = {
         "unknown authority.*ca.file": (url_of[good], other),
-        "another name.*URL": (url_of[good].replace("127.0.0.1", "localhost"), good),
+        "not issued for.*URL": (url_of[good].replace("127.0.0.1", "localhost"), good),
         "has expired.*tls_certificate.*clock": (url_of[expired], expired),
         "not valid yet.*correct the clock": (url_of[early], early),
         r"is it https://\?": (url_of[good].replace("https", "http"), good),

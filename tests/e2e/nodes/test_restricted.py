@@ -130,7 +130,7 @@ def test_node_with_training_data_starts_without_openat2(
     args = ["--fl-data", f"a={tmp_path}"]
     node = NodeAgent(restricted(OLD_KERNEL), tmp_path / "node", daemon, args=args).start()
     tasks.completed(daemon.admin, GROWING)
-    assert "training fails" not in node.log()
+    assert "training will fail" not in node.log()
 
 
 def test_node_works_without_standard_descriptors(

@@ -200,7 +200,7 @@ def test_python_does_not_join_the_halves_of_different_downloads(second: bytes) -
     async def read() -> list[bytes]:
         return [part async for part in ResumedBody(broken(), again)]
 
-    with pytest.raises(ambient_vcp.MeshError, match="other content"):
+    with pytest.raises(ambient_vcp.MeshError, match="different content"):
         asyncio.run(read())
 
 

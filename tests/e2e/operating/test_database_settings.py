@@ -130,7 +130,7 @@ def test_a_backup_fails_if_the_database_cannot_deliver_content(
     subprocess.run(["psql", "-X", "-c", "alter table vcp_content rename piece to gone", store],
                    check=True)
     daemon.admin.get("backup")
-    assert "a backup was broken off: the database: " in daemon.log()
+    assert "a backup was aborted: the database: " in daemon.log()
     assert "damaged" not in daemon.log()
     programs.end(daemon)
 

@@ -142,10 +142,11 @@ def test_a_takeover_keeps_the_last_good_certificates(
 
     assert leader.terminate() == 0
     assert certificate_of(ready(standby, TIMEOUT_SEC)) == renewed.certificate.read_text()
-    eventually(lambda: "cosigns the log" in standby.log(), "the witness cosigns", TIMEOUT_SEC)
+    eventually(lambda: "is cosigning the log" in standby.log(), "the witness cosigns", TIMEOUT_SEC)
 
     depose(database)
-    eventually(lambda: standby.log().count("cosigns the log") == 2, "a second term", TIMEOUT_SEC)
+    eventually(lambda: standby.log().count("is cosigning the log") == 2, "a second term",
+               TIMEOUT_SEC)
     assert certificate_of(ready(standby, TIMEOUT_SEC)) == renewed.certificate.read_text()
 
 
@@ -159,7 +160,7 @@ def test_a_lost_lead_is_no_stop_for_systemd(
 
     steps_down = manager.wait_for("STATUS=this coordinator has lost the lead")
     stands_by = manager.wait_for("STATUS=this coordinator stands by", steps_down)
-    loads = manager.wait_for("STATUS=this coordinator leads, and loads", stands_by)
+    loads = manager.wait_for("STATUS=this coordinator leads and is loading", stands_by)
     serves = manager.wait_for("STATUS=0 tasks pending", loads)
     assert manager.watchdog_at(steps_down) > WATCHDOG_USEC
     assert manager.watchdog_at(loads) > WATCHDOG_USEC
@@ -185,7 +186,7 @@ def test_the_status_says_why_it_cannot_write(
         manager.wait_for("STATUS=0 tasks pending", outage)
 
 
-@pytest.mark.parametrize("transition", ["has lost the lead", "stands by", "leads, and loads"])
+@pytest.mark.parametrize("transition", ["has lost the lead", "stands by", "leads and is loading"])
 def test_sigterm_ends_it_in_each_transition(
         make_daemon: MakeDaemon, wire: Wire, database: Database, manager: Manager,
         transition: str) -> None:

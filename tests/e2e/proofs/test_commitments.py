@@ -86,11 +86,11 @@ def test_a_proof_is_of_the_commitment_that_was_vouched_for(
     assert read(tmp_path / "sum.public.json") == ["38", vouched, "40"]
     assert printed(verify(here, "sum", vouched)) == "valid"
 
-    refused(prove_sum("[40, 3]", "--salt-file", "o.json"), "not to these private arguments")
+    refused(prove_sum("[40, 3]", "--salt-file", "o.json"), "does not match these private arguments")
     assert printed(prove_sum("[40, 3]", "--salt", read(tmp_path / "o.json")["salt"])) == "[43]"
     for other in (vouched, "40", "43"):
         run = verify(here, "sum", other)
-        assert run.returncode == 1 and b"another commitment" in run.stdout
+        assert run.returncode == 1 and b"a different commitment" in run.stdout
     printed(here("circuits", "compile", "sum.wat", "--function", "sum", "--private", "0,1",
                  "-o", "b"))
     assert b"that the manifest lists" in verify(here, "sum", vouched, "b.json").stdout
@@ -131,7 +131,7 @@ def test_no_commitment_is_made_that_nobody_could_open_or_prove(here: Run) -> Non
 def test_flags_that_would_have_no_effect_are_refused(here: Run, prove_sum: Run) -> None:
     refused(here("submit", "sum.wat", "--salt", SALT), "needs --prove", 2)
     refused(prove_sum("[1, 2]", name=""), "--prove: the name is empty", 2)
-    refused(prove_sum("[1, 2]", name="sum.zkey"), "without an ending")
+    refused(prove_sum("[1, 2]", name="sum.zkey"), "without an extension")
     refused(prove_sum("[1, 2]", "--salt", ""), "--salt must be")
     refused(prove_sum("[1, 2]", "--salt-file", ""), "the name is empty")
     refused(prove_sum("[1, 2]", "--salt", SALT, name="open"), "no private arguments")
@@ -244,7 +244,7 @@ def mixed_up(here: Run, tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("mixed_up")
 def test_the_right_files_replace_mistaken_ones_and_not_the_reverse(prove_sum: Run) -> None:
-    advice = "x.zkey was made for another circuit than x.json"
+    advice = "x.zkey was made for another circuit, not for x.json"
     refused(prove_sum("[1, 2]", name="x"), advice)
     warned(prove_sum("[1, 2]", name="twin"), "replace the files that the server had")
     refused(prove_sum("[1, 2]", name="x"), advice)

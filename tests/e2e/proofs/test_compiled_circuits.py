@@ -196,7 +196,7 @@ def test_a_node_proves_what_a_reactor_makes_of_bytes(vcp, real_node, tool, power
     assert json.loads((tmp_path / "sum.inputs.json").read_text())["input"] == [0x21, 0x22]
     (tmp_path / "bytes").write_bytes(b"123")
     run = vcp("submit", "sum.wat", "--input", "bytes", "--prove", "sum", cwd=tmp_path)
-    assert b"takes at most 2" in run.stderr, run
+    assert b"accepts at most 2" in run.stderr, run
 
 
 def test_only_the_proof_of_this_call_counts(client, prover, call, prove):

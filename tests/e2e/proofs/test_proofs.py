@@ -169,10 +169,10 @@ def test_a_calculated_witness_is_proved(witness, prove, tmp_path):
 @pytest.mark.parametrize("inputs, said", [
     ({"a": 2}, b"missing: 1 of 2"),
     ({"a": 2, "b": 3, "c": 4}, b"/c: the circuit has no such input"),
-    ({"a": [2, 3], "b": 3}, b"/a: has 2 values; the circuit takes 1"),
-    ({"a": [], "b": 3}, b"/a: has 0 values; the circuit takes 1"),
+    ({"a": [2, 3], "b": 3}, b"/a: has 2 values; the circuit expects 1"),
+    ({"a": [], "b": 3}, b"/a: has 0 values; the circuit expects 1"),
     ({"a": "two", "b": 3}, b"/a: must be an integer"),
-    ({"a": 1, "b": 3}, b"an assertion fails (Error in template Product"),
+    ({"a": 1, "b": 3}, b"an assertion failed (Error in template Product"),
     ("[", b"JSON"),
 ])
 def test_wrong_inputs_are_named(witness, tmp_path, inputs, said):

@@ -94,7 +94,7 @@ def test_a_result_that_cannot_travel_is_an_error(mesh):
 
     with pytest.raises(ambient_vcp.TaskFailed, match="builtins.set is neither JSON nor bytes"):
         gives("set")
-    with pytest.raises(TypeError, match="argument of gives cannot travel: builtins.set"):
+    with pytest.raises(TypeError, match="argument of gives cannot be sent: builtins.set"):
         gives({1})
 
 
@@ -218,7 +218,7 @@ def f(): return 2""",
 def g(n=1): return n and g(0)
 f = mesh.function(g)
 def g(n): return 7""",
-    "does not simply return": "@mesh.function\nasync def f(): yield 1",
+    "is a generator or a coroutine": "@mesh.function\nasync def f(): yield 1",
 }
 
 
@@ -387,18 +387,18 @@ async def waits():
 
 
 @pytest.mark.parametrize("function, why", [
-    (closure(None), "it uses inside of the function around it; pass that as an argument"),
+    (closure(None), "it uses inside from the enclosing function; pass that as an argument"),
     (uses_a_global, "it uses OUTSIDE, which is defined outside of it"),
     (uses_a_neighbour, "it uses uses_a_global, which is defined outside of it"),
     (uses_a_package, "it uses pytest, and nodes have the standard library only"),
-    (yields, "does not simply return"),
-    (waits, "does not simply return"),
-    (lambda: 1, "only functions made with def"),
-    (len, "only functions made with def"),
+    (yields, "is a generator or a coroutine"),
+    (waits, "is a generator or a coroutine"),
+    (lambda: 1, "only functions defined with def"),
+    (len, "only functions defined with def"),
 ], ids=lambda value: getattr(value, "__name__", ""))
 def test_what_cannot_travel_is_refused_at_once(function, why):
     mesh = ambient_vcp.Mesh("http://127.0.0.1:1")
-    with pytest.raises(TypeError, match=f"cannot travel: .*{why}"):
+    with pytest.raises(TypeError, match=f"cannot be sent: .*{why}"):
         mesh.function(function)
     mesh.close()
 

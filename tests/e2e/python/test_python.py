@@ -188,7 +188,7 @@ def test_a_task_is_found_again_by_its_id(mesh):
 
 
 def test_a_task_that_is_not_there_is_an_error(mesh):
-    with pytest.raises(ambient_vcp.MeshError, match="not kept"):
+    with pytest.raises(ambient_vcp.MeshError, match="is no longer stored"):
         mesh.task("019c13f0-7a52-7000-8f4e-2d6a51b0c9e1").result(30)
 
 
@@ -338,12 +338,12 @@ def test_a_receipt_is_verified(mesh, server):
 
 
 @pytest.mark.parametrize("path, value, why", [
-    ("receipt.exit_code", 1, "does not have this receipt"),
-    ("receipt.task_id", "another", "another task"),
-    ("receipt.output.sha256", "sha256:00", "another answer"),
-    ("leaf_index", 0, "does not have this receipt"),
-    ("tree_size", 1, "another size"),
-    ("inclusion_proof", [], "does not have this receipt"),
+    ("receipt.exit_code", 1, "does not contain this receipt"),
+    ("receipt.task_id", "another", "a different task"),
+    ("receipt.output.sha256", "sha256:00", "a different answer"),
+    ("leaf_index", 0, "does not contain this receipt"),
+    ("tree_size", 1, "a different tree size"),
+    ("inclusion_proof", [], "does not contain this receipt"),
     ("inclusion_proof", ["?"], "cannot be read"),
     ("checkpoint", "nothing", "cannot be read"),
 ])
@@ -361,7 +361,7 @@ def test_a_changed_receipt_is_refused(mesh, path, value, why):
 
 def test_a_receipt_needs_the_key_that_one_trusts(mesh, start_daemon):
     stranger = start_daemon().anonymous.get("/log/key").body.decode()
-    with pytest.raises(ambient_vcp.ReceiptError, match="none of the known keys"):
+    with pytest.raises(ambient_vcp.ReceiptError, match="not signed by any known key"):
         mesh.run(ECHO).receipt.verify(stranger)
     with pytest.raises(ambient_vcp.ReceiptError):
         mesh.run(ECHO).receipt.verify("no key")

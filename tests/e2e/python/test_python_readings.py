@@ -75,7 +75,7 @@ def test_what_has_no_plausible_reading_is_refused(mesh, given, why):
     ({"args": ([n] for n in range(3)), "inputs": ["a"]}, 1, "the rest of args is not run"),
     ({"args": [[[1, 2]]]}, 1, "a list is passed to the program as one argument"),
     ({"args": [{1, 2}]}, 1, "order is arbitrary"),
-    ({"inputs": {"name": "content"}}, 1, "only the keys are used"),
+    ({"inputs": {"name": "content"}}, 1, "only its keys are used"),
     ({"inputs": [__file__]}, 1, "the input is the text"),
     ({"args": [[]], "input": "abcd"}, 1, "read as base64"),
     ({"args": [[]], "files": {"a": __file__}}, 1, "the file a gets the text"),

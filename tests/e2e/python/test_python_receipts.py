@@ -166,7 +166,7 @@ def test_an_upload_that_was_changed_is_noticed(mesh, alter):
 
 def test_verify_says_what_it_cannot_know_of_an_earlier_task(mesh):
     answer = mesh.task(mesh.run(ECHO).task.id).result()
-    with pytest.warns(MeshWarning, match="not compared in: args, argv, env, files, function"):
+    with pytest.warns(MeshWarning, match="not compared on: args, argv, env, files, function"):
         answer.receipt.verify()
 
 
@@ -175,9 +175,9 @@ def test_verify_says_what_it_cannot_know_of_an_earlier_task(mesh):
 def test_a_changed_file_is_noticed_when_it_is_read(mesh, alter, tmp_path):
     answer = mesh.run(WRITES, **KEEPS_FILES)
     alter("/files/", response=replacing((b"aaaaa", b"wrong")))
-    with pytest.raises(ReceiptError, match="a did not come as the program left it"):
+    with pytest.raises(ReceiptError, match="a differs from the file that the program wrote"):
         answer.files["a"]
-    with pytest.raises(OSError, match="a did not come as the program left it"):
+    with pytest.raises(OSError, match="a differs from the file that the program wrote"):
         mesh.save(answer, tmp_path)
     assert not list(tmp_path.iterdir())
 
@@ -241,8 +241,8 @@ def test_k_of_n_witnesses_are_waited_for(connect, alter, monkeypatch, tmp_path):
     ({"witnesses": []}, "list their keys"),
     ({"witnesses": [signing["Key"]("a", signing["WITNESS_KEY"]).verifier], "required_witnesses": 2},
      "cannot require 2 of 1"),
-    ({"witnesses": "no-such-file"}, "no verifier key of a witness"),
-    ({"witnesses": signing["LOG"].verifier}, "no verifier key of a witness"),
+    ({"witnesses": "no-such-file"}, "not the verifier key of a witness"),
+    ({"witnesses": signing["LOG"].verifier}, "not the verifier key of a witness"),
 ])
 def test_impossible_demands_on_witnesses_are_refused(connect, options, why):
     with pytest.raises(ValueError, match=why):

@@ -96,7 +96,7 @@ def test_it_cosigns_once_it_knows_the_log_and_across_a_key_rotation(start_daemon
     logged(daemon, "this log's name and current key")
     old_key = log_key(daemon)
     witness.add_log(old_key)
-    logged(daemon, "cosigns the log")
+    logged(daemon, "is cosigning the log")
 
     # More than 256 leaves, so that proofs are read from complete tiles too.
     one = tasks.body(tasks.upload(daemon.admin, modules.echo()))

@@ -145,8 +145,8 @@ def test_json_input_is_compared_as_it_was_submitted(vcp, verify, wat):
 def test_what_cannot_be_compared_offline_is_a_usage_error(client, verify, tmp_path):
     task = tasks.completed(client, modules.echo())["task_id"]
     for flags, why in [(["--module", "python"], "neither a file nor"),
-                       (["--task", task[:13]], "not the whole id"),
-                       (["--source", task[:13]], "not the whole id"),
+                       (["--task", task[:13]], "not a full task id"),
+                       (["--source", task[:13]], "not a full task id"),
                        (["--commitment", "abc"], "must be a number"),
                        (["--output", ""], "is empty"), (["--seed", ""], "is empty"),
                        ([tmp_path / "receipt.json"], "one receipt at a time")]:

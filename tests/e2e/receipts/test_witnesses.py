@@ -108,7 +108,7 @@ def test_receipts_are_witnessed_again_after_a_restart_with_a_new_key(start_daemo
     assert daemon.programs.run("vcpd", "--data-dir", daemon.data_dir, "--new-log-key").stdout
     daemon.start()
     assert witnessed_receipt(daemon, task, witness.key)["checkpoint"].count("\n— ") == 3
-    assert not log_lines(daemon, "does not cosign") and not log_lines(daemon, "ALARM")
+    assert not log_lines(daemon, "is not cosigning") and not log_lines(daemon, "ALARM")
 
 
 def test_a_witness_with_a_private_authority_is_trusted_by_ca_file(start_daemon, make_witness,
@@ -116,9 +116,9 @@ def test_a_witness_with_a_private_authority_is_trusted_by_ca_file(start_daemon, 
     identity = Identity(tmp_path / "identity")
     witness = make_witness(identity=identity)
     daemon = start_daemon(args=witness_args(witness.setting))
-    assert "--ca-file" in logged(daemon, "does not cosign")
+    assert "--ca-file" in logged(daemon, "is not cosigning")
     daemon.args += ["--ca-file", identity.certificate]
-    logged(daemon.restart(), "cosigns the log")
+    logged(daemon.restart(), "is cosigning the log")
 
 
 def test_an_idle_log_is_sent_again_to_a_witness_that_has_lost_it(start_daemon, make_witness):
@@ -152,7 +152,7 @@ def test_slow_witnesses_of_a_busy_log_meet_on_one_checkpoint(start_daemon, make_
     fast, down = make_witness(), make_witness(answers(503, ""))
     keys = [each.key for each in (*slow, fast)]
     daemon = start_daemon(args=witness_args(*(each.setting for each in (*slow, fast, down))))
-    logged(daemon, "does not cosign")
+    logged(daemon, "is not cosigning")
     for gate in gates:
         gate.wait()
 
@@ -233,7 +233,7 @@ def test_each_fault_is_logged_once_and_holds_up_nothing(start_daemon, make_witne
 
     for witness, cause in faulty.items():
         eventually(lambda witness=witness: witness.requests >= 4, "retries", 60)
-        [line] = log_lines(daemon, f"witness {witness.name} does not cosign")
+        [line] = log_lines(daemon, f"witness {witness.name} is not cosigning")
         assert cause in line
         assert metric(daemon, "vcp_witness_up", witness) == 0
     assert not any(state["alarm"] for state in states(daemon))
@@ -241,7 +241,7 @@ def test_each_fault_is_logged_once_and_holds_up_nothing(start_daemon, make_witne
     for witness in faulty:
         witness.behaviour = honest
     witnessed_receipt(daemon, task, good.key, *(witness.key for witness in faulty))
-    assert len(log_lines(daemon, "cosigns the log")) == 1 + len(faulty)
+    assert len(log_lines(daemon, "is cosigning the log")) == 1 + len(faulty)
 
 
 def test_a_witness_that_keeps_changing_its_size_counts_as_failing(start_daemon, make_witness):
@@ -249,14 +249,14 @@ def test_a_witness_that_keeps_changing_its_size_counts_as_failing(start_daemon, 
     daemon = start_daemon(args=witness_args(witness.setting))
     witnessed_receipt(daemon, complete(daemon, 2), witness.key)
     witness.behaviour = changes_its_size()
-    logged(daemon, "another tree size after every request")
+    logged(daemon, "a different tree size after every request")
 
 
 def test_a_request_has_a_time_limit(start_daemon, make_witness):
     witnesses = [make_witness(silent), make_witness(endless(b"x", 0.02))]
     daemon = start_daemon(args=witness_args(*(each.setting for each in witnesses), timeout_ms=200))
     for witness in witnesses:
-        line = logged(daemon, f"witness {witness.name} does not cosign")
+        line = logged(daemon, f"witness {witness.name} is not cosigning")
         assert "within 200 ms" in line or "timed out" in line
 
 
@@ -306,8 +306,8 @@ def test_a_log_that_was_rolled_back_raises_an_alarm(start_daemon, make_witness, 
 def test_an_alarm_outlasts_a_witness_that_goes_down_or_forgets(start_daemon, make_witness):
     witness = make_witness(answers(409, "5\n"))
     daemon = start_daemon(args=witness_args(witness.setting))
-    for behaviour, line in ((None, "ALARM"), (answers(500, ""), "does not cosign"),
-                            (honest, "cosigns the log")):
+    for behaviour, line in ((None, "ALARM"), (answers(500, ""), "is not cosigning"),
+                            (honest, "is cosigning the log")):
         witness.behaviour = behaviour or witness.behaviour
         logged(daemon, line)
         assert_alarm(daemon, witness, "a larger tree")

@@ -40,7 +40,7 @@ def test_registrations_and_removals_are_logged_with_who_did_it(server, names):
 
 def test_drains_are_logged(server, node):
     status(server.admin.post(f"nodes/{node.node_id}/drain"), 200)
-    logged(server, rf"info node {node.node_id} is to drain by=admin ")
+    logged(server, rf"info node {node.node_id} is draining by=admin ")
     logged(server, rf"info node is draining: {node.node_id}$")
 
 
@@ -48,7 +48,7 @@ def test_tokens_are_logged_without_their_secrets_and_names(server):
     body = {"role": "submitter", "owner": "alice", "name": "one\n2026-01-01T00:00:00Z error two"}
     made = ok(server.admin.post("tokens", json=body), 201)
     status(server.admin.delete(f"tokens/{made['token_id']}"), 204)
-    logged(server, rf"info token {made['token_id']} was made: submitter of alice by=admin ")
+    logged(server, rf"info token {made['token_id']} was created: submitter of alice by=admin ")
     logged(server, rf"info token {made['token_id']} was revoked by=admin ")
     assert made["token"] not in server.log()
     assert "error two" not in server.log()
@@ -86,9 +86,9 @@ def test_settings_are_logged_at_the_start(start_daemon):
 def test_json_lines_name_who_did_it(start_daemon):
     daemon = start_daemon(env={"VCP_LOG_FORMAT": "json"})
     made = ok(daemon.admin.post("tokens", json={"role": "reader"}), 201)
-    logged(daemon, f"token {made['token_id']} was made")
+    logged(daemon, f"token {made['token_id']} was created")
     lines = [json.loads(line) for line in daemon.stderr().splitlines()]
-    line = next(line for line in lines if f"token {made['token_id']} was made" in line["message"])
+    line = next(line for line in lines if f"token {made['token_id']} was created" in line["message"])
     assert line["level"] == "info"
     assert line["token_id"] == token_id(daemon.admin)
     assert line["peer"] == "127.0.0.1"

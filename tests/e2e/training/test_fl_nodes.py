@@ -205,7 +205,7 @@ def test_a_training_ends_with_the_model_that_it_began_with(start_daemon):
     job.reach(2)
     task = ok(client.get(f"tasks/{first['task_id']}"))
     assert task["status"] == "cancelled"
-    assert task["failure"]["detail"] == "the job needs no more updates of it"
+    assert task["failure"]["detail"] == "the job needs no more updates from this task"
     assert slow.lease_one()["fl"]["round"] == 2
 
 

@@ -59,7 +59,7 @@ def test_a_wrong_token_is_refused_and_another_one_may_be_tried(page, server):
 
 def test_a_token_of_a_refused_role_opens_no_view(page, server):
     page.sign_in(server.token("join"))
-    page.sees("shows nothing here")
+    page.sees("cannot use this page")
     # Listeners run in the order of their registration, so the page's own has run before this one.
     heading = page.driver.execute_async_script("""
         const [done] = arguments;
@@ -146,7 +146,7 @@ def test_the_browser_gives_no_tick_to_a_changed_response(page, server):
         target = f"tasks/{task['task_id']}{path}"
         page.driver.execute_script(ALTER, target, target, before, after)
         verify(page, task["task_id"])
-        page.sees(f"✗ The receipt does not hold ({step})")
+        page.sees(f"✗ The receipt is invalid ({step})")
         assert "✓" not in page.text()
 
 
@@ -154,7 +154,7 @@ def test_the_browser_refuses_the_receipt_of_another_task_with_the_same_output(pa
     own, other = (tasks.completed(server.admin, modules.echo())["task_id"] for _ in range(2))
     page.driver.execute_script(ALTER, f"tasks/{other}/receipt", f"tasks/{own}/receipt", "", "")
     verify(page, own)
-    page.sees("✗ The receipt does not hold (task id)")
+    page.sees("✗ The receipt is invalid (task id)")
 
 
 def test_the_browser_compares_a_receipt_with_what_was_typed(page, wat):
@@ -164,8 +164,8 @@ def test_the_browser_compares_a_receipt_with_what_was_typed(page, wat):
     page.fill("Arguments", "2.0, 40")
     page.click("Run it")
     page.click("Verify it in this browser")
-    page.sees("✓ It matches in")
-    assert "arguments of the function" in line_of(page, "✓ It matches in")
+    page.sees("✓ Matching fields")
+    assert "arguments of the function" in line_of(page, "✓ Matching fields")
 
 
 def test_the_browser_follows_a_run_to_its_first_segment(page, server):
@@ -191,10 +191,10 @@ def test_the_browser_keeps_a_pinned_key_and_requires_witnesses(driver, server, m
         page.fill("Keys of witnesses", witness.key)
         page.fill("Witnesses that must", 2)
         page.click("Verify it in this browser")
-        page.sees("2 witnesses cannot be required")
+        page.sees("Cannot require 2 of")
         page.fill("Witnesses that must", 1)
-        page.click("Keep these keys")
-        page.sees("now keeps these keys")
+        page.click("Save these keys")
+        page.sees("keys are saved in this browser")
         driver.refresh()
         page.click("Verify it in this browser")
         page.sees("✓ It is cosigned by 1 of the pinned witnesses", timeout=60)
