@@ -8,6 +8,8 @@
 namespace vcp::wasm {
 namespace {
 
+/// Returns the reason for a trap. Compiled circuits report their traps in the same words. Those are
+/// stored in the witness generator, whose hash must not change.
 std::string_view describe(wasmtime_trap_code_t code) {
   switch (code) {
     case WASMTIME_TRAP_CODE_STACK_OVERFLOW:
@@ -19,7 +21,7 @@ std::string_view describe(wasmtime_trap_code_t code) {
     case WASMTIME_TRAP_CODE_INDIRECT_CALL_TO_NULL:
       return "indirect call to null";
     case WASMTIME_TRAP_CODE_BAD_SIGNATURE:
-      return "indirect call to a function of the wrong type";
+      return "indirect call of a function of another type";
     case WASMTIME_TRAP_CODE_INTEGER_OVERFLOW:
       return "integer overflow";
     case WASMTIME_TRAP_CODE_INTEGER_DIVISION_BY_ZERO:

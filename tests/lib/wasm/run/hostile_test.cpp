@@ -200,7 +200,7 @@ TEST(Hostile, TrapsSayWhatAndWhere) {
       {"far", "memory access out of bounds"},
       {"table", "table access out of bounds"},
       {"null", "indirect call to null"},
-      {"signature", "indirect call to a function of the wrong type"},
+      {"signature", "indirect call of a function of another type"},
   };
   for (const auto& [function, detail] : expected) {
     const Outcome outcome = call(kModule, function);
