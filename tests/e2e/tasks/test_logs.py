@@ -88,7 +88,8 @@ def test_json_lines_name_who_did_it(start_daemon):
     made = ok(daemon.admin.post("tokens", json={"role": "reader"}), 201)
     logged(daemon, f"token {made['token_id']} was created")
     lines = [json.loads(line) for line in daemon.stderr().splitlines()]
-    line = next(line for line in lines if f"token {made['token_id']} was created" in line["message"])
+    created = f"token {made['token_id']} was created"
+    line = next(line for line in lines if created in line["message"])
     assert line["level"] == "info"
     assert line["token_id"] == token_id(daemon.admin)
     assert line["peer"] == "127.0.0.1"
