@@ -18,8 +18,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "
 
 from harness import modules, tasks  # noqa: E402
 from harness.expect import ok  # noqa: E402
+from harness.fakes.relay import Relay  # noqa: E402
 from harness.programs import Daemon, Process, Programs  # noqa: E402
-from harness.relay import Relay  # noqa: E402
 from harness.wait import eventually  # noqa: E402
 
 

@@ -21,8 +21,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "e2e"))
 
 from harness import modules, tasks  # noqa: E402
-from harness.browser import Page, start_browser  # noqa: E402
 from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
+from harness.tools.browser import Page, start_browser  # noqa: E402
 
 LOADS = 9
 SAMPLES = 10

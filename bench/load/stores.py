@@ -14,8 +14,8 @@ import statistics
 from collections.abc import Iterator
 
 import compare  # also makes the test harness importable
+from harness.postgresql.shared import Database, Replicated, ready
 from harness.programs import Daemon
-from harness.shared import Database, Replicated, ready
 
 SUBJECTS = ("submit1", "submit64", "batch", "e2e1", "latency")
 

@@ -16,8 +16,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "e2e"))
 
+from harness.postgresql.shared import Database, Pair  # noqa: E402
 from harness.programs import Daemon, Programs  # noqa: E402
-from harness.shared import Database, Pair  # noqa: E402
 
 BATCH = 200_000
 

@@ -10,7 +10,7 @@ pytest.register_assert_rewrite("harness.expect", "harness.tasks", "harness.node"
 from harness.identity import Identity  # noqa: E402
 from harness.node import FakeNode  # noqa: E402
 from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
-from harness.shared import Database  # noqa: E402
+from harness.postgresql.shared import Database  # noqa: E402
 
 pytest_plugins = ["harness.addresses", "harness.verdicts"]
 

@@ -12,7 +12,7 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import status
-from harness.packages import CACHE, installed, run
+from harness.tools.packages import CACHE, installed, run
 
 SESSIONS = Path(__file__).parents[1] / "clients"
 PYTHON = ["openapi-python-client==0.29.1", "openapi-generator-cli==7.26.0", "pydantic==2.14.4",

@@ -10,7 +10,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import TIME, ok, problem, status
 from harness.node import FakeNode
-from harness.packages import CACHE, installed, run
+from harness.tools.packages import CACHE, installed, run
 
 STATS = {"total_nodes", "healthy_nodes", "total_tasks", "pending_tasks", "running_tasks",
          "completed_tasks", "failed_tasks", "avg_health_score", "total_compute_capacity"}

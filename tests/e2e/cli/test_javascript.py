@@ -3,7 +3,7 @@
 
 import pytest
 
-from harness.interpreters import javascript_interpreter
+from harness.tools.interpreters import javascript_interpreter
 
 
 @pytest.fixture(scope="module")

@@ -18,12 +18,12 @@ import pytest
 from harness import modules, tasks
 from harness.events import Stream
 from harness.expect import ok
-from harness.machine import HOME, TIMEOUT_SEC, check, link
+from harness.machines.machine import HOME, TIMEOUT_SEC, check, link
 from harness.rest import Client
 from manual import pages
 from manual.shell import Shell
 
-pytest_plugins = ["harness.machine_fixtures"]
+pytest_plugins = ["harness.machines.machine_fixtures"]
 
 COORDINATOR = "docs/operating/coordinator.md"
 NODES = "docs/operating/nodes.md"

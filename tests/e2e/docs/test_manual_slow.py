@@ -6,9 +6,9 @@ import sys
 import pytest
 
 from harness import models
-from harness.interpreters import javascript_interpreter, python_interpreter
-from harness.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
-from harness.snarkjs import powers_of_tau, snarkjs_program
+from harness.tools.interpreters import javascript_interpreter, python_interpreter
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
+from harness.tools.snarkjs import powers_of_tau, snarkjs_program
 from manual import contents
 from manual.pages import ROOT
 from manual.reader import FILES, TABLE, Reader

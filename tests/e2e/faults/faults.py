@@ -10,8 +10,8 @@ import contextlib
 import threading
 from collections.abc import Iterator
 
-from harness.shared import Database, Replicated
-from harness.wire import Link
+from harness.postgresql.shared import Database, Replicated
+from harness.postgresql.wire import Link
 
 from .mesh import Mesh
 

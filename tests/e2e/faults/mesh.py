@@ -9,10 +9,10 @@ from pathlib import Path
 
 from harness import modules, tasks
 from harness.expect import b64, ok
+from harness.postgresql.shared import Database, ready
+from harness.postgresql.wire import Wire
 from harness.programs import Daemon, Programs
 from harness.rest import Client, Response
-from harness.shared import Database, ready
-from harness.wire import Wire
 
 # The bound of waits for which vcpd promises no time.
 WAIT_S = 120

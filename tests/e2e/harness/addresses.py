@@ -11,7 +11,7 @@ import tempfile
 
 import pytest
 
-from harness.packages import run, succeed
+from harness.tools.packages import run, succeed
 
 UNSHARE = ["unshare", "--map-root-user", "--net"]
 ADD_ADDRESS = 'ip link set lo up && ip address replace "$0" dev lo && exec "$@"'

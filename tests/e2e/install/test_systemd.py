@@ -16,11 +16,11 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import b64, ok, output_of, status
-from harness.machine import TIMEOUT_SEC
+from harness.machines.machine import TIMEOUT_SEC
 from harness.rest import Client
 from harness.wait import eventually
 
-pytest_plugins = ["harness.machine_fixtures"]
+pytest_plugins = ["harness.machines.machine_fixtures"]
 
 UNITS = ("vcpd", "vcp-node")
 # --force-confold gives dpkg's default answer when it asks about edited settings.

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from harness import modules
-from harness.packages import CACHE, FOR_THE_PACKAGE, installed, locked, run, succeed
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, locked, run, succeed
 
 ROOT = Path(__file__).parents[3]
 SESSION = Path(__file__).parents[1] / "clients" / "installed_package.py"

@@ -11,10 +11,10 @@ import threading
 import time
 
 from harness.expect import ok
+from harness.postgresql.shared import Pair, Replicated, stands_by_for, status_of
+from harness.postgresql.wire import Wire
 from harness.rest import absolute
-from harness.shared import Pair, Replicated, stands_by_for, status_of
 from harness.wait import eventually
-from harness.wire import Wire
 
 
 class Troubled(Pair):

@@ -8,7 +8,7 @@ from collections import Counter
 from harness import modules, tasks
 from harness.expect import unb64
 from harness.programs import Daemon
-from harness.receipt_log import checked_log
+from harness.tlog.receipt_log import checked_log
 
 from .ledger import Ledger, Task, judge_task
 from .load import Batcher, Canceller, Node, Planner, Runner, Storer, Submitter

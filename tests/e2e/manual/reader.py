@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from harness import zk
-from harness.packages import succeed
+from harness.tools.packages import succeed
 
 from . import pages
 from .pages import ROOT

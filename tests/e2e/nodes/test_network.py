@@ -9,8 +9,8 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import b64, ok, output_of
+from harness.fakes.relay import Relay
 from harness.programs import NodeAgent
-from harness.relay import Relay
 from harness.wait import eventually
 
 

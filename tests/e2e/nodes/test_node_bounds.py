@@ -5,8 +5,8 @@ on is broken by a played one, and it keeps its owner's bounds and goes on workin
 import pytest
 
 from harness import modules, tasks
-from harness.coordinator import FakeCoordinator
 from harness.expect import b64, unb64
+from harness.fakes.coordinator import FakeCoordinator
 from harness.programs import NodeAgent
 from harness.wait import eventually
 

@@ -19,10 +19,10 @@ from cryptography.hazmat.primitives import hashes, serialization
 import ambient_vcp
 from harness import modules, tasks
 from harness.expect import ok, status
+from harness.fakes.relay import Relay
 from harness.identity import Identity
 from harness.node import FakeNode
 from harness.programs import Daemon, NodeAgent, Programs
-from harness.relay import Relay
 from harness.rest import Client
 from harness.wait import eventually
 

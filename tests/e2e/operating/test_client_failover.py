@@ -19,11 +19,11 @@ from ambient_vcp.failover import ResumedBody
 from ambient_vcp.transport import Api
 from harness import modules, tasks
 from harness.expect import b64, ok
-from harness.freezer import Freezer
+from harness.fakes.freezer import Freezer
+from harness.fakes.relay import Relay
+from harness.postgresql.shared import Database, Pair
 from harness.programs import Daemon, NodeAgent, Process, Programs
-from harness.relay import Relay
 from harness.rest import Client
-from harness.shared import Database, Pair
 from harness.wait import eventually
 
 # Less than the timeouts that would end a silent request anyway.

@@ -21,9 +21,9 @@ from faults.faults import Fault
 from faults.mesh import WAIT_S, Mesh
 from faults.operations import Operation
 from harness.expect import problem, status
+from harness.postgresql.shared import Database, ready, status_of
 from harness.programs import Programs
 from harness.rest import Response
-from harness.shared import Database, ready, status_of
 from harness.wait import eventually
 
 # vcpd promises an answer within 30 s, and to exit within 15 s. The rest is for slow machines.

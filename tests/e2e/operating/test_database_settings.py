@@ -13,8 +13,8 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import b64, ok
+from harness.postgresql.shared import Database, Replicated, ready
 from harness.programs import Daemon, Programs
-from harness.shared import Database, Replicated, ready
 from harness.wait import eventually
 
 # Each password has "Sesame" in it. libpq takes some for a host, a port or the name of a database.

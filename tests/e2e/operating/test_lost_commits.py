@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from harness import tasks
-from harness.meshes import Databases, add_work, give_key, remove_labels, serves_blob
+from harness.postgresql.meshes import Databases, add_work, give_key, remove_labels, serves_blob
+from harness.postgresql.shared import ready, stands_by_for
 from harness.programs import Daemon, Programs
-from harness.receipt_log import checked_log, checkpoint_of
-from harness.shared import ready, stands_by_for
+from harness.tlog.receipt_log import checked_log, checkpoint_of
 from harness.wait import eventually
 
 MakeDaemon = Callable[..., Daemon]

@@ -13,8 +13,8 @@ import pytest
 
 from harness import modules, tasks
 from harness.identity import Identity
+from harness.postgresql.shared import Database, ready
 from harness.programs import Daemon, NodeAgent, Programs
-from harness.shared import Database, ready
 from harness.wait import eventually
 
 SERVICE = 61234  # like a dynamic user whose service is stopped, it has no passwd entry

@@ -19,11 +19,11 @@ from pathlib import Path
 import pytest
 
 from harness.identity import Identity
+from harness.postgresql.shared import Database, ready, stands_by_for
+from harness.postgresql.wire import Wire
 from harness.programs import Daemon, Process, Programs
-from harness.shared import Database, ready, stands_by_for
+from harness.tlog.witness import Witness
 from harness.wait import eventually
-from harness.wire import Wire
-from harness.witness import Witness
 
 MakeDaemon = Callable[..., Daemon]
 TIMEOUT_SEC = 60

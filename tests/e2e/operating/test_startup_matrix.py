@@ -10,10 +10,17 @@ from pathlib import Path
 
 import pytest
 
-from harness.meshes import Databases, add_work, files_of, give_key, remove_labels, serves_blob
+from harness.postgresql.meshes import (
+    Databases,
+    add_work,
+    files_of,
+    give_key,
+    remove_labels,
+    serves_blob,
+)
+from harness.postgresql.shared import ready
 from harness.programs import Daemon, Programs
-from harness.receipt_log import checkpoint_of
-from harness.shared import ready
+from harness.tlog.receipt_log import checkpoint_of
 
 MakeDaemon = Callable[..., Daemon]
 

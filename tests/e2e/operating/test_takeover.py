@@ -10,8 +10,8 @@ import pytest
 import ambient_vcp
 from harness import modules, tasks
 from harness.expect import ok, problem
+from harness.postgresql.shared import Database, Pair, ready, stands_by_for, status_of
 from harness.programs import Daemon, NodeAgent
-from harness.shared import Database, Pair, ready, stands_by_for, status_of
 from harness.wait import eventually
 
 LONGEST_S = 10

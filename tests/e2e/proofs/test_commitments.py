@@ -15,7 +15,7 @@ import pytest
 from harness import tasks, zk
 from harness.expect import invalid, ok, problem
 from harness.programs import Daemon, Programs
-from harness.snarkjs import powers_of_tau
+from harness.tools.snarkjs import powers_of_tau
 
 Run = Callable[..., CompletedProcess[bytes]]
 Call = Callable[..., dict[str, Any]]

@@ -10,8 +10,8 @@ import pytest
 
 from harness import tasks, zk
 from harness.expect import invalid, ok, problem
-from harness.packages import succeed
-from harness.snarkjs import powers_of_tau, snarkjs_program
+from harness.tools.packages import succeed
+from harness.tools.snarkjs import powers_of_tau, snarkjs_program
 
 INPUTS = {"arguments": [3, 41, 7], "salt": "83027412390817"}
 

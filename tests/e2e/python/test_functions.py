@@ -13,7 +13,7 @@ import pytest
 
 import ambient_vcp
 from ambient_vcp.interpreter import FILE, SHA256
-from harness.interpreters import python_interpreter
+from harness.tools.interpreters import python_interpreter
 
 OUTSIDE = 3
 

@@ -20,7 +20,7 @@ import pytest
 
 import ambient_vcp
 from harness import modules
-from harness.relay import Relay
+from harness.fakes.relay import Relay
 from harness.wait import eventually
 
 SOURCES = Path(__file__).parents[3] / "clients" / "python" / "src"

@@ -12,8 +12,15 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import ok
+from harness.tlog.witnessed import (
+    complete,
+    log_lines,
+    logged,
+    states,
+    witness_args,
+    witnessed_receipt,
+)
 from harness.wait import eventually
-from harness.witnessed import complete, log_lines, logged, states, witness_args, witnessed_receipt
 
 BUILD = Path(__file__).resolve().parents[2] / "lib/tlog/peers/build"
 

@@ -9,12 +9,13 @@ import sys
 
 import pytest
 
-from harness import modules, tasks, witnessed
+from harness import modules, tasks
 from harness.expect import b64, ok, problem
-from harness.relay import Relay
+from harness.fakes.relay import Relay
 from harness.runs import completed_run
-from harness.snarkjs import powers_of_tau
-from harness.witness import Witness, answers
+from harness.tlog import witnessed
+from harness.tlog.witness import Witness, answers
+from harness.tools.snarkjs import powers_of_tau
 
 ROOT = pathlib.Path(__file__).parents[3]
 VECTORS = ROOT / "tests/lib/tlog/vectors"

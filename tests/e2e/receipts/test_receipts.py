@@ -12,7 +12,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import b64, ok, problem, status
 from harness.node import FakeNode
-from harness.receipt_log import checked_log, checkpoint_of
+from harness.tlog.receipt_log import checked_log, checkpoint_of
 from harness.wait import eventually
 
 

@@ -12,9 +12,8 @@ import pytest
 
 from harness.expect import invalid_parameter, ok, status
 from harness.identity import Identity
-from harness.wait import eventually
-from harness.witness import Witness, answers, cosigners, honest, respond
-from harness.witnessed import (
+from harness.tlog.witness import Witness, answers, cosigners, honest, respond
+from harness.tlog.witnessed import (
     checkpoint,
     complete,
     log_lines,
@@ -23,6 +22,7 @@ from harness.witnessed import (
     witness_args,
     witnessed_receipt,
 )
+from harness.wait import eventually
 
 
 @pytest.fixture

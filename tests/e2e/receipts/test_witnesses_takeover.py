@@ -3,9 +3,9 @@
 
 import contextlib
 
-from harness.shared import Database, Pair
-from harness.witness import Witness
-from harness.witnessed import complete, witness_args, witnessed_receipt
+from harness.postgresql.shared import Database, Pair
+from harness.tlog.witness import Witness
+from harness.tlog.witnessed import complete, witness_args, witnessed_receipt
 
 
 def test_the_next_leader_has_the_log_witnessed_without_an_alarm(programs, tmp_path):

@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from harness import modules, tasks, zk
-from harness.browser import Page, start_browser
 from harness.expect import ok
 from harness.models import Job, model
-from harness.packages import succeed
 from harness.programs import Daemon, NodeAgent
-from harness.snarkjs import powers_of_tau
+from harness.tools.browser import Page, start_browser
+from harness.tools.packages import succeed
+from harness.tools.snarkjs import powers_of_tau
 from harness.wait import eventually
 
 TIMEOUT = 180

@@ -6,13 +6,14 @@ import pathlib
 
 import pytest
 
-from harness import modules, tasks, witnessed
-from harness.browser import Page, start_browser
+from harness import modules, tasks
 from harness.expect import ok, problem, status
 from harness.models import Job, model
 from harness.node import FakeNode
 from harness.runs import completed_run
-from harness.witness import Witness
+from harness.tlog import witnessed
+from harness.tlog.witness import Witness
+from harness.tools.browser import Page, start_browser
 
 VECTORS = pathlib.Path(__file__).parents[2] / "lib/tlog/vectors"
 HOSTILE = '<img src=x onerror="document.title=1"><b>bold</b>'

@@ -7,12 +7,13 @@ import os
 import shutil
 from pathlib import Path
 
-from .expect import ok
-from .node import FakeNode
-from .programs import Daemon
-from .receipt_log import checkpoint_of
+from harness.expect import ok
+from harness.node import FakeNode
+from harness.programs import Daemon
+from harness.tlog.receipt_log import checkpoint_of
+from harness.wait import eventually
+
 from .shared import Database
-from .wait import eventually
 
 _numbers = itertools.count()
 

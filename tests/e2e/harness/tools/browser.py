@@ -10,7 +10,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.ui import Select
 
-from .wait import eventually
+from harness.wait import eventually
 
 PHONE = (360, 740)
 

@@ -10,9 +10,9 @@ import hashlib
 import shutil
 from pathlib import Path
 
-from harness.packages import CACHE, locked, succeed
+from harness.tools.packages import CACHE, locked, succeed
 
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 NOT_THE_PINNED_BYTES = 3  # The status of a successful build with other tools than Debian 12's.
 BUILD_SECONDS = 3600

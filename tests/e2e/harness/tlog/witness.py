@@ -14,8 +14,8 @@ from typing import BinaryIO
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ed25519
 
-from .expect import b64
-from .identity import Identity
+from harness.expect import b64
+from harness.identity import Identity
 
 Behaviour = Callable[["Witness", bytes, BinaryIO], None]
 

@@ -9,11 +9,12 @@ import tempfile
 import time
 from pathlib import Path
 
-from .programs import Daemon
-from .wait import eventually
+from harness.programs import Daemon
+from harness.wait import eventually
+
 from .wire import Wire
 
-SCRIPT = Path(__file__).resolve().parents[2] / "postgresql"
+SCRIPT = Path(__file__).resolve().parents[3] / "postgresql"
 # Debian's psql in the PATH is a Perl script that takes longer to start than a query takes.
 PSQL = max(Path("/usr/lib/postgresql").glob("*/bin/psql"), default="psql")
 

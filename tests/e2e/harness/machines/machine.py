@@ -19,8 +19,8 @@ from pathlib import Path
 
 import pytest
 
-from .packages import CACHE
-from .wait import Deadline, eventually
+from harness.tools.packages import CACHE
+from harness.wait import Deadline, eventually
 
 HERE = Path(__file__).resolve().parent
 USER = "ann"  # An ordinary user, who may use sudo.

@@ -4,10 +4,11 @@
 import uuid
 from typing import Any
 
-from .expect import ok, status
-from .node import FakeNode
-from .programs import Daemon
-from .wait import eventually
+from harness.expect import ok, status
+from harness.node import FakeNode
+from harness.programs import Daemon
+from harness.wait import eventually
+
 from .witness import cosigners
 
 

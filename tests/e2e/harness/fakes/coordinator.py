@@ -10,7 +10,7 @@ import re
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from .expect import b64
+from harness.expect import b64
 
 FAR = "2099-01-01T00:00:00.000Z"
 

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Third-party programs that the tests download, build or drive."""
