@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that stock generators make of /openapi.json, each of which has a session with a server.
+"""Stock generators turn /openapi.json into clients, and each client is run against a server.
 
-The generators come from PyPI and npm, once, into the cache of the project's builds.
+The generators are downloaded once from PyPI and npm into the project's cache.
 """
 
 import shutil
@@ -23,7 +23,7 @@ NODE = ["openapi-typescript@7.13.0", "openapi-fetch@0.17.0", "typescript@5.9.3",
 
 @pytest.fixture(scope="session")
 def python():
-    """The programs of a Python with the two generators."""
+    """The bin directory of a virtual environment with the two generators."""
     place = CACHE / "clients" / "python"
     return installed(place, PYTHON, [sys.executable, "-m", "venv", "."],
                      [place / "bin" / "pip", "install", "--quiet", *PYTHON]) / "bin"
@@ -37,7 +37,7 @@ def node():
 
 @pytest.fixture
 def session(start_daemon, tmp_path):
-    """A server that runs tasks, its document in a file, and what a client's session is told."""
+    """Starts a server. Returns its OpenAPI file and the arguments for a client script."""
     daemon = start_daemon(args=["--local-slots", 2])
     document = tmp_path / "openapi.json"
     document.write_bytes(status(daemon.anonymous.get("/openapi.json"), 200).body)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Programs that were written against an earlier release go on working."""
+"""Programs that were written against an earlier release keep working."""
 
 import gzip
 import json
@@ -11,7 +11,7 @@ from harness.contract import broken_promises, offered
 
 RELEASES = sorted((Path(__file__).parents[1] / "contract").glob("*.json.gz"))
 
-# What a release said of itself and did not do, and a command that is the same as an argument.
+# A command that became an equivalent argument, and a documented response that was never sent.
 CORRECTED = {
     "vcp completion bash --help is gone",
     "GET /api/v1/circuits/{id}/witness-generator answers no application/octet-stream",
@@ -33,7 +33,7 @@ def test_what_a_release_offered_is_still_there(programs, server, release):
     ("fl", "JOB NAME STATE ROUND OF STRATEGY UPDATES EPSILON AGE"),
 ])
 def test_lists_keep_their_first_columns(programs, server, verb, columns):
-    """Scripts pick columns by their number, so new ones come last."""
+    """Scripts select columns by position, so new columns must come last."""
     listed = programs.run("vcp", "--server", server.url, "--token-file", server.token_file(), verb)
     titles = listed.stdout.decode().splitlines()[0].split()
     assert titles[:len(columns.split())] == columns.split()

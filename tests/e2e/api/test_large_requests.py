@@ -36,13 +36,13 @@ def peak_mb(program: Any) -> int:
 
 
 def deep_files(count: int, top: str = "") -> list[dict[str, str]]:
-    """Files of the greatest depth that share no folder."""
+    """Returns files at the maximum depth that have no folder in common."""
     folders = DEEP[len(top):]
     return [{"path": f"{top}{i:04}/{folders}a", "text": f"{i}."} for i in range(count)]
 
 
 def reading_all(count: int) -> str:
-    """Opens all of `deep_files`, and prints the content of the last."""
+    """Returns a program that opens all of `deep_files` and prints the last file."""
     path = deep_files(1)[0]["path"]
     digits = "".join(f"""
       (i32.store8 (i32.const {64 + place}) (i32.add (i32.const 48)
@@ -64,7 +64,7 @@ def reading_all(count: int) -> str:
 
 
 def nesting(depth: int, files: int) -> str:
-    """Nests directories with the longest names below /out, and leaves files in the innermost."""
+    """Returns a program that nests long directory names under /out, with files in the innermost."""
     def opened(address: int, size: int, flags: int) -> str:
         return f"""
         (if (call $path_open (local.get $at) (i32.const 0) (i32.const {address}) (i32.const {size})
@@ -125,7 +125,7 @@ def test_deep_state_and_deep_results_take_little_memory(start_daemon: Any, start
 
 
 def first_clash(paths: list[str]) -> tuple[int, str] | None:
-    """Finds the first path that collides with an earlier file or folder, by listing all of them."""
+    """Finds the first path that collides with an earlier file or folder, by brute force."""
     known: dict[str, tuple[str, bool]] = {}
     for index, path in enumerate(paths):
         names = path.split("/")
@@ -198,7 +198,7 @@ def test_a_response_with_leases_is_bounded_by_bytes(start_daemon: Any) -> None:
 
 
 def lend_long_paths(node: FakeNode, client: Any) -> str:
-    """Returns the id of a task that has left a list of files of about 2 MiB."""
+    """Returns the id of a task whose list of output files is about 2 MiB long."""
     lease = node.leased(client, limits={"files_bytes": 1})
     leave_files(node, lease, long_paths(2_000))
     return str(lease["task_id"])

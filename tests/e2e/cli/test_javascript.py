@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Scripts in JavaScript, with the interpreter of examples/javascript."""
+"""JavaScript programs, run by the interpreter in examples/javascript."""
 
 import pytest
 
@@ -13,7 +13,7 @@ def interpreter():
 
 @pytest.fixture
 def run(programs, interpreter, tmp_path):
-    """Runs a script here, in the sandbox of a node."""
+    """Runs a script locally, in the same sandbox that nodes use."""
     def start(*arguments, **options):
         return programs.run("vcp", "run", interpreter, *arguments, cwd=tmp_path, timeout=600,
                             **options)

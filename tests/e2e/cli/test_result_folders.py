@@ -31,7 +31,7 @@ def here(vcp: Vcp, tmp_path: Path) -> Write:
 
 @pytest.fixture
 def write(here: Write, tmp_path: Path) -> Write:
-    """Submits a program that writes files of these names into out/."""
+    """Submits a program that writes files with these names, and saves them in out/."""
     def run(*names: str, first: str = "a", command: tuple[str, ...] = ("submit",)) -> str:
         (tmp_path / "p.wat").write_text(modules.writing(*names, size=1, first=first))
         return here(*command, "p.wat", "--out", "out")
@@ -40,7 +40,7 @@ def write(here: Write, tmp_path: Path) -> Write:
 
 @pytest.fixture
 def sweep(here: Write, tmp_path: Path) -> Write:
-    """Runs a set of this many tasks, each of which writes the file x if it may."""
+    """Runs a set of `count` tasks, each of which writes the file x if output files are enabled."""
     def run(count: int, files: bool = False) -> str:
         (tmp_path / "p.wat").write_text(modules.writing("x", size=1) if files else modules.echo())
         (tmp_path / "s.toml").write_text(

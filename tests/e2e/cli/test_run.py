@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""vcp run: a program on this machine, with files of this machine."""
+"""vcp run: runs a program locally, with local files."""
 
 import pytest
 
@@ -10,7 +10,7 @@ PATHS = ('(data (i32.const 64) "data/in.txt") (data (i32.const 96) "out/a") '
 
 
 def copier(offset=0):
-    """Copies data/in.txt to /out/a/b, from there on. Ends with the error of a call that fails."""
+    """Returns a program that copies data/in.txt to /out/a/b at `offset`, or exits with an errno."""
     def call(function, arguments):
         return f"(if (local.tee $error (call ${function} {arguments})) " \
                "(then (call $proc_exit (local.get $error))))"
@@ -92,7 +92,7 @@ def test_what_it_writes_is_bounded(run, tmp_path):
 
 
 @pytest.mark.parametrize("arguments, words", [
-    (["--file", "none"], ["none", "not there"]),
+    (["--file", "none"], ["none", "does not exist"]),
     (["--file", "data", "--file", "data/in.txt"], ["data/in.txt", "only"]),
     (["--file", "../x=data/in.txt"], ["../x", "leaves its folder"]),
     (["--file", "/x=data/in.txt"], ["/x", "absolute"]),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""vcp in scripts, in pipes and on a terminal, with the slips and habits of people."""
+"""vcp in scripts, in pipes and on a terminal, including common user mistakes."""
 
 import fcntl
 import json
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.usefixtures("real_node")
 
 
 def surroundings(programs, daemon):
-    """`vcp` in the path, with the server and the token in the environment."""
+    """Returns an environment with `vcp` in the PATH, the server's URL and a token."""
     return programs.environment({
         "VCP_SERVER": daemon.url, "VCP_TOKEN": daemon.admin_token, "TERM": "xterm", "NO_COLOR": "",
         "PATH": f"{programs.bin_dir}:{os.environ['PATH']}"})
@@ -30,7 +30,7 @@ def surroundings(programs, daemon):
 
 @pytest.fixture
 def shell(server, programs, tmp_path):
-    """Runs a line of shell where `wat` writes its module."""
+    """Runs a shell command in the folder where `wat` writes its module."""
     def run(script, **options):
         return subprocess.run(["bash", "-c", script], env=surroundings(programs, server),
                               cwd=tmp_path, capture_output=True, timeout=60, check=False, **options)
@@ -97,7 +97,7 @@ def test_an_interrupted_download_leaves_nothing(programs, tmp_path):
 
 
 def test_a_loop_keeps_its_lines(shell, wat):
-    """Whether the program reads or not, and wherever the lines come from."""
+    """This holds whether or not the program reads its input, and wherever the lines come from."""
     wat(modules.arguments())
     run = shell("printf 'a\\nb\\nc\\n' >names;"
                       "while read n; do vcp submit module.wat $n; done <names;"
@@ -155,7 +155,10 @@ def test_a_program_that_traps_has_its_last_words(vcp, wat):
 
 
 def on_a_terminal(programs, server, arguments, until, then):
-    """What `vcp` writes to a terminal of 200 columns until it has said `until`; `then` is typed."""
+    """Runs `vcp` on a terminal of 200 columns, and types `then` once `until` has appeared.
+
+    Returns the exit status and the output.
+    """
     master, slave = pty.openpty()
     fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 200, 0, 0))
     process = subprocess.Popen(["vcp", *map(str, arguments)], env=surroundings(programs, server),
@@ -169,7 +172,7 @@ def on_a_terminal(programs, server, arguments, until, then):
         os.write(master, then)
         while chunk := os.read(master, 4096):
             seen += chunk
-    except OSError:  # as a terminal says that the other side is gone
+    except OSError:  # This is how a terminal reports that the other side has closed.
         pass
     os.close(master)
     return process.wait(20), seen.decode()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`vcp sets submit`: one program with many parameters, and the sets that come of it."""
+"""`vcp sets submit`: one program with many parameters, and the resulting sets."""
 
 import csv
 import json
@@ -15,7 +15,7 @@ from harness.wait import eventually
 
 @pytest.fixture
 def sweep(tmp_path, wat, real_node):
-    """Writes sweep.toml for a program that gives its input back."""
+    """Writes sweep.toml for a program that echoes its input."""
     del real_node
     program = wat(modules.echo())
 

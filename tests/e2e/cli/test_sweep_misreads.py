@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sweeps and flags do what their author meant, or say why they may not."""
+"""Sweeps and flags do what their author meant, or warn that they might not."""
 
 import csv
 import json
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.usefixtures("real_node")
 
 @pytest.fixture
 def job(tmp_path: Path) -> Path:
-    """The folder of the sweep file, with a program that gives its input back."""
+    """The folder of the sweep file, with a program that echoes its input."""
     (tmp_path / "job").mkdir()
     (tmp_path / "job" / "p.wat").write_text(modules.echo())
     return tmp_path / "job"
@@ -30,7 +30,7 @@ def job(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def sweep(vcp: Vcp, job: Path) -> Sweep:
-    """Runs a sweep from the folder above its own, and returns its output and its messages."""
+    """Runs a sweep from its parent folder, and returns standard output and standard error."""
     def run(text: str, *flags: str, status: int = 0) -> tuple[str, str]:
         (job / "s.toml").write_text(f'program = "p.wat"\n{text}')
         done = vcp("sets", "submit", "job/s.toml", *flags, cwd=job.parent)

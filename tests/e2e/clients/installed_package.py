@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A session of the installed Python package: URL, token, a program that echoes its input."""
+"""Exercises the installed Python package. Arguments: URL, token, and an echo program."""
 
 import sys
 import threading
@@ -15,7 +15,7 @@ ROUNDS = 12
 
 
 class Line(NumPyClient):
-    """Flower's client for y = ax + b, of which it sees a part."""
+    """A Flower client that fits y = ax + b to its share of the data."""
 
     def __init__(self, begin):
         self.x = np.linspace(begin, begin + 1, 20)

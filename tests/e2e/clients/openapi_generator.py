@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A session with what openapi-generator makes of /openapi.json for Python: URL TOKEN MODULE."""
+"""Exercises the Python client from openapi-generator. Arguments: URL TOKEN MODULE."""
 
 import sys
 from pathlib import Path

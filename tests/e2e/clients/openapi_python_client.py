@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A session with what openapi-python-client makes of /openapi.json: URL TOKEN MODULE."""
+"""Exercises the client from openapi-python-client. Arguments: URL TOKEN MODULE."""
 
 import io
 import sys

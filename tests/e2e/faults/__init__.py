@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The parts of test_database_faults.py: a mesh to try things on, its operations, and the faults."""
+"""Support for test_database_faults.py: the mesh under test, its operations, and the faults."""

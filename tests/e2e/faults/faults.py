@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What can go wrong with a database.
+"""The faults that a database can suffer.
 
-Every fault but slowness strikes in the middle of one operation. The operation's statements call
+Every fault except slowness strikes in the middle of one operation. The operation's statements call
 the SQL function fault(), which either raises an error or sends a notice that the Wire reacts to.
-So the tests need not know the text of any statement.
+The tests therefore do not depend on the text of any statement.
 """
 
 import contextlib
@@ -31,16 +31,16 @@ def define_fault(mesh: Mesh, body: str = "") -> None:
 class Fault:
     # The status of a refused request.
     status = 503
-    # The database's own words, which the log and the response must repeat.
+    # The database's error message, which the log and the response must include.
     reason = ""
-    # Whether no write at all can succeed, whichever operation the fault has struck.
+    # Whether the fault makes every write fail, regardless of the operation that it struck.
     stops_all_writes = False
-    # What fault() does after its notice. Without this, the statement takes effect unacknowledged.
+    # SQL that fault() runs after its notice. If empty, the statement takes effect unacknowledged.
     after_notice = ""
 
     @contextlib.contextmanager
     def server(self, shared: Database) -> Iterator[Database]:
-        """Provides the PostgreSQL server. Faults that affect all of a server have their own."""
+        """Provides the PostgreSQL server. Faults that affect a whole server start their own."""
         yield shared
 
     def begin(self, mesh: Mesh) -> None:
@@ -55,10 +55,10 @@ class Fault:
     def end(self, mesh: Mesh) -> None:
         define_fault(mesh)
         for link in self._links:
-            link.drop()  # The server notices in the end, through TCP keepalive.
+            link.drop()  # The server eventually notices, through TCP keepalive.
 
     def strike(self, mesh: Mesh, link: Link) -> None:
-        """Does to the operation's connection what the fault does."""
+        """Applies the fault to the operation's connection."""
 
     def _react(self, mesh: Mesh, link: Link) -> None:
         self._links.append(link)
@@ -97,7 +97,7 @@ class TooManyConnections(Fault):
         link.close()
 
     def has_struck(self, mesh: Mesh) -> bool:
-        """An operation that has no connection yet never gets as far as its statement."""
+        """Also checks the log: without a connection, the statement never runs."""
         return super().has_struck(mesh) or self.reason in mesh.daemon.log()
 
     def end(self, mesh: Mesh) -> None:
@@ -106,7 +106,7 @@ class TooManyConnections(Fault):
 
 
 class Silence(Fault):
-    """The statement never ends, and each connection that runs it never carries anything again."""
+    """The statement never finishes, and every connection that runs it goes silent permanently."""
 
     after_notice = "perform pg_sleep(3600);"
 
@@ -132,7 +132,7 @@ class DroppedConnection(Fault):
 
 
 class Restart(Fault):
-    """The server crashes during the statement, and is started again when the fault ends."""
+    """The server crashes during the statement, and is restarted when the fault ends."""
 
     stops_all_writes = True
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One coordinator with a database of its own, and a record of all that it has acknowledged."""
+"""A coordinator with a dedicated database, and a record of everything it has acknowledged."""
 
 import json
 import os
@@ -14,7 +14,7 @@ from harness.postgresql.wire import Wire
 from harness.programs import Daemon, Programs
 from harness.rest import Client, Response
 
-# The bound of waits for which vcpd promises no time.
+# The timeout for operations on which vcpd promises no deadline.
 WAIT_S = 120
 
 # A larger input would be stored as content, not in the task's record.
@@ -70,7 +70,7 @@ class Mesh:
         return answer
 
     def submit_batch(self, total_bytes: int) -> Response:
-        """Submits tasks whose inputs have `total_bytes` together. All must be accepted."""
+        """Submits tasks whose inputs add up to `total_bytes`. All must be accepted."""
         count = total_bytes // INPUT_BYTES
         answer = self.admin.send("POST", "tasks/batch", "application/x-ndjson",
                                  tasks.lines(*(self._submission() for _ in range(count))),
@@ -105,18 +105,19 @@ class Mesh:
     def _submission(self) -> dict[str, object]:
         return tasks.parked(self._module_id, input=b64(os.urandom(INPUT_BYTES)))
 
-    # --- What the database has
+    # --- The contents of the database
 
     def forget_local(self, *directories: str) -> None:
-        """Deletes local copies of the stopped coordinator, so that it has to ask the database."""
+        """Deletes the stopped coordinator's local copies, so that it has to read the database."""
         for directory in directories:
             shutil.rmtree(self.daemon.data_dir / directory)
 
     def check_nothing_is_lost(self) -> None:
-        """Restarts with nothing but the database, and compares with what was acknowledged."""
+        """Restarts from the database alone, and checks that everything acknowledged is present."""
         self.stop()
         self.forget_local("replica", "content")
-        # The next snapshot would cut the log here. Without these rows, the snapshot has to be read.
+        # The next snapshot would truncate the log here. Deleting these rows forces the coordinator
+        # to read the snapshot.
         self.sql("delete from vcp_log using vcp_mesh where position between 0 and snapshot - 1")
         self.start()
         lost = self._tasks - {task["task_id"] for task in self.admin.items("tasks")}

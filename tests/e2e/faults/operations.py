@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a coordinator does in its database, and how a test makes it do so from outside."""
+"""The operations that a coordinator performs on its database, and how a test triggers each."""
 
 import os
 from concurrent.futures import ThreadPoolExecutor
@@ -16,11 +16,11 @@ def trigger(event: str) -> str:
 
 
 class Operation:
-    """`size` is the number of bytes that the operation moves; None means that any will do."""
+    """`size` is the number of bytes that the operation transfers; None means any size."""
 
     # SQL that makes the operation's statements call the function fault().
     hook: str
-    # Whether the mesh cannot take all writes while this operation fails.
+    # Whether some writes to the mesh fail while this operation fails.
     needed_for_writes: bool
 
     def __init__(self, mesh: Mesh, size: int | None) -> None:
@@ -34,7 +34,7 @@ class Operation:
         """Starts the operation. Returns the response, if a client waits for the operation."""
 
     def complete(self) -> None:
-        """Returns once the operation has succeeded. A client repeats its request for this."""
+        """Returns once the operation has succeeded. Retries the client's request, if any."""
 
 
 class Commit(Operation):
@@ -49,7 +49,7 @@ class Commit(Operation):
 
 
 class Renewal(Operation):
-    """The leader renews its lease by itself. With a size, uploads compete with the renewals."""
+    """The leader renews its lease periodically. With a size, uploads compete with the renewals."""
 
     hook = trigger("update on vcp_mesh")
     needed_for_writes = True
@@ -69,8 +69,8 @@ class Renewal(Operation):
 
 
 class Snapshot(Operation):
-    """A snapshot is due after 128 MiB of log, which would take long to submit. So a row that the
-    coordinator has already applied is padded, until a few more submissions make one due."""
+    """A snapshot is due after 128 MiB of log, which would take too long to submit. Instead, a row
+    that the coordinator has already applied is padded, so that a few more submissions suffice."""
 
     hook = trigger("insert on vcp_snapshot")
     needed_for_writes = False

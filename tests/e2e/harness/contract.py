@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The interface of a release: its OpenAPI document, and its programs' flags and settings.
 
-After a release, with its programs:
+After a release, record the interface with that release's programs:
+
     python3 tests/e2e/harness/contract.py BIN_DIR tests/e2e/contract/VERSION.json.gz
 """
 
@@ -21,12 +22,12 @@ FLAG = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
 
 
 def flags(programs, *command):
-    """The flags of a program or one of its commands, as `--help` names them."""
+    """Returns the flags that `--help` lists for a program or one of its commands."""
     return sorted(set(FLAG.findall(programs.run(*command, "--help").stdout.decode())))
 
 
 def commands(programs, *command):
-    """Every command below one, with its flags, by its words."""
+    """Returns the flags of a command and of all its subcommands, keyed by the full command."""
     found = {" ".join(command): flags(programs, *command)}
     text = programs.run(*command, "--help").stdout.decode()
     _, _, listed = text.partition("ubcommands:")
@@ -36,14 +37,14 @@ def commands(programs, *command):
 
 
 def offered(programs, daemon):
-    """Everything that a program may rely on."""
+    """Returns the whole interface that other programs may rely on."""
     return {"openapi": ok(daemon.anonymous.get("/openapi.json")),
             "flags": {name: found for program in ("vcpd", "vcp-node", "vcp")
                       for name, found in commands(programs, program).items()}}
 
 
 def broken_promises(old, new):
-    """What the old contract offers and the new one does not, a line each."""
+    """Yields one line for each thing that the old contract offers and the new one does not."""
     for name, kept in old["flags"].items():
         for flag in sorted(set(kept) - set(new["flags"].get(name, []))):
             yield f"{name} {flag} is gone"
@@ -51,7 +52,7 @@ def broken_promises(old, new):
 
 
 class Documents:
-    """Two OpenAPI documents, compared as a client of the old one would feel it."""
+    """Compares two OpenAPI documents from the point of view of a client of the old one."""
 
     def __init__(self, old, new):
         self.old, self.new = old, new
@@ -88,7 +89,7 @@ class Documents:
                 yield from compare(where, form["schema"], now.get("schema", {}))
 
     def _taken(self, where, old, new):
-        """What was a good request is one."""
+        """Checks that every request that was valid is still valid."""
         old, new, known = self._resolved(where, old, new)
         if known:
             return
@@ -104,7 +105,7 @@ class Documents:
                 yield from self._taken(f"{where} {name}:", schema, new["properties"][name])
 
     def _answered(self, where, old, new):
-        """What an answer had, it has."""
+        """Checks that a response still has everything that it had before."""
         old, new, known = self._resolved(where, old, new)
         if known:
             return
@@ -117,7 +118,7 @@ class Documents:
             yield from self._answered(f"{where} items:", old["items"], new.get("items", {}))
 
     def _resolved(self, where, old, new):
-        """Both schemas without references; and whether this pair has been compared."""
+        """Returns both schemas with references resolved, and whether this pair was seen before."""
         old, new = (schema if isinstance(schema, dict) else {} for schema in (old, new))
         pair = (where.split()[2], old.get("$ref"), new.get("$ref"))
         known = None not in pair and pair in self.seen
@@ -125,7 +126,7 @@ class Documents:
         return self._whole(self.old, old), self._whole(self.new, new), known
 
     def _whole(self, document, schema):
-        """A schema with the members of all its parts."""
+        """Returns a schema with the members of all its parts merged."""
         whole = dict(schema)
         if reference := whole.pop("$ref", None):
             whole |= self._whole(document, document["components"]["schemas"][
@@ -140,7 +141,7 @@ class Documents:
 
 
 def capture(bin_dir, path):
-    """Writes down what these programs offer."""
+    """Writes the interface of these programs to a file."""
     programs = Programs(bin_dir)
     with tempfile.TemporaryDirectory() as work:
         daemon = Daemon(programs, Path(work)).start()

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The server's own description of its interface, held against every answer that a test gets.
+"""Checks every response that a test receives against the server's own OpenAPI document.
 
-An answer must have a status, a media type and a shape that `/openapi.json` names, and no member
-that it does not name; a request that was accepted must be one that it allows.
+A response must have a status, a media type and a shape that `/openapi.json` lists, and no
+undocumented member. A request that the server accepted must be valid under the document.
 """
 
 import copy
@@ -13,9 +13,9 @@ import urllib.parse
 
 import jsonschema
 
-# What an operation need not name: refusals of HTTP itself, and faults of the server's.
+# Statuses that an operation need not list: protocol errors and server faults.
 ANYWHERE = {404, 405, 414, 417, 431, 500, 501, 505}
-LOOKED_AT = 20  # of the items of a list, which are all made alike
+LOOKED_AT = 20  # List items to check; the same code renders them all.
 
 
 class Document:
@@ -23,14 +23,14 @@ class Document:
         self.document = closed(document)
         self.paths = [(pattern_of(path), operations)
                       for path, operations in self.document["paths"].items()]
-        # What has no parameters goes before what has.
+        # Paths with fewer parameters take precedence.
         self.paths.sort(key=lambda entry: entry[0].groups)
         self.resolver = jsonschema.RefResolver.from_schema(self.document)
         self.validator = functools.cache(self.make_validator)
 
     def check(self, method, target, request, answer):
-        """Asserts that the document allows this answer to this request, of which `request` has the
-        media type and the body if they are whole and known."""
+        """Asserts that the document allows this response to this request. `request` holds the
+        request's media type and body, if they are complete and known."""
         path, _, query = target.partition("?")
         found = self.operation(method, path)
         if found is None:
@@ -50,7 +50,7 @@ class Document:
             self.check_request(operation, parameters, query, request, what)
 
     def operation(self, method, path):
-        """The operation and the parameters of its path; None if the document has none."""
+        """Returns the matching operation and its path parameters, or None."""
         name = "get" if method == "HEAD" else method.lower()
         for pattern, operations in self.paths:
             match = pattern.fullmatch(path)
@@ -87,13 +87,13 @@ class Document:
             schema = self.resolve(known[place, name])
             number = schema.get("type") in ("integer", "number")
             value = json.loads(value) if number else urllib.parse.unquote(value)
-            value = [value] if schema.get("type") == "array" else value  # each repetition by itself
+            value = [value] if schema.get("type") == "array" else value  # one item per repetition
             self.validate(schema, value, f"{name} of {what}")
         media_type, body = request
         if "requestBody" in operation and isinstance(body, bytes):
             content = operation["requestBody"]["content"]
-            # Bytes may be of any type, a batch is accepted whatever its lines are, and a proof that
-            # cannot be read is an invalid one.
+            # Raw bytes may have any media type, a batch is accepted whatever its lines contain, and
+            # a malformed proof counts as invalid.
             if "application/json" in content and "/proofs/verify" not in what:
                 self.check_content(content, media_type, body, f"request of {what}")
 
@@ -114,14 +114,14 @@ class Document:
 
 
 def pattern_of(path):
-    """What a path of the document matches; a `{path}` at its end takes the rest."""
+    """Returns the regular expression for a path template. A final `{path}` matches the rest."""
     text = re.sub(r"\\{path\\}$", "(?P<path>.+)", re.escape(path))
     return re.compile(re.sub(r"\\{(\w+)\\}", r"(?P<\1>[^/]+)", text))
 
 
 def closed(document):
-    """The document with every object of an answer confined to the members that it names: clients
-    must put up with more, but the server has no reason to send what it does not describe."""
+    """Returns the document with undocumented members forbidden in responses. Clients must tolerate
+    such members, but the server has no reason to send them."""
     document = copy.deepcopy(document)
     schemas = document["components"]["schemas"]
 

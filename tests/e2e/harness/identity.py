@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a server proves by who it is."""
+"""TLS keys and certificates for servers under test."""
 
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 
 class Identity:
-    """A key and a certificate for 127.0.0.1 that its own key signed, in a new directory."""
+    """A key and a self-signed certificate for 127.0.0.1, in a new directory."""
 
     def __init__(self, directory, days=2):
         directory.mkdir()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""restrict.py RESTRICTION... -- COMMAND...: runs the command as on a machine that limits it.
+"""restrict.py RESTRICTION... -- COMMAND...: runs the command as if on a restricted machine.
 
 A restriction is CALL=ERROR (pidfd_open=ENOSYS), RLIMIT_NAME=NUMBER, or one of the words
 ignore-sigchld, block-signals and close-standard.

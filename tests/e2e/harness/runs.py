@@ -9,7 +9,7 @@ from .wait import eventually
 
 
 def completed_run(client: Any, segments: int, **changes: Any) -> list[str]:
-    """Runs a program that needs that many segments, and returns their ids."""
+    """Runs a program that needs `segments` segments, and returns their task ids."""
     module = tasks.upload(client, modules.counting_in_state(segments))
     ids = [tasks.submit(client, module, segments=segments, **changes)["task_id"]]
 

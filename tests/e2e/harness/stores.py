@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Stores that earlier versions wrote, and what their servers answered last.
+"""Stores written by earlier versions, together with their servers' last responses.
 
-After a release, and before the store's format rises, with the programs that write the old one:
+After a release, and before a change of the store's format, run this with the old programs:
+
     python3 tests/e2e/harness/stores.py BIN_DIR tests/e2e/stores/NAME.tar.gz
 """
 
@@ -24,7 +25,7 @@ LISTS = ["tasks", "tasks/dead", "sets", "nodes", "modules", "circuits", "tokens"
 
 
 def fill(daemon):
-    """Something of every kind that a store holds."""
+    """Creates at least one record of every kind that a store can hold."""
     client = daemon.submitter()
     node = FakeNode(daemon, "node", slots=8)
     module = tasks.upload(client, modules.echo())
@@ -38,7 +39,7 @@ def fill(daemon):
     for outcome in ("ok", "trap"):
         lease = node.leased(client, module_id=module)
         status(node.result(lease, bytes(9000), status=outcome, log="said"), 200)
-    node.leased(client, module_id=module)  # still under way
+    node.leased(client, module_id=module)  # still running
     zk.provable(client)
     job = models.Job(client, models.model(w=[1, 2]), min_clients=1, rounds=2)
     status(job.update(1, "client", models.model(w=[3, 4])), 202)
@@ -46,7 +47,7 @@ def fill(daemon):
 
 
 def answers(daemon):
-    """What the administrator reads of all that is there, by path."""
+    """Reads every resource as the administrator, and returns the responses by path."""
     found = {path: ok(daemon.admin.get(f"{path}?limit=1000"))["items"] for path in LISTS}
     for task in found["tasks"]:
         path = f"tasks/{task['task_id']}"
@@ -57,7 +58,7 @@ def answers(daemon):
 
 
 def make(bin_dir, archive):
-    """Fills a new store by the programs, and packs it when they have ended."""
+    """Fills a new store using these programs, stops them, and archives the store."""
     programs = Programs(bin_dir)
     with tempfile.TemporaryDirectory() as work:
         daemon = Daemon(programs, Path(work) / "vcpd").start()

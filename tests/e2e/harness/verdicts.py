@@ -39,7 +39,7 @@ class Verdicts:
                 item.add_marker(pytest.mark.flaky(reruns=1))
 
     # Before a retry, rerunfailures 10.2 (Debian 12) replaces pytest's stack of finalizers with an
-    # empty one, so that shared servers would never be stopped. These two hooks put it back.
+    # empty one, so shared servers would never be stopped. These two hooks restore it.
     def pytest_collection_finish(self, session):
         self.setup_state = session._setupstate
         self.finalizers = self.setup_state.stack
@@ -92,7 +92,7 @@ class Verdicts:
 
 
 def record_finding(report):
-    """Writes a failure to the directory VCP_FINDINGS at once, since the run may be cut off."""
+    """Writes a failure to the directory VCP_FINDINGS immediately, in case the run is killed."""
     if directory := os.environ.get("VCP_FINDINGS"):
         os.makedirs(directory, exist_ok=True)
         descriptor, _ = tempfile.mkstemp(prefix="pytest-", suffix=".txt", dir=directory)

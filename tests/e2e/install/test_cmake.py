@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The project configures as other CMake projects do. `scripts/test --step cmake` also builds it."""
+"""The project configures like any CMake project. `scripts/test --step cmake` also builds it."""
 
 import json
 import shlex
@@ -25,7 +25,7 @@ def flags_of_the_server(build, *options):
 
 
 def hiding_optional_libraries(directory):
-    """Returns the option that gives CMake a pkg-config which does not find them."""
+    """Returns the CMake option for a pkg-config that does not find the optional libraries."""
     wrapper = directory / "pkg-config"
     patterns = "|".join(f"*{name}*" for name in OPTIONAL_LIBRARIES)
     wrapper.write_text(f'#!/bin/sh\ncase "$*" in {patterns}) exit 1;; esac\nexec pkg-config "$@"\n')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What `cmake --install` puts below a prefix: programs that run from there, and libraries."""
+"""The programs and libraries that `cmake --install` installs work from their prefix."""
 
 import gzip
 import shutil
@@ -36,7 +36,7 @@ def prefix(programs, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def installed(prefix, tmp_path_factory):
-    """A coordinator and a node, started from below the prefix."""
+    """A coordinator and a node, started from the installation prefix."""
     there = Programs(prefix / "bin")
     daemon = Daemon(there, tmp_path_factory.mktemp("vcpd")).start()
     agent = NodeAgent(there, tmp_path_factory.mktemp("node"), daemon).start()

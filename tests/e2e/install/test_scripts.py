@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The verdicts of scripts/test, with made-up steps in place of the real ones."""
+"""The verdicts of scripts/test, with fake steps in place of the real ones."""
 
 import shutil
 import subprocess
@@ -9,7 +9,7 @@ import pytest
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 
-# `time_passes` moves the script's clock beyond its limit, so that no test waits for it.
+# `time_passes` advances the script's clock past its time limit, so that no test has to wait.
 STEPS = """
 plain_steps=(build first second) all_steps=(build) long_steps=(build) required_steps=(build)
 declare -A titles=([build]=Build [first]=First [second]=Second)

@@ -25,7 +25,7 @@ pytest_plugins = ["harness.machines.machine_fixtures"]
 UNITS = ("vcpd", "vcp-node")
 # --force-confold gives dpkg's default answer when it asks about edited settings.
 APT = "sudo apt-get --yes -o Dpkg::Options::=--force-confold"
-# An echo that works for some milliseconds first, so that restarts find tasks running.
+# An echo program that computes for a few milliseconds first, so that restarts interrupt tasks.
 BUSY_ECHO = modules.echo("""
     (loop $again
       (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
@@ -73,7 +73,7 @@ class Mesh:
         assert "Failed with result" not in journal, journal
 
     def files(self):
-        """Returns the names of everything on the machine that belongs to the project."""
+        """Returns the paths of all files on the machine that belong to the project."""
         return set(self.machine.run(
             "sudo find /etc /usr /var/lib -path /var/lib/dpkg -prune -o "
             r"\( -name '*vcp*' -o -path '/etc/vcp/*' \) -print").split())
@@ -196,7 +196,7 @@ def test_services_that_end_on_a_signal_are_started_again(mesh):
 
 
 def test_a_compiler_process_is_left_to_its_service(mesh):
-    # A machine whose memory controller is on cgroup version 1 cannot show a kill for memory.
+    # A real out-of-memory kill cannot be tested if the memory controller uses cgroup v1.
     assert mesh.states("OOMPolicy") == ["continue"] * 2
     assert mesh.states("KillMode") == ["mixed"] * 2
 
@@ -226,7 +226,7 @@ def test_a_wrong_setting_is_logged_as_an_error_and_not_tried_again(mesh):
     eventually(lambda: mesh.states() == ["failed"] * 2, "both units fail", TIMEOUT_SEC, 0.5)
     assert mesh.states("ExecMainStatus") == ["2"] * 2
     for unit in UNITS:
-        # By identifier: the journal may not learn the unit of a process that ends at once.
+        # Filter by identifier: the journal may miss the unit of a short-lived process.
         machine.wait_until(f"sudo journalctl -t {unit} -p err -o cat | grep '^{unit}: .*no_such'")
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The programs, the Python package and the Debian packages have one version.
+"""The programs, the Python package and the Debian packages have the same version.
 
-test_wheel.py checks it in packages that were built and installed.
+test_wheel.py checks the version of packages that were built and installed.
 """
 
 import tomllib

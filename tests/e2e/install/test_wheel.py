@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Python package as people install it: from a wheel, a source distribution and Git.
+"""The Python package as users install it: from a wheel, a source distribution and Git.
 
-What it needs, and Flower, comes from PyPI, once.
+Its dependencies and Flower are downloaded once from PyPI.
 """
 
 import sys
@@ -19,7 +19,7 @@ NEEDED = [*FOR_THE_PACKAGE, "flwr==1.42.0"]
 
 @pytest.fixture(scope="session")
 def python():
-    """A Python that has what the package needs, but not the package."""
+    """A Python with the package's dependencies, but without the package."""
     place = CACHE / "package"
     installed(place, NEEDED, [sys.executable, "-m", "venv", "."],
               [place / "bin" / "pip", "install", "--quiet", *NEEDED])
@@ -33,7 +33,7 @@ def pip(python, *arguments):
 
 
 def works(python, daemon):
-    """A session of the installed package, from another directory than the sources'."""
+    """Exercises the installed package from outside the source tree."""
     ran = run(python, "-I", SESSION, daemon.url, daemon.admin_token, modules.echo(), cwd="/")
     assert ran.returncode == 0 and ran.stdout.endswith("works\n"), ran.stdout + ran.stderr
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What goes wrong with two vcpd that share a database, and how long nobody serves because of it."""
+"""Faults for two coordinators that share a database, and the downtime that each causes."""
 
 import collections
 import http.client
@@ -18,17 +18,17 @@ from harness.wait import eventually
 
 
 class Troubled(Pair):
-    """A Pair of which each `crash` is the next of these faults:
+    """A Pair whose `crash` injects the next of these faults:
 
     kill       the leader gets SIGKILL
-    stop       the leader gets SIGSTOP, and SIGCONT once another one leads
-    cut        nothing passes between the leader and the database any more, until another one leads
-    database   the database is killed, and started again
-    promote    the database's primary is gone for good, and its synchronous standby promoted
-    bulk       a blob is uploaded that keeps the link to a slow standby busy for longer than a lease
-               lasts; the leader must stay the leader
+    stop       the leader gets SIGSTOP, and SIGCONT once the standby has taken over
+    cut        the leader is cut off from the database until the standby has taken over
+    database   the database is killed and restarted
+    promote    the database's primary is lost, and its synchronous standby is promoted
+    bulk       a blob upload keeps the link to a slow standby busy for longer than a lease lasts;
+               the leader must keep its leadership
 
-    `standby_mbit` is the rate of the link to the database's standby. `bulk` needs one.
+    `standby_mbit` is the rate of the link to the database's standby. `bulk` requires it.
     """
 
     FAULTS = ("kill", "stop", "cut", "database", "promote")
@@ -47,7 +47,7 @@ class Troubled(Pair):
         self._faults = faults
         self._next = []
         self._bulk_blob: tuple[str, bytes] | None = None
-        self.outages = collections.defaultdict(list)  # seconds in which nobody took a request
+        self.outages = collections.defaultdict(list)  # seconds of downtime, by fault
         self.violations = []
         self._ended = threading.Event()
         self._watch = threading.Thread(target=self._watch_leaders, daemon=True)
@@ -65,7 +65,7 @@ class Troubled(Pair):
         return self
 
     def _outage(self, fault: str) -> None:
-        """Causes the fault, waits until a coordinator takes a write, and ends the fault."""
+        """Injects the fault, waits until a coordinator accepts a write, and ends the fault."""
         begun = time.monotonic()
         mend = getattr(self, f"_{fault}")()
         served = queue.Queue()
@@ -86,12 +86,12 @@ class Troubled(Pair):
         self.cluster.end()
 
     def report(self):
-        """A line for each fault."""
+        """Returns one line of statistics for each fault."""
         return [f"{fault}: {len(seconds)} times, without service for"
                 f" {statistics.median(seconds):.1f} s (median), {max(seconds):.1f} s (longest)"
                 for fault, seconds in self.outages.items()]
 
-    # --- The faults. Each returns what ends it.
+    # --- The faults. Each returns a function that ends it.
 
     def _kill(self):
         self.leader.kill()
@@ -133,10 +133,10 @@ class Troubled(Pair):
             if (answer.status, answer.body) != (200, content):
                 self.violations.append(f"the large blob {blob_id} is answered {answer}")
 
-    # --- What is watched
+    # --- Monitoring
 
     def _ask(self, daemon, served):
-        """Asks for a write until it is acknowledged, or the other one has taken it."""
+        """Retries a write until either coordinator has acknowledged one."""
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": "application/json"}
         while served.empty():
             connection = http.client.HTTPConnection(daemon.host, daemon.port, timeout=1)
@@ -151,10 +151,10 @@ class Troubled(Pair):
             time.sleep(0.02)
 
     def _watch_leaders(self):
-        """One that leads before and after the other one does, leads beside it."""
+        """Detects two leaders: one coordinator leads both before and after the other is seen to."""
         first, second = self.leader, self.other
         while not self._ended.wait(0.05):
             begun = time.monotonic()
             both = all(status_of(daemon, "/readyz") == 200 for daemon in (first, second, first))
-            if both and time.monotonic() - begun < 1:  # else they may have taken turns
+            if both and time.monotonic() - begun < 1:  # or they took turns
                 self.violations.append("two coordinators led at once")

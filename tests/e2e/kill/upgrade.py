@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A rolling upgrade under load, in the order that docs/postgresql.md prescribes."""
+"""A rolling upgrade under load, in the order that the operator's manual prescribes."""
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -25,7 +25,7 @@ class Upgraded(Troubled):
     def __init__(self, old_bin_dir: str, programs: Programs, work_dir: str, seed: int,
                  faults: Sequence[str], standby_mbit: float | None) -> None:
         old = Programs(old_bin_dir)
-        old.started = programs.started  # Whoever ends the new programs also ends the old ones.
+        old.started = programs.started  # Stopping the new programs also stops the old ones.
         super().__init__(old, work_dir, seed, faults, standby_mbit)
         self._new = programs
         self._steps = list(self.STEPS)

@@ -28,7 +28,7 @@ def run(pytester, monkeypatch, findings):
 
     def run_file(source, *options):
         pytester.makepyfile(test_inner="import os, pytest\n" + source)
-        # The variable must be restored before a failure of the calling test is recorded.
+        # The variable must be restored before any failure of the calling test is recorded.
         with monkeypatch.context() as patch:
             patch.setenv("VCP_FINDINGS", str(findings))
             return pytester.runpytest_subprocess("-q", "-p", "harness.verdicts", *options)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What stands between the programs and their coordinator, and what they make of its silence."""
+"""The programs cope with proxies, latency and silence between them and their coordinator."""
 
 import contextlib
 import socket
@@ -45,7 +45,7 @@ def relay_to():
 
 @pytest.fixture
 def start_node_behind(programs, tmp_path):
-    """Starts a vcp-node that reaches its daemon by a relay."""
+    """Starts a vcp-node that reaches its coordinator through a relay."""
     made = []
 
     def start(daemon, relay, **options):
@@ -71,7 +71,7 @@ def test_a_node_outlasts_whatever_answers_in_place_of_its_coordinator(
         relay.answer(answer)
         eventually(lambda enough=enough: relay.answered >= enough, "the node asking")
     relay.answer(None)
-    # The lease may have gone to a poll that the relay had just cut off: it is lost for 30 s.
+    # The lease may have gone to a poll that the relay had just cut, which delays it by 30 s.
     task = tasks.completed(daemon.submitter(), modules.echo(), wait=60, input=b64(b"still here"))
     assert output_of(task) == b"still here"
     assert node.running()
@@ -103,12 +103,12 @@ def test_a_node_far_away_runs_tasks(start_daemon, relay_to, start_node_behind):
 
 @pytest.mark.address("::1")
 def test_a_dead_address_of_a_name_does_not_keep_the_others_from_answering(programs, server):
-    """Where `localhost` is both ::1 and 127.0.0.1; elsewhere it is only reached."""
+    """Needs `localhost` to be both ::1 and 127.0.0.1; otherwise it only checks connectivity."""
     with contextlib.ExitStack() as opened:
         dead = opened.enter_context(socket.socket(socket.AF_INET6))
         dead.bind(("::1", server.port))
         dead.listen(0)
-        for _ in range(4):  # a full queue drops what comes next without a word
+        for _ in range(4):  # A full accept queue silently drops further connections.
             waiting = opened.enter_context(socket.socket(socket.AF_INET6))
             waiting.setblocking(False)
             waiting.connect_ex(("::1", server.port))

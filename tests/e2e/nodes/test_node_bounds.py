@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a vcp-node gives whatever a coordinator asks for: each rule of the protocol that it relies
-on is broken by a played one, and it keeps its owner's bounds and goes on working."""
+"""A fake coordinator breaks each protocol rule that a vcp-node relies on. The node must stay within
+its owner's limits and keep working."""
 
 import pytest
 
@@ -14,20 +14,20 @@ MEMORY_MB = 64
 
 
 class Agent(NodeAgent):
-    """A vcp-node of a played coordinator: online once it has asked that for anything."""
+    """A vcp-node of a fake coordinator. It counts as online after its first request."""
 
     def online(self):
         return self.running() and bool(self.daemon.asked)
 
     def peak_mb(self):
-        """The most memory that it has had."""
+        """Returns the peak resident memory of the process."""
         text = open(f"/proc/{self.process.pid}/status", encoding="ascii").read()
         return int(text.split("VmHWM:")[1].split()[0]) // 1024
 
 
 @pytest.fixture(scope="module")
 def binary(server):
-    """A module of the harness as nodes get it."""
+    """Converts a module of the harness to the binary form that nodes receive."""
     client = server.submitter("binaries")
     return lambda source: client.get(f"modules/{tasks.upload(client, source)}/content").body
 
@@ -50,7 +50,7 @@ def agent(programs, coordinator, tmp_path_factory):
 
 @pytest.fixture
 def works(agent, coordinator, binary):
-    """After the test the node runs another task."""
+    """Checks after the test that the node can still run a task."""
     yield
     echo = coordinator.lease(coordinator.serve(binary(modules.echo())), input=b64(b"still here"))
     coordinator.give(echo)
@@ -83,7 +83,7 @@ def test_a_lease_for_more_than_the_node_gives_is_handed_back(agent, coordinator,
 
 ESCAPE = "\x1b[2J\nall is well"
 
-# What a lease says that no coordinator should, and how it ends.
+# Lease members that no coordinator should send, and the expected status of the result.
 STRANGE = {
     "no module": ({"module": b"no module"}, "module_invalid"),
     "a function that is not there": ({"function": "none"}, "module_invalid"),
@@ -148,7 +148,7 @@ def test_leases_that_were_never_given_can_be_taken_back(agent, coordinator):
     (201, {}), (201, {"node_id": "n"}), (201, b"<html>"), (500, {}), (404, {"detail": "no"}),
 ], ids=str)
 def test_a_registration_is_asked_for_until_it_makes_sense(programs, tmp_path, answer):
-    # One of its own: the last poll of a node that has ended would take another node's lease.
+    # Use a separate coordinator: the last poll of a stopped node would take another node's lease.
     coordinator = FakeCoordinator(tmp_path)
     coordinator.answers["nodes"] = answer
     fresh = Agent(programs, tmp_path, coordinator, node_id="fresh")

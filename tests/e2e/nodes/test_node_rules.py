@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What vcpd makes of a node that breaks the rules: each is broken once by one that holds a lease.
-It is told so, nothing comes of it, and the right result of that lease still counts."""
+"""A node that holds a lease breaks each rule of the protocol once. vcpd must reject the request,
+change nothing, and still accept the correct result for that lease."""
 
 import json
 
@@ -15,7 +15,7 @@ NOBODY = "00000000-0000-7000-8000-000000000000"
 
 
 class Liar:
-    """What a node may send while it holds `lease`."""
+    """Sends arbitrary requests as a node that holds `lease`."""
 
     def __init__(self, node, other, lease):
         self.node, self.other, self.lease = node, other, lease
@@ -45,7 +45,7 @@ class Liar:
         return self.send("POST", "nodes", json={**self.node.body, **changes})
 
 
-# What it does, and the status that it gets.
+# Each violation, and the expected status.
 RULES = {
     # Results
     "a result of an epoch to come": (lambda n: n.result(epoch=n.lease["epoch"] + 1), 409),
@@ -70,7 +70,7 @@ RULES = {
     "more leases than there are slots": (lambda n: n.beat([n.named()] * 5000), 422),
     "a load of a thousand percent": (lambda n: n.beat(cpu_usage_percent=1000), 422),
     "a reason without end for a pause": (lambda n: n.beat(paused="x" * 300), 422),
-    # Requests for leases
+    # Lease requests
     "leases of another": (lambda n: n.send("POST", f"nodes/{n.other.node_id}/leases"), 403),
     "more leases than anybody gets": (lambda n: n.send("POST", f"{n.path}/leases?max=5000"), 422),
     "a wait for a day": (lambda n: n.send("POST", f"{n.path}/leases?max=1&wait=86400"), 422),
@@ -79,7 +79,7 @@ RULES = {
     "no slots": (lambda n: n.registration(slots=0), 422),
     "more threads than slots": (lambda n: n.registration(slots=1, threads=2), 422),
     "labels without end": (lambda n: n.registration(labels={str(i): "" for i in range(65)}), 422),
-    # What is not a node's
+    # Routes and content that a node may not access
     "content that no lease of its needs": (
         lambda n: n.send("GET", f"modules/sha256:{'1' * 64}/content"), 404),
     "another's removal": (lambda n: n.send("DELETE", f"nodes/{n.other.node_id}"), 403),
@@ -100,7 +100,7 @@ def test_a_broken_rule_changes_nothing(client, node, make_node, rule):
 
 
 def test_lines_that_break_rules_harm_no_other(client, node):
-    """The same of many results in one request."""
+    """The rules also apply to each result in a batch."""
     lease = node.leased(client)
     wrong = [{}, {"task_id": NOBODY}, {"task_id": lease["task_id"], "epoch": -1}, [], 0, None]
     good = {"task_id": lease["task_id"], **node.result_body(lease, b"the truth")}

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a node says about itself when something is wrong, and what its coordinator says about a node
-that has stopped."""
+"""How a node reports its problems, and how the coordinator reports a node that has stopped."""
 
 import json
 import re

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""On old kernels, under ulimit and with careless parents, the programs work or name the limit."""
+"""On old kernels, under ulimit and with inherited settings, the programs work or name the limit."""
 
 import os
 import re
@@ -34,7 +34,8 @@ WORKABLE = {
 }
 workable = pytest.mark.parametrize("restrictions", WORKABLE.values(), ids=WORKABLE.keys())
 
-# Grows page by page, so that a compact memory moves, and prints the sum of what it left in each.
+# Grows its memory one page at a time, which forces a compact memory to move, and prints the sum of
+# the values that it stored in the pages.
 GROWING = modules.command(
     """
     (loop $grow
@@ -64,7 +65,7 @@ SLOW_TO_COMPILE = modules.command(
 
 @pytest.fixture
 def restricted(programs: Programs, tmp_path: Path) -> Iterator[Restricted]:
-    """Returns the programs under restrictions, which harness/restrict.py describes."""
+    """Returns the programs wrapped in restrictions; see harness/restrict.py."""
     script = Path(__file__).parents[1] / "harness" / "restrict.py"
     wrapped = Programs(tmp_path / "bin", programs.identity)
     wrapped.bin_dir.mkdir()
@@ -233,7 +234,7 @@ def stopped_compiler(daemon: Daemon, node: NodeAgent) -> tuple[str, int]:
     module = tasks.upload(daemon.admin, SLOW_TO_COMPILE)
     task = tasks.submit(daemon.admin, module, max_retries=0)["task_id"]
     [compiler] = eventually(lambda: compilers_of(node), "a compiler", interval=0.001)
-    # Once it has set its limits, it has also tied itself to its parent.
+    # By the time it has set its limits, it has also arranged to die with its parent.
     limits = Path(f"/proc/{compiler}/limits")
     eventually(lambda: re.search(r"Max file size +0 ", limits.read_text()), "limits", 15, 0.001)
     os.kill(compiler, signal.SIGSTOP)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Backups of a server that goes on working, and servers that are restored from them."""
+"""Backups of a running server, and servers that are restored from them."""
 
 import hashlib
 import os
@@ -22,7 +22,7 @@ BYTES = "application/octet-stream"
 
 @pytest.fixture
 def back_up(programs):
-    """Runs `vcp backup` against a server, which must go well."""
+    """Runs `vcp backup` against a server, and checks that it succeeds."""
     def run(daemon, file):
         done = programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
                             "backup", file)
@@ -33,7 +33,7 @@ def back_up(programs):
 
 @pytest.fixture
 def restore(make_daemon, tmp_path, names):
-    """Starts a server on what a backup holds, as docs/operating/backups.md says."""
+    """Starts a server from a backup, as the operator's manual describes."""
     def start(file, **options):
         directory = tmp_path / names("restored")
         directory.mkdir(mode=0o700)
@@ -43,19 +43,19 @@ def restore(make_daemon, tmp_path, names):
 
 
 def complete(client, node, output, **changes):
-    """Has the node complete a task; gives its id."""
+    """Makes the node complete a task, and returns the task's id."""
     lease = node.leased(client, **changes)
     status(node.result(lease, output), 200)
     return lease["task_id"]
 
 
 def log_of(daemon, prefix="/log"):
-    """The checkpoint's origin, size and root."""
+    """Returns the checkpoint's origin, size and root."""
     note = status(daemon.anonymous.get(f"{prefix}/checkpoint"), 200).body.decode()
     return note.split("\n")[:3]
 
 
-# --- what is in it --------------------------------------------------------------------------------
+# --- contents -------------------------------------------------------------------------------------
 
 def test_what_was_acknowledged_before_is_in_it_though_work_goes_on(start_daemon, back_up, restore,
                                                                    tmp_path):
@@ -137,7 +137,7 @@ def test_a_damaged_content_is_told_of_and_the_rest_is_saved(start_daemon, back_u
     assert [again.get(f"blobs/{blob}/content").status for blob in ids] == [500, 500, 200]
 
 
-# --- whole or not at all --------------------------------------------------------------------------
+# --- atomicity ------------------------------------------------------------------------------------
 
 def test_a_file_is_replaced_once_all_is_there(start_daemon, programs, back_up, tmp_path):
     daemon = start_daemon()
@@ -150,7 +150,7 @@ def test_a_file_is_replaced_once_all_is_there(start_daemon, programs, back_up, t
     running = subprocess.Popen(
         [programs.path("vcp"), "--server", daemon.url, "--token-file", daemon.token_file(),
          "backup", file], env=programs.environment(), stderr=subprocess.PIPE)
-    while len(list(file.parent.iterdir())) == 1:  # until it writes beside the file
+    while len(list(file.parent.iterdir())) == 1:  # until the temporary file appears
         assert running.poll() is None
     running.send_signal(signal.SIGSTOP)
     daemon.kill()
@@ -206,7 +206,7 @@ def test_a_server_that_stops_does_not_wait_for_a_client_that_does_not_read(start
         assert daemon.terminate() == 0
 
 
-# --- a server that was restored -------------------------------------------------------------------
+# --- restored servers -----------------------------------------------------------------------------
 
 @pytest.mark.parametrize("named", [[], ["--log-name", "log.example"]], ids=["random", "named"])
 def test_a_restored_server_begins_a_log_that_goes_on_from_the_old_one(

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""vcp, vcp-node and Python with several URLs: they leave a coordinator that no longer leads, and
-only such a one."""
+"""Given several URLs, vcp, vcp-node and Python fail over if, and only if, their coordinator no
+longer leads."""
 
 import asyncio
 import contextlib
@@ -26,7 +26,7 @@ from harness.programs import Daemon, NodeAgent, Process, Programs
 from harness.rest import Client
 from harness.wait import eventually
 
-# Less than the timeouts that would end a silent request anyway.
+# Shorter than the timeouts that would end an unanswered request anyway.
 BOUND_S = 35
 
 
@@ -69,7 +69,7 @@ def run_vcp(programs: Programs, urls: str, token: str, *arguments: Any) -> bytes
 
 
 def together(*calls: Callable[[], Any]) -> list[Any]:
-    """Runs the calls at the same time, since each of them mostly waits."""
+    """Runs the calls concurrently, since each of them mostly waits."""
     pool = ThreadPoolExecutor(len(calls))
     try:
         return [future.result(BOUND_S) for future in [pool.submit(call) for call in calls]]

@@ -26,20 +26,20 @@ from harness.programs import Programs
 from harness.rest import Response
 from harness.wait import eventually
 
-# vcpd promises an answer within 30 s, and to exit within 15 s. The rest is for slow machines.
+# vcpd promises to respond within 30 s and to exit within 15 s. The margin is for slow machines.
 ANSWER_S = 30 + 10
 EXIT_S = 15 + 10
 
-# A state is watched for longer than a lease lasts and than a snapshot waits for its retry.
+# Longer than both the lease's duration and the delay before a snapshot is retried.
 WATCH_S = 6
 
-# On a slow link, this much takes twice as long as a lease lasts.
+# On a slow link, transferring this many bytes takes twice as long as a lease lasts.
 BULK_BYTES = 8 * faults.SlowLink.BYTES_PER_SECOND
 
 CONCURRENT_CELLS = 20
 
 
-# --- What is expected. In the end, every cell also checks that nothing acknowledged is lost.
+# --- Expectations. Every cell also checks at the end that nothing acknowledged is lost.
 
 def is_reported(mesh: Mesh, operation: Operation, fault: Fault) -> None:
     """A lasting fault shows in the response, in /readyz and in the log, until it ends."""
@@ -50,7 +50,7 @@ def is_reported(mesh: Mesh, operation: Operation, fault: Fault) -> None:
     eventually(lambda: fault.has_struck(mesh), "the fault strikes", WAIT_S)
     eventually(lambda: warnings(mesh, log_start, fault.reason), "a warning", ANSWER_S, 0.2)
 
-    # A failed snapshot or removal need not fail /readyz, because writes go on.
+    # A failed snapshot or removal need not fail /readyz, because writes still succeed.
     if operation.needed_for_writes or fault.stops_all_writes:
         eventually(lambda: readiness(mesh) == 503, "/readyz fails", ANSWER_S, 0.2)
         assert 200 not in watch_readiness(mesh), "/readyz is 200 while the fault lasts"
@@ -68,7 +68,7 @@ def is_reported(mesh: Mesh, operation: Operation, fault: Fault) -> None:
 
 
 def heals_itself(mesh: Mesh, operation: Operation, fault: Fault) -> None:
-    """The fault passes without help. A retry may hide it, and then nothing need be logged."""
+    """The fault ends without intervention. A retry may hide it, in which case nothing is logged."""
     log_start = len(mesh.log())
     fault.begin(mesh)
     answer = in_time(operation.provoke)
@@ -82,7 +82,7 @@ def heals_itself(mesh: Mesh, operation: Operation, fault: Fault) -> None:
 
 
 def only_takes_longer(mesh: Mesh, operation: Operation, fault: Fault) -> None:
-    """Slowness fails nothing and does not cost the lead, so there is nothing to report."""
+    """Slowness causes no failure and no loss of leadership, so there is nothing to report."""
     term = mesh.sql("select term from vcp_mesh")
     fault.begin(mesh)
 
@@ -102,7 +102,7 @@ def only_takes_longer(mesh: Mesh, operation: Operation, fault: Fault) -> None:
 
 
 def does_not_delay_exit(mesh: Mesh, operation: Operation, fault: Fault) -> None:
-    """SIGTERM ends a coordinator whose operation is failing. The next one completes it."""
+    """SIGTERM stops a coordinator whose operation is failing. After a restart, it succeeds."""
     fault.begin(mesh)
     with ThreadPoolExecutor(1) as pool:
         pool.submit(operation.provoke)  # Its connection may be closed without a response.
@@ -167,7 +167,7 @@ def readiness(mesh: Mesh) -> int | None:
 
 
 def watch_readiness(mesh: Mesh, seconds: float = WATCH_S) -> set[int | None]:
-    """Returns every status that /readyz had during that time."""
+    """Returns every status that /readyz reports for `seconds`."""
     seen = set()
     end = time.monotonic() + seconds
     while time.monotonic() < end:
@@ -185,7 +185,7 @@ def check_readiness_is_truthful(mesh: Mesh) -> None:
 
 
 def warnings(mesh: Mesh, start: int, reason: str = "") -> list[str]:
-    """Returns the warnings and errors about the database, from the log's entry `start` on."""
+    """Returns the warnings and errors about the database, beginning at log entry `start`."""
     messages = [entry["message"] for entry in mesh.log()[start:]
                 if entry["level"] not in ("debug", "info")]
     return [message for message in messages if "database" in message and reason in message]
@@ -208,8 +208,8 @@ class Matrix:
         self._server = Database(*faults.SETTINGS)
         self._pool = ThreadPoolExecutor(CONCURRENT_CELLS)
         self._cells: dict[tuple[str, str], Future[None]] | None = None
-        # Setting up and checking need the processor. With many cells doing so at once, a slow
-        # machine would keep the others from renewing their leases.
+        # Setup and checking are CPU-bound. If many cells did them concurrently, the other cells
+        # could not renew their leases on a slow machine.
         self._processor = threading.Semaphore(2)
 
     def start_from(self, first: pytest.Item) -> None:

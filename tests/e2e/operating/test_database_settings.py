@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The database's URL and settings: its password stays secret, dead addresses do no harm, and no
-setting lets a write be acknowledged without the standby. A backup never hides its failure."""
+"""The database's URL and settings: its password stays secret, unreachable addresses are harmless,
+and no setting lets a write be acknowledged without the standby. A failed backup is reported."""
 
 import os
 import shutil
@@ -17,7 +17,7 @@ from harness.postgresql.shared import Database, Replicated, ready
 from harness.programs import Daemon, Programs
 from harness.wait import eventually
 
-# Each password has "Sesame" in it. libpq takes some for a host, a port or the name of a database.
+# Each password contains "Sesame". libpq mistakes some for a host, a port or a database name.
 MISTYPED = [
     "postgresql://vcp:Sesame@127.0.0.1/vcp",
     "postgresql://vcp:k3/Sesame@127.0.0.1/vcp",
@@ -47,7 +47,7 @@ def database() -> Iterator[Database]:
 
 
 def said_by(programs: Programs, tmp_path: Path, *arguments: object, **variables: str) -> str:
-    """Runs vcpd, which must fail, with nothing but a closed port of this machine to connect to."""
+    """Runs vcpd, which can only reach a closed local port and must fail. Returns its output."""
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         variables |= {"PGHOSTADDR": "127.0.0.1", "PGPORT": str(closed.getsockname()[1])}

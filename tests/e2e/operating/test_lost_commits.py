@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A store that has gone back in time never makes one key sign two histories."""
+"""A store that was rolled back never causes one key to sign two histories."""
 
 import shutil
 import subprocess
@@ -27,7 +27,7 @@ def databases() -> Iterator[Databases]:
 
 
 class Mesh:
-    """Coordinators of one database, which has an earlier copy with one receipt."""
+    """The coordinators of one database, and an earlier copy of it that has one receipt."""
 
     def __init__(self, make_daemon: MakeDaemon, databases: Databases) -> None:
         self.make_daemon = make_daemon
@@ -42,7 +42,7 @@ class Mesh:
         ready(self.first.start())
 
     def join(self) -> Daemon:
-        """Makes a coordinator that has only the key, and does not start it."""
+        """Creates a coordinator that has only the key, without starting it."""
         other = self.make_daemon(args=["--store", self.url])
         give_key(self.first.data_dir, other.data_dir)
         return other
@@ -61,7 +61,7 @@ def keys_of(daemon: Daemon) -> list[str]:
 
 
 def stand_by(standby: Daemon, leader: Daemon, receipts: int) -> Daemon:
-    """Starts the standby, and waits until it has seen that many receipts."""
+    """Starts the standby, and waits until it has seen `receipts` receipts."""
     standby.start()
     seen = standby.data_dir / "checkpoint"
     eventually(lambda: stands_by_for(standby, leader) and seen.exists()
@@ -205,7 +205,7 @@ def test_a_standby_follows_a_mesh_into_another_database_without_a_new_log(mesh: 
 
 def test_a_store_from_before_the_database_is_not_served_when_the_setting_is_lost(
         make_daemon: MakeDaemon, databases: Databases, tmp_path: Path) -> None:
-    """Release 0.2.0 left such a store behind if `store` was set without a move."""
+    """Release 0.2.0 left such a store behind if `store` was set without migrating the data."""
     daemon = make_daemon(args=["--store", "rocksdb"]).start()
     assert daemon.terminate() == 0
     shutil.copytree(daemon.data_dir / "store", tmp_path / "unused")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Nothing that was acknowledged is lost, doubled or changed, whatever happens to two coordinators
-that share a database, and to that."""
+"""Nothing acknowledged is lost, duplicated or changed, whatever happens to two coordinators or to
+the database that they share."""
 
 import random
 from pathlib import Path

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Root's commands on a service's data directory, and files that the service may not use."""
+"""Commands that root runs on a service's data directory, and files that it cannot access."""
 
 import contextlib
 import os
@@ -17,11 +17,11 @@ from harness.postgresql.shared import Database, ready
 from harness.programs import Daemon, NodeAgent, Programs
 from harness.wait import eventually
 
-SERVICE = 61234  # like a dynamic user whose service is stopped, it has no passwd entry
+SERVICE = 61234  # Like the dynamic user of a stopped service, it has no passwd entry.
 
 
 class Service(Daemon):
-    """A vcpd of the user SERVICE. It is started inside its directory, which it could not reach."""
+    """A vcpd that runs as SERVICE. It starts inside its directory, whose parent it cannot enter."""
 
     def launch(self, arguments: Sequence[object]) -> None:
         self.runs += 1
@@ -35,7 +35,7 @@ class Service(Daemon):
                 env=self.programs.environment({"HOME": "/"}))
 
     def refusal(self) -> str:
-        """The last line of a start that must fail."""
+        """Waits for the start to fail, and returns the last line of the log."""
         self.launch_only()
         assert self.wait(60) == 1
         log: str = self.log()
@@ -46,7 +46,7 @@ class Service(Daemon):
 
 @pytest.fixture
 def data(tmp_path: Path) -> Path:
-    """A link to a directory of SERVICE in one that only root may enter, as systemd makes them."""
+    """A link to SERVICE's directory inside one that only root may enter, as systemd sets it up."""
     if os.geteuid() != 0:
         pytest.skip("no root")
     (tmp_path / "private").mkdir(mode=0o700)
@@ -154,7 +154,7 @@ def test_a_node_that_root_starts_leaves_only_files_of_the_service(
     assert programs.run("vcp-node", "status", "--data-dir", data).returncode == 0
     assert (data / "node.token").exists()
     assert foreign_files(data) == []
-    # The service can change its compiled code, so root neither runs nor adds any.
+    # The service can modify its compiled code, so root must neither run it nor add to it.
     assert not (data / "compiled").exists()
 
 
@@ -243,7 +243,7 @@ def test_root_gives_away_only_the_programs_own_names(programs: Programs, data: P
 
 
 def take_out_secrets(data: Path, outside: Path) -> list[tuple[Path, Path]]:
-    """Moves the key and the token to files of root's; returns the old and the new place of each."""
+    """Moves the key and the token to files owned by root. Returns each old and new path."""
     places = [(data / name, outside / name) for name in ["log.key", "admin.token"]]
     for old, new in places:
         old.rename(new)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a service manager sees of the programs: signals, notifications and the journal's priorities.
+"""The programs as a service manager sees them: signals, notifications and journal priorities.
 
-The tests play systemd themselves; test_systemd.py boots the real one.
+These tests simulate systemd; test_systemd.py boots the real one.
 """
 
 import json
@@ -31,7 +31,7 @@ WATCHDOG_USEC = 600_000
 
 
 class Manager:
-    """A NOTIFY_SOCKET. `told` has the assignments that have arrived, in order."""
+    """A NOTIFY_SOCKET. `told` lists the assignments received, in order."""
 
     def __init__(self) -> None:
         name = f"vcp-notify-{os.urandom(8).hex()}"
@@ -43,7 +43,7 @@ class Manager:
         self._thread.start()
 
     def wait_for(self, start: str, after: int = -1) -> int:
-        """Returns the index of the first assignment behind `after` that begins with `start`."""
+        """Returns the index of the first assignment after `after` that begins with `start`."""
         def found() -> list[int]:
             return [index for index, line in enumerate(self.told)
                     if index > after and line.startswith(start)]
@@ -89,7 +89,7 @@ def wire(database: Database) -> Iterator[Wire]:
 
 
 def depose(database: Database) -> None:
-    """Has the database refuse the leader's renewals, as after a takeover by one that is gone."""
+    """Makes the database reject the leader's renewals, as if its successor had died."""
     assert database.query("update vcp_mesh set term = 2, leader = ''") == "UPDATE 1"
 
 

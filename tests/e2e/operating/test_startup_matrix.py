@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Each state of a data directory against each state of the store: no byte is ever lost."""
+"""Every state of a data directory against every state of the store: no data is ever lost."""
 
 import re
 import shutil
@@ -24,15 +24,15 @@ from harness.tlog.receipt_log import checkpoint_of
 
 MakeDaemon = Callable[..., Daemon]
 
-# Three meshes take part. "Local" has a store of its own. "Shared" and "other" are in databases.
+# Three meshes are involved. "Local" has a local store. "Shared" and "other" are in databases.
 STORES = ["no setting", "empty database", "shared", "old dump of shared", "other"]
 
-# An outcome in capitals means that vcpd serves. Any other is a part of the message that it exits
-# with, which names the remedy.
+# An outcome in capitals means that vcpd starts. Any other outcome is the part of its exit message
+# that names the remedy.
 NEW = "A NEW MESH"
 LOCAL = "THE LOCAL MESH"
 SHARED = "THE SHARED MESH"
-OLD = "THE OLD DUMP, UNDER THE OLD LOG"  # Nothing here remembers more; --new-log is for this case.
+OLD = "THE OLD DUMP, UNDER THE OLD LOG"  # Undetectable here; this case needs --new-log.
 RESTORED = "THE OLD DUMP, UNDER A NEW LOG"
 MOVE_IN = "--move-in"
 MOVE_OUT = "--move-out"
@@ -66,7 +66,7 @@ OPENS_THE_STORE = {"local without its content", "local without its key",
 
 @dataclass
 class Meshes:
-    """What the cells copy: stopped meshes, and what they served."""
+    """The templates that the cells copy: stopped meshes, and the responses that they gave."""
 
     root: Path
     databases: Databases

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two coordinators that share a database: one leads, and when it is gone the other one does."""
+"""Two coordinators share a database: one leads, and the other takes over when it fails."""
 
 import signal
 import threading
@@ -26,7 +26,7 @@ def cluster():
 
 @pytest.fixture
 def database(cluster):
-    """Without tables; whoever had any is gone."""
+    """An empty database, without the tables and objects of earlier tests."""
     cluster.query("drop owned by vcp cascade")
     cluster.query("drop schema if exists public cascade; create schema public")
     return cluster
@@ -41,7 +41,7 @@ def pair(programs, database, tmp_path):
 
 
 def submit(daemon, key, module_id):
-    """The task's id, however often it takes; also where the other one leads meanwhile."""
+    """Submits a task, retrying even across a takeover, and returns its id."""
     body = {"task_type": "wasm_execution", "module_id": module_id,
             "requirements": {"min_nodes": 1, "max_execution_time_sec": 60}}
     while True:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Stores that earlier releases wrote: opened whole, used, and never half migrated."""
+"""Stores written by earlier releases open intact, can be used, and are never half migrated."""
 
 import hashlib
 import json
@@ -16,23 +16,23 @@ from harness.stores import BLOB, answers
 
 STORES = sorted((Path(__file__).parents[1] / "stores").glob("*.tar.gz"))
 
-KEEP = ["--retain-ended-days", 0]  # the stores grow old
+KEEP = ["--retain-ended-days", 0]  # The stored tasks get older with every run.
 
-# What the passing of time or a restart changes.
+# Members that change with time or after a restart.
 VOLATILE = {"status", "updated_at", "last_seen", "health_score", "expires_at", "closes_at",
             "extended"}
 
 
 @pytest.fixture(params=STORES, ids=lambda path: path.name.removesuffix(".tar.gz"))
 def store(request, tmp_path):
-    """The data directory of a release, and what its server answered last."""
+    """The data directory of a release, and its server's last responses."""
     with tarfile.open(request.param) as packed:
         packed.extractall(tmp_path)
     return tmp_path / "data", json.loads((tmp_path / "data" / "answers.json").read_text())
 
 
 def assert_kept(before, now, where):
-    """All members of `before` are there `now`, with the same values; there may be new ones."""
+    """Asserts that `now` has all members of `before`, with the same values. It may have more."""
     if isinstance(before, dict):
         for name, value in before.items():
             assert name in now, f"{where}.{name} is gone"
@@ -70,11 +70,11 @@ def test_a_backup_of_it_has_everything(start_daemon, programs, store, tmp_path):
     with tarfile.open(tmp_path / "all.tar") as packed:
         packed.extractall(tmp_path / "restored")
     restored = answers(start_daemon(data_dir=tmp_path / "restored", args=KEEP))
-    restored["tokens"] = before["tokens"]  # there is one more, the new administrator's
+    restored["tokens"] = before["tokens"]  # The new administrator's token was added.
     for path, answer in before.items():
         if path.endswith("/receipt"):
             assert restored[path]["receipt"] == answer["receipt"]
-            restored[path] = answer  # its evidence is of another log
+            restored[path] = answer  # Its evidence is from a different log.
     assert_kept(before, restored, "")
 
 

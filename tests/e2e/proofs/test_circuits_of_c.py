@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What `vcp circuits compile` tells someone who writes ordinary C, and that its advice works."""
+"""`vcp circuits compile` gives advice on ordinary C programs, and following the advice works."""
 
 import re
 import subprocess

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Commitments that are vouched for before a call is proved, and the salts that open them."""
+"""Commitments that are attested before a call is proved, and the salts that open them."""
 
 import json
 import re
@@ -232,7 +232,7 @@ def test_a_proved_call_leads_to_its_task_and_proof(
 
 @pytest.fixture
 def mixed_up(here: Run, tmp_path: Path) -> None:
-    """Makes the circuit `twin`, as large as `sum`, and `x`: its key with the files of `sum`."""
+    """Creates the circuit `twin`, as large as `sum`, and `x`: twin's key with sum's files."""
     (tmp_path / "twin.wat").write_text(SUM)
     for command in ("compile twin.wat --function sum --private 0 -o twin".split(),
                     ["setup", "twin.r1cs", "0.zkey", "--ptau", powers_of_tau()],
@@ -281,7 +281,7 @@ def test_a_stale_file_is_named_with_its_remedy(here: Run, prove_sum: Run, tmp_pa
 
 @pytest.fixture
 def call(client: Any, circuits: Path) -> Call:
-    """Makes the submission of a proved call that stays pending."""
+    """Builds the submission of a proved call that stays pending."""
     module_id = tasks.upload(client, SUM)
 
     def make(name: str = "sum", **changes: Any) -> dict[str, Any]:

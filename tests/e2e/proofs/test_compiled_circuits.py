@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The example of docs/circuits.md: from a C program to a proof that stock snarkjs verifies, and
-calls that nodes prove.
-"""
+"""The manual's circuit example: from a C program to a proof that stock snarkjs verifies, and to
+calls that nodes prove."""
 
 import json
 from pathlib import Path
@@ -18,7 +17,7 @@ INPUTS = {"arguments": [3, 41, 7], "salt": "83027412390817"}
 
 @pytest.fixture(scope="session")
 def snarkjs():
-    """Runs snarkjs, which has to succeed, and returns what it says."""
+    """Runs snarkjs, which must succeed, and returns its output."""
     program = snarkjs_program()
     return lambda *arguments, cwd: succeed(program, *arguments, cwd=cwd)
 
@@ -30,7 +29,7 @@ def powers():
 
 @pytest.fixture
 def tool(programs, tmp_path, monkeypatch):
-    """Runs vcp in tmp_path, without a server; it has to succeed."""
+    """Runs vcp in tmp_path, without a server. It must succeed."""
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
 
     def call(*arguments):
@@ -51,7 +50,7 @@ def module(request):
 
 @pytest.fixture
 def score(tool, module, tmp_path):
-    """A directory with the circuit of the example, and its inputs."""
+    """A directory with the example's circuit and its inputs."""
     tool("circuits", "compile", module, "--function", "score", "--private", "1,2", "-o", "score")
     (tmp_path / "inputs.json").write_text(json.dumps(INPUTS))
     return tmp_path
@@ -59,7 +58,7 @@ def score(tool, module, tmp_path):
 
 @pytest.fixture
 def keyed(tool, powers, score):
-    """The same with its keys."""
+    """The `score` directory, with the circuit's keys added."""
     tool("circuits", "setup", "score.r1cs", "first.zkey", "--ptau", powers)
     tool("circuits", "contribute", "first.zkey", "score.zkey")
     tool("circuits", "export-key", "score.zkey", "key.json")
@@ -68,7 +67,7 @@ def keyed(tool, powers, score):
 
 @pytest.fixture
 def proved(tool, keyed):
-    """The same with a proof."""
+    """The `keyed` directory, with a proof added."""
     tool("proofs", "witness", "score.witness.wasm", "inputs.json", "ours.wtns")
     tool("proofs", "prove", "score.zkey", "ours.wtns")
     return keyed
@@ -116,7 +115,7 @@ def test_a_run_that_traps_has_no_witness(programs, score):
 
 @pytest.fixture
 def circuit(client, keyed):
-    """The id of the circuit on the server, with all that belongs to it."""
+    """Uploads the circuit with all its files, and returns its id."""
     circuit_id = zk.register(client, json.loads((keyed / "key.json").read_text()))
     for name, kind in (("score.zkey", "proving-key"), ("score.witness.wasm", "witness-generator")):
         ok(client.send("PUT", f"circuits/{circuit_id}/{kind}", "application/octet-stream",
@@ -131,7 +130,7 @@ def circuit(client, keyed):
 
 @pytest.fixture
 def call(client, circuit, module):
-    """The members of a submission that has a call proved; `changes` may replace them."""
+    """Builds the submission of a proved call; `changes` override its members."""
     module_id = tasks.upload(client, module.read_bytes())
 
     def make(*args, **changes):
@@ -144,7 +143,7 @@ def call(client, circuit, module):
 
 @pytest.fixture
 def prove(tool, keyed):
-    """Makes the proof of a lease, with other signals if a test wants to lie."""
+    """Generates the proof for a lease. A test can override the signals to cheat."""
     def make(lease, **lies):
         (keyed / "inputs.json").write_text(json.dumps({**lease["proof"]["signals"], **lies}))
         tool("proofs", "witness", "score.witness.wasm", "inputs.json", "a.wtns")

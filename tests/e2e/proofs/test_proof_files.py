@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands for circuits and proofs, given the wrong files or the right ones in disorder."""
+"""The commands for circuits and proofs, given the wrong files or files in the wrong order."""
 
 import itertools
 import json
@@ -19,7 +19,7 @@ FILES = {"c.r1cs": "product.r1cs", "c.zkey": "product.zkey", "c.wtns": "product.
          "c.wasm": "product.wasm", "c.ptau": "powers.ptau", "key.json": "verification_key.json",
          "proof.json": "proof.json", "public.json": "public.json"}
 
-# Each command with its files in the right order. Files that are called `out` do not exist yet.
+# Each command with its files in the right order. Files named `out` do not exist yet.
 COMMANDS = {
     "proofs verify {} {} {}": ("key.json", "proof.json", "public.json"),
     "proofs verify {} --batch {}": ("key.json", "batch.json"),
@@ -129,7 +129,7 @@ def test_a_seal_and_its_journal_are_told_apart(run: Run, folder: Path) -> None:
 
 
 def empty_constraints(count: int) -> bytes:
-    """Makes a .r1cs with one public signal, whose constraints all say 0 · 0 = 0."""
+    """Returns a .r1cs with one public signal, whose constraints are all 0 · 0 = 0."""
     header = struct.pack("<I32s4IQI", 32, zk.R.to_bytes(32, "little"), 2, 1, 0, 0, 2, count)
     sections = (header, bytes(12 * count), struct.pack("<2Q", 0, 1))
     return b"r1cs" + struct.pack("<2I", 1, 3) + b"".join(
@@ -154,7 +154,7 @@ def test_setup_names_the_smallest_powers_of_tau_that_it_accepts(
 
 
 def zero_powers(power: int) -> bytes:
-    """Makes a .ptau whose points are all zero, which `setup` notices once the size suits it."""
+    """Returns a .ptau whose points are all zero, which `setup` notices if the size fits."""
     prime = zk.file("product", "powers.ptau")[24:60]
     n = 2**power
     points = {2: 2 * n - 1, 3: 2 * n, 4: n, 5: n, 6: 2, 7: 0, 12: 4 * n - 1, 13: 4 * n - 2,

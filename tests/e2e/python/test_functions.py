@@ -20,7 +20,7 @@ OUTSIDE = 3
 
 @pytest.fixture(scope="session")
 def interpreter():
-    """None for the package's own; a file if other tools have built another one here."""
+    """None for the bundled interpreter, or a path if the local build differs from it."""
     built = python_interpreter()
     return None if hashlib.sha256(built.read_bytes()).hexdigest() == SHA256 else built
 
@@ -35,7 +35,7 @@ def mesh(server, real_node, interpreter):
 def test_a_function_runs_on_nodes(mesh):
     @mesh.function
     def areas(radii: "list[float]", *, digits=2) -> "list[float]":
-        """What it uses of the standard library is imported in this file."""
+        """Uses a standard library module that is imported at the top of this file."""
         return [round(math.pi * r * r, digits) for r in radii]
 
     assert areas([1, 2]) == [3.14, 12.57] == areas.__wrapped__([1, 2])

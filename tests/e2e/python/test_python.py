@@ -35,7 +35,7 @@ TRAP = b'(module (func (export "trap") (result i32) unreachable))'
 
 
 def complains(text):
-    """A program that writes a text to its standard error and fails."""
+    """Returns a program that writes the text to standard error and fails."""
     return modules.printing(text, 2, "(call $proc_exit (i32.const 3))").encode()
 
 
@@ -113,7 +113,7 @@ def test_a_set_that_is_refused_leaves_nothing_behind(mesh):
     assert {each.status for each in mesh.sets.list()} == {"cancelled"}
 
 
-# --- Many at a time
+# --- Many tasks at a time
 
 def test_map_answers_in_order(mesh):
     answers = mesh.map(ADD, ([i, i] for i in range(1050)), function="add")
@@ -141,7 +141,7 @@ def test_what_a_map_leaves_is_cancelled(mesh):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         first = pool.submit(next, answers)
         found = eventually(lambda: len(mesh.tasks(status="pending")) == 3 and mesh.tasks(), "three")
-        assert mesh.task(found[-1].id).cancel()  # the first one: the loop over the answers ends
+        assert mesh.task(found[-1].id).cancel()  # Cancelling the first ends the result loop.
         with pytest.raises(ambient_vcp.TaskFailed, match="cancelled"):
             first.result()
     assert {task.status for task in mesh.tasks()} == {"cancelled"}
@@ -254,7 +254,7 @@ def test_nothing_is_lost_or_doubled_when_connections_break(server, real_node, to
         answers = mesh.map(ADD, ([i, 1] for i in range(700)), function="add")
         found = [next(answers)]
         for _ in range(4):
-            relay.answer(b"")  # every connection is cut, and every new one
+            relay.answer(b"")  # Drops all current and future connections.
             time.sleep(0.2)
             relay.answer(None)
             found += itertools.islice(answers, 150)
@@ -293,7 +293,7 @@ def test_a_wrong_address_is_told_soon():
         ambient_vcp.Mesh("http://127.0.0.1:1").nodes()
 
 
-# --- Looking
+# --- Inspection
 
 def test_events_follow_a_task(mesh):
     events = mesh.events("task")
@@ -367,7 +367,7 @@ def test_a_receipt_needs_the_key_that_one_trusts(mesh, start_daemon):
         mesh.run(ECHO).receipt.verify("no key")
 
 
-# --- The same with coroutines
+# --- The asynchronous interface
 
 def test_coroutines_share_one_connection(server, real_node, token):
     async def run():

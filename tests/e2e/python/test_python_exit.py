@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Scripts that use the Python package end, quietly, and leave no task of a `map` running."""
+"""Scripts that use the Python package exit cleanly, and leave no task of a `map` running."""
 
 import signal
 import subprocess
@@ -15,9 +15,9 @@ from harness.node import FakeNode
 from harness.wait import eventually
 
 SOURCES = Path(__file__).resolve().parents[3] / "clients" / "python" / "src"
-PATIENCE = 50  # Less than loop.CLEANUP_SECONDS, so that a script which needs that limit fails.
+PATIENCE = 50  # Less than loop.CLEANUP_SECONDS, so that a script which hits that limit fails.
 
-# The tests play the node. Of each script's tasks they complete the first and leave the others.
+# The tests act as the node. They complete each script's first task and leave the others pending.
 PRELUDE = f"""
 import asyncio, atexit, gc, os, sys, threading
 import ambient_vcp
@@ -262,7 +262,7 @@ def test_a_script_ends_although_its_coordinator_is_gone(start, daemon):
 
 
 def test_a_name_can_be_resolved_at_exit(start, daemon):
-    """127.1 is the loopback address in a form that takes the way of a host name."""
+    """127.1 is the loopback address, in a form that goes through host name resolution."""
     script = start(f"""
         answers = Mesh("http://127.1:{daemon.port}").map(PROGRAM, THREE)
         print(next(answers).text)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Python package reads arguments, files and logs as they were meant, or says how it does."""
+"""The Python package interprets arguments, files and logs as intended, or warns if it might not."""
 
 import itertools
 import json
@@ -98,7 +98,7 @@ def test_options_are_translated():
     assert body["salt"] == str(10**30) and "verify" not in body
 
 
-# --- Files that a program is given
+# --- Input files
 
 @pytest.fixture
 def data(tmp_path, monkeypatch):
@@ -151,7 +151,7 @@ def writes(mesh, *names, **options):
 
 
 def earlier_run(folder, files):
-    """Leaves what an earlier process would have."""
+    """Creates the files that an earlier process would have left."""
     lines = ""
     for path, text in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
@@ -182,7 +182,7 @@ def test_a_rerun_removes_only_unchanged_results(mesh, tmp_path):
 
 def test_what_was_saved_is_removed_by_a_later_run(mesh, tmp_path):
     mesh.save(writes(mesh, "a", "b"), tmp_path / "first")
-    shutil.copytree(tmp_path / "first", tmp_path / "second")  # This process does not know it.
+    shutil.copytree(tmp_path / "first", tmp_path / "second")  # unknown to this process
     with pytest.warns(MeshWarning, match="removed results of an earlier run: b"):
         mesh.save(writes(mesh, "a"), tmp_path / "second", remove_earlier=True)
     assert contents(tmp_path / "second") == {"a": "aaaaa"}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Python package ties a receipt to what was asked for and to what was received."""
+"""The Python package checks a receipt against the request and against the result it received."""
 
 import asyncio
 import json
@@ -28,7 +28,7 @@ signing = runpy.run_path(VECTORS / "signing.py")
 ECHO = modules.echo().encode()
 WRITES = modules.writing("a", "b").encode()
 KEEPS_FILES = {"limits": {"files_bytes": 1000}}
-UNKNOWABLE = ("module_id", "owner")  # The server assembles text modules, and names the owner.
+UNKNOWABLE = ("module_id", "owner")  # The server assembles text modules and assigns the owner.
 
 
 def outcome_of(case):
@@ -101,7 +101,7 @@ def hashed(content):
     return sha256(content).hexdigest().encode()
 
 
-# --- What was asked for
+# --- The request
 
 def test_everything_that_was_asked_for_is_compared(mesh):
     env = {"K": "\u00e9"}
@@ -170,7 +170,7 @@ def test_verify_says_what_it_cannot_know_of_an_earlier_task(mesh):
         answer.receipt.verify()
 
 
-# --- What was received
+# --- The result
 
 def test_a_changed_file_is_noticed_when_it_is_read(mesh, alter, tmp_path):
     answer = mesh.run(WRITES, **KEEPS_FILES)
@@ -206,7 +206,7 @@ def test_the_answer_of_another_task_is_noticed(mesh, alter):
     other = mesh.run(ECHO, input="other").task.id
     alter("/tasks/batch", response=lambda _: json.dumps({"index": 0, "task_id": other}).encode())
     task = mesh.submit(ECHO, input="own")
-    mesh.task(other)  # It has ended, so no event makes the client look at it.
+    mesh.task(other)  # It has ended, so no event makes the client fetch it.
     with pytest.raises(ReceiptError, match="differs in input"):
         task.result(60).receipt.verify()
 
@@ -218,7 +218,7 @@ def test_k_of_n_witnesses_are_waited_for(connect, alter, monkeypatch, tmp_path):
     (tmp_path / "witnesses").write_text("# ours\n" + "\n".join(key.verifier for key in keys))
     asked = []
 
-    def cosigned(body):  # by one more witness each time, up to two
+    def cosigned(body):  # adds one more witness each time, up to two
         evidence = json.loads(body)
         text = evidence["checkpoint"].partition("\n\n")[0] + "\n"
         evidence["checkpoint"] += "".join(key.cosign(text) for key in keys[:2][:len(asked)])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""vcpd with litewitness, a witness that is not ours, set up as docs/witnesses.md describes."""
+"""vcpd with litewitness, a third-party witness, set up as the operator's manual describes."""
 
 import os
 import re
@@ -38,7 +38,7 @@ def tools(tmp_path_factory):
 
 
 class Litewitness:
-    """The witness and the ssh-agent that has its key."""
+    """The witness and the ssh-agent that holds its key."""
 
     def __init__(self, tools: Path, directory: Path) -> None:
         self.tools, self.directory = tools, directory

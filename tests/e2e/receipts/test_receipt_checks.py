@@ -78,7 +78,7 @@ def test_the_vectors_are_what_their_generator_prints():
 
 @pytest.mark.parametrize("how", ["unsigned", "signed"])
 def test_a_vector_alters_every_member_that_the_server_writes(how):
-    # The source has the members of all kinds of task, also of those that no test here runs.
+    # Read the members from the source, which covers kinds of task that no test here runs.
     source = (ROOT / "src/server/receipts/receipt.cpp").read_text()
     written = set(re.findall(r'\b(?:member|key)\(\s*"(\w+)"', source))
     vectors = json.loads((VECTORS / "receipts.json").read_text())["vectors"]
@@ -251,7 +251,7 @@ def gas_of(client, task):
 
 
 def end_segment(node, *result, **changes):
-    """Ends a played node's next segment with the state that counting_in_state leaves first."""
+    """Ends a fake node's next segment with the first state that counting_in_state writes."""
     lease = node.lease_one()
     body = node.result_body(lease, *result, files=[{"path": "n", "size": 1}], **changes)
     ok(node.client.send("POST", f"tasks/{lease['task_id']}/result/files",

@@ -156,7 +156,7 @@ def test_slow_witnesses_of_a_busy_log_meet_on_one_checkpoint(start_daemon, make_
     for gate in gates:
         gate.wait()
 
-    # The log grows between any two answers, so the newest checkpoint is never the same for both.
+    # The log grows between any two responses, so the witnesses' newest checkpoints always differ.
     tasks, agreed = [], []
     for gate in gates * 4:
         tasks.append(complete(daemon))

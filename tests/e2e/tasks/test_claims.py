@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a node claims is checked against the real sandbox, as the submitter asked."""
+"""A node's claims are checked against the real sandbox, as the submitter requested."""
 
 import pytest
 
@@ -15,7 +15,7 @@ TRUTH = b'"truth"'
 
 @pytest.fixture
 def team(make_node, names):
-    """Played nodes that only this test's tasks go to."""
+    """Fake nodes that receive only this test's tasks."""
     label = names("team")
     return [make_node(labels={"team": label}) for _ in range(4)]
 
@@ -39,7 +39,7 @@ def ended(client, task):
 
 
 def judged(client, task, count):
-    """Waits until so many answers are judged, and returns the judgements."""
+    """Waits until `count` answers have been judged, and returns the judgements."""
     def look():
         answers = ok(client.get(f"tasks/{task}"))["answers"]
         found = [each["judgement"] for each in answers if each["judgement"] != "open"]
@@ -54,7 +54,7 @@ def record(server, node):
 
 
 def reportable_statuses(client):
-    """Every status with which a node can end a task, from the server's own description."""
+    """Returns every status with which a node can end a task, according to /openapi.json."""
     document = ok(client.get("/openapi.json"))
     body = document["paths"]["/api/v1/tasks/{id}/result"]["post"]["requestBody"]
     name = body["content"]["application/json"]["schema"]["$ref"].rpartition("/")[2]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Content counts once for its owner, who can free it by deleting tasks, sets and blobs."""
+"""Content counts once against its owner, who can free it by deleting tasks, sets and blobs."""
 
 import json
 import os
@@ -305,7 +305,7 @@ def test_only_blobs_of_deleted_tasks_are_orphaned(client, module):
     cancelled(client, module, input_blob=used)
     for blob in (orphan, again):
         status(client.delete(f"tasks/{cancelled(client, module, input_blob=blob)}"), 204)
-    upload(client, b"x" * 4)  # as a submission that is under way does
+    upload(client, b"x" * 4)  # as a submission in progress does
     blobs = {each["blob_id"]: each for each in client.items("blobs", 1)}
     assert {blob: (each["in_use"], each["orphaned"]) for blob, each in blobs.items()} == {
         used: (True, False), orphan: (False, True), fresh: (False, False), again: (False, False)}
@@ -433,7 +433,7 @@ def test_filters_in_a_body_are_refused_and_not_ignored(client):
 def test_older_routes_still_ignore_parameters_that_they_do_not_know(client, monkeypatch):
     blob = ok(client.send("POST", "blobs", "application/octet-stream", b"bytes"), 201)["blob_id"]
     module = tasks.park(client)["module_id"]
-    # The document does not list such parameters, so these requests are not held against it.
+    # The OpenAPI document does not list these parameters, so skip its check for these requests.
     monkeypatch.setattr(type(client).document, "check", lambda *_: None)
     assert client.get(f"modules/{module}?_=1").status == 200
     assert client.get(f"blobs/{blob}?_=1").status == 200

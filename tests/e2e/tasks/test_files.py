@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Files that a program is given."""
+"""Input files of programs."""
 
 import base64
 import hashlib
@@ -13,7 +13,7 @@ BYTES = "application/octet-stream"
 
 
 def reader(path="data/in.txt"):
-    """Writes one of its files to standard output; fails with the error if it cannot open it."""
+    """Returns a program that prints one of its files, or exits with the errno of opening it."""
     return modules.command(f"""
       (if (local.tee $error (call $path_open (i32.const 3) (i32.const 0) (i32.const 64)
                               (i32.const {len(path)}) (i32.const 0) (i64.const 2) (i64.const 0)
@@ -114,12 +114,12 @@ def test_vcp_submits_files_and_folders(vcp, wat, tmp_path):
     (tmp_path / "data").mkdir()
     (tmp_path / "data" / "in.txt").write_bytes(b"z" * 100_000)
     (tmp_path / "small").write_text("s")
-    for _ in range(2):  # the second time the blob is there
+    for _ in range(2):  # The second time, the blob already exists.
         run = vcp("submit", wat(reader()), "--file", "data", "--file", "small", cwd=tmp_path)
         assert (run.returncode, run.stdout) == (0, b"z" * 100_000), run
 
 
-# --- which nodes --------------------------------------------------------------------------------
+# --- eligible nodes -----------------------------------------------------------------------------
 
 def test_they_go_to_nodes_that_know_of_them(client, make_node):
     old, new = make_node(), make_node(features=["files"])
@@ -149,7 +149,7 @@ def test_they_go_to_nodes_that_know_of_them(client, make_node):
     assert "files" not in plain and "file_contents" not in plain
 
 
-# --- what is refused ----------------------------------------------------------------------------
+# --- invalid requests ---------------------------------------------------------------------------
 
 @pytest.mark.parametrize("files, pointer, words", [
     ([text("/etc/passwd")], "/files/0/path", "absolute"),

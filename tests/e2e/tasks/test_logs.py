@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What operators read in the coordinator's log, and owners in their node's."""
+"""The coordinator's log, which operators read, and the node's log, which its owner reads."""
 
 import json
 import re
@@ -14,13 +14,13 @@ from harness.wait import eventually
 
 
 def logged(process, pattern, timeout=20):
-    """Waits for a line of the log that matches, and returns the match."""
+    """Waits for a log line that matches the pattern, and returns the match."""
     return eventually(lambda: re.search(pattern, process.log(), re.MULTILINE),
                       f"in the log: {pattern}", timeout)
 
 
 def token_id(client):
-    """The id of the token that a client has, which the log names in place of the secret."""
+    """Returns the id of the administrator's token, which the log shows in place of the secret."""
     made = [token for token in client.items("tokens") if token["role"] == "admin"]
     assert len(made) == 1
     return made[0]["token_id"]

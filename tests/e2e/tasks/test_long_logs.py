@@ -20,7 +20,8 @@ END_IS_MISSING = "[... the rest of the log is missing ...]"
 
 
 def logging_its_input(then="(call $proc_exit (i32.const 1))"):
-    """Copies standard input to standard error in writes of 1,000 bytes, then does `then`."""
+    """Returns a program that copies its input to standard error, 1,000 bytes at a time, and then
+    runs `then`."""
     body = """
     (block $end (loop $again
       (i32.store (i32.const 0) (i32.const 1024)) (i32.store (i32.const 4) (i32.const 1000))
@@ -33,7 +34,7 @@ def logging_its_input(then="(call $proc_exit (i32.const 1))"):
 
 
 def halves(result):
-    """Returns the text before and behind the cut; fails unless that is between characters."""
+    """Returns the text before and after the cut, which must fall between characters."""
     log, offset = result["log"].encode(), result["log_cut"]["offset"]
     assert result["log_truncated"] is True
     assert LIMIT - 8 <= len(log) <= LIMIT
@@ -47,7 +48,7 @@ def assert_keeps_both_ends(result, written):
 
 
 def shown(written):
-    """Returns what the command line prints of a long log."""
+    """Returns a long log as the command line prints it."""
     log = written.encode()
     start, end = log[:HALF].decode(errors="ignore"), log[-HALF:].decode(errors="ignore")
     omitted = len(log) - len((start + end).encode())
@@ -55,7 +56,7 @@ def shown(written):
 
 
 def reported(client, node, **report):
-    """Returns the task that ends with this report."""
+    """Ends a task with this report, and returns the task."""
     lease = node.leased(client)
     ok(node.result(lease, **report))
     return ok(client.get(f"tasks/{lease['task_id']}"))
@@ -90,7 +91,7 @@ def test_bytes_that_are_not_utf8_neither_move_the_cut_nor_displace_the_end(clien
 @pytest.mark.parametrize(("byte", "count"), [(b"x", HALF), (b"\xff", HALF // 3)])
 def test_a_running_program_is_followed_only_up_to_the_cut(start_daemon, start_node, byte, count):
     daemon = start_daemon()
-    start_node(daemon)  # its own, so that the endless program ends with the test
+    start_node(daemon)  # A separate node, so that the endless program ends with the test.
     client = daemon.admin
     module = tasks.upload(client, logging_its_input("(loop $forever (br $forever))"))
     task_id = tasks.submit(client, module, input=b64(byte * 100_000), max_retries=0)["task_id"]
@@ -116,7 +117,7 @@ def test_run_shows_the_cut_and_the_cause(programs, wat, tmp_path):
     assert run.stderr.decode().startswith(shown(LONG) + "vcp: exit_code")
 
 
-# --- what nodes report --------------------------------------------------------------------------
+# --- reports from nodes -------------------------------------------------------------------------
 
 
 def test_a_short_log_has_no_cut(client, node):
@@ -193,7 +194,7 @@ CUT_EVENTS = [
 
 
 def send_live(node, lease, text):
-    """Sends the start of a log as soon as somebody follows it."""
+    """Sends the start of a log as soon as a client follows it."""
     path = f"nodes/{node.node_id}/logs"
     eventually(lambda: ok(node.client.post(path, json={"parts": []}))["followed"], "a follower")
     part = {"task_id": lease["task_id"], "epoch": lease["epoch"], "from": 0, "size": len(text)}

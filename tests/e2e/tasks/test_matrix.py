@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every kind of token on every route, from the route table as /openapi.json has it: a new route is
-tried here by itself. A new collection wants an entry in `things`."""
+"""Tries every kind of token on every route. The routes come from /openapi.json, so a new route is
+covered automatically. A new collection needs an entry in `things`."""
 
 import re
 import threading
@@ -18,7 +18,7 @@ from harness.wait import eventually
 
 ROLES = ["admin", "submitter", "reader", "join", "node", "fl_client"]
 OWNER, STRANGER = "ann", "bob"
-SHARED = {"nodes"}  # of all owners, for all who read
+SHARED = {"nodes"}  # visible to every reader, regardless of the owner
 
 
 class Operation:
@@ -36,7 +36,7 @@ class Operation:
         return f"{self.method} {self.path}"
 
     def call(self, client, thing="none", query="", **options):
-        """The request, with a body of the right type that says nothing."""
+        """Sends the request, with a minimal body of the right media type."""
         path = re.sub(r"\{n\}", "1", self.path)
         path = re.sub(r"\{[^}]*\}", thing, path) + query
         body = None if self.method in ("GET", "DELETE") else b"{}"
@@ -53,7 +53,7 @@ def operations(server):
 
 @pytest.fixture(scope="module")
 def guarded(operations):
-    """Those that are not public."""
+    """The operations that require a token."""
     return [operation for operation in operations if operation.roles]
 
 
@@ -64,7 +64,7 @@ def job(server):
 
 @pytest.fixture(scope="module")
 def things(server, job):
-    """Something of OWNER's in each collection."""
+    """One resource of OWNER in each collection."""
     ann = server.submitter(OWNER)
     module = tasks.upload(ann, modules.echo())
     token = ok(server.admin.post("tokens", json={"role": "reader", "owner": OWNER}), 201)
@@ -74,7 +74,7 @@ def things(server, job):
         "modules": tasks.upload(ann, modules.calculator()),
         "blobs": ok(ann.send("POST", "blobs", "text/plain", b"ann's"), 201)["blob_id"],
         "circuits": zk.provable(ann),
-        "proofs": "sha256:" + "0" * 64,  # known to the owner of a task that it completed
+        "proofs": "sha256:" + "0" * 64,  # visible to the owner of a task that it completed
         "fl/jobs": job.id,
         "nodes": FakeNode(server, "anns-node").node_id,
         "tokens": token["token_id"],
@@ -82,7 +82,7 @@ def things(server, job):
 
 
 def token_of(server, role, owner, job=None, **options):
-    """A new token of any role: its secret and its id."""
+    """Creates a token with any role, and returns its secret and its id."""
     if role == "node":
         node = FakeNode(server, f"node-{uuid.uuid4().hex[:12]}")
         listed = {item.get("node_id"): item["token_id"] for item in server.admin.items("tokens")}
@@ -98,7 +98,7 @@ def in_a_moment():
     return (datetime.now(UTC) + timedelta(seconds=1)).isoformat()
 
 
-# --- what a token may do at all -------------------------------------------------------------------
+# --- permissions of each role ---------------------------------------------------------------------
 
 @pytest.mark.parametrize("role", ROLES)
 def test_a_role_calls_its_routes_and_no_others(server, guarded, job, role):
@@ -123,7 +123,7 @@ def test_a_revoked_token_calls_nothing(server, guarded, job, role):
 
 @pytest.mark.clock
 def test_an_expired_token_calls_nothing(server, guarded, job):
-    roles = [role for role in ROLES if role != "node"]  # a node's does not expire
+    roles = [role for role in ROLES if role != "node"]  # node tokens do not expire
     clients = [server.client(token_of(server, role, OWNER, job, expires_at=in_a_moment())[0])
                for role in roles]
     eventually(lambda: all(client.get("tasks").status == 401 for client in clients),
@@ -133,10 +133,10 @@ def test_an_expired_token_calls_nothing(server, guarded, job):
             problem(each.call(client), 401)
 
 
-# --- what belongs to others -----------------------------------------------------------------------
+# --- resources of other owners --------------------------------------------------------------------
 
 def unknown(thing):
-    """An id of the same form that nothing has."""
+    """Returns an id of the same form that does not exist."""
     if thing.startswith("sha256:"):
         return "sha256:" + "1" * 64
     return str(uuid.uuid4()) if len(thing) == 36 else "nobody"
@@ -144,7 +144,7 @@ def unknown(thing):
 
 @pytest.mark.parametrize("role", ["submitter", "reader", "node", "fl_client"])
 def test_what_is_a_strangers_is_not_there(server, guarded, things, role):
-    """Asked for what is another owner's, the answer is the one for what does not exist."""
+    """Another owner's resource gets the same response as one that does not exist."""
     theirs = Job(server.submitter(STRANGER), model(w=[1.0]))
     client = server.client(token_of(server, role, STRANGER, theirs)[0])
     told = []
@@ -171,10 +171,10 @@ def test_lists_have_nothing_of_strangers(server, guarded, things, role):
         assert not [thing for thing in things.values() if thing.encode() in body], each
 
 
-# --- what is open already -------------------------------------------------------------------------
+# --- requests in progress -------------------------------------------------------------------------
 
 class Waiting:
-    """A request that waits, on a thread of its own."""
+    """A long-polling request on a separate thread."""
 
     def __init__(self, call, *arguments, **options):
         self.answer = None
@@ -190,7 +190,7 @@ class Waiting:
 
 
 def test_who_waits_is_not_answered_once_its_token_is_revoked(server, guarded):
-    """Each route with `wait`; what it waits for comes when the token is gone."""
+    """Covers each route with `wait`. The awaited event happens after the token is revoked."""
     ann = server.submitter("waiting")
     module = tasks.upload(ann, modules.echo())
     for each in guarded:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Files that a program writes below /out."""
+"""Files that a program writes under /out."""
 
 import hashlib
 import io
@@ -16,7 +16,7 @@ KEPT = {"files_bytes": 1 << 20}
 
 
 def listed(**files):
-    """The list of files as results have it, and its hash."""
+    """Returns the file list as it appears in results, and its hash."""
     entries = [{"path": path, "sha256": "sha256:" + hashlib.sha256(content).hexdigest(),
                 "size": len(content)} for path, content in sorted(files.items())]
     text = json.dumps(entries, separators=(",", ":"), ensure_ascii=False)
@@ -128,10 +128,10 @@ def test_vcp_puts_those_of_a_set_into_a_folder_each(vcp, wat, tmp_path):
         assert (tmp_path / "results" / f"{task}.stdout").read_bytes() == b"done"
 
 
-# --- as a node hands them in --------------------------------------------------------------------
+# --- as a node reports them ---------------------------------------------------------------------
 
 def hand_in(node, lease, files, content=None, **changes):
-    """A result with these files, or with a list that does not fit them."""
+    """Reports a result with these files, or with a list that does not match them."""
     body = node.result_body(lease, **changes)
     body["files"] = [{"path": path, "size": len(each)} for path, each in files]
     content = b"".join(each for _, each in files) if content is None else content
@@ -204,7 +204,7 @@ def test_a_quorum_compares_them(client, make_node, module):
         "accepted", "accepted", "disputed"]
 
 
-# --- what is refused ----------------------------------------------------------------------------
+# --- invalid requests ---------------------------------------------------------------------------
 
 @pytest.mark.parametrize("changes, pointer", [
     ({"files": [{"path": "out/a", "text": ""}]}, "/files/0/path"),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`reuse` gives a task no result that it would not have accepted from a run of its own."""
+"""`reuse` never gives a task a result that it would have rejected from its own run."""
 
 import time
 
@@ -14,7 +14,7 @@ TRUTH = b'"truth"'
 
 @pytest.fixture
 def join(make_node, names):
-    """Registers a node that the tasks of `submit` can go to."""
+    """Registers a node that can run the tasks from `submit`."""
     team = names("team")
 
     def make(**labels):
@@ -56,7 +56,7 @@ def wait_for(client, task):
 
 
 def catch(server, client, submit, liar):
-    """The node is refuted on another task."""
+    """Gets the node refuted on another task."""
     task = submit(inputs="other", verification={"mode": "recheck"}, max_retries=0)
     answer(liar, b"lie")
     assert wait_for(client, task)["failure"]["reason"] == "refuted"
@@ -82,7 +82,7 @@ def test_a_label_does_not_cover_results_from_before_it(join, submit, is_reused):
     time.sleep(0.002)  # The server's clock counts milliseconds.
     ok(node.register(labels={**node.body["labels"], "audited": "yes"}))
     assert not is_reused(labels={"audited": "yes"})
-    assert is_reused() and is_reused()  # The second one finds the first, which did not run.
+    assert is_reused() and is_reused()  # The second task reuses the first, which did not run.
 
 
 def test_unchecked_results_of_a_liar_are_not_reused(server, client, join, submit, is_reused):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a program's random numbers follow from."""
+"""The seeds that determine a program's random numbers."""
 
 import pytest
 
@@ -13,7 +13,7 @@ DICE = modules.command(
 
 @pytest.fixture
 def local(programs, wat, tmp_path):
-    """What the program writes on this machine."""
+    """Runs the program locally, and returns its output."""
     def run(*arguments):
         ran = programs.run("vcp", "run", wat(DICE), *arguments,
                            env={"XDG_CACHE_HOME": str(tmp_path / "cache")})

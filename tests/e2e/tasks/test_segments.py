@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs of several segments, which go on from what the one before left, on whichever node."""
+"""Segmented runs: each segment resumes from the previous segment's state, on any node."""
 
 import json
 import signal
@@ -20,13 +20,13 @@ def node(make_node):
 
 
 def state(files):
-    """The list of files of a result, and their bytes."""
+    """Returns the file list of a result, and the files' bytes."""
     listed = [{"path": path, "size": len(content)} for path, content in sorted(files.items())]
     return listed, b"".join(files[each["path"]] for each in listed)
 
 
 def end(node, lease, files, goes_on=True, clock=1_000, output=b"out", **changes):
-    """Ends a segment as a node does whose program left these files."""
+    """Ends a segment as a node would if its program had left these files."""
     listed, content = state(files)
     body = node.result_body(lease, output, "exit_code" if goes_on else "ok",
                             exit_code=75 if goes_on else 0, clock_ns=clock, files=listed, **changes)
@@ -147,7 +147,7 @@ def test_old_nodes_get_no_segments(client, make_node):
 
 @pytest.mark.clock
 def test_a_run_outlives_its_nodes_and_a_lie(start_daemon, start_node, wat):
-    """Twelve segments under a quorum of two, on nodes that come and go. The one that is played lies
+    """Runs twelve segments under a quorum of two, on nodes that come and go. The fake node lies
     about the state after its third segment."""
     daemon = start_daemon(args=["--lease-ttl-ms", "2000"])
     nodes = [start_node(daemon, node_id="node-0")]

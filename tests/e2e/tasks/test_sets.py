@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sets of tasks, tasks that come after others, and answers that are given again."""
+"""Sets of tasks, dependencies between tasks, and reuse of results."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def make_set(client, count, **members):
 
 
 def fill(client, node, of, count, module=None, **changes):
-    """Submits so many tasks of a set, all for one node; returns their ids."""
+    """Submits `count` tasks of a set, all for one node, and returns their ids."""
     module = module or tasks.upload(client, modules.echo())
     lines = tasks.lines(*(tasks.body(module, set_id=of, parameters={"n": str(i)},
                                      requirements=node.requirements(), **changes)
@@ -146,7 +146,7 @@ def test_a_set_is_kept_or_deleted_as_a_whole(start_daemon):
     problem(client.get(f"tasks/{old[0]}"), 404)
 
 
-# --- Tasks that come after others
+# --- Dependencies
 
 def test_a_job_of_three_stages_runs_in_its_order(client, node):
     module = tasks.upload(client, modules.echo())
@@ -194,7 +194,7 @@ def test_what_cannot_come_before_is_named(client, server, names, node):
         assert pointers(answer) == ["/after/0"]
 
 
-# --- Not computed twice
+# --- Reuse
 
 def test_an_equal_task_is_not_run_again(client, node):
     module = tasks.upload(client, modules.echo())

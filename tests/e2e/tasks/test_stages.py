@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Jobs of several stages: tasks that read the files which earlier ones write."""
+"""Multi-stage jobs: tasks that read the files that earlier tasks write."""
 
 import pytest
 

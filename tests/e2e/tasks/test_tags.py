@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Names and tags of tasks: in answers, as filters of lists, and on the command line."""
+"""Names and tags of tasks: in responses, as list filters, and on the command line."""
 
 import json
 from urllib.parse import quote
@@ -12,7 +12,7 @@ from harness.node import FakeNode
 
 
 def found(client, *filters, limit=1000):
-    """The names of the tasks that a list has, newest first."""
+    """Returns the names of the tasks that match the filters, newest first."""
     query = "&".join(f"{name}={quote(value)}" for name, value in filters)
     return [task.get("name") for task in client.items(f"tasks?{query}", limit)]
 
@@ -59,7 +59,7 @@ def test_lists_are_filtered_by_them_before_and_after_the_end(start_daemon):
         assert found(client, ("tag", "run=7"), ("status", "completed"), ("name", "n2")) == ["n2"]
         assert found(client, ("tag", "run=")) == []
         assert found(daemon.admin, ("name", "n1")) == ["n1", "n1"]
-        daemon.restart()  # from now on, ended tasks are in the store only
+        daemon.restart()  # From now on, ended tasks are only in the store.
 
 
 @pytest.mark.parametrize("query, name", [("name=", "name"), ("tag=a", "tag"), ("tag=%3Db", "tag")])

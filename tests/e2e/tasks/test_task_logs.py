@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows what programs write to standard error."""
+"""Following a program's standard error as it is written."""
 
 import contextlib
 
@@ -12,7 +12,7 @@ from harness.wait import eventually
 
 
 def share(node, *parts, wait=0):
-    """Sends parts of logs as a node does; the leases whose logs are wanted."""
+    """Sends parts of logs as a node does, and returns the leases whose logs are being followed."""
     answer = node.client.post(f"nodes/{node.node_id}/logs?wait={wait}",
                               json={"parts": list(parts)}, timeout=wait + 30)
     return ok(answer)["followed"]
@@ -28,7 +28,7 @@ def follow(client, task_id, **options):
 
 
 def written(events):
-    """The text that a client has in the end."""
+    """Returns the text that a client assembles from these events."""
     text = ""
     for event in events:
         if event.name == "log":
@@ -82,7 +82,7 @@ def test_the_same_program_on_another_node_goes_on_in_the_stream(client, node):
         share(node, wait=20)
         share(node, part(lease, "one\n"))
         stream.next()
-        status(node.register(), 200)  # it was lost
+        status(node.register(), 200)  # The node had been lost.
         second = node.lease_one()
         eventually(lambda: share(node) == [
             {"task_id": second["task_id"], "epoch": second["epoch"], "from": 0}], "the new lease")
@@ -116,7 +116,7 @@ def test_a_stream_may_end_before_the_task(client):
         assert stream.next() is None
 
 
-# --- who may, and how much ----------------------------------------------------------------------
+# --- permissions and limits ---------------------------------------------------------------------
 
 def test_nobody_else_follows(server, client, node, names):
     task = node.leased(client)["task_id"]

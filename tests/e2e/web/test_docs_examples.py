@@ -40,13 +40,13 @@ return [...document.querySelectorAll("article:has(.method)")].map((article) => (
 CURLRC = 'verbose\nno-progress-meter\nnoproxy = "*"\n'
 EXCHANGE = re.compile(r"^> ([A-Z]+) (\S+) HTTP/.*?^< HTTP/\S+ ([2-5]\d\d)", re.M | re.S)
 
-# What a response with a status of success says if the request did not work after all.
+# Texts that show a failure in a response whose status indicates success.
 DISAPPOINTMENTS = [b'"problem":{"type"', b'"valid":false', b'"status":"failed"']
 
 
 @dataclass
 class Example:
-    """What the page shows for one route."""
+    """The example that the page shows for one route."""
 
     section: str
     method: str
@@ -66,7 +66,7 @@ class Example:
 
 @dataclass(repr=False)
 class Run:
-    """What happened when a command was pasted."""
+    """The outcome of pasting a command."""
 
     example: Example
     exit_code: int
@@ -80,7 +80,7 @@ class Run:
                 f"output {self.output[-300:]!r}")
 
     def succeeded(self):
-        """Tells whether every request worked, and the last is the route's with a status shown."""
+        """Returns whether all requests succeeded and the last matches the documented route."""
         if self.exit_code != 0 or not self.exchanges:
             return False
         method, target, status = self.exchanges[-1]
@@ -100,7 +100,7 @@ class Reader:
         (home / ".curlrc").write_text(CURLRC)
 
     def paste(self, example, *, token=None, more_files=None, strict=True):
-        """Runs an example. Unless `strict`, bash goes on after an error, as it does at a prompt."""
+        """Runs an example. Unless `strict`, bash continues after an error, as at a prompt."""
         before = {"vcp-data/admin.token": (token or self.token).encode(),
                   **{name: self.files[name] for name in example.files}, **(more_files or {})}
         place = Path(tempfile.mkdtemp(dir=self.home))
@@ -167,7 +167,7 @@ def files(programs, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def mesh(server, real_node, programs, tmp_path_factory):
-    """A coordinator with a node. It is restored from a backup, and so has a log that has ended."""
+    """A coordinator with a node. It is restored from a backup, so it also has an ended log."""
     place = tmp_path_factory.mktemp("restored")
     task = tasks.completed(server.admin, modules.echo())
     ok(server.admin.get(f"tasks/{task['task_id']}/receipt"))
@@ -185,7 +185,7 @@ def mesh(server, real_node, programs, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def page(mesh):
-    """The lines that sign in, and the examples."""
+    """The commands that sign in, and the examples."""
     driver = start_browser()
     try:
         driver.get(f"{mesh.url}/docs")
@@ -206,7 +206,7 @@ def reader(page, mesh, files, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def belongings(mesh, files):
-    """Gives the reader one of each kind of thing. Returns a function that reads how they stand."""
+    """Creates one resource of each kind. Returns a function that reads their current state."""
     admin = mesh.admin
     ended = tasks.completed(admin, modules.echo())
     blob = ok(admin.send("POST", "blobs", "application/octet-stream", b"hello"), 201)
@@ -287,7 +287,7 @@ def test_no_example_changes_something_that_it_has_looked_up(runs):
 
 
 def test_an_example_deletes_something_new_each_time(runs, reader):
-    """With a fixed name or content, it would delete what the reader has under the same id."""
+    """With a fixed name or content, it could delete a resource of the reader's with the same id."""
     deletions = [run for run in runs if run.example.method == "DELETE"]
     assert deletions
     for first in deletions:

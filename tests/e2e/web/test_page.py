@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The page for people, in a real browser."""
+"""The web interface, in a real browser."""
 
 import json
 import pathlib
@@ -28,7 +28,7 @@ def driver():
 
 @pytest.fixture
 def page(driver, server, real_node):
-    """The page as the administrator has it, about which the browser has nothing to complain."""
+    """The page, signed in as the administrator. The browser's console must show no errors."""
     del real_node
     opened = Page(driver, server)
     opened.sign_in(server.admin_token)
@@ -119,7 +119,7 @@ def test_the_browser_passes_the_shared_vectors(page):
     assert found == {"run": len(json.loads(vectors)["vectors"]), "wrong": []}
 
 
-# Has the page get the response for the first path in place of that for the second, after a change.
+# Makes the page receive a modified response to the first path when it requests the second.
 ALTER = """
     const [from, to, before, after] = arguments;
     const original = window.fetch;
@@ -243,7 +243,7 @@ def test_a_log_shows_as_it_grows_and_stays_text(page, server):
     page.open(f"tasks/{task['task_id']}")
     page.sees(HOSTILE)
     assert "the end" not in page.text()
-    page.sees("the end", timeout=100)  # the program works for long on a slow machine
+    page.sees("the end", timeout=100)  # The program can take a long time on a slow machine.
     assert page.count("main b, main img") == 0
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A coordinator that speaks its part of the protocol as a test tells it, whether that is right or
-not. What it serves is a vcp-node."""
+"""A scripted coordinator for testing vcp-node. It sends whatever the test specifies, even if that
+violates the protocol."""
 
 import hashlib
 import itertools
@@ -16,13 +16,13 @@ FAR = "2099-01-01T00:00:00.000Z"
 
 
 class FakeCoordinator:
-    """Hands out the leases that a test puts in, and notes the results. `url` and `token_file` are
-    what a harness.programs.NodeAgent asks a daemon for."""
+    """Hands out the leases that a test supplies, and records the results. It has `url` and
+    `token_file`, so that a harness.programs.NodeAgent can use it in place of a daemon."""
 
     def __init__(self, work_dir):
         self.work_dir = work_dir
-        self.contents = {}        # by id: bytes, or a function that gives parts without end
-        self.answers = {}         # by the last part of the path: what is said instead of the answer
+        self.contents = {}        # by id: bytes, or a function that yields chunks endlessly
+        self.answers = {}         # replacement responses, by the last segment of the path
         self.results = queue.Queue()
         self.beats = 0
         self.asked = []           # the paths of the requests
@@ -37,7 +37,7 @@ class FakeCoordinator:
         self._server.shutdown()
         self._server.server_close()
 
-    # --- What a NodeAgent wants of a daemon
+    # --- The part of a daemon's interface that NodeAgent uses
 
     def token(self, _role):
         return "vcp_joining"
@@ -47,16 +47,16 @@ class FakeCoordinator:
         path.write_text(token)
         return path
 
-    # --- What a test does
+    # --- The interface for tests
 
     def serve(self, content):
-        """Content that nodes may fetch; its id."""
+        """Makes content available to nodes, and returns its id."""
         content_id = "sha256:" + hashlib.sha256(content).hexdigest()
         self.contents[content_id] = content
         return content_id
 
     def lease(self, module_id, **changes):
-        """A lease as the protocol has it, but for `changes`."""
+        """Returns a valid lease with `changes` applied."""
         number = next(self._epochs)
         return {"task_id": f"00000000-0000-7000-8000-{number:012d}", "epoch": number,
                 "deadline": FAR, "task_type": "wasm_execution", "module_id": module_id,
@@ -66,17 +66,17 @@ class FakeCoordinator:
                 "proof": None, "fl": None, **changes}
 
     def give(self, *leases):
-        """Hands these out together, at the next request for leases."""
+        """Queues these leases as the response to the next lease request."""
         self._leases.put(list(leases))
 
     def result(self, timeout=30):
-        """The next result that the node hands in."""
+        """Returns the next result that the node reports."""
         return self.results.get(timeout=timeout)
 
     # --- The server
 
     def _answer(self, method, path, body):
-        """Status and JSON of what is no content."""
+        """Returns the status and JSON body for any request other than a content download."""
         self.asked.append(path)
         last = path.split("/")[-1]
         if last in self.answers:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A stand-in for a coordinator that freezes: it takes connections, and stops answering them."""
+"""A stand-in for a frozen coordinator: it accepts connections, but stops responding."""
 
 import contextlib
 import math
@@ -9,10 +9,10 @@ from collections.abc import Callable
 
 
 class Freezer:
-    """Forwards connections from a loopback port to another one.
+    """Forwards connections from one loopback port to another.
 
-    Requests always reach the server. Responses stop for good after `response_bytes` bytes, on all
-    connections, which stay open.
+    Requests always reach the server. After `response_bytes` bytes, responses stop permanently on
+    all connections, but the connections stay open.
     """
 
     def __init__(self, port: int, response_bytes: float = math.inf) -> None:
@@ -30,7 +30,7 @@ class Freezer:
             self._left = 0
 
     def count(self, text: str) -> int:
-        """How often the requests so far contain the text."""
+        """Returns how often the text has occurred in the requests so far."""
         with self._lock:
             return self._requests.count(text.encode())
 

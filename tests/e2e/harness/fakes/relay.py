@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What stands between a program and its coordinator: a long way, or a proxy that answers itself."""
+"""Simulates the network in front of a coordinator: latency, or a proxy that responds itself."""
 
 import collections
 import socket
@@ -8,9 +8,9 @@ import time
 
 
 class Relay:
-    """Forwards connections from one loopback port to another, `delay` seconds late each way.
+    """Forwards connections from one loopback port to another, adding `delay` seconds each way.
 
-    It may also answer for the server behind it; `answered` counts these answers.
+    It can also respond in place of the server; `answered` counts these responses.
     """
 
     def __init__(self, port, delay=0.0):
@@ -29,13 +29,13 @@ class Relay:
         return f"http://127.0.0.1:{self.port}"
 
     def answer(self, data):
-        """From now on every request gets `data`; with None it passes on again."""
+        """Responds to every further request with `data`. None resumes forwarding."""
         self._answer = data
         for connection in list(self._open):
             _shut_down(connection)
 
     def answer_some(self, part, data):
-        """From now on requests with `part` in their target get `data`; with None none do."""
+        """Responds with `data` to requests whose target contains `part`. None turns this off."""
         self._part = (part, data) if part else None
 
     def close(self):
@@ -108,7 +108,7 @@ def _shut_down(connection):
     try:
         connection.shutdown(socket.SHUT_RDWR)
     except OSError:
-        pass  # the other side was quicker
+        pass  # The other side has already closed it.
 
 
 def _start(target, *arguments):

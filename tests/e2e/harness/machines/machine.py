@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Machines that boot Debian with a real systemd, in namespaces, without a container engine.
 
-A machine has no network but its loopback device and the links that a test gives it. It ends with
-the process that booted it, however that process ends. `machine_fixtures` has the fixtures.
+A machine's only network is its loopback device and the links that a test adds. It shuts down when
+the process that booted it exits, for whatever reason. See `machine_fixtures` for the fixtures.
 """
 
 import contextlib
@@ -28,7 +28,7 @@ HOME = f"/home/{USER}"
 LIFETIME_SEC = 1800
 TIMEOUT_SEC = 180
 CGROUP_PREFIX = "vcp-test-"
-# What every machine has, including the programs that the operator's manual uses.
+# The packages on every machine, including the programs that the operator's manual uses.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "sudo", "curl", "procps", "iproute2", "openssl",
          "age", "zstd", "nginx", "postgresql", "prometheus", "tinyproxy"]
 
@@ -46,7 +46,7 @@ def check(*command, stdin=None, timeout=TIMEOUT_SEC, **options):
 
 
 def own_cgroup():
-    """Returns this process's directory in the version 2 hierarchy, or None if none is mounted."""
+    """Returns this process's cgroup v2 directory, or None if that hierarchy is not mounted."""
     mounts = [line.split() for line in Path("/proc/mounts").read_text().splitlines()]
     roots = [fields[1] for fields in mounts if fields[2] == "cgroup2"]
     paths = [line.removeprefix("0::/") for line in
@@ -55,7 +55,7 @@ def own_cgroup():
 
 
 def skip_unless_permitted():
-    """Skips the test if this process may not make namespaces, mounts and cgroups at all."""
+    """Skips the test if this process is not allowed to create namespaces, mounts and cgroups."""
     if os.geteuid() != 0:
         pytest.skip("no root")
     probe = subprocess.run(["unshare", "--fork", "--pid", "--mount", "--net", "--uts", "--ipc",
@@ -67,7 +67,7 @@ def skip_unless_permitted():
 
 
 def debian_tree(dependencies):
-    """Returns the place in the cache of the host's Debian release with these packages."""
+    """Returns the cache directory that holds the host's Debian release with these packages."""
     script = HERE / "make-machine-tree"
     release = platform.freedesktop_os_release()["VERSION_CODENAME"]
     packages = ", ".join(sorted({*TOOLS, *dependencies}))
@@ -80,7 +80,7 @@ def debian_tree(dependencies):
         if not (place / "complete").exists():
             check("rm", "-rf", "--one-file-system", place, timeout=None)
             (place / "layer").mkdir(parents=True)
-            # The script inherits the lock, so nobody removes a tree that it is still writing.
+            # The script inherits the lock, so a tree cannot be removed while it is being written.
             check("setpriv", "--pdeathsig", "KILL", "unshare", "--kill-child", "--pid", "--mount",
                   script, place / "root", release, packages,
                   timeout=3600, pass_fds=[lock.fileno()], umask=0o022)
@@ -105,7 +105,7 @@ class Machine:
         self.name = name
         self.cgroup = own_cgroup() / f"{CGROUP_PREFIX}{os.getpid()}-{next(_serials)}"
         self._log = tempfile.TemporaryFile()
-        # In a session of its own, the script outlives a signal to our process group and cleans up.
+        # In a separate session, the script survives a signal to our process group and cleans up.
         self._supervisor = subprocess.Popen(
             [HERE / "boot-machine", tree, self.cgroup, name, str(LIFETIME_SEC)],
             stdin=subprocess.PIPE, stdout=self._log, stderr=self._log, start_new_session=True)
@@ -119,13 +119,13 @@ class Machine:
             raise
 
     def end(self):
-        """Switches the machine off, and returns when nothing is left of it."""
+        """Shuts the machine down, and waits until it has been cleaned up."""
         self._supervisor.stdin.close()
         self._supervisor.wait(TIMEOUT_SEC)
         self._log.close()
 
     def prefix(self):
-        """Returns the words that make the command after them run in the machine."""
+        """Returns the command prefix that runs a command inside the machine."""
         # On the host's cgroup, a process would be outside the machine's cgroup namespace.
         enter_cgroup = 'mkdir -p "$0" && echo $$ >"$0/cgroup.procs" && exec "$@"'
         return ["sh", "-c", enter_cgroup, str(self.cgroup / "login"),
@@ -152,7 +152,7 @@ class Machine:
             raise
 
     def write(self, path, content):
-        """Writes a file as root, which everyone can read if it is new."""
+        """Writes a file as root. A new file is world-readable."""
         self.run(f"sudo mkdir -p {shlex.quote(str(Path(HOME, path).parent))};"
                  f"sudo tee {shlex.quote(path)} >/dev/null",
                  stdin=content if isinstance(content, bytes) else content.encode())
@@ -172,7 +172,7 @@ class Machine:
 
     @contextlib.contextmanager
     def network(self):
-        """Puts this thread into the machine's network, with the threads that it starts."""
+        """Moves this thread, and the threads that it starts, into the machine's network."""
         with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.init}/ns/net") as other:
             _setns(other)
             try:
@@ -190,7 +190,7 @@ class Machine:
 
 
 def link(first, second):
-    """Connects two machines, each a pair of a Machine and the names that both know it by."""
+    """Connects two machines. Each argument pairs a Machine with its host names."""
     check("ip", "link", "add", "lan", "netns", first[0].init, "type", "veth",
           "peer", "name", "lan", "netns", second[0].init)
     hosts = f"192.168.77.1 {first[1]}\n192.168.77.2 {second[1]}\n".encode()

@@ -29,7 +29,7 @@ def given_old_debs():
 
 
 def as_earlier_version(deb, folder):
-    """Repacks a package with a lower version and, as a release has, other settings files."""
+    """Repacks a package with a lower version and different settings files, like a real release."""
     tree = folder / deb.stem
     check("dpkg-deb", "--raw-extract", deb, tree)
     version = f"Version: {control_field(deb, 'Version')}"
@@ -44,7 +44,7 @@ def as_earlier_version(deb, folder):
 
 @pytest.fixture(scope="session")
 def debs(programs):
-    """The packages of the build directory that the programs are in."""
+    """The packages built from the build directory that holds the programs."""
     skip_unless_permitted()
     with tempfile.TemporaryDirectory(prefix="vcp-debs-") as folder:
         # zstd saves seconds here, and again at each installation.
@@ -75,7 +75,7 @@ def machine_tree(debs):
 
 @pytest.fixture
 def boot(machine_tree):
-    """Boots a machine with a given host name, which is switched off at the end of the test."""
+    """Boots a machine with the given host name, and shuts it down at the end of the test."""
     booted = []
 
     def boot_machine(name):

@@ -43,7 +43,7 @@ def files_of(directory: Path) -> dict[str, bytes]:
 
 
 def give_key(source: Path, target: Path) -> None:
-    """Makes a data directory that holds only the key of another."""
+    """Creates a data directory that contains only the log key of `source`."""
     target.mkdir(mode=0o700, exist_ok=True)
     shutil.copy(source / "log.key", target)
 
@@ -57,7 +57,7 @@ def remove_labels(directory: Path) -> None:
 
 
 class Databases:
-    """Named databases of one server."""
+    """The named databases on one server."""
 
     def __init__(self) -> None:
         self.server = Database("fsync=off")
@@ -66,12 +66,12 @@ class Databases:
         return self.server.url.replace("/postgres?", f"/{name}?")
 
     def create(self, template: str = "template0") -> str:
-        """Returns the name of a new database, a copy of one that no coordinator is using."""
+        """Copies a database that no coordinator is using, and returns the name of the copy."""
         name = f"mesh{next(_numbers)}"
         assert self.server.query(f"create database {name} template {template}")
         return name
 
     def replace(self, name: str, template: str) -> None:
-        """Puts an earlier copy in the place of a database, also while coordinators use it."""
+        """Replaces a database with an earlier copy, even while coordinators are using it."""
         assert self.server.query(f"drop database {name} with (force)")
         assert self.server.query(f"create database {name} template {template}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two vcpd that share a PostgreSQL, which the tests run themselves."""
+"""PostgreSQL servers that the tests start, and pairs of coordinators that share one."""
 
 import os
 import shutil
@@ -20,11 +20,11 @@ PSQL = max(Path("/usr/lib/postgresql").glob("*/bin/psql"), default="psql")
 
 
 class Database:
-    """A PostgreSQL on a socket of its own; with `standby_of`, one that follows the server behind
-    that Database or Wire."""
+    """A PostgreSQL server on a private socket. With `standby_of`, it is a standby of that Database,
+    or of the server behind that Wire."""
 
     def __init__(self, *settings, standby_of=None):
-        self.directory = Path(tempfile.mkdtemp(prefix="vcp-pg-"))  # a socket's name must be short
+        self.directory = Path(tempfile.mkdtemp(prefix="vcp-pg-"))  # socket paths must be short
         self.directory.chmod(0o755)
         self.url = f"postgresql:///postgres?user=vcp&host={self.directory}"
         self.settings = settings
@@ -41,7 +41,7 @@ class Database:
         eventually(lambda: self.query("select 1"), "PostgreSQL answers", 60, interval=0.1)
 
     def query(self, statement: str) -> str:
-        """The answer as text; empty if there is none."""
+        """Returns the statement's result as text, which is empty if there is none."""
         return self._psql(statement, "postgres").stdout.strip()
 
     def execute(self, statement: str, database: str = "postgres") -> str:
@@ -56,7 +56,7 @@ class Database:
                               capture_output=True, check=False, text=True)
 
     def store_of(self, data_dir):
-        """The URL of a database that goes with the data directory, empty at first."""
+        """Returns the URL of the database for this data directory, creating it on first use."""
         if data_dir not in self.stores:
             name = f"store{len(self.stores)}"
             self.query(f"create database {name}")
@@ -64,7 +64,7 @@ class Database:
         return self.stores[data_dir]
 
     def crash(self):
-        """Ends it at once, without a checkpoint."""
+        """Stops the server immediately, without a checkpoint."""
         self.process.send_signal(signal.SIGQUIT)
         self.process.wait()
 
@@ -74,8 +74,8 @@ class Database:
 
 
 class Replicated:
-    """A PostgreSQL with a synchronous standby. With `throttled`, the standby is behind a Wire,
-    whose rate `throttle` sets."""
+    """A PostgreSQL server with a synchronous standby. With `throttled`, the standby connects
+    through a Wire, and `throttle` sets its rate."""
 
     def __init__(self, *settings: str, throttled: bool = False):
         self.primary = Database(*settings)
@@ -98,7 +98,7 @@ class Replicated:
             self._wire.throttle(self._bytes_per_second)
 
     def promote(self):
-        """The primary is gone for good, and the standby takes its place."""
+        """Stops the primary permanently, and promotes the standby."""
         self.primary.end()
         self.primary = self.standby
         self.primary.query("select pg_promote()")
@@ -124,7 +124,7 @@ class Replicated:
             self._wire.end()
 
     def _wait_for_standby(self, names):
-        """Whose word a commit waits for from now on."""
+        """Sets the standbys whose confirmation a commit waits for."""
         self.primary.query(f"alter system set synchronous_standby_names = {names}")
         self.primary.query("select pg_reload_conf()")
 
@@ -143,7 +143,7 @@ def status_of(daemon, path):
 
 
 def stands_by_for(daemon, leader):
-    """Whether the daemon says so."""
+    """Returns whether the daemon reports that it is standing by for `leader`."""
     try:
         return leader.url in str(daemon.anonymous.get("/readyz").body)
     except OSError:
@@ -151,10 +151,10 @@ def stands_by_for(daemon, leader):
 
 
 class Pair:
-    """Stands for the one of the two that leads: whatever a Daemon has, this has."""
+    """Two coordinators that act as one Daemon. Attribute lookups go to the current leader."""
 
     def __init__(self, programs, work_dir, *databases, **options):
-        """Both have the same database, or each its own way to it."""
+        """The two share a database, but each may connect to it by a different route."""
         args = options.pop("args", [])
         first, second = (Daemon(programs, Path(work_dir) / name,
                                 args=[*args, "--store", database.url], **options)
@@ -164,25 +164,25 @@ class Pair:
         shutil.copy(first.data_dir / "log.key", second.data_dir)
         self.other = second
         self._start_other()
-        self.without_service = []  # seconds, of each take-over
+        self.without_service = []  # seconds per takeover
 
     def __getattr__(self, name):
         return getattr(self.leader, name)
 
     def crash(self):
-        """Kills the leader, waits until the other one leads, and starts the killed one again."""
+        """Kills the leader, waits until the standby leads, and restarts the killed coordinator."""
         self.leader.kill()
         self.taken_over()
         self._start_other()
         return self
 
     def _start_other(self):
-        """Starts the one that does not lead, and waits until it has found the leader."""
+        """Starts the standby, and waits until it has found the leader."""
         self.other.start()
         eventually(lambda: stands_by_for(self.other, self.leader), "the other one follows")
 
     def taken_over(self):
-        """Waits until the other one leads."""
+        """Waits until the standby leads, and swaps the two roles."""
         begun = time.monotonic()
         ready(self.other)
         self.without_service.append(time.monotonic() - begun)

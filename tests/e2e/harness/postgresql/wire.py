@@ -23,7 +23,7 @@ class Link:
         self.silent = False
 
     def silence(self) -> None:
-        """Discards all data from now on. Neither side learns of it, or of the other's end."""
+        """Discards all further data. Neither side notices, even if the other closes."""
         self.silent = True
 
     def drop(self) -> None:
@@ -37,7 +37,7 @@ class Link:
 
 
 class Wire:
-    """Listens on a socket in a directory of its own, and forwards to `server_directory()`."""
+    """Listens on a socket in a private directory, and forwards to `server_directory()`."""
 
     def __init__(self, server_directory: Callable[[], Path]) -> None:
         self.directory = Path(tempfile.mkdtemp(prefix="vcp-wire-"))
@@ -125,7 +125,7 @@ class _Direction:
     """One direction of a network link, which carries one packet at a time."""
 
     # A thread that wakes up late may catch up by this much, so that a busy machine does not make
-    # the link slower than it is meant to be.
+    # the link slower than intended.
     CATCH_UP_S = 0.1
 
     def __init__(self) -> None:
@@ -145,7 +145,7 @@ class _Direction:
 
 
 def _shut_down(connection: socket.socket) -> None:
-    with contextlib.suppress(OSError):  # The other side may have been quicker.
+    with contextlib.suppress(OSError):  # The other side may have closed it already.
         connection.shutdown(socket.SHUT_RDWR)
 
 

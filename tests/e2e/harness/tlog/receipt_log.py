@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The log of receipts as strangers check it: RFC 6962 written once more, from the entries."""
+"""An independent check of the receipt log, which recomputes the RFC 6962 tree from its entries."""
 
 import base64
 import hashlib
@@ -26,7 +26,7 @@ def checkpoint_of(daemon):
 
 
 def entries_of(daemon, size):
-    """The entries of the log, from its bundles."""
+    """Returns the entries of the log, read from its entry bundles."""
     entries = []
     for index in range((size + 255) // 256):
         width = min(256, size - 256 * index)
@@ -40,7 +40,7 @@ def entries_of(daemon, size):
 
 
 def checked_log(daemon):
-    """All entries of a log whose checkpoint is of just these."""
+    """Returns all entries of the log, after checking that they hash to the checkpoint's root."""
     _, size, root = checkpoint_of(daemon)
     entries = entries_of(daemon, size)
     assert merkle_root([hashlib.sha256(b"\x00" + entry).digest() for entry in entries]) == root

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A witness on loopback that can misbehave, and a check of cosignatures as strangers make it."""
+"""A local witness that can misbehave, and an independent check of cosignatures."""
 
 import base64
 import contextlib

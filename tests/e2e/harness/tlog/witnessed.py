@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steps that tests of a log with witnesses share."""
+"""Helpers for tests of a log with witnesses."""
 
 import uuid
 from typing import Any
@@ -19,7 +19,7 @@ def witness_args(*settings: str, interval_ms: int = 10, timeout_ms: int = 60_000
 
 
 def complete(daemon: Daemon, count: int = 1) -> str:
-    """Completes that many tasks, and returns the id of the last one."""
+    """Completes `count` tasks, and returns the id of the last one."""
     node = FakeNode(daemon, f"node-{uuid.uuid4().hex[:8]}")
     for _ in range(count):
         lease = node.leased(daemon.admin)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A real browser in front of a server's page."""
+"""Drives a real browser on a server's web page."""
 
 import shutil
 
@@ -16,7 +16,7 @@ PHONE = (360, 740)
 
 
 def start_browser():
-    """Starts Chromium without a window."""
+    """Starts headless Chromium."""
     driver = shutil.which("chromedriver")
     if driver is None:
         pytest.fail("chromedriver is missing: run scripts/install-dependencies")
@@ -29,7 +29,7 @@ def start_browser():
 
 
 class Page:
-    """What somebody sees and does on the page of one server."""
+    """The web page of one server, as a user sees and operates it."""
 
     def __init__(self, driver, server):
         self.driver = driver
@@ -48,7 +48,7 @@ class Page:
         self.click("Sign in")
 
     def sees(self, text, where="main", timeout=15.0):
-        """Waits until the text can be read."""
+        """Waits until the text is visible."""
         def readable():
             try:
                 return text in self.driver.find_element(By.CSS_SELECTOR, where).text
@@ -87,12 +87,12 @@ class Page:
         return len(self.driver.find_elements(By.CSS_SELECTOR, selector))
 
     def complaints(self):
-        """What the browser's console has of errors, refusals of requests aside."""
+        """Returns the errors in the browser's console, except for failed requests."""
         return [entry["message"] for entry in self.driver.get_log("browser")
                 if entry["level"] == "SEVERE" and "Failed to load resource" not in entry["message"]]
 
     def narrow(self):
-        """The screen of a telephone."""
+        """Emulates the screen of a phone."""
         width, height = PHONE
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
             "width": width, "height": height, "deviceScaleFactor": 2, "mobile": True})
@@ -101,6 +101,6 @@ class Page:
         self.driver.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
 
     def overflow(self):
-        """By how many pixels the page is wider than the screen."""
+        """Returns the number of pixels by which the page is wider than the screen."""
         return self.driver.execute_script(
             "return document.documentElement.scrollWidth - document.documentElement.clientWidth")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The interpreters for Python and JavaScript, built from Debian's sources.
 
-Each is kept in the cache under a hash of its build files, so a test never gets the result of an
-older build. The first build takes some minutes.
+Each is cached under a hash of its build files, so a test never gets a stale build. The first build
+takes a few minutes.
 """
 
 import filecmp
@@ -14,15 +14,15 @@ from harness.tools.packages import CACHE, locked, succeed
 
 ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
-NOT_THE_PINNED_BYTES = 3  # The status of a successful build with other tools than Debian 12's.
+NOT_THE_PINNED_BYTES = 3  # The exit status of a successful build with tools other than Debian 12's.
 BUILD_SECONDS = 3600
 
 
 def python_interpreter():
-    """Returns the path of CPython for WASI, and puts a copy into the package as its build does.
+    """Returns the path of CPython for WASI, and copies it into the package, as its build does.
 
-    The package accepts its own copy only if it has the pinned SHA-256. To be independent of the
-    tools that built it, pass the path as `Mesh(python=...)` or in VCP_PYTHON.
+    The package accepts its bundled copy only if it has the pinned SHA-256. To avoid depending on
+    the tools that built it, pass the path as `Mesh(python=...)` or in VCP_PYTHON.
     """
     work = CACHE / "interpreter"
     with locked(work):
@@ -52,7 +52,7 @@ def _build(sources, work, name, statuses=(0,)):
 
 
 def _hash_of(sources):
-    """Hashes what decides the outcome of a build: its files and the compiler."""
+    """Hashes the inputs of a build: its files and the compiler."""
     files = [file for file in sorted(sources.iterdir()) if file.is_file() and file.suffix != ".md"]
     digest = hashlib.sha256(succeed("clang-19", "--version").encode())
     for file in [*files, ROOT / "scripts" / "wasi.sh"]:

@@ -13,7 +13,7 @@ import pytest
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ambient-vcp"
 
-# Builds and runs the Python package, with its extra for federated learning.
+# The requirements for building and running the Python package, with its federated learning extra.
 FOR_THE_PACKAGE = ["pip==26.3.1", "hatchling==1.33.0", "httpx==0.28.1", "cryptography==50.0.2",
                    "tqdm==4.70.2", "numpy==2.4.6", "safetensors==0.8.0"]
 
@@ -37,7 +37,7 @@ def succeed(*command, statuses=(0,), **options):
 
 @contextmanager
 def locked(place):
-    """Keeps other test processes out of a directory of the cache."""
+    """Locks a cache directory against other test processes."""
     place.parent.mkdir(parents=True, exist_ok=True)
     with place.with_name(place.name + ".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -13,7 +13,7 @@ def snarkjs_program():
 
 
 def powers_of_tau():
-    """Returns a file of powers of tau for up to 2^10 constraints."""
+    """Returns a powers-of-tau file for up to 2^10 constraints."""
     ceremony = [snarkjs_program(), "powersoftau"]
     return installed(CACHE / "powers-of-tau", [PACKAGE, "2^10"],
                      [*ceremony, "new", "bn128", 10, "0.ptau"],
