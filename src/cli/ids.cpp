@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "files/files.hpp"
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/try.hpp"
@@ -44,15 +44,6 @@ Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProg
   return sha256(*bytes).to_string();
 }
 
-/// Returns the id of the module with this name, or nullopt if there is none.
-std::optional<std::string> id_of_name(Session& session, const std::string& name) {
-  const auto module = session.get("/modules/" + client::percent_encode(name));
-  if (!module) return std::nullopt;
-  json::Document document;
-  const auto found = read(document, *module);
-  return found ? std::optional(text_at(*found, "module_id")) : std::nullopt;
-}
-
 /// Returns all ids with this prefix among the first kMaxSearchedIds entries of the list.
 Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
                                         std::string_view id_prefix) {
@@ -66,9 +57,7 @@ Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
   VCP_TRY_ASSIGN(const auto items, session.list(list, kMaxSearchedIds));
   std::vector<std::string> found;
   for (const std::string& item : items) {
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto object, read(document, item));
-    std::string id = text_at(object, kind.member);
+    VCP_TRY_ASSIGN(std::string id, string_member(item, kind.member));
     if (without_prefix(id).starts_with(without_prefix(id_prefix))) found.push_back(std::move(id));
   }
   return found;
@@ -89,7 +78,8 @@ Result<std::string> resolve_id(Session& session, const IdKind& kind, const std::
     return id_of_file(typed, compiler);
   }
   if (kind.type == "MODULE") {
-    if (auto id = id_of_name(session, typed)) return std::move(*id);
+    auto id = string_member(session.get("/modules/" + client::percent_encode(typed)), "module_id");
+    if (id) return id;
   }
   return find_id(session, kind, typed);
 }

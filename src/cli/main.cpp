@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <iostream>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "command.hpp"
@@ -14,7 +15,7 @@
 #include "commands/sets.hpp"
 #include "commands/usage.hpp"
 #include "ids.hpp"
-#include "json/exact.hpp"
+#include "output/columns.hpp"
 #include "session.hpp"
 #include "submit/run.hpp"
 #include "vcp/base/system/output.hpp"
@@ -116,11 +117,10 @@ void print_completions(CLI::App& app, const std::vector<std::string>& words,
     const auto items = session ? (*session)->list(std::string(kind.list), kMaxCompletions)
                                : std::unexpected(session.error());
     for (const std::string& item : items.value_or(std::vector<std::string>())) {
-      vcp::json::Document document;
-      const auto object = vcp::cli::read(document, item);
+      const auto object = vcp::cli::parse_json(item);
       if (!object) continue;
-      ids.push_back(
-          {vcp::cli::text_at(*object, kind.member), vcp::cli::text_at(*object, kind.description)});
+      ids.push_back({vcp::cli::cell(*object, "/" + std::string(kind.member)),
+                     vcp::cli::cell(*object, "/" + std::string(kind.description))});
     }
     return ids;
   };

@@ -8,11 +8,15 @@ set(tested signal_callback.cpp
            files/files.cpp
            id_kinds.cpp
            json/exact.cpp
+           json/responses.cpp
+           json/text.cpp
+           output/columns.cpp
            files/output_file.cpp
            output/progress.cpp
            submit/submission.cpp
            sweep/sweep.cpp)
 list(TRANSFORM tested PREPEND "${CMAKE_SOURCE_DIR}/src/cli/")
 vcp_sources(tests)
-vcp_test_program(cli SOURCES ${tests} ${tested} LINKS vcp::client vcp::terminal CLI11::CLI11)
+vcp_test_program(cli SOURCES ${tests} ${tested} LINKS vcp::client vcp::terminal CLI11::CLI11
+                  nlohmann_json::nlohmann_json)
 target_include_directories(test_cli PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")

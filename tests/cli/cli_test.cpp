@@ -3,11 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <nlohmann/json.hpp>
 
 #include "commands/completion.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
 #include "json/exact.hpp"
+#include "output/columns.hpp"
 #include "output/curve.hpp"
 #include "output/progress.hpp"
 #include "submit/submission.hpp"
@@ -51,8 +53,9 @@ TEST(Fields, TextIsFoundByItsPath) {
   EXPECT_EQ(text_at(*value, "l"), "[1,2]");
   EXPECT_EQ(text_at(*value, "z"), "");
   EXPECT_EQ(text_at(*value, "a.none"), "");
-  EXPECT_EQ(rounded_at(*value, "a.n"), "1.3");
-  EXPECT_EQ(rounded_at(*value, "a.none"), "-");
+  const Json item = parse_json(value->source()).value();
+  EXPECT_EQ(cell(item, "/a/n", as_rounded), "1.3");
+  EXPECT_EQ(cell(item, "/a/none", as_rounded), "-");
 }
 
 TEST(Fields, AgesGrowCoarser) {

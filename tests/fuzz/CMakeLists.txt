@@ -21,8 +21,9 @@ vcp_fuzz(tar lib/tar.cpp LINKS vcp::base)
 vcp_fuzz(kept_log lib/kept_log.cpp LINKS vcp::base)
 vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv_values.cpp" LINKS vcp::base)
 vcp_fuzz(placeholders placeholders.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/submit/submission.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/sweep.cpp"
-         LINKS vcp::base CLI11::CLI11)
-vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/result_record.cpp" LINKS vcp::base)
+         "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base CLI11::CLI11 nlohmann_json::nlohmann_json)
+vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/result_record.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(mesh_identity mesh_identity.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp"
          LINKS vcp::log fmt::fmt)
 

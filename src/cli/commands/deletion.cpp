@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
@@ -98,18 +98,16 @@ std::string counted(std::uint64_t count, const std::string& noun) {
 
 /// Summarises the response to a bulk deletion.
 Result<std::string> summarize_deletion(const std::string& response, const std::string& noun) {
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto counts, read(document, response));
-  std::string text = "Deleted " + counted(integer_at(counts, "deleted"), noun);
-  if (counts.find("bytes")) text += " with " + counted(integer_at(counts, "bytes"), "byte");
+  VCP_TRY_ASSIGN(const auto counts, parse_response<DeletionCounts>(response));
+  std::string text = "Deleted " + counted(counts.deleted, noun);
+  if (counts.bytes) text += " with " + counted(*counts.bytes, "byte");
   text += ".\n";
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kReasons{{
-      {"unfinished", "not ended yet"},
-      {"in_sets", "part of a set, which `vcp sets rm` deletes"},
-      {"needed", "needed by unfinished tasks"},
+  const std::array<std::pair<std::uint64_t, std::string_view>, 3> reasons{{
+      {counts.unfinished, "not ended yet"},
+      {counts.in_sets, "part of a set, which `vcp sets rm` deletes"},
+      {counts.needed, "needed by unfinished tasks"},
   }};
-  for (const auto& [member, reason] : kReasons) {
-    const std::uint64_t kept = integer_at(counts, member);
+  for (const auto& [kept, reason] : reasons) {
     if (kept > 0) text.append("Kept " + counted(kept, noun) + ": ").append(reason).append(".\n");
   }
   return text;
@@ -133,10 +131,7 @@ Result<Exit> remove_one(Session& session, const Removal& removal, const std::str
 Result<Exit> remove_blob(Session& session, const Removal& removal) {
   std::string owner = removal.owner;
   if (!removal.has("--owner")) {
-    VCP_TRY_ASSIGN(const auto response, session.get("/whoami"));
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto who, read(document, response));
-    owner = text_at(who, "owner");
+    VCP_TRY_ASSIGN(owner, string_member(session.get("/whoami"), "owner"));
   }
   return remove_one(session, removal, "?owner=" + client::percent_encode(owner));
 }
@@ -149,11 +144,10 @@ std::uint64_t print_blob_hint(Session& session, const Removal& removal, const st
   add_filter(target, removal, "owner");
   const auto response = session.post(target, {}, {});
   if (!response) return 0;  // The deletion itself has succeeded.
-  json::Document document;
-  const auto counts = read(document, *response);
-  const std::uint64_t blobs = counts ? integer_at(*counts, "deleted") : 0;
+  const auto counts = parse_response<DeletionCounts>(*response);
+  const std::uint64_t blobs = counts ? counts->deleted : 0;
   if (blobs <= known) return blobs;
-  std::cerr << "vcp: " << subject << " take " << counted(integer_at(*counts, "bytes"), "byte")
+  std::cerr << "vcp: " << subject << " take " << counted(counts->bytes.value_or(0), "byte")
             << " in " << counted(blobs, "blob") << "; to free that space, run `vcp blobs rm --"
             << which << (removal.owner.empty() ? "" : " --owner " + removal.owner) << "`\n";
   return blobs;

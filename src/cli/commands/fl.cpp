@@ -2,15 +2,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <memory>
 #include <thread>
 
 #include "command.hpp"
 #include "files/files.hpp"
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/curve.hpp"
 #include "output/print.hpp"
+#include "vcp/base/text/append.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -40,11 +42,10 @@ std::string job_path(std::string_view id) { return "/fl/jobs/" + client::percent
 // --- create
 
 /// Warns up front if the privacy budget does not cover all rounds, since a job can run for weeks.
-void warn_if_budget_short(const json::Value& job) {
-  const std::string affordable = text_at(job, "affordable_rounds");
-  const std::string rounds = text_at(job, "rounds");
-  if (affordable.empty() || affordable == rounds) return;
-  std::cerr << "vcp: the privacy budget is spent after " << affordable << " of " << rounds
+void warn_if_budget_short(const JobInfo& job) {
+  const std::uint64_t affordable = job.affordable_rounds.value_or(job.rounds);
+  if (affordable == job.rounds) return;
+  std::cerr << "vcp: the privacy budget is spent after " << affordable << " of " << job.rounds
             << " rounds: the job will end there. Leave out noise_multiplier to have it chosen so "
                "that all rounds fit\n";
 }
@@ -69,14 +70,10 @@ Result<Exit> create(Session& session, const FlArguments& arguments) {
   }
   auto job = session.post("/fl/jobs", body, "application/json");
   VCP_TRY(job);
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto made, read(document, *job));
-  const std::string id = text_at(made, "job_id");
+  VCP_TRY_ASSIGN(const auto made, parse_response<JobInfo>(*job));
   if (!arguments.model.empty()) {
-    auto started = start(session, id, model);
-    VCP_TRY(started);
-    warn_if_budget_short(made);
-    return print_member(started, "job_id", arguments.json);
+    job = start(session, made.job_id, model);
+    VCP_TRY(job);
   }
   warn_if_budget_short(made);
   return print_member(job, "job_id", arguments.json);
@@ -95,43 +92,34 @@ struct TrainingView {
   std::vector<std::string> news;  ///< one line per closed round that is not yet printed
 };
 
-void add_round(const json::Value& round, TrainingView& training) {
-  std::string line =
-      "round " + text_at(round, "round") + ": " + text_at(round, "client_count") + " clients";
-  if (const auto metrics = round.find("metrics")) {
-    for (const auto& [name, value] : *metrics) {
-      line.append("  ").append(name).append(" ").append(value.source());
-      if (training.metric.empty()) training.metric = name;
-      if (training.metric == name) training.values.push_back(value.as_double().value_or(0));
-    }
+void add_round(const RoundInfo& round, TrainingView& training) {
+  std::string line;
+  append(line, "round ", Numeral(round.round), ": ", Numeral(round.client_count), " clients");
+  for (const auto& [name, value] : round.metrics) {
+    append(line, "  ", name, ' ', Numeral(value));
+    if (training.metric.empty()) training.metric = name;
+    if (training.metric == name) training.values.push_back(value);
   }
-  const std::string epsilon = text_at(round, "epsilon_spent");
-  if (!epsilon.empty()) line += "  epsilon " + epsilon;
+  if (round.epsilon_spent) append(line, "  epsilon ", Numeral(*round.epsilon_spent));
   training.news.push_back(std::move(line));
 }
 
 /// Fetches the job's state and the rounds that have closed since the last call.
 Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& training) {
-  VCP_TRY_ASSIGN(auto response, session.get(job_path(arguments.id)));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto job, read(document, response));
-  const std::string state = text_at(job, "state");
-  const std::uint64_t open = integer_at(job, "round");
-  training.line = text_at(job, "name") + ": " + state + ", " +
-                  std::to_string(std::max<std::uint64_t>(open, 1) - 1) + " of " +
-                  text_at(job, "rounds") + " rounds done, " + text_at(job, "cohort.accepted") +
-                  " of " + text_at(job, "cohort.target_clients") + " updates";
-  training.reason = text_at(job, "reason");
+  VCP_TRY_ASSIGN(const auto job, fetch<JobInfo>(session, job_path(arguments.id)));
+  const std::uint64_t closed = std::max<std::uint64_t>(job.round, 1) - 1;
+  training.line = job.name + ": " + job.state + ", ";
+  append(training.line, Numeral(closed), " of ", Numeral(job.rounds), " rounds done, ",
+         Numeral(job.cohort.accepted), " of ", Numeral(job.cohort.target_clients), " updates");
+  training.reason = job.reason;
   if (!training.reason.empty()) training.line += "\n" + training.reason;
-  while (training.closed + 1 < open) {
-    VCP_TRY_ASSIGN(auto text, session.get(job_path(arguments.id) + "/rounds/" +
-                                          std::to_string(training.closed + 1)));
-    json::Document parsed;
-    VCP_TRY_ASSIGN(const auto round, read(parsed, text));
+  for (; training.closed < closed; ++training.closed) {
+    const std::string target =
+        job_path(arguments.id) + "/rounds/" + std::to_string(training.closed + 1);
+    VCP_TRY_ASSIGN(const auto round, fetch<RoundInfo>(session, target));
     add_round(round, training);
-    ++training.closed;
   }
-  training.state = state;
+  training.state = job.state;
   return {};
 }
 
@@ -179,27 +167,22 @@ Result<Exit> save_model(Session& session, const FlArguments& arguments) {
 
 // --- list
 
-Columns job_columns() {
-  const Time now = SystemClock().now();
-  return {
-      .header = {"JOB", "NAME", "STATE", "ROUND", "OF", "STRATEGY", "UPDATES", "EPSILON", "AGE"},
-      .row = [now](const json::Value& job) -> std::vector<std::string> {
-        return {text_at(job, "job_id"),
-                text_at(job, "name"),
-                text_at(job, "state"),
-                text_at(job, "round"),
-                text_at(job, "rounds"),
-                text_at(job, "strategy.name"),
-                text_at(job, "cohort.accepted"),
-                rounded_at(job, "epsilon_spent"),
-                terminal::age(text_at(job, "created_at"), now)};
-      }};
-}
+constexpr auto kJobColumns = std::to_array<Column>({
+    {"JOB", "/job_id"},
+    {"NAME", "/name"},
+    {"STATE", "/state"},
+    {"ROUND", "/round"},
+    {"OF", "/rounds"},
+    {"STRATEGY", "/strategy/name"},
+    {"UPDATES", "/cohort/accepted"},
+    {"EPSILON", "/epsilon_spent", as_rounded},
+    {"AGE", "/created_at", as_age},
+});
 
 Result<Exit> list(Session& session, const FlArguments& arguments) {
   std::string target = "/fl/jobs";
   if (!arguments.state.empty()) target += "?state=" + client::percent_encode(arguments.state);
-  return print_list(session, target, arguments.list, job_columns());
+  return print_list(session, target, arguments.list, kJobColumns);
 }
 
 }  // namespace

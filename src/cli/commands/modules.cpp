@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "modules.hpp"
 
+#include <array>
 #include <filesystem>
 #include <memory>
 
 #include "command.hpp"
 #include "files/files.hpp"
 #include "ids.hpp"
-#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "vcp/base/hash.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -46,18 +44,15 @@ Result<std::string> add(Session& session, const ModuleArguments& arguments) {
   return upload(session, arguments.file, query);
 }
 
-Columns module_columns() {
-  Time now = SystemClock().now();
-  return {.header = {"MODULE", "ABI", "SIZE", "AGE", "NAME"},
-          .row = [now](const json::Value& module) -> std::vector<std::string> {
-            return {text_at(module, "module_id"), text_at(module, "abi"), text_at(module, "size"),
-                    terminal::age(text_at(module, "created_at"), now), text_at(module, "name")};
-          }};
-}
+constexpr auto kModuleColumns = std::to_array<Column>({
+    {"MODULE", "/module_id"},
+    {"ABI", "/abi"},
+    {"SIZE", "/size"},
+    {"AGE", "/created_at", as_age},
+    {"NAME", "/name"},
+});
 
-}  // namespace
-
-Result<std::string> find_module(Session& session, const std::string& module) {
+Result<std::string> get_module(Session& session, const std::string& module) {
   if (Digest::parse(module)) return session.get("/modules/" + module);
   std::error_code ignored;
   if (std::filesystem::is_regular_file(module, ignored)) return upload(session, module);
@@ -70,6 +65,13 @@ Result<std::string> find_module(Session& session, const std::string& module) {
   }
   const auto id = find_id(session, *id_kind("MODULE"), module);
   return id ? session.get("/modules/" + *id) : id;
+}
+
+}  // namespace
+
+Result<ModuleSummary> find_module(Session& session, const std::string& module) {
+  VCP_TRY_ASSIGN(const std::string response, get_module(session, module));
+  return parse_response<ModuleSummary>(response);
 }
 
 void add_modules(CLI::App& app, Commands& commands) {
@@ -109,7 +111,7 @@ void add_modules(CLI::App& app, Commands& commands) {
       *modules, "List modules", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
       [arguments](Session& s) {
-        return print_list(s, "/modules", arguments->list, module_columns());
+        return print_list(s, "/modules", arguments->list, kModuleColumns);
       });
 }
 

@@ -5,7 +5,7 @@
 
 namespace vcp::cli {
 
-/// Returns the columns of the node table. Ages are relative to the time of the call.
+/// Returns the columns of the node table.
 [[nodiscard]] Columns node_columns();
 
 }  // namespace vcp::cli

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <array>
 #include <memory>
 
 #include "command.hpp"
-#include "json/exact.hpp"
 #include "node_columns.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -25,36 +23,37 @@ std::string path_of(const NodeArguments& arguments) {
   return "/nodes/" + client::percent_encode(arguments.id);
 }
 
+std::string free_slots(const Json& node) {
+  return cell(node, "/slots_free") + "/" + cell(node, "/slots");
+}
+
+constexpr auto kNodeColumns = std::to_array<Column>({
+    {"NODE", "/node_id"},
+    {"STATUS", "/status"},
+    {"HEALTH", "/health_score", as_rounded},
+    {"REGION", "/region"},
+    {"TYPE", "/node_type"},
+    {"FREE", "", free_slots},
+    {"CPU %", "/telemetry/cpu_usage_percent", as_rounded},
+    {"MEM %", "/telemetry/memory_usage_percent", as_rounded},
+    {"°C", "/telemetry/temperature_c", as_rounded},
+    {"DONE", "/completed"},
+    {"FAILED", "/failed"},
+    {"SEEN", "/last_seen", as_age},
+});
+
 Result<Exit> list(Session& session, const NodeArguments& arguments) {
   std::string query;
   if (!arguments.status.empty()) query += "&status=" + client::percent_encode(arguments.status);
   if (!arguments.region.empty()) query += "&region=" + client::percent_encode(arguments.region);
   if (!arguments.sort.empty()) query += "&sort=" + arguments.sort;
   if (!query.empty()) query.front() = '?';
-  return print_list(session, "/nodes" + query, arguments.list, node_columns());
+  return print_list(session, "/nodes" + query, arguments.list, kNodeColumns);
 }
 
 }  // namespace
 
-Columns node_columns() {
-  Time now = SystemClock().now();
-  return {.header = {"NODE", "STATUS", "HEALTH", "REGION", "TYPE", "FREE", "CPU %", "MEM %", "°C",
-                     "DONE", "FAILED", "SEEN"},
-          .row = [now](const json::Value& node) -> std::vector<std::string> {
-            return {text_at(node, "node_id"),
-                    text_at(node, "status"),
-                    rounded_at(node, "health_score"),
-                    text_at(node, "region"),
-                    text_at(node, "node_type"),
-                    text_at(node, "slots_free") + "/" + text_at(node, "slots"),
-                    rounded_at(node, "telemetry.cpu_usage_percent"),
-                    rounded_at(node, "telemetry.memory_usage_percent"),
-                    rounded_at(node, "telemetry.temperature_c"),
-                    text_at(node, "completed"),
-                    text_at(node, "failed"),
-                    terminal::age(text_at(node, "last_seen"), now)};
-          }};
-}
+Columns node_columns() { return kNodeColumns; }
 
 void add_nodes(CLI::App& app, Commands& commands) {
   CLI::App* nodes = app.add_subcommand("nodes", "List, drain and remove nodes");

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sets.hpp"
 
+#include <array>
 #include <chrono>
 #include <memory>
 
 #include "deletion.hpp"
-#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "sweep/set_results.hpp"
 #include "sweep/set_submit.hpp"
 #include "sweep/set_waiting.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -33,29 +31,28 @@ std::string path_of(const SetArguments& arguments) {
   return "/sets/" + client::percent_encode(arguments.id);
 }
 
-Columns set_columns() {
-  Time now = SystemClock().now();
-  return {.header = {"SET", "STATUS", "TASKS", "COMPLETED", "FAILED", "AGE", "NAME"},
-          .row = [now](const json::Value& set) -> std::vector<std::string> {
-            return {text_at(set, "set_id"), text_at(set, "status"),
-                    text_at(set, "tasks"),  text_at(set, "completed"),
-                    text_at(set, "failed"), terminal::age(text_at(set, "created_at"), now),
-                    text_at(set, "name")};
-          }};
-}
+constexpr auto kSetColumns = std::to_array<Column>({
+    {"SET", "/set_id"},
+    {"STATUS", "/status"},
+    {"TASKS", "/tasks"},
+    {"COMPLETED", "/completed"},
+    {"FAILED", "/failed"},
+    {"AGE", "/created_at", as_age},
+    {"NAME", "/name"},
+});
 
-Columns set_task_columns() {
-  return {.header = {"INDEX", "TASK", "STATUS", "PARAMETERS", "FAILURE"},
-          .row = [](const json::Value& task) -> std::vector<std::string> {
-            return {text_at(task, "set_index"), text_at(task, "task_id"), text_at(task, "status"),
-                    parameters_of(task), text_at(task, "failure.reason")};
-          }};
-}
+constexpr auto kSetTaskColumns = std::to_array<Column>({
+    {"INDEX", "/set_index"},
+    {"TASK", "/task_id"},
+    {"STATUS", "/status"},
+    {"PARAMETERS", "/parameters", as_pairs},
+    {"FAILURE", "/failure/reason"},
+});
 
 Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
   std::string target = path_of(arguments) + "/tasks";
   if (!arguments.status.empty()) target += "?status=" + client::percent_encode(arguments.status);
-  return print_list(session, target, arguments.list, set_task_columns());
+  return print_list(session, target, arguments.list, kSetTaskColumns);
 }
 
 }  // namespace
@@ -109,7 +106,7 @@ void add_sets(CLI::App& app, Commands& commands) {
   add_list(
       *sets, "List sets, newest first", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) { return print_list(s, "/sets", arguments->list, set_columns()); });
+      [arguments](Session& s) { return print_list(s, "/sets", arguments->list, kSetColumns); });
 }
 
 }  // namespace vcp::cli

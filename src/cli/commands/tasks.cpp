@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <array>
 #include <memory>
 
 #include "command.hpp"
 #include "deletion.hpp"
 #include "files/result_files.hpp"
 #include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
 #include "submit/delivery.hpp"
 #include "submit/run_segments.hpp"
 #include "submit/task_log.hpp"
 #include "submit/waiting.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -34,20 +34,18 @@ std::string path_of(const TaskArguments& arguments) {
   return "/tasks/" + client::percent_encode(arguments.id);
 }
 
-Columns task_columns() {
-  Time now = SystemClock().now();
-  return {.header = {"TASK", "STATUS", "MODULE", "OWNER", "AGE", "TRIES", "FAILURE", "NAME"},
-          .row = [now](const json::Value& task) -> std::vector<std::string> {
-            return {text_at(task, "task_id"),
-                    text_at(task, "status"),
-                    terminal::short_hash(text_at(task, "module_id")),
-                    text_at(task, "owner"),
-                    terminal::age(text_at(task, "created_at"), now),
-                    text_at(task, "attempts"),
-                    text_at(task, "failure.reason"),
-                    text_at(task, "name")};
-          }};
-}
+constexpr auto kTaskColumns = std::to_array<Column>({
+    {"TASK", "/task_id"},
+    {"STATUS", "/status"},
+    {"MODULE", "/module_id", as_short_hash},
+    {"OWNER", "/owner"},
+    {"AGE", "/created_at", as_age},
+    {"TRIES", "/attempts"},
+    {"FAILURE", "/failure/reason"},
+    {"NAME", "/name"},
+});
+
+constexpr auto kFileColumns = std::to_array<Column>({{"FILE", "/path"}, {"BYTES", "/size"}});
 
 Result<Exit> list(Session& session, const TaskArguments& arguments) {
   std::string target = "/tasks";
@@ -59,7 +57,7 @@ Result<Exit> list(Session& session, const TaskArguments& arguments) {
   filter("status", arguments.status);
   filter("name", arguments.name);
   for (const std::string& tag : arguments.tags) filter("tag", tag);
-  return print_list(session, target, arguments.list, task_columns());
+  return print_list(session, target, arguments.list, kTaskColumns);
 }
 
 Result<Exit> explain(Session& session, const TaskArguments& arguments) {
@@ -68,10 +66,11 @@ Result<Exit> explain(Session& session, const TaskArguments& arguments) {
   json::Document document;
   VCP_TRY_ASSIGN(auto object, read(document, *response));
   std::string text = describe(object, "constraints").render();
-  if (auto constraints = object.find("constraints")) {
+  VCP_TRY_ASSIGN(const auto explanation, parse_response<TaskExplanation>(*response));
+  if (explanation.constraints) {
     terminal::Table table({"CONSTRAINT", "NODES REMOVED"});
-    for (const auto& [name, constraint] : *constraints) {
-      table.add({text_at(constraint, "constraint"), text_at(constraint, "nodes_removed")});
+    for (const auto& [constraint, nodes_removed] : *explanation.constraints) {
+      table.add({constraint, std::to_string(nodes_removed)});
     }
     text += "\n" + table.render();
   }
@@ -92,15 +91,9 @@ Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) 
 /// Downloads a task's files into a folder, or only lists them if no folder is given.
 Result<Exit> files(Session& session, const TaskArguments& arguments) {
   if (arguments.file.empty()) {
-    return print_list(session, path_of(arguments) + "/files", arguments.list,
-                      {.header = {"FILE", "BYTES"},
-                       .row = [](const json::Value& file) -> std::vector<std::string> {
-                         return {text_at(file, "path"), text_at(file, "size")};
-                       }});
+    return print_list(session, path_of(arguments) + "/files", arguments.list, kFileColumns);
   }
-  VCP_TRY_ASSIGN(const auto response, session.get(path_of(arguments)));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto task, read(document, response));
+  VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, path_of(arguments)));
   ResultFolder folder(arguments.file);
   const Result<> fetched = fetch_files(session, task, folder);
   // Keep earlier results, so that the files of several tasks can be collected in one folder.
@@ -168,7 +161,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
       tasks->add_subcommand("dead", "List tasks that failed and will not be retried");
   declare_list(*dead_app, arguments->list);
   commands.push_back({dead_app, [arguments](Session& s) {
-                        return print_list(s, "/tasks/dead", arguments->list, task_columns());
+                        return print_list(s, "/tasks/dead", arguments->list, kTaskColumns);
                       }});
 
   auto declare_filter = [arguments](CLI::App& verb) {

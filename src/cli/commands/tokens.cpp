@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <array>
 #include <memory>
+#include <nlohmann/json.hpp>
 
 #include "command.hpp"
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -25,41 +26,31 @@ struct TokenArguments {
 };
 
 Result<Exit> create(Session& session, const TokenArguments& arguments) {
-  std::string body;
-  json::Writer writer(body);
-  writer.begin_object().member("role", arguments.role);
-  if (!arguments.owner.empty()) writer.member("owner", arguments.owner);
-  if (!arguments.name.empty()) writer.member("name", arguments.name);
-  if (!arguments.expires_at.empty()) writer.member("expires_at", arguments.expires_at);
-  if (arguments.max_nodes > 0) writer.member("max_nodes", arguments.max_nodes);
-  if (!arguments.job.empty()) {
-    writer.key("fl")
-        .begin_object()
-        .member("job_id", arguments.job)
-        .member("client_id", arguments.client)
-        .end_object();
-  }
-  writer.end_object();
-  const auto token = session.post("/tokens", body, "application/json");
+  Json body{{"role", arguments.role}};
+  if (!arguments.owner.empty()) body["owner"] = arguments.owner;
+  if (!arguments.name.empty()) body["name"] = arguments.name;
+  if (!arguments.expires_at.empty()) body["expires_at"] = arguments.expires_at;
+  if (arguments.max_nodes > 0) body["max_nodes"] = arguments.max_nodes;
+  if (!arguments.job.empty())
+    body["fl"] = {{"job_id", arguments.job}, {"client_id", arguments.client}};
+  const auto token = session.post("/tokens", to_text(body), "application/json");
   auto printed = print_member(token, "token", arguments.json);
   if (printed || !token) return printed;
   // The token is shown only once, so revoke it if it could not be printed.
-  json::Document document;
-  const auto made = read(document, *token);
-  const bool revoked = made && session.remove("/tokens/" + text_at(*made, "token_id"));
+  const auto id = string_member(token, "token_id");
+  const bool revoked = id && session.remove("/tokens/" + *id);
   if (revoked) printed.error().message += "; the new token has been revoked";
   return printed;
 }
 
-std::vector<std::string> row(const json::Value& token) {
-  return {text_at(token, "token_id"), text_at(token, "role"),       text_at(token, "owner"),
-          text_at(token, "name"),     text_at(token, "created_at"), text_at(token, "expires_at")};
-}
-
-Result<Exit> list(Session& session, const TokenArguments& arguments) {
-  Columns columns{.header = {"ID", "ROLE", "OWNER", "NAME", "CREATED", "EXPIRES"}, .row = row};
-  return print_list(session, "/tokens", arguments.list, columns);
-}
+constexpr auto kTokenColumns = std::to_array<Column>({
+    {"ID", "/token_id"},
+    {"ROLE", "/role"},
+    {"OWNER", "/owner"},
+    {"NAME", "/name"},
+    {"CREATED", "/created_at"},
+    {"EXPIRES", "/expires_at"},
+});
 
 }  // namespace
 
@@ -103,7 +94,7 @@ void add_tokens(CLI::App& app, Commands& commands) {
   add_list(
       *tokens, "List tokens, without their secrets", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) { return list(s, *arguments); });
+      [arguments](Session& s) { return print_list(s, "/tokens", arguments->list, kTokenColumns); });
 }
 
 }  // namespace vcp::cli

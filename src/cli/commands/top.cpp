@@ -3,9 +3,9 @@
 
 #include <chrono>
 #include <memory>
+#include <nlohmann/json.hpp>
 
 #include "command.hpp"
-#include "json/exact.hpp"
 #include "node_columns.hpp"
 #include "proofs/key_reader.hpp"
 #include "vcp/base/try.hpp"
@@ -20,15 +20,13 @@ constexpr std::chrono::seconds kTopRefresh{2};
 
 Result<std::string> picture(Session& session) {
   VCP_TRY_ASSIGN(auto response, session.get("/cluster/stats"));
-  json::Document document;
-  VCP_TRY_ASSIGN(auto stats, read(document, response));
+  VCP_TRY_ASSIGN(const Json stats, parse_json(response));
   VCP_TRY_ASSIGN(auto nodes, session.list("/nodes", kMaxNodes));
   VCP_TRY_ASSIGN(auto table, table_of(nodes, node_columns()));
-  return "nodes: " + text_at(stats, "healthy_nodes") + " healthy of " +
-         text_at(stats, "total_nodes") + "   tasks: " + text_at(stats, "pending_tasks") +
-         " pending, " + text_at(stats, "running_tasks") + " running, " +
-         text_at(stats, "completed_tasks") + " completed, " + text_at(stats, "failed_tasks") +
-         " failed\n\n" + table;
+  return "nodes: " + cell(stats, "/healthy_nodes") + " healthy of " + cell(stats, "/total_nodes") +
+         "   tasks: " + cell(stats, "/pending_tasks") + " pending, " +
+         cell(stats, "/running_tasks") + " running, " + cell(stats, "/completed_tasks") +
+         " completed, " + cell(stats, "/failed_tasks") + " failed\n\n" + table;
 }
 
 /// Refreshes the overview until the user presses q. Keeps running through a temporary outage.

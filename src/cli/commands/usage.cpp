@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "usage.hpp"
 
+#include <array>
 #include <memory>
 
-#include "json/exact.hpp"
 #include "output/print.hpp"
 
 namespace vcp::cli {
 
 void add_usage(CLI::App& app, Commands& commands) {
+  static constexpr auto kUsageColumns = std::to_array<Column>({
+      {"OWNER", "/owner"},
+      {"BYTES", "/stored_bytes"},
+      {"LIMIT", "/max_stored_bytes"},
+  });
   CLI::App* usage = app.add_subcommand("usage", "Show how much each owner stores");
   auto arguments = std::make_shared<ListArguments>();
   declare_list(*usage, *arguments);
   commands.push_back({usage, [arguments](Session& session) {
-                        const Columns columns{
-                            .header = {"OWNER", "BYTES", "LIMIT"},
-                            .row = [](const json::Value& owner) -> std::vector<std::string> {
-                              return {text_at(owner, "owner"), text_at(owner, "stored_bytes"),
-                                      text_at(owner, "max_stored_bytes")};
-                            }};
-                        return print_list(session, "/usage", *arguments, columns);
+                        return print_list(session, "/usage", *arguments, kUsageColumns);
                       }});
 }
 

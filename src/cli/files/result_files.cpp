@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "json/exact.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/base/try.hpp"
@@ -20,16 +19,12 @@ namespace {
 /// The timeout allows for the server reading each chunk before sending it.
 constexpr std::chrono::minutes kDownloadTimeout{5};
 
-Result<std::vector<ListedFile>> listed_in(const json::Value& task) {
+Result<std::vector<ListedFile>> listed_in(const TaskResultInfo& result) {
   std::vector<ListedFile> files;
-  const auto list = task.find("result")->find("files");
-  if (!list) return files;
-  for (const json::Item& item : *list) {
-    const auto size = item.value.find("size");
-    const auto hash = Digest::parse(text_at(item.value, "sha256"));
-    const auto bytes = size ? size->as_uint64() : std::nullopt;
-    if (!bytes || !hash) return fail(Code::malformed, "the server's list of files is damaged");
-    files.push_back({.path = text_at(item.value, "path"), .size = *bytes, .sha256 = *hash});
+  for (const TaskResultInfo::File& file : result.files) {
+    const auto hash = Digest::parse(file.sha256);
+    if (!file.size || !hash) return fail(Code::malformed, "the server's list of files is damaged");
+    files.push_back({.path = file.path, .size = *file.size, .sha256 = *hash});
   }
   return files;
 }
@@ -115,23 +110,16 @@ Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFo
 
 }  // namespace
 
-bool keeps_files(const json::Value& task) {
-  const auto result = task.find("result");
-  return result && result->is(json::Kind::object) && result->find("files_sha256");
-}
-
-Result<> fetch_files(Session& session, const json::Value& task, ResultFolder& folder,
+Result<> fetch_files(Session& session, const TaskInfo& task, ResultFolder& folder,
                      const std::string& prefix) {
-  if (!keeps_files(task)) {
-    return fail(Code::invalid, "task " + text_at(task, "task_id") + " has no files: it is " +
-                                   text_at(task, "status") +
+  if (!task.keeps_files()) {
+    return fail(Code::invalid, "task " + task.task_id + " has no files: it is " + task.status +
                                    ", and files are kept only with --out-mb or --out");
   }
-  VCP_TRY_ASSIGN(auto files, listed_in(task));
+  VCP_TRY_ASSIGN(auto files, listed_in(*task.result));
   if (files.empty()) return {};
   TarExtractor extractor(std::move(files), folder, prefix);
-  const std::string target =
-      "/tasks/" + client::percent_encode(text_at(task, "task_id")) + "/files.tar";
+  const std::string target = "/tasks/" + client::percent_encode(task.task_id) + "/files.tar";
   VCP_TRY(session.download(
       target, [&extractor](std::string_view part) { return extractor.take(part); },
       kDownloadTimeout, std::numeric_limits<std::uint64_t>::max()));

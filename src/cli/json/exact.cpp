@@ -2,7 +2,8 @@
 #include "exact.hpp"
 
 #include <algorithm>
-#include <cmath>
+
+#include "text.hpp"
 
 namespace vcp::cli {
 
@@ -39,20 +40,12 @@ void describe_members(const json::Value& object, const std::string& path, std::s
 }  // namespace
 
 Result<json::Value> read(json::Document& document, std::string_view response) {
-  return document.parse(response, 2 * json::Document::kMaxDepth);
+  return document.parse(response, kMaxJsonDepth);
 }
 
 std::string text_at(const json::Value& object, std::string_view path) {
   auto value = at(object, path);
   return value ? text_of(*value) : std::string();
-}
-
-std::string rounded_at(const json::Value& object, std::string_view path) {
-  auto value = at(object, path);
-  auto number = value ? value->as_double() : std::nullopt;
-  if (!number) return "-";
-  std::string text = std::to_string(std::round(*number * 10) / 10);
-  return text.substr(0, text.find('.') + 2);
 }
 
 terminal::Table describe(const json::Value& object, std::string_view left_out) {

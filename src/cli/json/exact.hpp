@@ -19,9 +19,6 @@ namespace vcp::cli {
 /// quotes, and all other values as JSON.
 [[nodiscard]] std::string text_at(const json::Value& object, std::string_view path);
 
-/// Returns the number at a dotted path, rounded to one decimal place, or "-" if there is none.
-[[nodiscard]] std::string rounded_at(const json::Value& object, std::string_view path);
-
 /// Returns a table with one row per non-empty member, except members named `left_out`. Members of
 /// nested objects are listed by their dotted paths.
 [[nodiscard]] terminal::Table describe(const json::Value& object, std::string_view left_out);

@@ -2,9 +2,11 @@
 #include "print.hpp"
 
 #include <iostream>
+#include <nlohmann/json.hpp>
 
 #include "files/output_file.hpp"
 #include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 
@@ -14,25 +16,12 @@ namespace {
 
 /// Wraps items in the API's list format: `{"items": […], "next_cursor": null}`.
 std::string items_json(const std::vector<std::string>& items) {
-  std::string text;
-  json::Writer writer(text);
-  writer.begin_object().key("items").begin_array();
-  for (const std::string& item : items) writer.raw(item);
-  writer.end_array().member("next_cursor", nullptr).end_object();
-  return text;
+  Json list = Json::array();
+  for (const std::string& item : items) list.push_back(raw_json(item));
+  return to_text({{"items", std::move(list)}, {"next_cursor", nullptr}});
 }
 
 }  // namespace
-
-Result<std::string> table_of(const std::vector<std::string>& items, const Columns& columns) {
-  terminal::Table table(columns.header);
-  for (const std::string& item : items) {
-    json::Document document;
-    VCP_TRY_ASSIGN(auto object, read(document, item));
-    table.add(columns.row(object));
-  }
-  return table.render();
-}
 
 void declare_list(CLI::App& app, ListArguments& arguments) {
   app.add_option("--limit", arguments.limit, "maximum number of entries to show")
@@ -66,7 +55,7 @@ Result<Exit> save(Session& session, std::string target, const std::string& path)
 }
 
 Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
-                        const Columns& columns) {
+                        Columns columns) {
   VCP_TRY_ASSIGN(auto items, session.list(target, arguments.limit));
   if (arguments.json) return print(items_json(items) + "\n");
   VCP_TRY_ASSIGN(auto table, table_of(items, columns));
@@ -84,9 +73,7 @@ Result<Exit> print_object(const Result<std::string>& response, bool as_json) {
 Result<Exit> print_member(const Result<std::string>& response, std::string_view member,
                           bool as_json) {
   if (!response || as_json) return print_object(response, as_json);
-  json::Document document;
-  VCP_TRY_ASSIGN(auto object, read(document, *response));
-  const std::string text = text_at(object, member);
+  VCP_TRY_ASSIGN(const std::string text, string_member(response, member));
   auto printed = print(text + "\n");
   // The resource has been created regardless, so the user needs its id.
   if (!printed && member.ends_with("_id")) printed.error().message += "; its id is " + text;

@@ -6,22 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "columns.hpp"
 #include "command.hpp"
 #include "session.hpp"
-#include "vcp/base/json.hpp"
 
 /// Prints the server's responses to standard output.
 namespace vcp::cli {
-
-/// The header of a table, and the function that converts a list item to a row.
-struct Columns {
-  std::vector<std::string> header;
-  std::function<std::vector<std::string>(const json::Value& item)> row;
-};
-
-/// Renders JSON items as a table, truncated to the width of the terminal.
-[[nodiscard]] Result<std::string> table_of(const std::vector<std::string>& items,
-                                           const Columns& columns);
 
 /// The options that all list commands share.
 struct ListArguments {
@@ -47,7 +37,7 @@ void add_list(CLI::App& group, const std::string& help, Commands& commands,
 
 /// Prints the list at `target` as a table, or as JSON with `--json`.
 [[nodiscard]] Result<Exit> print_list(Session& session, const std::string& target,
-                                      const ListArguments& arguments, const Columns& columns);
+                                      const ListArguments& arguments, Columns columns);
 
 /// Prints a response as a table of its members, or unchanged if `as_json` is set.
 [[nodiscard]] Result<Exit> print_object(const Result<std::string>& response, bool as_json);

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <array>
 #include <memory>
 
 #include "command.hpp"
 #include "compile.hpp"
 #include "file_kinds.hpp"
 #include "files/files.hpp"
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
 #include "setup.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/terminal.hpp"
 #include "vcp/zk/files.hpp"
 
 namespace vcp::cli {
@@ -60,10 +59,7 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
   // Check the files first: a witness or a salt given by mistake must not reach the server.
   VCP_TRY(files.check_inputs());
   const auto circuit = upload_key(session, arguments.key);
-  VCP_TRY(circuit);
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto made, read(document, *circuit));
-  const std::string id = text_at(made, "circuit_id");
+  VCP_TRY_ASSIGN(const std::string id, string_member(circuit, "circuit_id"));
   // When replacing, the generator goes first, because the key is checked against the server's.
   const std::string& generator = arguments.witness_generator;
   Result<> given;
@@ -78,15 +74,12 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
   return print_member(circuit, "circuit_id", arguments.json);
 }
 
-Columns circuit_columns() {
-  Time now = SystemClock().now();
-  return {.header = {"CIRCUIT", "FORMAT", "SIGNALS", "AGE"},
-          .row = [now](const json::Value& circuit) -> std::vector<std::string> {
-            return {text_at(circuit, "circuit_id"), text_at(circuit, "format"),
-                    text_at(circuit, "n_public"),
-                    terminal::age(text_at(circuit, "created_at"), now)};
-          }};
-}
+constexpr auto kCircuitColumns = std::to_array<Column>({
+    {"CIRCUIT", "/circuit_id"},
+    {"FORMAT", "/format"},
+    {"SIGNALS", "/n_public"},
+    {"AGE", "/created_at", as_age},
+});
 
 }  // namespace
 
@@ -132,7 +125,7 @@ void add_circuits(CLI::App& app, Commands& commands) {
       *circuits, "List circuits", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
       [arguments](Session& s) {
-        return print_list(s, "/circuits", arguments->list, circuit_columns());
+        return print_list(s, "/circuits", arguments->list, kCircuitColumns);
       });
 }
 

@@ -3,11 +3,13 @@
 
 #include <filesystem>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "file_kinds.hpp"
 #include "files/files.hpp"
 #include "files/secret_files.hpp"
+#include "json/text.hpp"
 #include "output/print.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
@@ -36,16 +38,13 @@ std::string fill_public_arguments(const wasm2r1cs::ProvedFunction& function,
   json::Document document;
   const auto values = document.parse(args);
   if (!values || !values->is(json::Kind::array)) return args;
-  std::string filled;
-  json::Writer writer(filled);
-  writer.begin_array();
-  std::size_t index = 0;
+  Json filled = Json::array();
   for (const json::Item& item : *values) {
-    const bool is_public = !function.is_private(index++);
-    writer.raw(is_public && item.value.is(json::Kind::null) ? "0" : item.value.source());
+    const bool is_public = !function.is_private(filled.size());
+    filled.push_back(
+        raw_json(is_public && item.value.is(json::Kind::null) ? "0" : item.value.source()));
   }
-  writer.end_array();
-  return filled;
+  return to_text(filled);
 }
 
 /// Reads the call from the flags or, if they give none, from the salt file.
@@ -69,11 +68,10 @@ Result<CallText> read_committed_call(const wasm2r1cs::ProvedFunction& function,
 /// Saves the opening in the format of GET /tasks/{id}/opening.
 Result<> save_opening(const std::string& path, const std::string& commitment, const zk::Fr& salt,
                       const std::string& args) {
-  std::string opening;
-  json::Writer writer(opening);
-  writer.begin_object().member("commitment", commitment).member("salt", salt.to_decimal());
-  writer.key("args").raw(args.empty() ? "[]" : args).end_object();
-  opening += '\n';
+  const std::string opening = to_text({{"commitment", commitment},
+                                       {"salt", salt.to_decimal()},
+                                       {"args", raw_json(args.empty() ? "[]" : args)}}) +
+                              '\n';
   const std::string ending = std::filesystem::path(path).extension().string();
   return write_keeping_salt(path.substr(0, path.size() - ending.size()),
                             {.ending = ending, .bytes = opening});
@@ -154,15 +152,13 @@ Result<ExpectedCommitment> ExpectedCommitment::read(std::string_view number,
 
 std::string ExpectedCommitment::find_flaw(std::string_view public_signals) const {
   std::string converted;
-  json::Document document;
-  const auto signals = document.parse(as_utf8(public_signals, converted));
-  if (!signals || !signals->is(json::Kind::array) || signals->size() != signals_) {
+  const auto signals = parse_json(as_utf8(public_signals, converted));
+  if (!signals || !signals->is_array() || signals->size() != signals_) {
     return "the proof does not have the " + std::to_string(signals_) +
            " public signals that the manifest lists";
   }
-  auto signal = signals->begin();
-  for (std::size_t i = 0; i < index_; ++i) ++signal;
-  const std::string found = (*signal).value.as_string().value_or("");
+  const Json& signal = signals->at(index_);
+  const std::string found = signal.is_string() ? signal.get<std::string>() : "";
   return found == commitment_ ? "" : "the proof is for a different commitment, " + found;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <iostream>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "command.hpp"
@@ -9,9 +10,9 @@
 #include "files/files.hpp"
 #include "files/output_file.hpp"
 #include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
 #include "proving.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/files.hpp"
@@ -39,9 +40,11 @@ Exit unreadable(const Error& error) {
   return Exit::usage;
 }
 
-void render(json::Writer& writer, const zk::Outcome& outcome) {
-  writer.member("valid", outcome.valid);
-  if (!outcome.valid) writer.member("reason", outcome.reason);
+/// Adds a verdict to an object, and returns the object's text.
+std::string verdict_json(Json object, const zk::Outcome& outcome) {
+  object["valid"] = outcome.valid;
+  if (!outcome.valid) object["reason"] = outcome.reason;
+  return to_text(object);
 }
 
 /// Prints a verdict and returns its exit code, or 2 if printing fails, so that a lost verdict is
@@ -52,15 +55,8 @@ Exit report_verdict(std::string_view text, bool valid) {
 }
 
 Exit print_outcome(const zk::Outcome& outcome, bool as_json) {
-  std::string line;
-  if (as_json) {
-    json::Writer writer(line);
-    writer.begin_object();
-    render(writer, outcome);
-    writer.end_object();
-  } else {
-    line = outcome.valid ? "valid" : "invalid: " + outcome.reason;
-  }
+  std::string line = outcome.valid ? "valid" : "invalid: " + outcome.reason;
+  if (as_json) line = verdict_json({}, outcome);
   return report_verdict(line + "\n", outcome.valid);
 }
 
@@ -70,11 +66,7 @@ Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     all = all && outcomes[i].valid;
     if (as_json) {
-      json::Writer writer(text);
-      writer.begin_object().member("index", i);
-      render(writer, outcomes[i]);
-      writer.end_object();
-      text += '\n';
+      text += verdict_json({{"index", i}}, outcomes[i]) + '\n';
     } else if (!outcomes[i].valid) {
       text += "proof " + std::to_string(i) + " is invalid: " + outcomes[i].reason + "\n";
     }
@@ -152,10 +144,7 @@ struct GetArguments {
 
 /// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
 Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
-  VCP_TRY_ASSIGN(const auto response, session.get("/tasks/" + arguments.task));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto task, read(document, response));
-  const std::string id = text_at(task, "proof_id");
+  VCP_TRY_ASSIGN(const auto id, string_member(session.get("/tasks/" + arguments.task), "proof_id"));
   if (id.empty()) return fail(Code::not_found, "task " + arguments.task + " has no proof");
   const auto evidence = session.get("/proofs/" + id);
   if (!evidence || (arguments.proof.empty() && arguments.statement.empty())) {

@@ -17,8 +17,6 @@
 #include "registration.hpp"
 #include "salts.hpp"
 #include "submit/waiting.hpp"
-#include "vcp/base/check.hpp"
-#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -33,26 +31,16 @@ namespace {
 
 using zk::Fr;
 
-/// Adds the member "salt" to the body of a submission, if there is a salt.
-std::string with_salt(std::string body, const std::optional<Fr>& salt) {
-  VCP_CHECK(body.ends_with('}'));
-  if (salt) body.insert(body.size() - 1, R"(,"salt":)" + json::quote(salt->to_decimal()));
-  return body;
-}
-
 /// Submits a task, and returns it once it has completed.
-Result<std::string> run_proved(Session& session, const std::string& body, const std::string& name) {
+Result<TaskInfo> run_proved(Session& session, const std::string& body, const std::string& name) {
   VCP_TRY_ASSIGN(const auto made, session.post("/tasks", body, "application/json"));
-  auto ended = wait_for_end(session, made);
-  VCP_TRY(ended);
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto task, read(document, *ended));
-  if (text_at(task, "status") == "completed") return ended;
-  std::string detail = text_at(task, "failure.detail");
+  VCP_TRY_ASSIGN(const auto ended, wait_for_end(session, made));
+  const TaskInfo& task = ended.info;
+  if (task.is_completed()) return task;
+  std::string detail = task.failure.detail;
   // A compiled generator never produces a witness that its circuit rejects, so the key is wrong.
   if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
-  return fail(Code::invalid,
-              "task " + text_at(task, "task_id") + " " + text_at(task, "status") + ": " + detail);
+  return fail(Code::invalid, "task " + task.task_id + " " + task.status + ": " + detail);
 }
 
 /// Fetches the salt of the task's commitment. Returns zero if there are no private arguments.
@@ -60,9 +48,8 @@ Result<Fr> fetch_salt(Session& session, const wasm2r1cs::ProvedFunction& functio
                       const std::string& task_id) {
   if (function.private_arguments.empty()) return Fr();
   VCP_TRY_ASSIGN(const auto opening, session.get("/tasks/" + task_id + "/opening"));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto members, read(document, opening));
-  const auto salt = Fr::from_decimal(text_at(members, "salt"));
+  VCP_TRY_ASSIGN(const auto digits, string_member(opening, "salt"));
+  const auto salt = Fr::from_decimal(digits);
   if (!salt) return fail(Code::malformed, "the server's response has no salt");
   return *salt;
 }
@@ -153,24 +140,22 @@ struct CallToProve {
 };
 
 /// Checks the proof of a completed task, saves the files, and prints the output.
-Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const json::Value& task) {
-  const auto output = from_base64(text_at(task, "result.output"));
-  if (!output) return fail(Code::malformed, "the server's response has no valid output");
-  VCP_TRY_ASSIGN(
-      const Fr salt,
-      asked.salt ? *asked.salt : fetch_salt(session, asked.function, text_at(task, "task_id")));
+Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const TaskInfo& task) {
+  VCP_TRY_ASSIGN(const std::string output, task.output());
+  VCP_TRY_ASSIGN(const Fr salt,
+                 asked.salt ? *asked.salt : fetch_salt(session, asked.function, task.task_id));
   VCP_TRY_ASSIGN(const auto expected,
-                 asked.call.public_signals(asked.call.commitment(salt), *output));
+                 asked.call.public_signals(asked.call.commitment(salt), output));
 
   VCP_TRY_ASSIGN(const auto response,
-                 session.get("/proofs/" + client::percent_encode(text_at(task, "proof_id"))));
+                 session.get("/proofs/" + client::percent_encode(task.proof_id)));
   json::Document document;
   VCP_TRY_ASSIGN(const auto proof, read(document, response));
   VCP_TRY(check_proof(asked.key, proof, expected));
   const std::string inputs = all_signals(asked.function, asked.call, asked.input, salt);
   VCP_TRY(save_files(asked.name, asked.key, proof, inputs));
-  std::cerr << "vcp: proved by task " << plain_text(text_at(task, "task_id")) << '\n';
-  return print(asked.function.takes_bytes ? *output : *output + "\n");
+  std::cerr << "vcp: proved by task " << plain_text(task.task_id) << '\n';
+  return print(asked.function.takes_bytes ? output : output + "\n");
 }
 
 }  // namespace
@@ -194,11 +179,9 @@ Result<Exit> submit_proved(Session& session, Submission submission, const std::s
 
   submission.proved_under = circuit;
   submission.keeps_private = !function.private_arguments.empty();
-  VCP_TRY_ASSIGN(
-      const auto ended,
-      run_proved(session, with_salt(submission_body(submission, module_id, input), given), name));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto task, read(document, ended));
+  if (given) submission.salt = given->to_decimal();
+  VCP_TRY_ASSIGN(const auto task,
+                 run_proved(session, submission_body(submission, module_id, input), name));
   const CallToProve asked{
       .name = name, .function = function, .call = call, .input = bytes, .key = *key, .salt = given};
   return deliver_proved(session, asked, task);

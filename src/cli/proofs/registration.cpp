@@ -5,10 +5,9 @@
 #include <vector>
 
 #include "files/files.hpp"
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "proving.hpp"
 #include "vcp/base/hash.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 
@@ -43,17 +42,17 @@ Result<std::string> read_generator(const LocalCircuit& circuit) {
                                  ".json was made with: run vcp circuits compile again");
 }
 
-/// Uploads the files of a registered circuit. `known` is the server's JSON for the circuit.
+/// Uploads the files of a registered circuit. `known` is the server's description of the circuit.
 Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
-                              const json::Value& known, const std::string& generator,
+                              const CircuitInfo& known, const std::string& generator,
                               std::string_view signals) {
-  const std::string route = "/circuits/" + client::percent_encode(text_at(known, "circuit_id"));
-  const std::string known_generator = text_at(known, "witness_generator.sha256");
+  const std::string route = "/circuits/" + client::percent_encode(known.circuit_id);
+  const std::string& known_generator = known.witness_generator.sha256;
   const CircuitUpload key{
       .file = circuit.name + ".zkey",
       .route = route + "/proving-key",
       .bytes = &circuit.zkey,
-      .is_needed = text_at(known, "proving_key.sha256") != sha256(circuit.zkey).to_string()};
+      .is_needed = known.proving_key.sha256 != sha256(circuit.zkey).to_string()};
   CircuitUpload calculator{.file = circuit.name + ".witness.wasm",
                            .route = route + "/witness-generator",
                            .bytes = &generator,
@@ -65,7 +64,7 @@ Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
   Result<> given = upload_in_order(session, {key, calculator, manifest});
   if (given || given.error().code != Code::invalid) return given;
 
-  const bool has_others = !known_generator.empty() || !text_at(known, "function").empty();
+  const bool has_others = !known_generator.empty() || known.has_function;
   if (!has_others || !calculator.is_needed) {
     const bool is_mismatch = given.error().message.contains("another circuit");
     if (is_mismatch) given.error().message += "\nvcp: " + wrong_key_advice(circuit.name);
@@ -94,10 +93,9 @@ Result<std::string> register_circuit(Session& session, const LocalCircuit& circu
                                      std::string_view signals) {
   VCP_TRY_ASSIGN(const auto generator, read_generator(circuit));
   VCP_TRY_ASSIGN(const auto response, session.post("/circuits", circuit.key, "application/json"));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto known, read(document, response));
+  VCP_TRY_ASSIGN(const auto known, parse_response<CircuitInfo>(response));
   VCP_TRY(upload_circuit_files(session, circuit, known, generator, signals));
-  return text_at(known, "circuit_id");
+  return known.circuit_id;
 }
 
 }  // namespace vcp::cli

@@ -8,12 +8,10 @@
 
 #include "files/output_file.hpp"
 #include "files/result_files.hpp"
-#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "run_segments.hpp"
 #include "task_log.hpp"
-#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "waiting.hpp"
 
@@ -30,18 +28,15 @@ std::string_view flag_for(std::string_view reason) {
   return {};
 }
 
-Result<Exit> write_output(Session& session, const json::Value& task) {
-  const auto encoded = task.find("result")->find("output");
-  const auto text = encoded ? encoded->as_plain_string() : std::nullopt;
-  if (!text) return save(session, "/tasks/" + text_at(task, "task_id") + "/output", {});
-  const auto bytes = from_base64(*text);
-  if (!bytes) return fail(Code::malformed, "the server's response has no valid output");
-  return print(*bytes);
+Result<Exit> write_output(Session& session, const TaskInfo& task) {
+  if (!task.result->output) return save(session, "/tasks/" + task.task_id + "/output", {});
+  VCP_TRY_ASSIGN(const std::string bytes, task.output());
+  return print(bytes);
 }
 
-Result<> write_results(Session& session, const json::Value& task, ResultFolder& folder) {
-  const bool completed = text_at(task, "status") == "completed";
-  if (!keeps_files(task)) {
+Result<> write_results(Session& session, const TaskInfo& task, ResultFolder& folder) {
+  const bool completed = task.is_completed();
+  if (!task.keeps_files()) {
     if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
     return folder.finish(EarlierResults::keep);
   }
@@ -56,20 +51,16 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   PrintedLog log(STDERR_FILENO);
   VCP_TRY_ASSIGN(const auto ended,
                  wait_for_end(session, std::move(submitted), as_json ? nullptr : &log));
-  json::Document document;
-  VCP_TRY_ASSIGN(auto task, read(document, ended));
-  const bool completed = text_at(task, "status") == "completed";
-  const std::string reason = text_at(task, "failure.reason");
-  const auto result = task.find("result");
-  const bool has_result = result && result->is(json::Kind::object);
+  const TaskInfo& task = ended.info;
+  const auto& [reason, detail] = task.failure;
   if (as_json) {
-    VCP_TRY(print(ended + "\n"));
-  } else if (has_result) {
+    VCP_TRY(print(ended.text + "\n"));
+  } else if (task.result) {
     std::cerr << log.next(shown_log(task)) << std::flush;
-    if (completed || reason == "exit_code") {
+    if (task.is_completed() || reason == "exit_code") {
       if (const auto written = write_output(session, task); !written) {
         return fail(written.error().code, written.error().message + "; `vcp tasks output " +
-                                              text_at(task, "task_id") + "` writes it again");
+                                              task.task_id + "` writes it again");
       }
     }
   }
@@ -77,13 +68,11 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
     ResultFolder results(folder, inputs);
     if (const Result<> written = write_results(session, task, results); !written) {
       return fail(written.error().code, written.error().message + "; `vcp tasks files " +
-                                            text_at(task, "task_id") +
-                                            " -o FOLDER` fetches the files again");
+                                            task.task_id + " -o FOLDER` fetches the files again");
     }
   }
-  if (completed) return Exit::success;
-  const std::string detail = text_at(task, "failure.detail");
-  std::cerr << "vcp: task " << text_at(task, "task_id") << ' ' << text_at(task, "status");
+  if (task.is_completed()) return Exit::success;
+  std::cerr << "vcp: task " << task.task_id << ' ' << task.status;
   if (!reason.empty()) std::cerr << ": " << reason;
   if (!detail.empty()) std::cerr << ": " << detail;
   if (const auto flag = flag_for(reason); !flag.empty())

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <iostream>
 #include <iterator>
-#include <string_view>
 
 #include "json/exact.hpp"
 #include "vcp/base/try.hpp"
@@ -17,19 +16,19 @@ namespace vcp::cli {
 
 namespace {
 
-constexpr std::string_view kNextSegmentExitCode = "75";
+constexpr int kNextSegmentExitCode = 75;
 
 /// The maximum number of tasks in a set.
 constexpr std::size_t kMaxRunSegments = 1'000'000;
 
 }  // namespace
 
-bool task_wants_next(const json::Value& task) {
-  return task.find("segments") && text_at(task, "result.exit_code") == kNextSegmentExitCode;
+bool task_wants_next(const TaskInfo& task) {
+  return task.segments && task.result && task.result->exit_code == kNextSegmentExitCode;
 }
 
 bool receipt_wants_next(const json::Value& receipt) {
-  return receipt.find("clock_ns") && text_at(receipt, "exit_code") == kNextSegmentExitCode;
+  return receipt.find("clock_ns") && integer_at(receipt, "exit_code") == kNextSegmentExitCode;
 }
 
 Result<std::vector<RunSegment>> list_segments(Session& session, const std::string& id) {
@@ -42,12 +41,10 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
     VCP_TRY(items);
     segments.clear();
     for (const std::string& item : *items) {
-      json::Document document;
-      VCP_TRY_ASSIGN(const auto task, read(document, item));
-      if (!task.find("segments")) break;
-      segments.push_back({.task_id = text_at(task, "task_id"),
-                          .status = text_at(task, "status"),
-                          .wants_next = task_wants_next(task)});
+      VCP_TRY_ASSIGN(const auto task, parse_response<TaskInfo>(item));
+      if (!task.segments) break;
+      segments.push_back(
+          {.task_id = task.task_id, .status = task.status, .wants_next = task_wants_next(task)});
     }
     if (segments.empty()) {
       return fail(Code::invalid, "set " + id + " is not a run of segments: name one of its tasks");
@@ -57,11 +54,10 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
 }
 
 Result<std::optional<RunSegment>> find_next_segment(Session& session, const std::string& task) {
-  VCP_TRY_ASSIGN(const auto response, session.get("/tasks/" + client::percent_encode(task)));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto object, read(document, response));
+  VCP_TRY_ASSIGN(const auto info,
+                 fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task)));
   // The task's `next_segment` may have failed and been retried under another id.
-  VCP_TRY_ASSIGN(const auto segments, list_segments(session, text_at(object, "set_id")));
+  VCP_TRY_ASSIGN(const auto segments, list_segments(session, info.set_id));
   const auto own = std::ranges::find(segments, task, &RunSegment::task_id);
   if (std::distance(own, segments.end()) < 2) return std::nullopt;
   return *std::next(own);
@@ -77,18 +73,15 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
 }
 
 void print_segment_note(Session& session, const std::string& task, bool or_last) {
-  const auto response = session.get("/tasks/" + client::percent_encode(task));
-  if (!response) return;
-  json::Document document;
-  const auto object = read(document, *response);
-  if (!object || !object->find("segments")) return;
-  const std::uint64_t index = integer_at(*object, "set_index");
-  const bool continues = task_wants_next(*object);
+  const auto info = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
+  if (!info || !info->segments) return;
+  const std::uint64_t index = info->set_index;
+  const bool continues = task_wants_next(*info);
   if (!continues && (!or_last || index == 0)) return;
-  std::string text = "vcp: this is only segment " + std::to_string(index + 1) + " of the run " +
-                     text_at(*object, "set_id");
+  std::string text =
+      "vcp: this is only segment " + std::to_string(index + 1) + " of the run " + info->set_id;
   if (continues) {
-    const std::string next = text_at(*object, "next_segment");
+    const std::string& next = info->next_segment;
     text += next.empty() ? ", which was not continued" : ", which continues in task " + next;
   }
   std::cerr << terminal::strip_controls(text)

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "json/responses.hpp"
 #include "session.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
@@ -21,7 +22,7 @@ struct RunSegment {
 };
 
 /// Returns whether a task is a segment whose program asked for another one.
-[[nodiscard]] bool task_wants_next(const json::Value& task);
+[[nodiscard]] bool task_wants_next(const TaskInfo& task);
 
 /// Returns whether a receipt is for a segment whose program asked for another one.
 [[nodiscard]] bool receipt_wants_next(const json::Value& receipt);

@@ -2,12 +2,15 @@
 #include "submission.hpp"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 
 #include "count_option.hpp"
+#include "json/text.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/encoding.hpp"
 
 namespace vcp::cli {
 
@@ -34,42 +37,34 @@ Result<> check_pairs(std::string_view flag, const std::vector<std::string>& pair
   return {};
 }
 
-void write_pairs(json::Writer& writer, std::string_view name,
-                 const std::vector<std::string>& pairs) {
-  if (pairs.empty()) return;
-  writer.key(name).begin_object();
+/// Converts K=V pairs to an object. Keeps a repeated name, so that the server reports it.
+Json::object_t to_object(const std::vector<std::string>& pairs) {
+  Json::object_t members;
   for (const std::string& pair : pairs) {
-    std::size_t equals = pair.find('=');
-    writer.member(pair.substr(0, equals), pair.substr(equals + 1));
+    const std::size_t equals = pair.find('=');
+    members.emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
   }
-  writer.end_object();
+  return members;
 }
 
-void write_strings(json::Writer& writer, std::string_view name,
-                   const std::vector<std::string>& strings) {
-  if (strings.empty()) return;
-  writer.key(name).begin_array();
-  for (const std::string& text : strings) writer.string(text);
-  writer.end_array();
-}
-
+/// Adds a member, unless the value is absent or empty.
 template <class T>
-void write_if(json::Writer& writer, std::string_view name, const std::optional<T>& value) {
-  if (value) writer.member(name, *value);
+void add_if_set(Json::object_t& object, const char* name, T&& value) {
+  if constexpr (requires { value.has_value(); }) {
+    if (value) object.emplace_back(name, *value);
+  } else if (!value.empty()) {
+    object.emplace_back(name, std::forward<T>(value));
+  }
 }
 
-void write_if(json::Writer& writer, std::string_view name, const std::string& text) {
-  if (!text.empty()) writer.member(name, text);
-}
-
-void write_call(json::Writer& writer, const Submission& submission, const Input& input) {
-  write_if(writer, "function", submission.function);
-  if (!submission.args.empty()) writer.key("args").raw(submission.args);
-  if (!submission.inputs.empty()) writer.key("inputs").raw(submission.inputs);
-  if (input.bytes) writer.key("input").base64(*input.bytes);
-  write_if(writer, "input_blob", input.blob_id);
-  write_strings(writer, "argv", submission.argv);
-  write_pairs(writer, "env", submission.env);
+void add_call(Json::object_t& body, const Submission& submission, const Input& input) {
+  add_if_set(body, "function", submission.function);
+  if (!submission.args.empty()) body["args"] = raw_json(submission.args);
+  if (!submission.inputs.empty()) body["inputs"] = raw_json(submission.inputs);
+  if (input.bytes) body["input"] = to_base64(*input.bytes);
+  add_if_set(body, "input_blob", input.blob_id);
+  add_if_set(body, "argv", submission.argv);
+  add_if_set(body, "env", to_object(submission.env));
 }
 
 /// Files that another task writes.
@@ -93,52 +88,55 @@ std::optional<FilesFrom> split_files_from(const std::string& text) {
   return files.path.empty() ? std::nullopt : std::optional(std::move(files));
 }
 
-void write_files(json::Writer& writer, std::span<const SentFile> files,
-                 const std::vector<std::string>& files_from) {
-  if (files.empty() && files_from.empty()) return;
-  writer.key("files").begin_array();
+Json::array_t files_of(std::span<const SentFile> files,
+                       const std::vector<std::string>& files_from) {
+  Json::array_t list;
   for (const SentFile& file : files) {
-    writer.begin_object().member("path", file.path);
-    if (file.blob_id.empty()) {
-      writer.key("base64").base64(file.bytes);
-    } else {
-      writer.member("blob_id", file.blob_id);
-    }
-    writer.end_object();
+    Json::object_t entry{{"path", file.path}};
+    if (file.blob_id.empty()) entry["base64"] = to_base64(file.bytes);
+    add_if_set(entry, "blob_id", file.blob_id);
+    list.emplace_back(std::move(entry));
   }
   for (const std::string& each : files_from) {
-    const FilesFrom files_there = split_files_from(each).value();
-    writer.begin_object().member("path", files_there.path).member("from", files_there.from);
-    write_if(writer, "from_path", files_there.from_path);
-    writer.end_object();
+    const FilesFrom source = split_files_from(each).value();
+    Json::object_t entry{{"path", source.path}, {"from", source.from}};
+    add_if_set(entry, "from_path", source.from_path);
+    list.emplace_back(std::move(entry));
   }
-  writer.end_array();
+  return list;
 }
 
-void write_requirements(json::Writer& writer, const Submission& submission) {
-  writer.key("requirements")
-      .begin_object()
-      .member("min_nodes", submission.nodes)
-      .member("max_execution_time_sec", submission.max_time_sec)
-      .member("require_gpu", submission.gpu)
-      .member("require_proof", false);
-  write_strings(writer, "regions", submission.regions);
-  write_if(writer, "node_type", submission.node_type);
-  write_pairs(writer, "labels", submission.labels);
-  write_if(writer, "min_health_score", submission.min_health);
-  write_if(writer, "min_bandwidth_mbps", submission.min_bandwidth_mbps);
-  write_if(writer, "max_latency_ms", submission.max_latency_ms);
-  write_if(writer, "min_memory_gb", submission.min_memory_gb);
-  writer.end_object();
+Json::object_t requirements_of(const Submission& submission) {
+  Json::object_t requirements{{"min_nodes", submission.nodes},
+                              {"max_execution_time_sec", submission.max_time_sec},
+                              {"require_gpu", submission.gpu},
+                              {"require_proof", false}};
+  add_if_set(requirements, "regions", submission.regions);
+  add_if_set(requirements, "node_type", submission.node_type);
+  add_if_set(requirements, "labels", to_object(submission.labels));
+  add_if_set(requirements, "min_health_score", submission.min_health);
+  add_if_set(requirements, "min_bandwidth_mbps", submission.min_bandwidth_mbps);
+  add_if_set(requirements, "max_latency_ms", submission.max_latency_ms);
+  add_if_set(requirements, "min_memory_gb", submission.min_memory_gb);
+  return requirements;
 }
 
-void write_limits(json::Writer& writer, const Submission& submission) {
-  writer.key("limits").begin_object();
-  write_if(writer, "gas", submission.gas);
-  write_if(writer, "memory_mb", submission.memory_mb);
-  write_if(writer, "output_bytes", submission.output_bytes);
-  if (submission.out_mb) writer.member("files_bytes", *submission.out_mb << 20);
-  writer.end_object();
+Json::object_t limits_of(const Submission& submission) {
+  Json::object_t limits;
+  add_if_set(limits, "gas", submission.gas);
+  add_if_set(limits, "memory_mb", submission.memory_mb);
+  add_if_set(limits, "output_bytes", submission.output_bytes);
+  if (submission.out_mb) limits["files_bytes"] = *submission.out_mb << 20;
+  return limits;
+}
+
+Json::object_t verification_of(const Submission& submission) {
+  if (!submission.proved_under.empty())
+    return {{"mode", "proof"}, {"circuit_id", submission.proved_under}};
+  if (submission.verify == "refereed") return {{"mode", "quorum"}, {"referee", true}};
+  Json::object_t verification;
+  add_if_set(verification, "mode", submission.verify);
+  return verification;
 }
 
 }  // namespace
@@ -238,48 +236,39 @@ Result<> check(const Submission& submission) {
 
 std::string submission_body(const Submission& submission, const std::string& module_id,
                             const Input& input, std::span<const SentFile> files) {
-  std::string body;
-  json::Writer writer(body);
-  writer.begin_object();
+  constexpr std::size_t kMaxMembers = 32;
+  Json::object_t body;
+  body.reserve(kMaxMembers);  // Growing an ordered object would copy the input and the files.
   if (submission.circuit.empty()) {
-    writer.member("task_type", "wasm_execution").member("module_id", module_id);
+    body["task_type"] = "wasm_execution";
+    body["module_id"] = module_id;
   } else {
-    writer.member("task_type", "zk_proof").member("circuit_id", submission.circuit);
+    body["task_type"] = "zk_proof";
+    body["circuit_id"] = submission.circuit;
   }
-  write_call(writer, submission, input);
-  write_files(writer, files, submission.files_from);
-  write_requirements(writer, submission);
-  write_limits(writer, submission);
-  if (!submission.proved_under.empty()) {
-    writer.key("verification").begin_object().member("mode", "proof");
-    writer.member("circuit_id", submission.proved_under).end_object();
-  } else if (submission.verify == "refereed") {
-    writer.key("verification").begin_object().member("mode", "quorum");
-    writer.member("referee", true).end_object();
-  } else if (!submission.verify.empty()) {
-    writer.key("verification").begin_object().member("mode", submission.verify).end_object();
-  }
-  if (submission.keeps_private) writer.member("private", true);
-  write_if(writer, "strategy", submission.strategy);
-  write_if(writer, "seed", submission.seed);
-  write_if(writer, "priority", submission.priority);
-  write_if(writer, "max_retries", submission.max_retries);
-  write_if(writer, "name", submission.name);
-  write_pairs(writer, "tags", submission.tags);
-  write_strings(writer, "after", submission.after);
-  write_if(writer, "after_failure", submission.after_failure);
-  if (submission.reuse) writer.member("reuse", true);
-  write_if(writer, "segments", submission.segments);
-  if (submission.keep_state) writer.member("keep_state", true);
-  write_if(writer, "set_id", submission.set_id);
-  write_if(writer, "set_index", submission.set_index);
-  if (!submission.parameters.empty()) {
-    writer.key("parameters").begin_object();
-    for (const auto& [name, value] : submission.parameters) writer.member(name, value);
-    writer.end_object();
-  }
-  writer.end_object();
-  return body;
+  add_call(body, submission, input);
+  add_if_set(body, "files", files_of(files, submission.files_from));
+  body["requirements"] = requirements_of(submission);
+  body["limits"] = limits_of(submission);
+  add_if_set(body, "verification", verification_of(submission));
+  if (submission.keeps_private) body["private"] = true;
+  add_if_set(body, "strategy", submission.strategy);
+  add_if_set(body, "seed", submission.seed);
+  add_if_set(body, "priority", submission.priority);
+  add_if_set(body, "max_retries", submission.max_retries);
+  add_if_set(body, "name", submission.name);
+  add_if_set(body, "tags", to_object(submission.tags));
+  add_if_set(body, "after", submission.after);
+  add_if_set(body, "after_failure", submission.after_failure);
+  if (submission.reuse) body["reuse"] = true;
+  add_if_set(body, "segments", submission.segments);
+  if (submission.keep_state) body["keep_state"] = true;
+  add_if_set(body, "set_id", submission.set_id);
+  add_if_set(body, "set_index", submission.set_index);
+  add_if_set(body, "parameters",
+             Json::object_t(submission.parameters.begin(), submission.parameters.end()));
+  add_if_set(body, "salt", submission.salt);
+  return to_text(std::move(body));
 }
 
 }  // namespace vcp::cli

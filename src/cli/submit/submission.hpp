@@ -27,6 +27,7 @@ struct Submission {
   std::string verify = {};
   std::string proved_under = {};  ///< a circuit id: prove the call with this circuit
   bool keeps_private = false;     ///< require that circuit to keep arguments private
+  std::string salt = {};          ///< in decimal; if empty, the server picks one
   std::optional<std::uint64_t> gas = {};
   std::optional<std::uint32_t> memory_mb = {};
   std::optional<std::uint64_t> output_bytes = {};

@@ -9,7 +9,6 @@
 #include "delivery.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
-#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "proofs/commitments.hpp"
 #include "proofs/proved_call.hpp"
@@ -51,13 +50,9 @@ bool takes_standard_input(const Submission& submission) {
 
 /// Returns whether a program can read its input, assuming so if the server does not say. If it
 /// cannot, vcp must not consume the input of an enclosing shell loop or wait for a pipe to close.
-bool can_read(const json::Value& module) {
-  const auto imports = module.find("imports");
-  if (!imports || text_at(module, "abi") != "wasi-command") return true;
-  return std::ranges::any_of(*imports, [](const auto& import) {
-    const std::string name = import.value.as_string().value_or("");
-    return name.ends_with(".fd_read") || name.ends_with(".fd_pread");
-  });
+bool can_read(const ModuleSummary& module) {
+  return module.abi != "wasi-command" || module.may_import("fd_read") ||
+         module.may_import("fd_pread");
 }
 
 struct Program {
@@ -71,10 +66,8 @@ Result<Program> find_program(Session& session, const Submission& submission) {
   if (Digest::parse(module) && !takes_standard_input(submission)) {
     return Program{.module_id = module};
   }
-  VCP_TRY_ASSIGN(const auto response, find_module(session, module));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto found, read(document, response));
-  return Program{.module_id = text_at(found, "module_id"), .can_read = can_read(found)};
+  VCP_TRY_ASSIGN(const auto found, find_module(session, module));
+  return Program{.module_id = found.module_id, .can_read = can_read(found)};
 }
 
 Result<Input> read_input(Session& session, const Submission& submission, const Program& program) {
@@ -83,10 +76,7 @@ Result<Input> read_input(Session& session, const Submission& submission, const P
   VCP_TRY_ASSIGN(auto bytes, implied ? read_standard_input(kMaxInputBytes)
                                      : read_file(submission.input, kMaxInputBytes));
   if (bytes.size() <= kMaxInlineInputBytes) return Input{.bytes = std::move(bytes)};
-  VCP_TRY_ASSIGN(auto response, session.post("/blobs", bytes, "application/octet-stream"));
-  json::Document document;
-  VCP_TRY_ASSIGN(auto blob, read(document, response));
-  return Input{.blob_id = text_at(blob, "blob_id")};
+  return upload_input(session, bytes);
 }
 
 /// Adds the first argument to `files` if it is a local file and the module was given by name. A

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "files/result_record.hpp"
+#include "json/responses.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
@@ -156,6 +157,12 @@ Result<std::vector<SentFile>> send_files(Session& session, std::span<const Local
     entry.blob_id = std::move(blob);
   }
   return sent;
+}
+
+Result<Input> upload_input(Session& session, std::string_view bytes) {
+  const auto response = session.post("/blobs", bytes, "application/octet-stream");
+  VCP_TRY_ASSIGN(std::string id, string_member(response, "blob_id"));
+  return Input{.blob_id = std::move(id)};
 }
 
 Result<> check_no_files_in_out(std::span<const LocalFile> files) {

@@ -54,6 +54,9 @@ inline constexpr std::size_t kMaxInlineFilesBytes = std::size_t{8} << 20;
                                                        std::span<const LocalFile> files,
                                                        std::size_t room = kMaxInlineFilesBytes);
 
+/// Uploads a task's input as a blob.
+[[nodiscard]] Result<Input> upload_input(Session& session, std::string_view bytes);
+
 /// Fails with `invalid` if a file's path conflicts with /out, where the program writes.
 [[nodiscard]] Result<> check_no_files_in_out(std::span<const LocalFile> files);
 

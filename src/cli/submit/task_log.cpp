@@ -8,10 +8,8 @@
 #include <iostream>
 #include <thread>
 
-#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/progress.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/text/utf8_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
@@ -35,19 +33,14 @@ constexpr std::string_view kEndIsMissing = "[... the rest of the log is missing 
 constexpr std::size_t kMaxLastLineBytes = 1'000;
 
 /// Reads the log from a task's result. Ignores a cut whose offset is outside the text.
-KeptLog kept_log_of(const json::Value& task) {
-  KeptLog log{.text = text_at(task, "result.log")};
-  const auto result = task.find("result");
-  const auto cut = result ? result->find("log_cut") : std::nullopt;
-  if (!cut || integer_at(*cut, "offset") > log.text.size()) return log;
-  log.omitted = integer_at(*cut, "omitted_bytes");
-  if (log.omitted > 0) log.cut_at = integer_at(*cut, "offset");
-  return log;
+KeptLog kept_log_of(const TaskInfo& task) {
+  if (!task.result) return {};
+  const auto [offset, omitted] = task.result->log_cut;
+  if (omitted == 0 || offset > task.result->log.size()) return {.text = task.result->log};
+  return {.text = task.result->log, .cut_at = offset, .omitted = omitted};
 }
 
-bool is_log_truncated(const json::Value& task) {
-  return text_at(task, "result.log_truncated") == "true";
-}
+bool is_log_truncated(const TaskInfo& task) { return task.result && task.result->log_truncated; }
 
 /// Older nodes keep only the start of a log. A gang has no log of its own, but is marked as
 /// truncated if one of its parts is.
@@ -64,11 +57,11 @@ std::string with_gaps_shown(const KeptLog& log, bool truncated) {
 
 }  // namespace
 
-std::string shown_log(const json::Value& task) {
+std::string shown_log(const TaskInfo& task) {
   return with_gaps_shown(kept_log_of(task), is_log_truncated(task));
 }
 
-std::string last_log_line(const json::Value& task) {
+std::string last_log_line(const TaskInfo& task) {
   const KeptLog log = kept_log_of(task);
   if (lacks_end(log, is_log_truncated(task))) return std::string(kEndIsMissing);
   std::string_view end = std::string_view(log.text).substr(log.cut_at);
@@ -109,19 +102,18 @@ Result<bool> TaskLog::follow(seconds at_most, const Show& show) {
 }
 
 Result<> TaskLog::read_event(std::string_view data) {
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto event, read(document, data));
-  if (event.find("text")) {
-    if (text_at(event, "from") == "0") log_ = {};
-    if (const std::uint64_t omitted = integer_at(event, "omitted_bytes"); omitted > 0) {
+  VCP_TRY_ASSIGN(const auto event, parse_response<TaskEvent>(data));
+  if (event.text) {
+    if (event.from == 0U) log_ = {};
+    if (event.omitted_bytes > 0) {
       log_.cut_at = log_.text.size();
-      log_.omitted = omitted;
+      log_.omitted = event.omitted_bytes;
     }
-    log_.text += text_at(event, "text");
+    log_.text += *event.text;
   }
-  if (event.find("status")) {
+  if (event.status) {
     ended_ = true;
-    truncated_ = text_at(event, "log_truncated") == "true";
+    truncated_ = event.log_truncated;
   }
   return {};
 }

@@ -7,19 +7,19 @@
 #include <string_view>
 
 #include "command.hpp"
+#include "json/responses.hpp"
 #include "session.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {
 
 /// Returns the log from a task's result, with a marker line wherever a part is missing.
-[[nodiscard]] std::string shown_log(const json::Value& task);
+[[nodiscard]] std::string shown_log(const TaskInfo& task);
 
 /// Returns the last line of a task's log, which usually says why it failed. If the end of the log
 /// is missing, returns a notice instead, since the last line is then not the program's last.
-[[nodiscard]] std::string last_log_line(const json::Value& task);
+[[nodiscard]] std::string last_log_line(const TaskInfo& task);
 
 /// Reads a task's log while the program writes it.
 class TaskLog {

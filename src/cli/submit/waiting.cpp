@@ -5,9 +5,10 @@
 
 #include <chrono>
 #include <iostream>
+#include <optional>
 #include <set>
+#include <utility>
 
-#include "json/exact.hpp"
 #include "output/progress.hpp"
 #include "signal_callback.hpp"
 #include "vcp/base/try.hpp"
@@ -24,37 +25,29 @@ using std::chrono::seconds;
 constexpr seconds kTaskWait{10};
 
 /// Returns the fraction of a task's nodes that have finished, or nullopt unless it has several.
-std::optional<double> share_done(const json::Value& task) {
-  const auto answers = task.find("answers");
-  const auto nodes = task.find("assigned_nodes");
-  if (!answers || !nodes || nodes->size() < 2) return std::nullopt;
-  std::set<std::string> ranks;
-  for (const auto& [name, answer] : *answers) {
-    if (text_at(answer, "judgement") != "disputed") ranks.insert(text_at(answer, "rank"));
+std::optional<double> share_done(const TaskInfo& task) {
+  if (task.assigned_nodes.size() < 2) return std::nullopt;
+  std::set<std::uint64_t> ranks;
+  for (const TaskInfo::Answer& answer : task.answers) {
+    if (answer.judgement != "disputed") ranks.insert(answer.rank);
   }
-  return static_cast<double>(ranks.size()) / static_cast<double>(nodes->size());
+  return static_cast<double>(ranks.size()) / static_cast<double>(task.assigned_nodes.size());
 }
 
 /// Describes a task's stage, such as "running segment 3 of 40, epoch 12".
-std::string stage_of(const json::Value& task) {
-  std::string stage = text_at(task, "status");
-  const auto index = task.find("set_index");
-  if (!index || !task.find("segments")) return stage;
-  stage += " segment " + std::to_string(index->as_uint64().value_or(0) + 1);
-  stage += " of " + text_at(task, "segments");
-  const std::string progress = text_at(task, "run_progress");
-  return progress.empty() ? stage : stage + ", " + terminal::strip_controls(progress);
+std::string stage_of(const TaskInfo& task) {
+  if (!task.segments) return task.status;
+  const std::string stage = task.status + " segment " + std::to_string(task.set_index + 1) +
+                            " of " + std::to_string(*task.segments);
+  return task.run_progress.empty() ? stage
+                                   : stage + ", " + terminal::strip_controls(task.run_progress);
 }
 
 /// Asks what a task is waiting for. Without a terminal, returns "" for a task that is just running.
 std::string ask_for_reason(Session& session, const std::string& id, bool interactive) {
-  const auto answer = session.get("/tasks/" + id + "/explain");
-  if (!answer) return {};
-  json::Document document;
-  const auto explanation = read(document, *answer);
+  const auto explanation = fetch<TaskExplanation>(session, "/tasks/" + id + "/explain");
   if (!explanation) return {};
-  const bool runs =
-      text_at(*explanation, "waiting_for") == "result" && !explanation->find("preparing");
+  const bool runs = explanation->waiting_for == "result" && !explanation->is_preparing;
   return interactive || !runs ? reason_of(*explanation) : std::string();
 }
 
@@ -67,58 +60,31 @@ void show_lines(PrintedLog& printed, std::string_view log) {
 }
 
 /// Returns the hint for a task that continues after vcp stops waiting. For a run, it names the set.
-std::string detach_hint_for(const TaskState& task) {
-  const std::string kind = task.run.empty() ? "task" : "set";
-  const std::string& id = task.run.empty() ? task.id : task.run;
+std::string detach_hint_for(const TaskInfo& task) {
+  const std::string kind = task.segments ? "set" : "task";
+  const std::string& id = task.segments ? task.set_id : task.task_id;
   return "vcp: " + kind + " " + id + " continues; see `vcp " + kind + "s show " + id +
          "`, or cancel it with `vcp " + kind + "s cancel " + id + "`";
 }
 
-}  // namespace
-
-Result<TaskState> state_of(const std::string& task) {
-  json::Document document;
-  VCP_TRY_ASSIGN(auto object, read(document, task));
-  return TaskState{.id = text_at(object, "task_id"),
-                   .status = text_at(object, "status"),
-                   .stage = stage_of(object),
-                   .run = object.find("segments") ? text_at(object, "set_id") : std::string(),
-                   .done = share_done(object)};
+Result<ReceivedTask> receive(std::string text) {
+  VCP_TRY_ASSIGN(auto info, parse_response<TaskInfo>(text));
+  return ReceivedTask{.info = std::move(info), .text = std::move(text)};
 }
-
-std::string reason_of(const json::Value& explanation) {
-  std::string reason = text_at(explanation, "explanation");
-  if (!reason.empty()) return reason;
-  // If the server sends no explanation, build one from `waiting_for`.
-  const std::string waits_for = text_at(explanation, "waiting_for");
-  if (waits_for.empty() || waits_for == "nothing") return {};
-  reason = "waiting for " + waits_for;
-  const auto constraints = explanation.find("constraints");
-  const std::string nodes = text_at(explanation, "nodes_total");
-  if (waits_for != "eligible_nodes" || !constraints) return reason;
-  for (const auto& [name, constraint] : *constraints) {
-    if (text_at(constraint, "nodes_removed") != nodes) continue;
-    return "no node meets " + text_at(constraint, "constraint");
-  }
-  return reason;
-}
-
-namespace {
 
 /// Waits for one task, or one segment of a run.
-Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog* printed) {
-  auto state = state_of(task);
-  VCP_TRY(state);
-  if (state->ended()) return task;
-  const std::string detach_hint = detach_hint_for(*state);
+Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLog* printed) {
+  VCP_TRY_ASSIGN(ReceivedTask task, receive(std::move(known)));
+  if (task.info.has_ended()) return task;
+  const std::string id = task.info.task_id;
+  const std::string detach_hint = detach_hint_for(task.info);
   const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
     (void)!::write(STDERR_FILENO, text.data(), text.size());
   });
   Progress progress;
-  progress.show(state->stage, state->done, {});
-  wait_when_unreachable(session,
-                        "task " + state->id + " continues, and vcp keeps waiting for its result");
-  TaskLog log(session, state->id);
+  progress.show(stage_of(task.info), share_done(task.info), {});
+  wait_when_unreachable(session, "task " + id + " continues, and vcp keeps waiting for its result");
+  TaskLog log(session, id);
   bool follows = printed != nullptr && progress.visible();
   while (true) {
     seconds wait = progress.visible() ? kInteractiveWait : kTaskWait;
@@ -132,35 +98,41 @@ Result<std::string> wait_for_one(Session& session, std::string task, PrintedLog*
       // Older servers cannot stream a log before the task has ended.
       if (!followed) follows = client::is_transient(followed.error().code);
     }
-    auto answer = session.get("/tasks/" + state->id + "?wait=" + std::to_string(wait.count()),
-                              wait + kWaitMargin);
+    auto answer =
+        session.get("/tasks/" + id + "?wait=" + std::to_string(wait.count()), wait + kWaitMargin);
     if (!answer) return fail(answer.error().code, answer.error().message + "\n" + detach_hint);
-    task = *std::move(answer);
-    state = state_of(task);
-    VCP_TRY(state);
-    if (state->ended()) return task;
-    progress.show(state->stage, state->done,
-                  ask_for_reason(session, state->id, progress.visible()));
+    VCP_TRY_ASSIGN(task, receive(*std::move(answer)));
+    if (task.info.has_ended()) return task;
+    progress.show(stage_of(task.info), share_done(task.info),
+                  ask_for_reason(session, id, progress.visible()));
   }
 }
 
 }  // namespace
 
-Result<std::string> wait_for_end(Session& session, std::string task, PrintedLog* printed) {
+Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog* printed) {
   while (true) {
-    auto ended = wait_for_one(session, std::move(task), printed);
-    VCP_TRY(ended);
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto object, read(document, *ended));
-    const std::string next = text_at(object, "next_segment");
-    if (next.empty()) return ended;
+    VCP_TRY_ASSIGN(ReceivedTask ended, wait_for_one(session, std::move(task), printed));
+    if (ended.info.next_segment.empty()) return ended;
     if (printed != nullptr) {
-      std::cerr << printed->next(shown_log(object)) << std::flush;
+      std::cerr << printed->next(shown_log(ended.info)) << std::flush;
       *printed = PrintedLog(STDERR_FILENO);
     }
-    VCP_TRY_ASSIGN(auto begun, session.get("/tasks/" + next));
-    task = std::move(begun);
+    VCP_TRY_ASSIGN(task, session.get("/tasks/" + ended.info.next_segment));
   }
+}
+
+std::string reason_of(const TaskExplanation& explanation) {
+  if (!explanation.explanation.empty()) return explanation.explanation;
+  // If the server sends no explanation, build one from `waiting_for`.
+  const std::string& waits_for = explanation.waiting_for;
+  if (waits_for.empty() || waits_for == "nothing") return {};
+  if (waits_for == "eligible_nodes" && explanation.constraints) {
+    for (const auto& [constraint, nodes_removed] : *explanation.constraints) {
+      if (nodes_removed == explanation.nodes_total) return "no node meets " + constraint;
+    }
+  }
+  return "waiting for " + waits_for;
 }
 
 }  // namespace vcp::cli

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <iterator>
-#include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -14,7 +13,6 @@
 #include "csv.hpp"
 #include "files/output_file.hpp"
 #include "files/result_files.hpp"
-#include "json/exact.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -32,14 +30,6 @@ constexpr mode_t kFileMode = 0666;
 /// The extension for a task's standard output if the task also has a folder of output files.
 constexpr std::string_view kOutputExtension = ".stdout";
 
-/// Returns a task's output, or nullopt if the task did not complete.
-Result<std::optional<std::string>> output_of(const json::Value& task) {
-  if (text_at(task, "status") != "completed") return std::nullopt;
-  auto bytes = from_base64(text_at(task, "result.output"));
-  if (!bytes) return fail(Code::malformed, "the server's response has no valid output");
-  return bytes;
-}
-
 /// Ends text with a newline, so that the next task's output starts on a new line. Returns binary
 /// output unchanged.
 std::string with_final_newline(std::string output) {
@@ -53,14 +43,10 @@ class TaskTable {
  public:
   TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
 
-  void add(const json::Value& task, std::string value) {
-    Row row{.head = {{0, text_at(task, "set_index")}},
-            .tail = {text_at(task, "status"), text_at(task, "failure.reason"), std::move(value)}};
-    if (const auto parameters = task.find("parameters")) {
-      for (const json::Item& item : *parameters) {
-        row.head.emplace_back(column_of(item.name), item.value.as_string().value_or(""));
-      }
-    }
+  void add(const TaskInfo& task, std::string value) {
+    Row row{.head = {{0, std::to_string(task.set_index)}},
+            .tail = {task.status, task.failure.reason, std::move(value)}};
+    for (const auto& [name, text] : task.parameters) row.head.emplace_back(column_of(name), text);
     std::ranges::sort(row.head);
     filled_cells_ += row.head.size();
     rows_.push_back(std::move(row));
@@ -129,13 +115,13 @@ class TaskTable {
 };
 
 /// Names a task's output after its padded index and its input file: "007" or "007-north.csv".
-std::string file_name(const json::Value& task, std::size_t digits) {
-  std::string name = text_at(task, "set_index");
+std::string file_name(const TaskInfo& task, std::size_t digits) {
+  std::string name = std::to_string(task.set_index);
   name.insert(0, digits - std::min(digits, name.size()), '0');
-  const auto parameters = task.find("parameters");
-  const auto file = parameters ? parameters->find("file") : std::nullopt;
-  if (!file) return name;
-  std::string read = std::filesystem::path(file->as_string().value_or("")).filename().string();
+  const auto file =
+      std::ranges::find_if(task.parameters, [](const auto& each) { return each.first == "file"; });
+  if (file == task.parameters.end()) return name;
+  std::string read = std::filesystem::path(file->second).filename().string();
   std::ranges::replace_if(read, [](unsigned char c) { return std::iscntrl(c) != 0; }, '_');
   if (read.size() > kMaxFileName) read.erase(0, read.size() - kMaxFileName);
   while (!is_utf8(read)) read.erase(0, 1);  // the cut may have split a character
@@ -144,25 +130,23 @@ std::string file_name(const json::Value& task, std::size_t digits) {
 
 /// Returns how many digits the last index of a set has.
 Result<std::size_t> index_digits(Session& session, const std::string& set) {
-  VCP_TRY_ASSIGN(const auto response, session.get("/sets/" + client::percent_encode(set)));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto object, read(document, response));
-  return std::to_string(std::max<std::uint64_t>(integer_at(object, "tasks"), 1) - 1).size();
+  VCP_TRY_ASSIGN(const auto info, fetch<SetInfo>(session, "/sets/" + client::percent_encode(set)));
+  return std::to_string(std::max<std::uint64_t>(info.tasks, 1) - 1).size();
 }
 
 Result<> write_folder(Session& session, const std::string& set, const SetTarget& target) {
   VCP_TRY_ASSIGN(const auto digits, index_digits(session, set));
   ResultFolder folder(target.folder, target.inputs);
   TaskTable table("file", target.raw);
-  const auto write = [&](const json::Value& task) -> Result<> {
-    VCP_TRY_ASSIGN(const auto output, output_of(task));
-    std::string name = output ? file_name(task, digits) : "";
+  const auto write = [&](const TaskInfo& task) -> Result<> {
+    std::string name = task.is_completed() ? file_name(task, digits) : "";
     table.add(task, name);
-    if (!output) return {};
-    if (!keeps_files(task)) return folder.write_file(name, *output);
+    if (!task.is_completed()) return {};
+    VCP_TRY_ASSIGN(const std::string output, task.output());
+    if (!task.keeps_files()) return folder.write_file(name, output);
     const Result<> fetched = fetch_files(session, task, folder, name + "/");
-    if (!fetched || output->empty()) return fetched;
-    return folder.write_file(name.append(kOutputExtension), *output);
+    if (!fetched || output.empty()) return fetched;
+    return folder.write_file(name.append(kOutputExtension), output);
   };
   Result<> written = for_each_task(session, set, "", write);
   VCP_TRY(written);
@@ -173,11 +157,10 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
 
 Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
   TaskTable table("output", target.raw);
-  const auto add = [&table](const json::Value& task) -> Result<> {
-    VCP_TRY_ASSIGN(auto output, output_of(task));
-    std::string text = std::move(output).value_or("");
+  const auto add = [&table](const TaskInfo& task) -> Result<> {
+    VCP_TRY_ASSIGN(std::string text, task.is_completed() ? task.output() : std::string());
     if (!is_utf8(text)) {
-      return fail(Code::invalid, "the output of task " + text_at(task, "set_index") +
+      return fail(Code::invalid, "the output of task " + std::to_string(task.set_index) +
                                      " is not text; write the outputs into a folder with --out");
     }
     while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
@@ -204,43 +187,24 @@ void declare(CLI::App& app, SetTarget& target) {
 }
 
 Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
-                       const std::function<Result<>(const json::Value&)>& visit) {
+                       const std::function<Result<>(const TaskInfo&)>& visit) {
   std::string target =
       "/sets/" + client::percent_encode(set) + "/tasks?limit=" + std::to_string(kPage);
   if (!status.empty()) target += "&status=" + client::percent_encode(status);
   for (std::string cursor;;) {
-    VCP_TRY_ASSIGN(
-        const auto response,
-        session.get(cursor.empty() ? target
-                                   : target + "&cursor=" + client::percent_encode(cursor)));
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto page, read(document, response));
-    const auto items = page.find("items");
-    if (!items) return fail(Code::malformed, "the server's response is not a list");
-    for (const json::Item& item : *items) {
-      VCP_TRY(visit(item.value));
-    }
-    cursor = text_at(page, "next_cursor");
-    if (cursor.empty()) return {};
+    VCP_TRY_ASSIGN(const auto page, fetch<TaskPage>(session, target + cursor));
+    if (!page.items) return fail(Code::malformed, "the server's response is not a list");
+    for (const TaskInfo& task : *page.items) VCP_TRY(visit(task));
+    if (page.next_cursor.empty()) return {};
+    cursor = "&cursor=" + client::percent_encode(page.next_cursor);
   }
-}
-
-std::string parameters_of(const json::Value& task) {
-  std::string text;
-  const auto parameters = task.find("parameters");
-  if (!parameters) return text;
-  for (const json::Item& item : *parameters) {
-    text += (text.empty() ? "" : ", ") + std::string(item.name) + "=" +
-            item.value.as_string().value_or("");
-  }
-  return text;
 }
 
 Result<> collect(Session& session, const std::string& set, const SetTarget& target) {
   if (target.folder.empty() && target.csv.empty()) {
-    return for_each_task(session, set, "completed", [](const json::Value& task) -> Result<> {
-      VCP_TRY_ASSIGN(auto output, output_of(task));
-      const auto printed = print(with_final_newline(std::move(output).value_or("")));
+    return for_each_task(session, set, "completed", [](const TaskInfo& task) -> Result<> {
+      VCP_TRY_ASSIGN(auto output, task.output());
+      const auto printed = print(with_final_newline(std::move(output)));
       return printed ? Result<>() : std::unexpected(printed.error());
     });
   }

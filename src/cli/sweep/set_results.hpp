@@ -6,8 +6,8 @@
 #include <string>
 
 #include "command.hpp"
+#include "json/responses.hpp"
 #include "session.hpp"
-#include "vcp/base/json.hpp"
 
 namespace vcp::cli {
 
@@ -28,10 +28,7 @@ void declare(CLI::App& app, SetTarget& target);
 /// Calls `visit` for each task of a set, in order. A non-empty `status` filters the tasks.
 [[nodiscard]] Result<> for_each_task(Session& session, const std::string& set,
                                      const std::string& status,
-                                     const std::function<Result<>(const json::Value&)>& visit);
-
-/// Formats a task's parameters as "alpha=0.1, file=north.csv".
-[[nodiscard]] std::string parameters_of(const json::Value& task);
+                                     const std::function<Result<>(const TaskInfo&)>& visit);
 
 /// Writes the outputs of a set's completed tasks to `target`.
 [[nodiscard]] Result<> collect(Session& session, const std::string& set, const SetTarget& target);

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <thread>
 #include <utility>
@@ -18,7 +19,7 @@
 #include "csv_values.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
-#include "json/exact.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
 #include "output/progress.hpp"
 #include "output/warning.hpp"
@@ -155,12 +156,9 @@ class InputCache {
 
  private:
   Result<Input> upload(const std::string& path, const std::string& bytes) {
-    VCP_TRY_ASSIGN(const auto response, session_.post("/blobs", bytes, "application/octet-stream"));
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto blob, cli::read(document, response));
-    std::string id = text_at(blob, "blob_id");
-    blobs_.emplace(path, id);
-    return Input{.blob_id = std::move(id)};
+    VCP_TRY_ASSIGN(Input input, upload_input(session_, bytes));
+    blobs_.emplace(path, input.blob_id);
+    return input;
   }
 
   Session& session_;
@@ -181,13 +179,11 @@ Result<BatchResult> submit_batch(Session& session, const std::string& lines) {
   BatchResult taken;
   for (std::string_view rest = response; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size() - 1);
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto outcome, read(document, rest.substr(0, end)));
+    VCP_TRY_ASSIGN(const auto line, parse_response<BatchLine>(rest.substr(0, end)));
     rest.remove_prefix(end + 1);
-    if (const auto problem = outcome.find("problem")) {
-      const std::string status = text_at(*problem, "status");
-      taken.refusal = text_at(*problem, "detail");
-      taken.is_temporary = status == "429" || status == "503";
+    if (line.problem) {
+      taken.refusal = line.problem->detail;
+      taken.is_temporary = line.problem->status == 429 || line.problem->status == 503;
       return taken;
     }
     ++taken.tasks;
@@ -243,10 +239,8 @@ class SweepSubmitter {
   /// Creates the set, submits its tasks, and returns its id.
   Result<std::string> submit() {
     VCP_TRY_ASSIGN(const auto module, find_module(session_, arguments_.pattern.module));
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto found, read(document, module));
-    module_id_ = text_at(found, "module_id");
-    if (!has_twins_) warn_about_shared_seed(arguments_.pattern, found, count_, arguments_.count);
+    module_id_ = module.module_id;
+    if (!has_twins_) warn_about_shared_seed(arguments_.pattern, module, count_, arguments_.count);
     VCP_TRY_ASSIGN(const auto files,
                    map_files(arguments_.pattern.files, [this](const std::string& path) {
                      return paths_.find("file", path);
@@ -311,15 +305,10 @@ class SweepSubmitter {
   }
 
   Result<> create() {
-    std::string body;
-    json::Writer writer(body);
-    writer.begin_object().member("name", arguments_.pattern.name).member("tasks", count_);
-    if (!arguments_.on_failure.empty()) writer.member("on_failure", arguments_.on_failure);
-    writer.end_object();
-    VCP_TRY_ASSIGN(const auto response, session_.post("/sets", body, "application/json"));
-    json::Document document;
-    VCP_TRY_ASSIGN(const auto set, read(document, response));
-    set_ = text_at(set, "set_id");
+    Json body{{"name", arguments_.pattern.name}, {"tasks", count_}};
+    if (!arguments_.on_failure.empty()) body["on_failure"] = arguments_.on_failure;
+    const auto response = session_.post("/sets", to_text(body), "application/json");
+    VCP_TRY_ASSIGN(set_, string_member(response, "set_id"));
     return {};
   }
 

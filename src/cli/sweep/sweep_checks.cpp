@@ -193,14 +193,10 @@ bool ReplicateCheck::warn(const Combinations& all) const {
   return true;
 }
 
-void warn_about_shared_seed(const Submission& pattern, const json::Value& module,
+void warn_about_shared_seed(const Submission& pattern, const ModuleSummary& module,
                             std::uint32_t tasks, std::uint64_t runs) {
   if (!pattern.reuse || pattern.seed || tasks == 1 || runs > 1) return;
-  const auto imports = module.find("imports");
-  const bool draws = !imports || std::ranges::any_of(*imports, [](const json::Item& import) {
-    return import.value.as_string().value_or("").ends_with(".random_get");
-  });
-  if (!draws) return;
+  if (!module.may_import("random_get")) return;
   print_warning("with reuse, all tasks draw the same random numbers, those of seed 0; " +
                 std::string(kReplicateAdvice) + ", or set seed if this is intended");
 }

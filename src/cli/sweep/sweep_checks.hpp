@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "json/responses.hpp"
 #include "submit/submission.hpp"
 #include "sweep.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 
 /// Detects sweep settings that are valid but probably unintended.
@@ -69,7 +69,7 @@ class ReplicateCheck {
 
 /// Warns if `reuse` gives all tasks the same seed, and the module can draw random numbers. `runs`
 /// is the number of tasks for each combination.
-void warn_about_shared_seed(const Submission& pattern, const json::Value& module,
+void warn_about_shared_seed(const Submission& pattern, const ModuleSummary& module,
                             std::uint32_t tasks, std::uint64_t runs);
 
 }  // namespace vcp::cli
