@@ -6,6 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -14,8 +15,11 @@
 #include <vector>
 
 #include "engine/coordinator.hpp"
+#include "engine/transaction.hpp"
 #include "held_backend.hpp"
 #include "lib/store/directory.hpp"
+#include "nodes/commands.hpp"
+#include "tasks/commands.hpp"
 
 namespace vcp::server {
 
@@ -37,11 +41,16 @@ class ManualClock final : public Clock {
 template <class T>
 using Pending = std::shared_ptr<std::optional<T>>;
 
+/// A command that runs a test's own code, to reach states that no real command leads to.
+template <class T = void>
+struct Custom {
+  std::function<Result<T>(Transaction&)> run;
+};
+
 /// A coordinator over a store that can be held up and that outlives it. The test's thread runs the
 /// io_context, and only where it says so.
 class CoordinatorTest : public testing::Test {
  protected:
-  using Transaction = Coordinator::Transaction;
   using Offers = std::vector<scheduler::Offer>;
 
   CoordinatorTest() { open(); }
@@ -117,19 +126,46 @@ class CoordinatorTest : public testing::Test {
 
   // --- Commands
 
+  /// Runs `change` as a command.
+  Async<Result<>> run(std::function<void(Transaction&)> change) {
+    return coordinator_->send(Custom<>{[change = std::move(change)](Transaction& transaction) {
+      change(transaction);
+      return Result<>();
+    }});
+  }
+
   /// A command that changes nothing.
-  Async<Result<int>> look() {
-    return coordinator_->apply<int>([](Transaction&) { return 0; });
+  Async<Result<>> look() {
+    return run([](Transaction&) {});
   }
 
+  /// Returns a command that submits a task without checking its module, so that none is needed.
+  static Custom<model::TaskPtr> submission(model::TaskSpec wanted) {
+    return {[wanted = std::move(wanted)](Transaction& transaction) mutable {
+      return transaction.submit(std::move(wanted));
+    }};
+  }
+
+  Async<Result<model::TaskPtr>> submit(model::TaskSpec wanted) {
+    return coordinator_->send(submission(std::move(wanted)));
+  }
   Async<Result<model::TaskPtr>> submit(const std::string& owner = "ann") {
-    return coordinator_->apply<model::TaskPtr>(
-        [spec = spec(owner)](Transaction& transaction) mutable {
-          return transaction.submit(std::move(spec));
-        });
+    return submit(spec(owner));
   }
 
-  Async<Result<model::NodePtr>> add_node(const std::string& id, std::uint32_t slots = 4) {
+  /// Sends a command that yields a task as a creation. The response's body is the task's status.
+  Async<Result<Created>> create(Result<Custom<model::TaskPtr>> command,
+                                std::optional<IdempotencyKey> idempotency_key = std::nullopt) {
+    co_return co_await coordinator_->create(command, render_status, std::nullopt, idempotency_key);
+  }
+
+  static StoredResponse render_status(const model::TaskPtr& task) {
+    return {.status = 201,
+            .body = std::string(to_string(task->status)),
+            .subject = task->id.to_string()};
+  }
+
+  static model::Registration registration(const std::string& id, std::uint32_t slots = 4) {
     model::Registration node;
     node.id.value = id;
     node.owner = "ann";
@@ -137,10 +173,13 @@ class CoordinatorTest : public testing::Test {
     node.type = model::NodeType::compute;
     node.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 4, .memory_gb = 16};
     node.slots = slots;
-    return coordinator_->apply<model::NodePtr>(
-        [node = std::move(node)](Transaction& transaction) mutable {
-          return transaction.scheduler.register_node(transaction.now, std::move(node), false);
-        });
+    return node;
+  }
+
+  /// Registers a new node that has no token.
+  Async<Result<model::NodePtr>> add_node(const std::string& id, std::uint32_t slots = 4) {
+    return coordinator_->send(
+        RegisterNode{.node = registration(id, slots), .kind = RegisterNode::Kind::local});
   }
 
   Async<Result<Offers>> lease(const std::string& node, Duration wait = Duration::zero()) {
@@ -154,15 +193,11 @@ class CoordinatorTest : public testing::Test {
     report.node = offer.lease.node;
     report.epoch = offer.lease.epoch;
     report.outcome = outcome;
-    return coordinator_->apply<model::TaskPtr>(
-        [report = std::move(report)](Transaction& transaction) {
-          return transaction.report(report);
-        });
+    return coordinator_->send(ReportResult{.report = std::move(report)});
   }
 
   Async<Result<model::TaskPtr>> cancel(const TaskId& id) {
-    return coordinator_->apply<model::TaskPtr>(
-        [id](Transaction& transaction) { return transaction.cancel(id); });
+    return coordinator_->send(CancelTask{id});
   }
 
   /// A task that was submitted and ran to its end.

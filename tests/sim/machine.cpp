@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "nodes/commands.hpp"
 #include "program.hpp"
 
 namespace vcp::sim {
@@ -13,7 +14,7 @@ using model::TaskPtr;
 using scheduler::LeaseRef;
 using scheduler::Offer;
 using server::Coordinator;
-using Transaction = Coordinator::Transaction;
+using server::RegisterNode;
 
 namespace {
 
@@ -61,11 +62,10 @@ void Machine::freeze(Duration time) { frozen_until_ = stage_.schedule.steady() +
 
 void Machine::sign_up() {
   signed_up_ = false;
-  const auto command = [registration = registration_, again = known_](Coordinator& server) {
-    return server.apply<NodePtr>([=](Transaction& transaction) mutable {
-      return transaction.scheduler.register_node(transaction.now, std::move(registration), again);
-    });
-  };
+  const RegisterNode command{
+      .node = registration_,
+      .kind = known_ ? RegisterNode::Kind::returning : RegisterNode::Kind::joining,
+      .secret = sha256(id().value)};
   const std::function<void(Result<NodePtr>)> then = [this](const Result<NodePtr>& answer) {
     if (answer) {
       known_ = signed_up_ = true;
@@ -77,7 +77,7 @@ void Machine::sign_up() {
     if (answer.error().code == Code::not_found) known_ = false;
     later(stage_.up_to(1'000), [this] { sign_up(); });
   };
-  stage_.network.call<NodePtr>({.operation = command}, kPatience, mine(then));
+  stage_.network.call<NodePtr>({.operation = sending(command)}, kPatience, mine(then));
 }
 
 void Machine::beat() {
@@ -86,11 +86,7 @@ void Machine::beat() {
   for (const auto& [epoch, run] : runs_) {
     if (run.told) leases.push_back({run.offer.task->id, epoch, stage_.random.uniform()});
   }
-  const auto command = [id = id(), telemetry = measure(), leases](Coordinator& server) {
-    return server.apply<scheduler::HeartbeatReply>([=](Transaction& transaction) {
-      return transaction.scheduler.heartbeat(transaction.now, id, telemetry, leases);
-    });
-  };
+  const server::Heartbeat command{.node = id(), .telemetry = measure(), .leases = leases};
   using Reply = Result<scheduler::HeartbeatReply>;
   const std::function<void(Reply)> then = [this](const Reply& reply) {
     if (!reply) {
@@ -101,7 +97,8 @@ void Machine::beat() {
       if (!stage_.chance(character_.silent)) runs_.erase(cancelled.epoch);
     }
   };
-  stage_.network.call<scheduler::HeartbeatReply>({.operation = command}, kPatience, mine(then));
+  stage_.network.call<scheduler::HeartbeatReply>({.operation = sending(command)}, kPatience,
+                                                 mine(then));
   later(kBeat, [this] { beat(); });
 }
 
@@ -218,8 +215,7 @@ void Machine::tell(const scheduler::Report& report, int tries) {
   const Network::Request<TaskPtr> request{
       .operation =
           [report](Coordinator& server) {
-            return server.apply<TaskPtr>(
-                [report](Transaction& transaction) { return transaction.report(report); });
+            return server.send(server::ReportResult{.report = report});
           },
       .answered =
           [this, report](const Result<TaskPtr>& taken) {

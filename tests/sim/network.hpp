@@ -17,6 +17,12 @@ struct Weather {
   double slow = 0;     ///< takes seconds, and so is overtaken by later ones
 };
 
+/// Returns an operation that sends a copy of the command each time that the request arrives.
+template <server::Command C>
+auto sending(C command) {
+  return [command](server::Coordinator& server) { return server.send(command); };
+}
+
 /// Carries requests to the server and answers back, late, twice, in another order or not at all.
 class Network {
  public:

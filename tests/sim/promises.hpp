@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "engine/coordinator.hpp"
+#include "engine/transaction.hpp"
 #include "schedule.hpp"
 #include "vcp/log/merkle.hpp"
 #include "vcp/store/backend.hpp"

@@ -3,6 +3,10 @@
 
 #include <array>
 
+#include "modules/commands.hpp"
+#include "sets/commands.hpp"
+#include "tasks/commands.hpp"
+
 namespace vcp::sim {
 
 using model::Strategy;
@@ -11,7 +15,6 @@ using model::TaskSpec;
 using model::VerificationMode;
 using server::Coordinator;
 using server::Created;
-using Transaction = Coordinator::Transaction;
 
 namespace {
 
@@ -20,20 +23,33 @@ constexpr int kMaxSubmissions = 20;
 constexpr std::uint64_t kSubmissionsPerSet = 8;
 constexpr std::uint32_t kTasksPerSet = 4;
 constexpr std::size_t kRemembered = 6;
+constexpr std::uint64_t kSubmissionsPerDeletion = 5;
 
-Async<Result<Created>> create(Coordinator& server, const TaskSpec& spec, Promises& promises) {
-  const server::IdempotencyKey idempotency_key{
+/// Submits a task, and checks a reused result against what the scheduler knows at that moment.
+struct CheckedSubmission {
+  server::SubmitTask submit;
+  Promises& promises;
+
+  Result<TaskPtr> run(server::Transaction& transaction) {
+    auto task = submit.run(transaction);
+    if (task && (*task)->reused) promises.reused(**task, transaction);
+    return task;
+  }
+};
+
+server::StoredResponse render_id(const TaskPtr& task) {
+  return {.status = 201, .body = "", .subject = task->id.to_string()};
+}
+
+/// Submits a task together with its module, as a request with `wasm_module` does.
+Async<Result<Created>> create(Coordinator& server, TaskSpec spec, Promises& promises) {
+  const std::optional<server::IdempotencyKey> idempotency_key = server::IdempotencyKey{
       .owner = spec.owner, .scope = {}, .key = *spec.name, .request = sha256(*spec.name)};
-  Coordinator::Creation creation{
-      .idempotency_key = idempotency_key,
-      .command = [spec, &promises](Transaction& transaction) -> Result<Coordinator::Render> {
-        const auto task = transaction.submit(TaskSpec(spec));
-        if (!task) return std::unexpected(task.error());
-        if ((*task)->reused) promises.reused(**task, transaction);
-        const std::string id = (*task)->id.to_string();
-        return [id] { return server::StoredResponse{.status = 201, .body = "", .subject = id}; };
-      }};
-  return server.create(std::move(creation));
+  const server::Module module{
+      .digest = spec.module, .owner = spec.owner, .description = "{}", .created_at = {}};
+  Result<CheckedSubmission> command =
+      CheckedSubmission{{.spec = std::move(spec), .module = module}, promises};
+  co_return co_await server.create(command, render_id, std::nullopt, idempotency_key);
 }
 
 }  // namespace
@@ -44,6 +60,7 @@ Submitter::Submitter(const Stage& stage, std::string owner, const Tastes& tastes
 void Submitter::go_on() {
   if (stopped_) return;
   if (tastes_.sets > 0 && made_ % kSubmissionsPerSet == 0) begin_set();
+  if (made_ % kSubmissionsPerDeletion == 0) delete_module();
   submit(make_spec(owner_ + "/" + std::to_string(++made_)), kMaxSubmissions);
   stage_.schedule.after(stage_.up_to(static_cast<std::uint64_t>(tastes_.pause.count())),
                         [this] { go_on(); });
@@ -58,6 +75,7 @@ TaskSpec Submitter::make_spec(std::string key) const {
   Random& random = stage_.random;
   TaskSpec spec;
   spec.owner = owner_;
+  spec.module = sha256(owner_);
   spec.name = key;
   spec.reuse = stage_.chance(tastes_.repeats);
   spec.input.bytes = spec.reuse ? "common " + std::to_string(random.below(3)) : std::move(key);
@@ -154,17 +172,16 @@ void Submitter::wait_for(const TaskId& id) {
 }
 
 void Submitter::cancel(const TaskId& id) {
-  const Network::Request<TaskPtr> request{
-      .operation =
-          [id](Coordinator& server) {
-            return server.apply<TaskPtr>(
-                [id](Transaction& transaction) { return transaction.cancel(id); });
-          },
-      .answered =
-          [this](const Result<TaskPtr>& task) {
-            if (task) stage_.promises.showed(**task);
-          }};
+  const Network::Request<TaskPtr> request{.operation = sending(server::CancelTask{id}),
+                                          .answered = [this](const Result<TaskPtr>& task) {
+                                            if (task) stage_.promises.showed(**task);
+                                          }};
   stage_.network.call<TaskPtr>(request, kMaxSilence, [](const Result<TaskPtr>&) {});
+}
+
+void Submitter::delete_module() {
+  const server::DeleteModule command{.owner = owner_, .digest = sha256(owner_)};
+  stage_.network.call<void>({.operation = sending(command)}, kMaxSilence, [](const Result<>&) {});
 }
 
 void Submitter::begin_set() {
@@ -172,11 +189,7 @@ void Submitter::begin_set() {
   set_.reset();
   model::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet};
   if (stage_.random.below(2) == 0) spec.on_failure = model::OnFailure::cancel;
-  const Network::Request<model::SetPtr> request{.operation = [spec](Coordinator& server) {
-    return server.apply<model::SetPtr>([spec](Transaction& transaction) -> Result<model::SetPtr> {
-      return transaction.scheduler.create_set(transaction.now, spec);
-    });
-  }};
+  const Network::Request<model::SetPtr> request{.operation = sending(server::CreateSet{spec})};
   stage_.network.call<model::SetPtr>(request, kMaxSilence,
                                      [this](const Result<model::SetPtr>& set) {
                                        if (!set) return;
@@ -188,11 +201,7 @@ void Submitter::begin_set() {
 
 /// Until there is an answer.
 void Submitter::cancel_set(const model::SetId& id) {
-  const Network::Request<model::SetPtr> request{.operation = [id](Coordinator& server) {
-    return server.apply<model::SetPtr>([id](Transaction& transaction) {
-      return transaction.scheduler.cancel_set(transaction.now, id);
-    });
-  }};
+  const Network::Request<model::SetPtr> request{.operation = sending(server::CancelSet{id})};
   stage_.network.call<model::SetPtr>(
       request, kMaxSilence, [this, id](const Result<model::SetPtr>& cancelled) {
         if (cancelled || cancelled.error().code == Code::conflict) return;

@@ -28,7 +28,7 @@ struct Tastes {
 
 /// An owner's program: submits tasks, each under a key of its own, again if there is no answer;
 /// waits for some, and cancels some. Now and then it begins a new set, and cancels the one before,
-/// which may have ended.
+/// which may have ended. It also keeps trying to delete the module that its tasks run.
 class Submitter {
  public:
   Submitter(const Stage& stage, std::string owner, const Tastes& tastes);
@@ -42,6 +42,7 @@ class Submitter {
   void submit(const model::TaskSpec& spec, int tries);
   void wait_for(const TaskId& id);
   void cancel(const TaskId& id);
+  void delete_module();
   void begin_set();
   void cancel_set(const model::SetId& id);
   void remember(const model::WorkId& id);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "world.hpp"
 
+#include "nodes/commands.hpp"
 #include "program.hpp"
 #include "vcp/model/protocol/node.hpp"
 
@@ -221,27 +222,16 @@ class World {
       case 1:
         return machine.freeze(stage_.up_to(20'000));
       case 2:
-        return administer([id = machine.id()](server::Coordinator::Transaction& transaction) {
-          return transaction.scheduler.remove_node(transaction.now, id);
-        });
+        return administer<void>(server::RemoveNode{machine.id()});
       default:
-        return administer([id = machine.id(), draining = random_.below(3) == 0](
-                              server::Coordinator::Transaction& transaction) -> Result<> {
-          const auto done = transaction.scheduler.set_draining(transaction.now, id, draining);
-          return done ? Result<>{} : std::unexpected(done.error());
-        });
+        return administer<model::NodePtr>(
+            server::DrainNode{.node = machine.id(), .draining = random_.below(3) == 0});
     }
   }
 
-  void administer(std::function<Result<>(server::Coordinator::Transaction&)> command) {
-    const auto operation = [command](server::Coordinator& server) {
-      return server.apply<int>(
-          [command](server::Coordinator::Transaction& transaction) -> Result<int> {
-            const Result<> done = command(transaction);
-            return done ? Result<int>(0) : std::unexpected(done.error());
-          });
-    };
-    network_.call<int>({.operation = operation}, Duration(5'000), [](const Result<int>&) {});
+  template <class T>
+  void administer(server::Command auto command) {
+    network_.call<T>({.operation = sending(command)}, Duration(5'000), [](const Result<T>&) {});
   }
 
   // --- The end

@@ -52,21 +52,10 @@ class FilesOfReport final : public server::IncomingBytes {
 // --- The link
 
 Async<Result<std::string>> LocalLink::register_node(const node::Registration& registration) {
-  Coordinator::Command<bool> command =
-      [node = server::to_registration(registration, "default"), leaving = registration.leaving](
-          Coordinator::Transaction& transaction) mutable -> Result<bool> {
-    const bool again = transaction.scheduler.find_node(node.id) != nullptr;
-    auto registered = transaction.scheduler.register_node(transaction.now, std::move(node), again);
-    if (registered && leaving) {
-      registered = transaction.scheduler.set_offline(transaction.now, (*registered)->id());
-    }
-    VCP_TRY(registered);
-    // Only this process may act as this node, so revoke any token that was issued for its name.
-    const auto token = transaction.views.tokens.find_for_node((*registered)->id());
-    if (token) transaction.erase_token(token->id);
-    return true;
-  };
-  VCP_CO_TRY(co_await coordinator_.apply(std::move(command)));
+  server::RegisterNode command{.node = server::to_registration(registration, "default"),
+                               .kind = server::RegisterNode::Kind::local,
+                               .leaving = registration.leaving};
+  VCP_CO_TRY(co_await coordinator_.send(std::move(command)));
   co_return node_.value;
 }
 
@@ -90,27 +79,13 @@ Async<Result<std::vector<node::Lease>>> LocalLink::lease(std::uint32_t max,
 
 Async<Result<std::vector<node::Settlement>>> LocalLink::report(
     std::span<const node::Report> reports) {
-  using Prepared = std::vector<Result<server::PreparedReport>>;
-  using Settled = std::vector<Result<TaskPtr>>;
-  Prepared prepared;
+  std::vector<Result<server::ReportResult>> prepared;
   for (const node::Report& each : reports) {
     auto ready = co_await prepare(each);
     prepared.push_back(std::move(ready));
   }
-
-  const Prepared* const all = &prepared;
-  Coordinator::Command<Settled> command = [all](Coordinator::Transaction& transaction) {
-    Settled settled;
-    for (const auto& each : *all) {
-      if (each) {
-        settled.push_back(transaction.report(each->report));
-      } else {
-        settled.emplace_back(std::unexpected(each.error()));
-      }
-    }
-    return Result<Settled>(std::move(settled));
-  };
-  VCP_CO_TRY_ASSIGN(const auto settled, co_await coordinator_.apply(std::move(command)));
+  const server::ReportResults command{prepared};
+  VCP_CO_TRY_ASSIGN(const auto settled, co_await coordinator_.send(command));
   std::vector<node::Settlement> settlements;
   std::ranges::transform(settled, std::back_inserter(settlements), to_settlement);
   co_return settlements;
@@ -121,7 +96,7 @@ Async<Result<std::vector<node::FollowedLog>>> LocalLink::share_logs(
   co_return co_await coordinator_.live_logs().exchange(node_, std::move(parts), wait);
 }
 
-Async<Result<server::PreparedReport>> LocalLink::prepare(const node::Report& report) {
+Async<Result<server::ReportResult>> LocalLink::prepare(const node::Report& report) {
   if (report.files.empty()) {
     co_return co_await server::prepare_report(coordinator_, node_, report);
   }

@@ -39,7 +39,7 @@ class LocalLink final : public node::Link {
   void interrupt() override;
 
  private:
-  [[nodiscard]] Async<Result<server::PreparedReport>> prepare(const node::Report& report);
+  [[nodiscard]] Async<Result<server::ReportResult>> prepare(const node::Report& report);
 
   server::Coordinator& coordinator_;
   NodeId node_;

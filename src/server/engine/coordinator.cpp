@@ -3,6 +3,7 @@
 
 #include "backup/restored.hpp"
 #include "loop.hpp"
+#include "training/jobs.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -75,7 +76,29 @@ void Coordinator::close() {
 
 // --- Writing
 
-void Coordinator::enqueue(Step step) { loop_->enqueue(std::move(step)); }
+void Coordinator::enqueue(std::unique_ptr<Envelope> envelope) {
+  loop_->enqueue([envelope = std::move(envelope)](Result<CommitCycle*> cycle) mutable {
+    if (!cycle) {
+      envelope->refuse(cycle.error());
+      return envelope->resume();
+    }
+    Transaction& transaction = (*cycle)->transaction;
+    if (const Result<> valid = transaction.check_token(envelope->token); valid) {
+      envelope->run(transaction);
+    } else {
+      envelope->refuse(valid.error());
+    }
+    (*cycle)->when_durable.emplace_back([envelope = std::move(envelope)](const Result<>& durable) {
+      if (!durable) envelope->refuse(durable.error());
+      envelope->resume();
+    });
+  });
+}
+
+struct Coordinator::Creations {
+  std::vector<Creation> all;
+  std::function<void()> started;
+};
 
 template <class T, class Outcome, class Asked>
 Async<T> Coordinator::decided(Asked&& asked) {
@@ -88,7 +111,7 @@ Async<T> Coordinator::decided(Asked&& asked) {
   auto job = std::make_unique<Job>(*this, std::forward<Asked>(asked));
   return suspend<T>([job = std::move(job)](auto resume) mutable {
     Coordinator& self = job->coordinator;
-    self.enqueue(
+    self.loop_->enqueue(
         [job = std::move(job), resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
           if (!cycle) return resume(std::unexpected(cycle.error()));
           job->coordinator.decide(**cycle, job->asked, job->outcome);
@@ -105,46 +128,44 @@ Async<Result<Created>> Coordinator::create(Creation&& creation) {
   return decided<Result<Created>, Result<Created>>(std::move(creation));
 }
 
-Async<Result<std::vector<Result<Created>>>> Coordinator::create_all(
-    std::vector<Creation> creations) {
+Async<Result<std::vector<Result<Created>>>> Coordinator::create_all(std::vector<Creation> creations,
+                                                                    std::function<void()> started) {
   using Outcomes = std::vector<Result<Created>>;
-  return decided<Result<Outcomes>, Outcomes>(std::move(creations));
+  return decided<Result<Outcomes>, Outcomes>(Creations{std::move(creations), std::move(started)});
 }
 
-void Coordinator::decide(CommitCycle& cycle, std::vector<Creation>& creations,
+void Coordinator::decide(CommitCycle& cycle, Creations& creations,
                          std::vector<Result<Created>>& outcomes) {
-  outcomes.resize(creations.size());
-  for (std::size_t i = 0; i < creations.size(); ++i) decide(cycle, creations[i], outcomes[i]);
+  creations.started();
+  outcomes.resize(creations.all.size());
+  for (std::size_t i = 0; i < outcomes.size(); ++i) decide(cycle, creations.all[i], outcomes[i]);
 }
 
 void Coordinator::decide(CommitCycle& cycle, Creation& creation, Result<Created>& outcome) {
-  Command<Render> command = std::move(creation.command);  // frees its captures on return
-  if (creation.token) {
-    if (const Result<> valid = cycle.transaction.check_token(*creation.token); !valid) {
-      outcome = std::unexpected(valid.error());
-      return;
-    }
+  Transaction& transaction = cycle.transaction;
+  const std::optional<IdempotencyKey>& key = creation.idempotency_key_;
+  if (const Result<> valid = transaction.check_token(creation.token_); !valid) {
+    outcome = std::unexpected(valid.error());
+    return;
   }
-  if (creation.idempotency_key) {
-    auto known = loop_->idempotency_store().find(*creation.idempotency_key, cycle.transaction.now);
+  if (key) {
+    auto known = loop_->idempotency_store().find(*key, transaction.now);
     if (!known) {
       outcome = std::unexpected(known.error());
       return;
     }
-    if (*known && (!creation.still_exists || creation.still_exists(cycle.transaction, **known))) {
+    if (*known && (!creation.replay_ || creation.replay_(transaction, key->owner, **known))) {
       outcome = Created{.response = std::move((*known)->response), .replayed = true};
       return;
     }
   }
-  auto render = command(cycle.transaction);
+  auto render = creation.run_(transaction);
   if (!render) {
     outcome = std::unexpected(render.error());
     return;
   }
-  if (creation.idempotency_key)
-    loop_->idempotency_store().claim(*creation.idempotency_key, cycle.transaction.commit);
-  cycle.after_placement.push_back(
-      {std::move(*render), creation.idempotency_key, outcome->response});
+  if (key) loop_->idempotency_store().claim(*key, transaction.commit);
+  cycle.after_placement.push_back({std::move(*render), key, outcome->response});
 }
 
 // --- Waiting
@@ -153,8 +174,8 @@ Async<Result<std::vector<scheduler::Offer>>> Coordinator::lease(NodeId node, std
                                                                 Duration wait) {
   using Offers = Result<std::vector<scheduler::Offer>>;
   return suspend<Offers>([this, node = std::move(node), max, wait](auto resume) mutable {
-    enqueue([this, node = std::move(node), max, wait,
-             resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+    loop_->enqueue([this, node = std::move(node), max, wait,
+                    resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
       if (!cycle) return resume(std::unexpected(cycle.error()));
       loop_->poll(**cycle, node, max, wait, std::move(resume));
     });
@@ -162,26 +183,28 @@ Async<Result<std::vector<scheduler::Offer>>> Coordinator::lease(NodeId node, std
 }
 
 void Coordinator::end_polls_of(NodeId node) {
-  enqueue([node = std::move(node)](Result<CommitCycle*> cycle) {
+  loop_->enqueue([node = std::move(node)](Result<CommitCycle*> cycle) {
     if (cycle) (*cycle)->transaction.scheduler.end_polls(node);
   });
 }
 
 Async<Result<TaskPtr>> Coordinator::ended(TaskId id, Duration wait) {
   return suspend<Result<TaskPtr>>([this, id, wait](auto resume) mutable {
-    enqueue([this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
-      if (!cycle) return resume(std::unexpected(cycle.error()));
-      loop_->watch(**cycle, id, wait, std::move(resume));
-    });
+    loop_->enqueue(
+        [this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+          if (!cycle) return resume(std::unexpected(cycle.error()));
+          loop_->watch(**cycle, id, wait, std::move(resume));
+        });
   });
 }
 
 Async<Result<model::SetPtr>> Coordinator::ended(model::SetId id, Duration wait) {
   return suspend<Result<model::SetPtr>>([this, id, wait](auto resume) mutable {
-    enqueue([this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
-      if (!cycle) return resume(std::unexpected(cycle.error()));
-      loop_->watch(**cycle, id, wait, std::move(resume));
-    });
+    loop_->enqueue(
+        [this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+          if (!cycle) return resume(std::unexpected(cycle.error()));
+          loop_->watch(**cycle, id, wait, std::move(resume));
+        });
   });
 }
 
@@ -210,8 +233,10 @@ bool Coordinator::Steps::work() { return coordinator_.services_.pools.step(); }
 std::optional<Time> Coordinator::Steps::wakes_at() const { return coordinator_.loop_->wakes_at(); }
 void Coordinator::Steps::wake() { coordinator_.loop_->wake(); }
 
-void Coordinator::on_clock_set(std::function<void(Transaction&, Duration)> follow) {
-  loop_->on_clock_set(std::move(follow));
+void Coordinator::attach(FlJobs& jobs) {
+  services_.fl_jobs = &jobs;
+  loop_->on_clock_set(
+      [&jobs](Transaction& transaction, Duration by) { jobs.follow_clock(transaction, by); });
 }
 
 // --- Reading

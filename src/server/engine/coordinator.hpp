@@ -10,11 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "idempotency_key.hpp"
+#include "command.hpp"
 #include "options.hpp"
 #include "records/records.hpp"
 #include "services.hpp"
-#include "transaction.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
@@ -23,25 +22,13 @@
 
 namespace vcp::server {
 
-/// The response to a creation request, and whether it is a replay of an earlier response.
-struct Created {
-  StoredResponse response;
-  bool replayed = false;
-};
-
 class Loop;
+struct CommitCycle;
 
 /// Runs the core. Owns the command queue, the single writer and the views that readers copy from,
 /// and ensures that no response is sent before the state it shows is on disk.
 class Coordinator {
  public:
-  using Transaction = server::Transaction;
-
-  template <class T>
-  using Command = std::move_only_function<Result<T>(Transaction&)>;
-
-  using Render = server::Render;
-
   /// Creates a coordinator and loads its state from the store. `clock`, `random`, `backend` and
   /// `files` must outlive the coordinator.
   [[nodiscard]] static Result<std::unique_ptr<Coordinator>> open(
@@ -53,28 +40,24 @@ class Coordinator {
   // --- Writing. Commands run sequentially. The caller resumes once everything the command wrote
   // or read is durable. Calls fail with `unavailable` if the queue is full or the store has failed.
 
-  template <class T>
-  [[nodiscard]] Async<Result<T>> apply(Command<T> command);
+  /// Runs a command and returns its outcome. If `token` is given and is no longer valid when the
+  /// command's turn comes, fails with `unauthenticated` instead.
+  template <Command C>
+  [[nodiscard]] Async<OutcomeOf<C>> send(C command, std::optional<TokenId> token = std::nullopt);
 
-  /// Returns whether the object that an earlier request created still exists. If it does not, the
-  /// stored response is ignored and the request is treated as new.
-  using StillExists = std::move_only_function<bool(Transaction&, const OriginalResponse&)>;
+  /// Like `send`, but returns the rendered response, or the one stored for `idempotency_key`. See
+  /// Creation for the arguments.
+  template <Command C, class Renderer>
+  [[nodiscard]] Async<Result<Created>> create(
+      Result<C>& command, Renderer render, std::optional<TokenId> token,
+      const std::optional<IdempotencyKey>& idempotency_key) {
+    return create(Creation(command, render, token, idempotency_key));
+  }
 
-  /// A command that creates something. If it has an idempotency key, repeating it returns the
-  /// original response.
-  struct Creation {
-    /// The caller's token. If it is no longer valid when the command runs, the creation fails with
-    /// `unauthenticated`.
-    std::optional<TokenId> token = {};
-    std::optional<IdempotencyKey> idempotency_key = {};
-    Command<Render> command;
-    StillExists still_exists = {};  ///< if empty, the response is always replayed
-  };
-  [[nodiscard]] Async<Result<Created>> create(Creation&& creation);
-
-  /// Runs several creations in order, in one commit cycle, and returns an outcome for each.
+  /// Runs several creations in order, in one commit cycle, and returns an outcome for each. Calls
+  /// `started` just before, from when on nothing that is sent can overtake them.
   [[nodiscard]] Async<Result<std::vector<Result<Created>>>> create_all(
-      std::vector<Creation> creations);
+      std::vector<Creation> creations, std::function<void()> started);
 
   // --- Waiting.
 
@@ -140,9 +123,9 @@ class Coordinator {
   /// Fails, with a message suitable for clients, if writes cannot currently succeed.
   [[nodiscard]] Result<> can_write() const;
 
-  /// Registers a callback that the writer calls with the size of each wall clock adjustment, for
-  /// components that store deadlines in their records. Must be called before any command runs.
-  void on_clock_set(std::function<void(Transaction&, Duration)> follow);
+  /// Makes the jobs available to commands, and has their deadlines follow adjustments of the wall
+  /// clock. Must be called before any command runs.
+  void attach(FlJobs& jobs);
 
   [[nodiscard]] Statistics statistics() const;
 
@@ -156,13 +139,28 @@ class Coordinator {
   Coordinator(asio::io_context& io, store::Backend& backend, store::ContentStore& files,
               const Clock& clock, Random& random, Options options, Observer observer);
 
-  void enqueue(Step step);
+  /// A command of any type on its way through the queue, with the caller that waits for it.
+  struct Envelope {
+    virtual ~Envelope() = default;
+    virtual void run(Transaction& transaction) = 0;
+    virtual void refuse(const Error& error) = 0;  ///< replaces the outcome
+    virtual void resume() = 0;
+
+    std::optional<TokenId> token;
+  };
+  template <Command C>
+  struct EnvelopeOf;
+
+  void enqueue(std::unique_ptr<Envelope> envelope);
+
+  [[nodiscard]] Async<Result<Created>> create(Creation&& creation);
+
+  struct Creations;
 
   /// Runs one creation. `creation` and `outcome` must stay alive until the cycle has placed its
   /// tasks; `outcome` is complete only then.
   void decide(CommitCycle& cycle, Creation& creation, Result<Created>& outcome);
-  void decide(CommitCycle& cycle, std::vector<Creation>& creations,
-              std::vector<Result<Created>>& outcomes);
+  void decide(CommitCycle& cycle, Creations& creations, std::vector<Result<Created>>& outcomes);
 
   /// Queues a call to `decide` for `asked`, and returns the outcome once it is durable.
   template <class T, class Outcome, class Asked>
@@ -191,19 +189,26 @@ Async<T> Coordinator::suspend(Start start) {
       use_async, std::move(start));
 }
 
-template <class T>
-Async<Result<T>> Coordinator::apply(Command<T> command) {
-  return suspend<Result<T>>([this, command = std::move(command)](auto resume) mutable {
-    enqueue([command = std::move(command),
-             resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
-      if (!cycle) return resume(std::unexpected(cycle.error()));
-      (*cycle)->when_durable.push_back(
-          [result = command((*cycle)->transaction),
-           resume = std::move(resume)](const Result<>& durable) mutable {
-            if (durable) return resume(std::move(result));
-            resume(std::unexpected(durable.error()));
-          });
-    });
+template <Command C>
+struct Coordinator::EnvelopeOf final : Envelope {
+  explicit EnvelopeOf(C&& sent) : command(std::move(sent)) {}
+
+  void run(Transaction& transaction) override { outcome.emplace(command.run(transaction)); }
+  void refuse(const Error& error) override { outcome.emplace(std::unexpect, error); }
+  void resume() override { caller(std::move(*outcome)); }
+
+  C command;
+  std::optional<OutcomeOf<C>> outcome;
+  std::move_only_function<void(OutcomeOf<C>)> caller;
+};
+
+template <Command C>
+Async<OutcomeOf<C>> Coordinator::send(C command, std::optional<TokenId> token) {
+  auto envelope = std::make_unique<EnvelopeOf<C>>(std::move(command));
+  envelope->token = token;
+  return suspend<OutcomeOf<C>>([this, envelope = std::move(envelope)](auto resume) mutable {
+    envelope->caller = std::move(resume);
+    enqueue(std::move(envelope));
   });
 }
 

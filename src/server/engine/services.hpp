@@ -27,6 +27,8 @@
 /// The components shared by the writer and the readers. They depend on neither.
 namespace vcp::server {
 
+class FlJobs;
+
 struct Statistics {
   scheduler::Counts active;
   EndedCounts ended;
@@ -95,6 +97,7 @@ struct Services {
   LiveLogs live_logs;
   ReceiptLog receipts;
   ProofVerifier proofs;
+  FlJobs* fl_jobs = nullptr;
 
   /// Queues a pool job that removes the content if it is unused.
   void remove_later(const Digest& digest) {

@@ -13,9 +13,9 @@ namespace vcp::server {
 using model::TaskPtr;
 using store::Table;
 
-Result<> Transaction::check_token(const TokenId& id) {
-  if (id == last_token_) return {};
-  Result<> valid = views.tokens.check(id, now);
+Result<> Transaction::check_token(const std::optional<TokenId>& id) {
+  if (!id || id == last_token_) return {};
+  Result<> valid = views.tokens.check(*id, now);
   if (valid) last_token_ = id;
   return valid;
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "command.hpp"
 #include "events/event_log.hpp"
 #include "idempotency_key.hpp"
 #include "records/records.hpp"
@@ -33,6 +34,7 @@ class Transaction {
         batch(changes),
         views(services.views),
         random(services.random),
+        fl_jobs(services.fl_jobs),
         ids_(source),
         services_(services) {}
 
@@ -42,10 +44,11 @@ class Transaction {
   store::Batch& batch;
   const Views& views;
   Random& random;
+  FlJobs* const fl_jobs;  ///< null unless jobs are attached to the coordinator
 
   /// These look up a token or a module in the views. The last hit is cached to avoid locking, since
   /// a cycle often handles many similar submissions.
-  [[nodiscard]] Result<> check_token(const TokenId& id);
+  [[nodiscard]] Result<> check_token(const std::optional<TokenId>& id);  ///< passes if unset
   [[nodiscard]] bool has_module(const std::string& owner, const Digest& digest);
 
   void put_token(Token token);
@@ -106,9 +109,6 @@ class Transaction {
   std::optional<TokenId> last_token_;
   Catalog<Module>::Ptr last_module_;
 };
-
-/// Renders the response to a creation. Called after placement and before the commit.
-using Render = std::move_only_function<StoredResponse()>;
 
 /// The state of one iteration of the loop, which runs the queued steps, places tasks and commits.
 struct CommitCycle {

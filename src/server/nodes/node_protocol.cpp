@@ -192,19 +192,15 @@ model::Node without_track_record(model::Node node) {
 Async<Result<protocol::HeartbeatReply>> handle_heartbeat(Coordinator& coordinator, NodeId node,
                                                          const protocol::Heartbeat& beat) {
   protocol::HeartbeatReply answer;
-  std::vector<scheduler::LeaseRef> leases;
+  Heartbeat command{.node = std::move(node), .telemetry = beat.telemetry, .leases = {}};
   for (const protocol::Renewal& lease : beat.leases) {
     if (const auto task = TaskId::parse(lease.task_id)) {
-      leases.push_back({*task, lease.epoch, lease.progress, lease.preparing});
+      command.leases.push_back({*task, lease.epoch, lease.progress, lease.preparing});
     } else {
       answer.cancelled.push_back({lease.task_id, lease.epoch});
     }
   }
-  Coordinator::Command<scheduler::HeartbeatReply> command =
-      [&node, &beat, &leases](Coordinator::Transaction& transaction) {
-        return transaction.scheduler.heartbeat(transaction.now, node, beat.telemetry, leases);
-      };
-  VCP_CO_TRY_ASSIGN(const auto reply, co_await coordinator.apply(std::move(command)));
+  VCP_CO_TRY_ASSIGN(const auto reply, co_await coordinator.send(std::move(command)));
   answer.health_score = without_track_record(*reply.node).health_score();
   answer.node_status = to_string(reply.node->status());
   answer.safe_mode = reply.node->safe_mode;
@@ -219,9 +215,9 @@ bool holds(const model::Task& task, const NodeId& node, Epoch epoch) {
   return lease != task.leases.end() && lease->node == node;
 }
 
-Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId node,
-                                             protocol::Report sent,
-                                             std::optional<ReceivedFiles> files) {
+Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node,
+                                           protocol::Report sent,
+                                           std::optional<ReceivedFiles> files) {
   const auto id = TaskId::parse(sent.task_id);
   if (!id) co_return fail_field("/task_id", "is not a task id");
   if (!sent.files.empty() && !files) {
@@ -242,7 +238,7 @@ Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId no
   const model::TaskSpec& spec = *task->spec;
   const RunStatus outcome = outcome_of(spec, sent);
 
-  PreparedReport prepared;
+  ReportResult prepared;
   prepared.report = {.task = *id,
                      .node = std::move(node),
                      .epoch = sent.epoch,

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "commands.hpp"
 #include "engine/coordinator.hpp"
 #include "lease.hpp"
 #include "tasks/written_files.hpp"
@@ -39,17 +40,11 @@ inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 /// Returns whether `node` holds a live lease on the task with this epoch.
 [[nodiscard]] bool holds(const model::Task& task, const NodeId& node, Epoch epoch);
 
-/// A report that is ready for the core, with pins that keep its content until it is recorded.
-struct PreparedReport {
-  scheduler::Report report;
-  std::vector<Contents::Pin> pins;
-};
-
 /// Validates a report against its task, and moves large payloads to the content store. `files` are
 /// the files sent with the report. Fails with `invalid`, naming the offending member.
-[[nodiscard]] Async<Result<PreparedReport>> prepare_report(Coordinator& coordinator, NodeId node,
-                                                           protocol::Report sent,
-                                                           std::optional<ReceivedFiles> files = {});
+[[nodiscard]] Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node,
+                                                         protocol::Report sent,
+                                                         std::optional<ReceivedFiles> files = {});
 
 /// Combines a proof and its public signals into one document. Both must be canonical JSON
 /// (RFC 8785); `public_signals` is empty if there are none.

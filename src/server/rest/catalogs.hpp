@@ -41,18 +41,6 @@ template <class T>
   return entry;
 }
 
-/// Returns a check that invalidates a stored response once `owner` has deleted the catalog entry
-/// that the request created.
-template <class T>
-[[nodiscard]] server::Coordinator::StillExists exists_in_catalog(
-    server::Catalog<T> server::Views::* catalog, std::string owner) {
-  return [catalog, owner = std::move(owner)](server::Coordinator::Transaction& transaction,
-                                             const server::OriginalResponse& kept) {
-    const auto digest = Digest::parse(kept.response.subject);
-    return digest && (transaction.views.*catalog).find(owner, *digest);
-  };
-}
-
 /// Decodes a cursor into the owner and digest of the last entry on the previous page.
 [[nodiscard]] Result<std::optional<std::pair<std::string, Digest>>> parse_catalog_cursor(
     const std::optional<std::string>& cursor);

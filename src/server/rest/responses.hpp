@@ -44,19 +44,6 @@ namespace vcp::rest {
 /// handlers must call this again whenever they send or receive data.
 [[nodiscard]] Result<> check_token(State& api, const http::Principal& who);
 
-/// Wraps `command` so that it fails if the token is no longer valid by the time it runs.
-template <class T>
-[[nodiscard]] server::Coordinator::Command<T> with_token_check(
-    const http::Principal& who, server::Coordinator::Command<T> command) {
-  return [token = token_of(who), command = std::move(command)](
-             server::Coordinator::Transaction& transaction) mutable -> Result<T> {
-    if (token) {
-      VCP_TRY(transaction.check_token(*token));
-    }
-    return command(transaction);
-  };
-}
-
 /// Returns the request's Idempotency-Key, if any. Fails with `invalid` if it is malformed. `body`
 /// is a digest that identifies the request body. `subject` is the client or node that the request
 /// acts for, in case its token does not name one.

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "engine/transaction.hpp"
 #include "receipts/receipt_log.hpp"
 #include "records/records.hpp"
 #include "tasks/reuse.hpp"

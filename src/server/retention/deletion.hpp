@@ -12,11 +12,12 @@
 #include <vector>
 
 #include "content/usage.hpp"
-#include "engine/transaction.hpp"
+#include "engine/command.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/model/set.hpp"
 #include "vcp/model/task.hpp"
+#include "vcp/store/backend.hpp"
 
 /// Deletion of ended tasks, sets and unused blobs, at the owner's request or by retention.
 namespace vcp::server {

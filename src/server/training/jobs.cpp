@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "closing.hpp"
+#include "engine/transaction.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -39,9 +40,7 @@ Result<std::unique_ptr<FlJobs>> FlJobs::open(Coordinator& coordinator,
                                              FlOptions options) {
   std::unique_ptr<FlJobs> jobs(new FlJobs(coordinator, backend, io, options));
   VCP_TRY(jobs->load());
-  coordinator.on_clock_set([jobs = jobs.get()](Transaction& transaction, Duration by) {
-    jobs->follow_clock(transaction, by);
-  });
+  coordinator.attach(*jobs);
   asio::co_spawn(io, jobs->tick(), asio::detached);
   return jobs;
 }

@@ -45,8 +45,6 @@ struct FlJobView {
 /// written in one commit, so even after a crash each update counts once and each round closes once.
 class FlJobs {
  public:
-  using Transaction = Coordinator::Transaction;
-
   /// Loads all jobs from the store and resumes them.
   /// `coordinator`, `backend` and `io` must outlive the object.
   [[nodiscard]] static Result<std::unique_ptr<FlJobs>> open(Coordinator& coordinator,
@@ -103,6 +101,8 @@ class FlJobs {
   /// Deletes the job with its models, updates, rounds and tokens.
   [[nodiscard]] Result<> erase(Transaction& transaction, const FlJobId& id);
 
+  void follow_clock(Transaction& transaction, Duration by);
+
   /// Returns whether any unfinished job of this owner uses the module to train on nodes.
   [[nodiscard]] bool uses_module(const std::string& owner, const Digest& module) const;
 
@@ -121,6 +121,8 @@ class FlJobs {
 
   struct Closing;
   struct Aggregated;
+  struct AdvanceJobs;
+  struct FinishRound;
 
   FlJobs(Coordinator& coordinator, const store::Backend& backend, asio::io_context& io,
          FlOptions options)
@@ -169,7 +171,6 @@ class FlJobs {
 
   // These run on the writer and acquire the lock.
   void advance(Transaction& transaction);
-  void follow_clock(Transaction& transaction, Duration by);
   void finish_closing(Transaction& transaction, const Closing& closing,
                       const Result<Aggregated>& aggregated);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <mutex>
 
+#include "engine/transaction.hpp"
 #include "jobs.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"

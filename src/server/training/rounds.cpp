@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "closing.hpp"
+#include "engine/transaction.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -149,12 +150,16 @@ void FlJobs::arm_timer(Time now) {
   });
 }
 
+struct FlJobs::AdvanceJobs {
+  Result<> run(Transaction& transaction) const {
+    transaction.fl_jobs->advance(transaction);
+    return {};
+  }
+};
+
 Async<void> FlJobs::tick() {
-  Coordinator::Command<bool> command = [this](Transaction& transaction) {
-    advance(transaction);
-    return Result<bool>(true);
-  };
-  const auto advanced = co_await coordinator_.apply(std::move(command));
+  const AdvanceJobs command;
+  const auto advanced = co_await coordinator_.send(command);
   if (!advanced) spdlog::error("cannot close FL rounds: {}", advanced.error().message);
 }
 
@@ -219,6 +224,16 @@ Result<FlJobs::Aggregated> FlJobs::aggregate(const fl::Round& round, Contents& c
   return aggregated;
 }
 
+struct FlJobs::FinishRound {
+  Closing closing;
+  Result<Aggregated> aggregated;
+
+  Result<> run(Transaction& transaction) const {
+    transaction.fl_jobs->finish_closing(transaction, closing, aggregated);
+    return {};
+  }
+};
+
 Async<void> FlJobs::close(Closing closing) {
   std::move_only_function<Result<Aggregated>()> work =
       [&closing, &contents = coordinator_.contents(), &random = coordinator_.random(),
@@ -230,11 +245,8 @@ Async<void> FlJobs::close(Closing closing) {
     return aggregate(closing.round, contents, random, threads);
   };
   Result<Aggregated> aggregated = co_await coordinator_.pools().slow.run(std::move(work));
-  Coordinator::Command<bool> finish = [this, &closing, &aggregated](Transaction& transaction) {
-    finish_closing(transaction, closing, aggregated);
-    return Result<bool>(true);
-  };
-  const auto finished = co_await coordinator_.apply(std::move(finish));
+  FinishRound finish{.closing = std::move(closing), .aggregated = std::move(aggregated)};
+  const auto finished = co_await coordinator_.send(std::move(finish));
   if (!finished) spdlog::error("cannot close an FL round: {}", finished.error().message);
 }
 

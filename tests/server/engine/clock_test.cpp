@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/fixture.hpp"
+#include "training/commands.hpp"
 
 namespace vcp::server {
 namespace {
@@ -44,33 +45,25 @@ TEST_P(ClockIsSet, TimesAreToldByTheNewClock) {
 
 TEST_P(ClockIsSet, ARequestThatComesAgainIsStillTheSame) {
   const IdempotencyKey idempotency_key{.owner = "ann", .scope = {}, .key = "key", .request = {}};
-  const auto create = [&] {
-    Coordinator::Command<Coordinator::Render> command =
-        [](Transaction& transaction) -> Coordinator::Render {
-      return [task = *transaction.submit(spec("ann"))] {
-        return StoredResponse{.status = 201, .body = "", .subject = task->id.to_string()};
-      };
-    };
-    return await(coordinator_->create(
-                     {.idempotency_key = idempotency_key, .command = std::move(command)}))
-        .value();
-  };
-  const Created first = create();
+  const Created first = await(create(submission(spec("ann")), idempotency_key)).value();
   set_clock(GetParam());
   set_clock(GetParam());
-  const Created again = create();
+  const Created again = await(create(submission(spec("ann")), idempotency_key)).value();
   EXPECT_TRUE(again.replayed);
   EXPECT_EQ(again.response.subject, first.response.subject);
 }
 
-TEST_P(ClockIsSet, WhoKeepsTimesToComeHearsOfIt) {
-  std::vector<Duration> heard;
-  coordinator_->on_clock_set([&heard](Transaction&, Duration by) { heard.push_back(by); });
+TEST_P(ClockIsSet, ARoundKeepsItsDuration) {
+  const auto jobs = FlJobs::open(*coordinator_, backend_, *io_, {}).value();
+  const FlTerms terms{.round_timeout_ms = static_cast<std::uint64_t>((10 * kOneDay).count())};
+  const FlJobId id = await(coordinator_->send(CreateFlJob{"ann", terms})).value().job->id;
+  const StoredFile model{.digest = sha256("model"), .size = 5};
+  const Time closes_at = await(coordinator_->send(SetFlModel{id, model})).value().job->closes_at;
   pass(kOneDay);
   set_clock(Duration(20));  // the normal gap between two readings
+  EXPECT_EQ(jobs->find(id)->job->closes_at, closes_at);
   set_clock(GetParam());
-  ASSERT_EQ(heard.size(), 1U);
-  EXPECT_EQ(heard[0], GetParam() + Duration(20));
+  EXPECT_EQ(jobs->find(id)->job->closes_at, closes_at + GetParam() + Duration(20));
 }
 
 INSTANTIATE_TEST_SUITE_P(ForwardAndBack, ClockIsSet, testing::Values(kOneDay, -kOneDay));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/coordinator.hpp"
 
+#include "content/commands.hpp"
 #include "server/fixture.hpp"
 
 namespace vcp::server {
@@ -65,10 +66,8 @@ TEST_F(CoordinatorTest, PutsWhatWaitsIntoOneCommit) {
 }
 
 TEST_F(CoordinatorTest, GivesTheErrorOfACommandAndWritesNothing) {
-  Coordinator::Command<int> refuse = [](Transaction&) {
-    return fail(Code::conflict, "not like this");
-  };
-  const auto refused = await(coordinator_->apply<int>(std::move(refuse)));
+  const Custom<> refuse{[](Transaction&) { return fail(Code::conflict, "not like this"); }};
+  const auto refused = await(coordinator_->send(refuse));
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().message, "not like this");
   EXPECT_EQ(store::last_commit(backend_), 0U);
@@ -92,30 +91,26 @@ TEST_F(CoordinatorTest, RendersACreationAfterItsPlacement) {
   ASSERT_TRUE(await(add_node("node")).has_value());
   const auto leased = start(lease("node", Duration(60'000)));
   settle();
-  Coordinator::Command<Coordinator::Render> create =
-      [](Transaction& transaction) -> Coordinator::Render {
-    return [task = *transaction.submit(spec("ann"))] {
-      return StoredResponse{.status = 201,
-                            .body = std::string(to_string(task->status)),
-                            .subject = task->id.to_string()};
-    };
-  };
-  const auto created = await(coordinator_->create({.command = std::move(create)}));
+  const auto created = await(create(submission(spec("ann"))));
   ASSERT_TRUE(created.has_value());
   EXPECT_EQ(created->response.body, "running");
   EXPECT_EQ(await(leased).value().size(), 1U);
 }
 
 TEST_F(CoordinatorTest, GivesEachOfSeveralCreationsItsOutcomeInOrder) {
-  std::vector<Coordinator::Creation> creations;
-  for (const std::string body : {"first", "", "third"}) {
-    creations.push_back(
-        {.idempotency_key = {}, .command = [body](Transaction&) -> Result<Coordinator::Render> {
-           if (body.empty()) return fail(Code::invalid, "empty");
-           return [body] { return StoredResponse{.status = 201, .body = body, .subject = {}}; };
-         }});
-  }
-  const auto outcomes = await(coordinator_->create_all(std::move(creations)));
+  const auto yielding = [](const Result<std::string>& body) {
+    return Custom<std::string>{[body](Transaction&) { return body; }};
+  };
+  std::vector<Result<Custom<std::string>>> commands{
+      yielding("first"), yielding(fail(Code::invalid, "empty")), yielding("third")};
+  const auto render = [](const std::string& body) {
+    return StoredResponse{.status = 201, .body = body, .subject = {}};
+  };
+  std::vector<Creation> creations;
+  creations.reserve(commands.size());
+  for (auto& command : commands)
+    creations.emplace_back(command, render, std::nullopt, std::nullopt);
+  const auto outcomes = await(coordinator_->create_all(std::move(creations), [] {}));
   ASSERT_TRUE(outcomes.has_value());
   ASSERT_EQ(outcomes->size(), 3U);
   EXPECT_EQ((*outcomes)[0]->response.body, "first");
@@ -124,21 +119,20 @@ TEST_F(CoordinatorTest, GivesEachOfSeveralCreationsItsOutcomeInOrder) {
 }
 
 TEST_F(CoordinatorTest, RefusesATokenThatWasRevokedEarlierInTheTurn) {
-  Coordinator::Command<int> command = [](Transaction& transaction) {
+  const auto command = [](Transaction& transaction) {
     const TokenId id = transaction.next_token_id();
     transaction.put_token({.id = id, .role = "submitter", .owner = "ann"});
     EXPECT_TRUE(transaction.check_token(id));
     EXPECT_FALSE(transaction.check_token(transaction.next_token_id()));
     transaction.erase_token(id);
     EXPECT_FALSE(transaction.check_token(id));
-    return 0;
   };
-  EXPECT_TRUE(await(coordinator_->apply(std::move(command))).has_value());
+  EXPECT_TRUE(await(run(command)).has_value());
 }
 
 TEST_F(CoordinatorTest, FindsNoModuleThatWasDeletedEarlierInTheTurnOrIsAnothers) {
   const Digest digest = coordinator_->contents().put("module")->digest();
-  Coordinator::Command<int> command = [&](Transaction& transaction) {
+  const auto command = [&](Transaction& transaction) {
     const Module module{.digest = digest,
                         .owner = "ann",
                         .size = 6,
@@ -150,9 +144,8 @@ TEST_F(CoordinatorTest, FindsNoModuleThatWasDeletedEarlierInTheTurnOrIsAnothers)
     EXPECT_TRUE(transaction.has_module("ann", digest));
     transaction.erase_module(module);
     EXPECT_FALSE(transaction.has_module("ann", digest));
-    return 0;
   };
-  EXPECT_TRUE(await(coordinator_->apply(std::move(command))).has_value());
+  EXPECT_TRUE(await(run(command)).has_value());
 }
 
 Async<bool> is_there_after(Async<Result<TaskPtr>> submission,
@@ -209,21 +202,13 @@ TEST_F(CoordinatorTest, RemovesContentOnceTheLastReferenceIsGone) {
   std::optional<Contents::Pin> pin(coordinator_->contents().put("bytes").value());
   const Digest digest = pin->digest();
   const Blob blob{.digest = digest, .owner = "ann", .size = 5, .created_at = clock_.now()};
-  Coordinator::Command<int> put = [blob](Transaction& transaction) {
-    transaction.put_blob(blob);
-    return 0;
-  };
-  Coordinator::Command<int> erase = [blob](Transaction& transaction) {
-    transaction.erase_blob(blob);
-    return 0;
-  };
-  ASSERT_TRUE(await(coordinator_->apply<int>(std::move(put))).has_value());
+  ASSERT_TRUE(await(coordinator_->send(PutBlob{blob, std::move(*pin)})).has_value());
   pin.reset();
   EXPECT_NE(coordinator_->views().blobs.find("ann", digest), nullptr);
   EXPECT_EQ(records(store::Table::content), 1U);
 
   backend_.hold();
-  const auto erased = start(coordinator_->apply<int>(std::move(erase)));
+  const auto erased = start(coordinator_->send(DeleteBlob{"ann", digest}));
   run_until_held();
   EXPECT_TRUE(files_.size(digest).has_value()) << "the erasure is not durable yet";
   backend_.release();

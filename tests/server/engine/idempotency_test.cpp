@@ -12,24 +12,14 @@ class Idempotency : public CoordinatorTest {
   }
 
   /// Submits a task; the answer shows the state in which it came out of the turn.
-  Async<Result<Created>> create(IdempotencyKey idempotency_key) {
-    Coordinator::Command<Coordinator::Render> command =
-        [owner = idempotency_key.owner](Transaction& transaction) -> Coordinator::Render {
-      return [task = *transaction.submit(spec(owner))] {
-        return StoredResponse{.status = 201,
-                              .body = std::string(to_string(task->status)),
-                              .subject = task->id.to_string()};
-      };
-    };
-    return coordinator_->create(
-        {.idempotency_key = std::move(idempotency_key), .command = std::move(command)});
+  Async<Result<Created>> create(const IdempotencyKey& idempotency_key) {
+    return CoordinatorTest::create(submission(spec(idempotency_key.owner)), idempotency_key);
   }
 
-  Async<Result<Created>> create_in_vain(IdempotencyKey idempotency_key) {
-    Coordinator::Command<Coordinator::Render> command =
-        [](Transaction&) -> Result<Coordinator::Render> { return fail(Code::conflict, "refused"); };
-    return coordinator_->create(
-        {.idempotency_key = std::move(idempotency_key), .command = std::move(command)});
+  Async<Result<Created>> create_in_vain(const IdempotencyKey& idempotency_key) {
+    const Custom<model::TaskPtr> refuse{
+        [](Transaction&) { return fail(Code::conflict, "refused"); }};
+    return CoordinatorTest::create(refuse, idempotency_key);
   }
 
   [[nodiscard]] std::size_t tasks() const {

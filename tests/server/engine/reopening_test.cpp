@@ -11,13 +11,8 @@ using store::Table;
 
 class Reopening : public CoordinatorTest {
  protected:
-  template <class Change>
-  void change(Change change) {
-    Coordinator::Command<int> command = [change](Transaction& transaction) {
-      change(transaction);
-      return 0;
-    };
-    ASSERT_TRUE(await(coordinator_->apply<int>(std::move(command))).has_value());
+  void change(std::function<void(Transaction&)> change) {
+    ASSERT_TRUE(await(run(std::move(change))).has_value());
   }
 
   void put(Table table, std::string_view key, std::string_view value) {

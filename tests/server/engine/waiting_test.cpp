@@ -75,12 +75,7 @@ TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheServerStops) {
 TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheNodeIsRemoved) {
   const auto leased = start(lease("node", kLong));
   settle();
-  Coordinator::Command<int> remove = [](Transaction& transaction) -> Result<int> {
-    const Result<> removed = transaction.scheduler.remove_node(transaction.now, {"node"});
-    if (!removed) return std::unexpected(removed.error());
-    return 0;
-  };
-  ASSERT_TRUE(await(coordinator_->apply<int>(std::move(remove))).has_value());
+  ASSERT_TRUE(await(coordinator_->send(RemoveNode{{"node"}})).has_value());
   EXPECT_TRUE(await(leased).value().empty());
 }
 

@@ -185,11 +185,8 @@ TEST_F(CoordinatorEvents, TellOfNodes) {
 
 TEST_F(CoordinatorEvents, TellOfWhatIsAnnounced) {
   const Event::OfRound round{"job", 3, "closed", "ann", "{}"};
-  Coordinator::Command<int> announce = [&round](Transaction& transaction) {
-    transaction.announce(round);
-    return 0;
-  };
-  ASSERT_TRUE(await(coordinator_->apply<int>(std::move(announce))).has_value());
+  const auto announce = [&round](Transaction& transaction) { transaction.announce(round); };
+  ASSERT_TRUE(await(run(announce)).has_value());
   settle();
   const auto page = coordinator_->views().events.read(0, {}, 10);
   ASSERT_EQ(page.events.size(), 1U);

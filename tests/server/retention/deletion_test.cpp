@@ -89,11 +89,8 @@ class Deletion : public CoordinatorTest {
     ASSERT_TRUE(await(start_writing(std::move(command))).has_value());
   }
 
-  Pending<Result<int>> start_writing(std::function<void(Transaction&)> command) {
-    return start(coordinator_->apply<int>([command = std::move(command)](Transaction& transaction) {
-      command(transaction);
-      return 0;
-    }));
+  Pending<Result<>> start_writing(std::function<void(Transaction&)> command) {
+    return start(run(std::move(command)));
   }
 
   /// Stores content of this size, and pins it until `pins_` is cleared.

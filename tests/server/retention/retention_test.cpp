@@ -106,10 +106,7 @@ TEST_F(Retention, ReleasesTheInputThatNothingElseNeeds) {
   const Digest digest = pin->digest();
   model::TaskSpec wanted = spec("ann");
   wanted.input = {.bytes = {}, .content = digest, .size = 100};
-  Coordinator::Command<TaskPtr> submit = [&wanted](Transaction& transaction) {
-    return transaction.submit(std::move(wanted));
-  };
-  const TaskPtr task = await(coordinator_->apply<TaskPtr>(std::move(submit))).value();
+  const TaskPtr task = await(submit(std::move(wanted))).value();
   pin.reset();
   ASSERT_TRUE(await(cancel(task->id)).has_value());
   ASSERT_TRUE(files_.size(digest).has_value());
@@ -121,14 +118,13 @@ TEST_F(Retention, ReleasesTheInputThatNothingElseNeeds) {
 TEST_F(Retention, TakesMoreThanOneSweepForMany) {
   reopen_with(kDay, {});
   constexpr std::size_t kMany = 2'500;
-  Coordinator::Command<int> submit_many = [](Transaction& transaction) {
+  const auto submit_many = [](Transaction& transaction) {
     for (std::size_t i = 0; i < kMany; ++i) {
       const TaskPtr task = transaction.submit(spec("ann")).value();
       EXPECT_TRUE(transaction.cancel(task->id).has_value());
     }
-    return 0;
   };
-  ASSERT_TRUE(await(coordinator_->apply<int>(std::move(submit_many))).has_value());
+  ASSERT_TRUE(await(run(submit_many)).has_value());
   ASSERT_EQ(records(Table::finished), kMany);
   pass(2 * kDay);
   run_until_kept(0);

@@ -27,12 +27,9 @@ class Rerunning : public CoordinatorTest {
 
   /// Submits a task and reports its result, which starts a rerun that never finishes.
   void verify_one() {
-    Coordinator::Command<model::TaskPtr> submit =
-        [spec = spec("ann")](Transaction& transaction) mutable {
-          spec.verification.mode = model::VerificationMode::recheck;
-          return transaction.submit(std::move(spec));
-        };
-    ASSERT_TRUE(await(coordinator_->apply(std::move(submit))).has_value());
+    model::TaskSpec rechecked = spec("ann");
+    rechecked.verification.mode = model::VerificationMode::recheck;
+    ASSERT_TRUE(await(submit(std::move(rechecked))).has_value());
     const Offers offers = await(lease("node")).value();
     ASSERT_EQ(offers.size(), 1U);
     EXPECT_EQ(await(report(offers[0])).value()->status, model::TaskStatus::verifying);
@@ -71,12 +68,9 @@ class FailingReruns : public CoordinatorTest {
     };
     open();
     EXPECT_TRUE(await(add_node("node")).has_value());
-    Coordinator::Command<model::TaskPtr> submit =
-        [spec = spec("ann")](Transaction& transaction) mutable {
-          spec.verification.mode = model::VerificationMode::recheck;
-          return transaction.submit(std::move(spec));
-        };
-    const TaskId task = await(coordinator_->apply(std::move(submit))).value()->id;
+    model::TaskSpec rechecked = spec("ann");
+    rechecked.verification.mode = model::VerificationMode::recheck;
+    const TaskId task = await(submit(std::move(rechecked))).value()->id;
     EXPECT_TRUE(await(report(await(lease("node")).value().at(0))).has_value());
     ended_ = await(coordinator_->ended(task, Duration(60'000))).value();
     return runs_;

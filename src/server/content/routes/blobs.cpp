@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "content.hpp"
+#include "content/commands.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
 #include "rest/member_schemas.hpp"
@@ -13,13 +14,18 @@ namespace vcp::rest {
 
 using http::Role;
 using server::Blob;
-using server::Coordinator;
 using server::Created;
 using server::StoredResponse;
 
 namespace {
 
 std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }
+
+StoredResponse render_stored_blob(const server::Stored<Blob>& stored) {
+  return {.status = stored.is_new ? 201U : 200U,
+          .body = render(stored.record),
+          .subject = stored.record.digest.to_string()};
+}
 
 /// A blob as shown in a list. Unlike the blob itself, this changes as the blob is used.
 struct ListedBlob {
@@ -71,7 +77,7 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
 
 Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
   CheckPart anything = [](std::string_view) { return Result<>(); };
-  VCP_CO_TRY_ASSIGN(const auto received,
+  VCP_CO_TRY_ASSIGN(auto received,
                     co_await receive_content(api, exchange, exchange.request().principal.owner,
                                              std::move(anything)));
   const Digest& digest = received.pin.digest();
@@ -80,28 +86,10 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
             .owner = exchange.request().principal.owner,
             .size = received.size,
             .created_at = api.now()};
-  Coordinator::Command<Coordinator::Render> record =
-      [blob = std::move(blob)](
-          Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
-    const auto known = transaction.views.blobs.find(blob.owner, blob.digest);
-    StoredResponse answer{.status = known ? 200U : 201U,
-                          .body = render(known ? *known : blob),
-                          .subject = blob.digest.to_string()};
-    if (known) {
-      transaction.renew_blob(blob);
-    } else {
-      VCP_TRY(transaction.views.may_store(blob.owner, {blob.digest, blob.size}, 1));
-      transaction.put_blob(std::move(blob));
-    }
-    return [answer = std::move(answer)] { return answer; };
-  };
-  const http::Principal& who = exchange.request().principal;
-  Coordinator::Creation creation{
-      .token = token_of(who),
-      .idempotency_key = idempotency_key,
-      .command = std::move(record),
-      .still_exists = exists_in_catalog(&server::Views::blobs, who.owner)};
-  co_return co_await api.coordinator().create(std::move(creation));
+  Result<server::PutBlob> command =
+      server::PutBlob{.blob = std::move(blob), .pin = std::move(received.pin)};
+  co_return co_await api.coordinator().create(
+      command, render_stored_blob, token_of(exchange.request().principal), idempotency_key);
 }
 
 using BlobPtr = server::Catalog<Blob>::Ptr;
@@ -122,13 +110,9 @@ Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) 
     co_return fail(Code::forbidden, "a reader cannot renew a blob");
   }
   VCP_CO_TRY_ASSIGN(const auto found, find_blob_of(api, request, request.principal.owner));
-  Coordinator::Command<BlobPtr> renew =
-      [blob = found](Coordinator::Transaction& transaction) -> Result<BlobPtr> {
-    if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
-    transaction.renew_blob(*blob);
-    return blob;
-  };
-  co_return co_await api.coordinator().apply(std::move(renew));
+  const server::RenewBlob command{.owner = found->owner, .digest = found->digest};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
+  co_return found;
 }
 
 }  // namespace
@@ -185,16 +169,8 @@ Async<Handled> delete_blob(State& api, http::Request& request) {
   const auto blob =
       owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
   VCP_CO_TRY(blob);
-  Coordinator::Command<bool> erase =
-      [blob = *blob](Coordinator::Transaction& transaction) -> Result<bool> {
-    if (!transaction.views.blobs.find(blob->owner, blob->digest)) return not_found("blob");
-    if (transaction.scheduler.uses_content(blob->owner, blob->digest)) {
-      return fail(Code::conflict, "unfinished tasks need this blob");
-    }
-    transaction.erase_blob(*blob);
-    return true;
-  };
-  VCP_CO_TRY(co_await api.coordinator().apply(std::move(erase)));
+  const server::DeleteBlob command{.owner = (*blob)->owner, .digest = (*blob)->digest};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
   co_return no_content();
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "nodes/commands.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/http_date.hpp"
 #include "vcp/base/logging.hpp"
@@ -225,11 +226,7 @@ Async<void> send_problem(Exchange& exchange, Error error) {
 }
 
 Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest) {
-  server::Coordinator::Command<bool> ask = [node = NodeId{std::move(node)},
-                                            digest](server::Coordinator::Transaction& transaction) {
-    return Result<bool>(transaction.scheduler.needs_content(node, digest));
-  };
-  co_return co_await api.coordinator().apply(std::move(ask));
+  return api.coordinator().send(server::NeedsContent{.node = {std::move(node)}, .content = digest});
 }
 
 Async<Result<std::string>> read_payload(State& api, const model::Payload& payload) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "content/routes/content.hpp"
+#include "modules/commands.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
 #include "vcp/base/try.hpp"
@@ -12,8 +13,8 @@ namespace vcp::rest {
 
 using http::Role;
 using server::Contents;
-using server::Coordinator;
 using server::Module;
+using server::PutModule;
 using server::StoredResponse;
 
 namespace {
@@ -55,20 +56,6 @@ Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
   co_return co_await api.coordinator().pools().quick.run(std::move(translate));
 }
 
-/// Validates and stores the module in the request body.
-Async<Result<StoredModule>> receive_module(State& api, const http::Request& request) {
-  VCP_CO_TRY_ASSIGN(auto binary, co_await binary_of(api, request));
-  auto stored = co_await store_module(api, request.principal.owner, std::move(binary));
-  if (!stored && stored.error().code == Code::malformed) stored.error().code = Code::invalid;
-  co_return stored;
-}
-
-/// The name requested for a module.
-struct Naming {
-  std::string name = {};  ///< empty keeps the current name
-  bool replaces = false;  ///< allow renaming the module, or taking the name from another one
-};
-
 /// Returns whether `text` is a valid module name. Names never look like ids and need no URL
 /// escaping.
 bool is_name(std::string_view text) {
@@ -80,7 +67,7 @@ bool is_name(std::string_view text) {
              text, [&](char c) { return is_alphanumeric(c) || c == '.' || c == '_' || c == '-'; });
 }
 
-Result<Naming> naming_of(const http::Request& request) {
+Result<PutModule::Naming> naming_of(const http::Request& request) {
   VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"name", "replace"}));
   VCP_TRY_ASSIGN(const auto replaces, query.choice("replace", [](std::string_view text) {
     return text == "true" || text == "false" ? std::optional(text == "true") : std::nullopt;
@@ -91,31 +78,26 @@ Result<Naming> naming_of(const http::Request& request) {
                       "must consist of up to 64 letters, digits, '.', '_' and '-', and begin with "
                       "a letter or digit");
   }
-  return Naming{.name = std::string(name.value_or("")), .replaces = replaces.value_or(false)};
+  return PutModule::Naming{.name = std::string(name.value_or("")),
+                           .replaces = replaces.value_or(false)};
 }
 
-/// Assigns the name to `module` and removes it from its previous holder. `module` must include its
-/// description.
-Result<> name_module(Coordinator::Transaction& transaction, Module& module, const Naming& naming) {
-  if (naming.name.empty() || naming.name == module.name) return {};
-  if (!module.name.empty() && !naming.replaces) {
-    return fail(Code::conflict, "the module already has the name " + module.name +
-                                    "; to change it, add replace=true");
-  }
-  if (const auto holder = transaction.views.modules.find_named(module.owner, naming.name)) {
-    if (!naming.replaces) {
-      return fail(Code::conflict, "the name " + naming.name + " already belongs to " +
-                                      holder->digest.to_string() +
-                                      "; to give it to this module, add replace=true");
-    }
-    VCP_TRY_ASSIGN(auto description, transaction.views.description_of(*holder));
-    Module nameless = *holder;
-    nameless.description = std::move(description);
-    nameless.name.clear();
-    transaction.change_module(std::move(nameless));
-  }
-  module.name = naming.name;
-  return {};
+/// Validates and stores the module in the request body.
+Async<Result<PutModule>> receive_module(State& api, const http::Request& request,
+                                        PutModule::Naming naming) {
+  VCP_CO_TRY_ASSIGN(auto binary, co_await binary_of(api, request));
+  auto stored = co_await store_module(api, request.principal.owner, std::move(binary));
+  if (!stored && stored.error().code == Code::malformed) stored.error().code = Code::invalid;
+  VCP_CO_TRY(stored);
+  co_return PutModule{.module = std::move(stored->record),
+                      .pin = std::move(stored->pin),
+                      .naming = std::move(naming)};
+}
+
+StoredResponse render_stored_module(const server::Stored<Module>& stored) {
+  return {.status = stored.is_new ? 201U : 200U,
+          .body = render(stored.record, stored.record.description),
+          .subject = stored.record.digest.to_string()};
 }
 
 /// Finds the module named in the path, if the caller may see it. A node must hold a lease that
@@ -190,39 +172,11 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
 
 Async<Handled> post_module(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  const auto naming = naming_of(request);
-  VCP_CO_TRY(naming);
-  auto stored = co_await receive_module(api, request);
-  Result<StoredModule>* const taken = &stored;
-  Coordinator::Command<Coordinator::Render> record =
-      [taken, &naming](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    // Report the error only now, so that a repeated request still gets the stored response.
-    if (!*taken) return std::unexpected(taken->error());
-    Module& module = (*taken)->record;
-    const auto known = transaction.views.modules.find(module.owner, module.digest);
-    if (known) {
-      module.created_at = known->created_at;
-      module.name = known->name;
-    } else {
-      VCP_TRY(transaction.views.may_store(module.owner, {module.digest, module.size}, 1));
-    }
-    VCP_TRY(name_module(transaction, module, *naming));
-    StoredResponse answer{.status = known ? 200U : 201U,
-                          .body = render(module, module.description),
-                          .subject = module.digest.to_string()};
-    if (!known) {
-      transaction.put_module(std::move(module));
-    } else if (known->name != module.name) {
-      transaction.change_module(std::move(module));
-    }
-    return [answer = std::move(answer)] { return answer; };
-  };
-  Coordinator::Creation creation{
-      .token = token_of(request.principal),
-      .idempotency_key = idempotency_key,
-      .command = std::move(record),
-      .still_exists = exists_in_catalog(&server::Views::modules, request.principal.owner)};
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  VCP_CO_TRY_ASSIGN(auto naming, naming_of(request));
+  auto command = co_await receive_module(api, request, std::move(naming));
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
+                                            command, render_stored_module,
+                                            token_of(request.principal), idempotency_key));
   co_return created_response(created, "/api/v1/modules/");
 }
 
@@ -257,23 +211,9 @@ Async<void> get_module_content(State& api, http::Exchange& exchange) {
 }
 
 Async<Handled> delete_module(State& api, http::Request& request) {
-  const auto module = find_in_path(api.views().modules, request, "module");
-  VCP_CO_TRY(module);
-  Coordinator::Command<bool> erase = [&jobs = api.services.fl_jobs, module = *module](
-                                         Coordinator::Transaction& transaction) -> Result<bool> {
-    if (!transaction.views.modules.find(module->owner, module->digest)) {
-      return not_found("module");
-    }
-    if (jobs.uses_module(module->owner, module->digest)) {
-      return fail(Code::conflict, "unfinished federated learning jobs need this module");
-    }
-    if (transaction.scheduler.uses_content(module->owner, module->digest)) {
-      return fail(Code::conflict, "unfinished tasks need this module");
-    }
-    transaction.erase_module(*module);
-    return true;
-  };
-  VCP_CO_TRY(co_await api.coordinator().apply(std::move(erase)));
+  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
+  const server::DeleteModule command{.owner = module->owner, .digest = module->digest};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
   co_return no_content();
 }
 

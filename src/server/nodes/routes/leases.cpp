@@ -12,18 +12,6 @@ namespace {
 constexpr std::uint64_t kMaxLeases = 4'096;
 constexpr Duration kMaxWait{60'000};
 
-/// Revokes leases that will never be delivered, so that other nodes get the tasks immediately.
-Async<void> take_back(State& api, const std::vector<scheduler::Offer>& offers) {
-  server::Coordinator::Command<bool> command =
-      [&offers](server::Coordinator::Transaction& transaction) {
-        for (const scheduler::Offer& offer : offers)
-          transaction.scheduler.take_back(transaction.now, offer.lease);
-        return Result<bool>(true);
-      };
-  const auto taken = co_await api.coordinator().apply(std::move(command));
-  static_cast<void>(taken);  // if the command fails, the leases simply expire
-}
-
 }  // namespace
 
 Async<Handled> post_leases(State& api, http::Request& request) {
@@ -36,7 +24,9 @@ Async<Handled> post_leases(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto offers, co_await api.coordinator().lease(
                                            std::move(id), static_cast<std::uint32_t>(max), wait));
   if (const Result<> authorized = check_token(api, request.principal); !authorized) {
-    co_await take_back(api, offers);
+    server::TakeBackLeases command{offers};
+    const Result<> taken = co_await api.coordinator().send(std::move(command));
+    static_cast<void>(taken);  // if the command fails, the leases simply expire
     co_return std::unexpected(authorized.error());
   }
   auto inputs = co_await server::read_inputs(api.coordinator(), offers);

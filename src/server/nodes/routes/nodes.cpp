@@ -19,25 +19,15 @@ using http::Principal;
 using http::Request;
 using http::Role;
 using model::NodePtr;
-using model::Registration;
 using protocol::consists_of_name_characters;
 using protocol::Fields;
-using server::Coordinator;
+using server::RegisterNode;
 using server::StoredResponse;
-using server::Token;
 
 namespace {
 
-/// The node limit of a join token that was created without `max_nodes`.
-constexpr std::uint32_t kMaxJoined = 100'000;
-
-struct RegistrationRequest {
-  Registration node;
-  bool leaving = false;
-};
-
 /// Parses a registration. A node that authenticates with its own token may omit `node_id`.
-RegistrationRequest read_registration(Fields& fields, const Principal& who) {
+RegisterNode read_registration(Fields& fields, const Principal& who) {
   protocol::Registration given{.slots = 0, .threads = 0};
   protocol::read_members(fields, given);
   if (!fields.has("node_id")) {
@@ -54,37 +44,11 @@ RegistrationRequest read_registration(Fields& fields, const Principal& who) {
   if (given.threads == 0) given.threads = given.slots;
   if (given.threads > given.slots) fields.fail("threads", "must not be more than slots");
   const bool leaving = given.leaving;
-  return {.node = server::to_registration(std::move(given), who.owner), .leaving = leaving};
-}
-
-/// Fails with `forbidden` if the caller's join token has reached its node limit.
-Result<> check_limit(Coordinator::Transaction& transaction, const Principal& who) {
-  const auto id = token_of(who);
-  const auto token = id ? transaction.views.tokens.find(*id) : nullptr;
-  if (!token || who.role != Role::join) return {};
-  const std::uint32_t most = token->max_nodes.value_or(kMaxJoined);
-  const std::uint64_t joined = transaction.scheduler.nodes_joined_with(*id);
-  if (joined < most) return {};
-  return fail(Code::forbidden, "this token has registered " + std::to_string(joined) +
-                                   " nodes; its limit is " + std::to_string(most));
-}
-
-/// Replaces the node's token with a new one and returns its secret.
-std::string renew_token(Coordinator::Transaction& transaction, const NodeId& node,
-                        const std::string& owner) {
-  if (const auto old = transaction.views.tokens.find_for_node(node)) {
-    transaction.erase_token(old->id);
-  }
-  std::string secret = make_secret(transaction.random);
-  transaction.put_token({.id = transaction.next_token_id(),
-                         .secret = sha256(secret),
-                         .role = std::string(to_string(Role::node)),
-                         .owner = owner,
-                         .name = node.value,
-                         .node = node.value,
-                         .created_at = transaction.now,
-                         .expires_at = {}});
-  return secret;
+  const auto kind =
+      who.role == Role::node ? RegisterNode::Kind::returning : RegisterNode::Kind::joining;
+  return {.node = server::to_registration(std::move(given), who.owner),
+          .kind = kind,
+          .leaving = leaving};
 }
 
 /// Adds `node_token` to a response that contains a rendered node.
@@ -99,10 +63,8 @@ NodePtr find_node(State& api, const Request& request) {
 
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   const NodeId id{std::string(request.param("id"))};
-  Coordinator::Command<NodePtr> command = [id, draining](Coordinator::Transaction& transaction) {
-    return transaction.scheduler.set_draining(transaction.now, id, draining);
-  };
-  VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator().apply(std::move(command)));
+  const server::DrainNode command{.node = id, .draining = draining};
+  VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator().send(command));
   log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
   co_return json_response(render_node(*node));
 }
@@ -119,10 +81,10 @@ Result<> check_acts_for(const Principal& who, std::string_view node) {
 Async<Handled> post_node(State& api, Request& request) {
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  auto registration = protocol::read_object(
+  auto command = protocol::read_object(
       body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
-  VCP_CO_TRY(registration);
-  const NodeId id = registration->node.id;
+  VCP_CO_TRY(command);
+  const NodeId id = command->node.id;
   VCP_CO_TRY_ASSIGN(const auto idempotency_key,
                     idempotency_key_of(request, sha256(request.body), id.value));
   const Principal& who = request.principal;
@@ -130,43 +92,23 @@ Async<Handled> post_node(State& api, Request& request) {
   if (id.value == api.services.own_node) {
     co_return fail(Code::conflict, "the node " + api.services.own_node + " is the server itself");
   }
-  if (who.role == Role::join) registration->node.joined_with = token_of(who);
+  if (who.role == Role::join) command->node.joined_with = token_of(who);
 
-  const bool again = who.role == Role::node;
-  std::string secret;
-  Coordinator::Command<Coordinator::Render> command =
-      [again, &who, &id, &secret, registration = std::move(*registration)](
-          Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
-    VCP_TRY(check_limit(transaction, who));
-    auto node =
-        transaction.scheduler.register_node(transaction.now, std::move(registration.node), again);
-    if (node && registration.leaving) node = transaction.scheduler.set_offline(transaction.now, id);
-    VCP_TRY(node);
-    if (!again) secret = renew_token(transaction, id, (*node)->registration.owner);
-    return [node = *node, again] {
-      return StoredResponse{.status = again ? 200U : 201U,
-                            .body = render_node(server::without_track_record(*node)),
-                            .subject = node->id().value};
-    };
+  const bool is_new = command->kind == RegisterNode::Kind::joining;
+  const std::string secret = make_secret(api.coordinator().random());
+  command->secret = sha256(secret);
+  const auto render = [is_new](const NodePtr& node) {
+    return StoredResponse{.status = is_new ? 201U : 200U,
+                          .body = render_node(server::without_track_record(*node)),
+                          .subject = node->id().value};
   };
-  // A repeated registration gets a new token; otherwise a node that missed the first response would
-  // be locked out. First check that the id has not been taken over by a different node since.
-  Coordinator::StillExists still_exists = [again, &id, &secret](
-                                              Coordinator::Transaction& transaction,
-                                              const server::OriginalResponse& kept) {
-    const NodePtr node = transaction.scheduler.find_node(id);
-    if (again || !node || node->registered_at != kept.made_at) return again;
-    secret = renew_token(transaction, id, node->registration.owner);
-    return true;
-  };
-  Coordinator::Creation creation{.token = token_of(who),
-                                 .idempotency_key = idempotency_key,
-                                 .command = std::move(command),
-                                 .still_exists = std::move(still_exists)};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(std::move(creation)));
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render, token_of(who),
+                                                                    idempotency_key));
   // A node re-registers with its own token at every start and stop, which is not worth logging.
-  if (!secret.empty()) log_change(request, "node " + created.response.subject + " was registered");
-  if (!secret.empty()) add_token(created.response, secret);
+  if (is_new) {
+    log_change(request, "node " + created.response.subject + " was registered");
+    add_token(created.response, secret);
+  }
   http::Response response = created_response(created, "/api/v1/nodes/");
   response.headers.emplace_back("Cache-Control", "no-store");
   co_return response;
@@ -270,11 +212,8 @@ Async<Handled> get_node(State& api, Request& request) {
 
 Async<Handled> delete_node(State& api, Request& request) {
   const NodeId id{std::string(request.param("id"))};
-  Coordinator::Command<bool> command = [id](Coordinator::Transaction& transaction) -> Result<bool> {
-    VCP_TRY(transaction.remove_node(id));
-    return true;
-  };
-  VCP_CO_TRY(co_await api.coordinator().apply(std::move(command)));
+  const server::RemoveNode command{id};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
   log_change(request, "node " + id.value + " was removed");
   co_return no_content();
 }

@@ -10,9 +10,7 @@
 
 namespace vcp::rest {
 
-using model::TaskPtr;
 using protocol::Fields;
-using server::Coordinator;
 
 namespace {
 
@@ -38,16 +36,6 @@ void check_names(Fields& fields, ResultNames names, const ReportContext& known, 
     if (!fields.has("node_id")) fields.fail("node_id", "missing");
     sent.node.value = std::move(names.node_id);
   }
-}
-
-Async<Result<TaskPtr>> settle(State& api, const http::Principal& who,
-                              server::PreparedReport prepared) {
-  const scheduler::Report* const report = &prepared.report;
-  Coordinator::Command<TaskPtr> command = [report](Coordinator::Transaction& transaction) {
-    return transaction.report(*report);
-  };
-  auto guarded = with_token_check(who, std::move(command));
-  co_return co_await api.coordinator().apply(std::move(guarded));
 }
 
 }  // namespace
@@ -106,7 +94,8 @@ Async<Handled> accept_report(State& api, const http::Principal& who, SentReport 
                     co_await server::prepare_report(api.coordinator(), std::move(sent.node),
                                                     std::move(sent.report), std::move(files)));
   const RunStatus reported = prepared.report.outcome;
-  VCP_CO_TRY_ASSIGN(const auto task, co_await settle(api, who, std::move(prepared)));
+  VCP_CO_TRY_ASSIGN(const auto task,
+                    co_await api.coordinator().send(std::move(prepared), token_of(who)));
   co_return json_response(render_report_response(who, reported, *task));
 }
 

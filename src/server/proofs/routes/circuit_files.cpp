@@ -3,6 +3,7 @@
 // generator.
 #include "circuits.hpp"
 #include "content/routes/content.hpp"
+#include "proofs/commands.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
@@ -15,7 +16,6 @@ namespace vcp::rest {
 using http::Exchange;
 using http::Role;
 using server::Circuit;
-using server::Coordinator;
 using server::StoredFile;
 
 namespace {
@@ -96,25 +96,6 @@ constexpr FileKind kWitnessGenerator{.name = "witness generator",
                                      .file = &Circuit::witness_generator,
                                      .check = check_witness_generator};
 
-/// Attaches the file to the circuit, unless unfinished tasks need the current one. Returns whether
-/// the circuit changed.
-Result<bool> record(Coordinator::Transaction& transaction, const Circuit& checked,
-                    const FileKind& kind) {
-  const auto known = transaction.views.circuits.find(checked.owner, checked.digest);
-  if (!known) return not_found("circuit");
-  const auto& before = *known.*kind.file;
-  if (before == checked.*kind.file) return false;
-  if (before && transaction.scheduler.uses_content(known->owner, before->digest)) {
-    return fail(Code::conflict, "unfinished tasks need the current " + std::string(kind.name));
-  }
-  VCP_TRY(transaction.views.may_store(known->owner, *(checked.*kind.file)));
-  Circuit changed = *known;
-  changed.*kind.file = checked.*kind.file;
-  if (kind.file == &Circuit::proving_key) changed.proving_mb = checked.proving_mb;
-  transaction.put_circuit(std::move(changed));
-  return true;
-}
-
 /// Parses `?replace=`. A query without it is ignored, for backward compatibility.
 Result<bool> replaces_manifest(const http::Request& request, const FileKind& kind) {
   if (kind.file != &Circuit::witness_generator || !request.query.contains("replace")) return false;
@@ -146,11 +127,13 @@ Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const
     return true;
   };
   VCP_CO_TRY(co_await api.coordinator().pools().slow.run(std::move(check)));
-  Coordinator::Command<bool> command = [&circuit, &kind](Coordinator::Transaction& transaction) {
-    return record(transaction, circuit, kind);
-  };
-  auto guarded = with_token_check(exchange.request().principal, std::move(command));
-  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().apply(std::move(guarded)));
+  const server::PutCircuitFile command{.owner = circuit.owner,
+                                       .circuit = circuit.digest,
+                                       .member = kind.file,
+                                       .file = *(circuit.*kind.file),
+                                       .proving_mb = circuit.proving_mb};
+  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().send(
+                                          command, token_of(exchange.request().principal)));
   const CircuitPtr now = api.views().circuits.find(circuit.owner, circuit.digest);
   co_return json_response(render_circuit(now ? *now : circuit), fresh ? 201 : 200);
 }

@@ -2,6 +2,7 @@
 #include "circuits.hpp"
 
 #include "content/routes/content.hpp"
+#include "proofs/commands.hpp"
 #include "proved_calls.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
@@ -13,8 +14,7 @@
 namespace vcp::rest {
 
 using server::Circuit;
-using server::Contents;
-using server::Coordinator;
+using server::PutCircuit;
 using server::StoredFile;
 using server::StoredResponse;
 
@@ -40,26 +40,26 @@ void describe(Visitor& visit, const CircuitResponse& r) {
          .empty = Empty::null});
 }
 
-/// A circuit that has been written to disk in canonical form, but not yet recorded.
-struct StoredCircuit {
-  Circuit record;
-  Contents::Pin pin;
-};
+StoredResponse render_stored_circuit(const server::Stored<Circuit>& stored) {
+  return {.status = stored.is_new ? 201U : 200U,
+          .body = render_circuit(stored.record),
+          .subject = stored.record.digest.to_string()};
+}
 
 /// Parses, validates and stores the circuit in the request body. Runs on a thread pool.
-Result<StoredCircuit> store_circuit(State& api, const http::Request& request) {
+Result<PutCircuit> store_circuit(State& api, const http::Request& request) {
   json::Document document;
   VCP_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_TRY_ASSIGN(const auto circuit, api.coordinator().proofs().read(body));
   VCP_TRY(check_storage(api, request.principal.owner, circuit.canonical()));
   VCP_TRY_ASSIGN(auto pin, api.coordinator().contents().put(circuit.canonical()));
-  return StoredCircuit{
-      .record = {.digest = circuit.id(),
-                 .owner = request.principal.owner,
-                 .size = circuit.canonical().size(),
-                 .format = circuit.format(),
-                 .public_signals = static_cast<std::uint32_t>(circuit.public_signals()),
-                 .created_at = api.now()},
+  return PutCircuit{
+      .circuit = {.digest = circuit.id(),
+                  .owner = request.principal.owner,
+                  .size = circuit.canonical().size(),
+                  .format = circuit.format(),
+                  .public_signals = static_cast<std::uint32_t>(circuit.public_signals()),
+                  .created_at = api.now()},
       .pin = std::move(pin)};
 }
 
@@ -79,30 +79,13 @@ std::string render_circuit(const Circuit& circuit) {
 
 Async<Handled> post_circuit(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  std::move_only_function<Result<StoredCircuit>()> store = [&api, &request] {
+  std::move_only_function<Result<PutCircuit>()> store = [&api, &request] {
     return store_circuit(api, request);
   };
-  auto stored = co_await api.coordinator().pools().quick.run(std::move(store));
-  Result<StoredCircuit>* const taken = &stored;
-  Coordinator::Command<Coordinator::Render> record =
-      [taken](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    // Report the error only now, so that a repeated request still gets the stored response.
-    if (!*taken) return std::unexpected(taken->error());
-    Circuit& circuit = (*taken)->record;
-    const auto known = transaction.views.circuits.find(circuit.owner, circuit.digest);
-    StoredResponse answer{.status = known ? 200U : 201U,
-                          .body = render_circuit(known ? *known : circuit),
-                          .subject = circuit.digest.to_string()};
-    if (!known) {
-      VCP_TRY(transaction.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1));
-      transaction.put_circuit(std::move(circuit));
-    }
-    return [answer = std::move(answer)] { return answer; };
-  };
-  Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = idempotency_key,
-                                 .command = std::move(record)};
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  auto command = co_await api.coordinator().pools().quick.run(std::move(store));
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
+                                            command, render_stored_circuit,
+                                            token_of(request.principal), idempotency_key));
   co_return created_response(created, "/api/v1/circuits/");
 }
 

@@ -2,6 +2,8 @@
 #include "proved_calls.hpp"
 
 #include "circuits.hpp"
+#include "proofs/commands.hpp"
+#include "proofs/requirement.hpp"
 #include "records/payload.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/handlers.hpp"
@@ -13,7 +15,6 @@ namespace vcp::rest {
 
 using model::TaskSpec;
 using server::Circuit;
-using server::Coordinator;
 using wasm2r1cs::ProvedFunction;
 
 namespace {
@@ -38,39 +39,6 @@ Result<> check_program(const ProvedFunction& function, const TaskSpec& spec) {
                                                     json::quote(function.name));
 }
 
-Result<> check_manifest(const Circuit& circuit, const ProvedFunction& function) {
-  if (function.public_signals() != circuit.public_signals) {
-    return fail(Code::invalid, "the manifest belongs to another circuit: its proofs have " +
-                                   std::to_string(function.public_signals()) +
-                                   " public signals, but the key is for " +
-                                   std::to_string(circuit.public_signals));
-  }
-  if (circuit.witness_generator &&
-      circuit.witness_generator->digest != function.witness_generator) {
-    return fail(
-        Code::invalid,
-        "the manifest belongs to another circuit: it was made with a different witness generator");
-  }
-  return {};
-}
-
-/// Records the circuit's manifest, unless unfinished tasks need the current one. Returns whether
-/// the circuit changed.
-Result<bool> record(Coordinator::Transaction& transaction, const Circuit& given) {
-  const auto known = transaction.views.circuits.find(given.owner, given.digest);
-  if (!known) return not_found("circuit");
-  if (known->function == given.function) return false;
-  VCP_TRY(check_manifest(*known, *given.function));
-  if (known->function && known->proving_key &&
-      transaction.scheduler.uses_content(known->owner, known->proving_key->digest)) {
-    return fail(Code::conflict, "unfinished tasks need the current manifest");
-  }
-  Circuit changed = *known;
-  changed.function = given.function;
-  transaction.put_circuit(std::move(changed));
-  return true;
-}
-
 void write_types(json::Writer& writer, std::string_view name,
                  const std::vector<std::uint32_t>& types) {
   writer.key(name).begin_array();
@@ -79,12 +47,6 @@ void write_types(json::Writer& writer, std::string_view name,
 }
 
 }  // namespace
-
-const ProvedFunction* find_function(const Circuit& circuit, const TaskSpec& spec) {
-  const auto& demand = spec.verification.proof;
-  const bool ties_itself = demand && demand->bind.empty() && spec.type != model::TaskType::zk_proof;
-  return ties_itself && circuit.function ? &*circuit.function : nullptr;
-}
 
 bool is_proved_call(State& api, const std::string& owner, const Submission& submission) {
   if (submission.keeps_private || submission.salt) return true;
@@ -170,11 +132,10 @@ Async<Handled> put_manifest(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(auto function, co_await api.coordinator().pools().quick.run(std::move(read)));
   Circuit circuit = *found;
   circuit.function = std::move(function);
-  Coordinator::Command<bool> command = [&circuit](Coordinator::Transaction& transaction) {
-    return record(transaction, circuit);
-  };
-  auto guarded = with_token_check(request.principal, std::move(command));
-  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().apply(std::move(guarded)));
+  server::PutManifest command{
+      .owner = circuit.owner, .circuit = circuit.digest, .function = *circuit.function};
+  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().send(std::move(command),
+                                                                      token_of(request.principal)));
   co_return json_response(render_circuit(circuit), fresh ? 201 : 200);
 }
 

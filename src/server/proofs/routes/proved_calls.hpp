@@ -11,11 +11,6 @@
 /// Tasks whose proof covers the call itself, because the circuit was compiled from the function.
 namespace vcp::rest {
 
-/// Returns the function that `circuit` was compiled from. Returns null if it has no manifest, or if
-/// the task uses `bind`, needs no proof or is of type zk_proof.
-[[nodiscard]] const wasm2r1cs::ProvedFunction* find_function(const server::Circuit& circuit,
-                                                             const model::TaskSpec& spec);
-
 /// Returns whether the submission must go through `tie_to_call`.
 [[nodiscard]] bool is_proved_call(State& api, const std::string& owner,
                                   const Submission& submission);

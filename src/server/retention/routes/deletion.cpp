@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The routes that let owners free space. Each responds once all of its steps are durable.
-#include "retention/deletion.hpp"
-
 #include <algorithm>
 #include <initializer_list>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,13 +11,13 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "retention/commands.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 
 using server::BlobDeletion;
-using server::Coordinator;
 using server::DeletedTasks;
 using server::EndedTask;
 using server::SetDeletion;
@@ -136,31 +133,22 @@ Result<BlobDeletion::Filter> blob_filter_of(const http::Request& request) {
 
 // --- Steps
 
+/// Runs a deletion to its end, one step per commit cycle.
 template <class Deletion>
-Async<Result<>> run_steps(State& api, const http::Principal& who,
-                          std::shared_ptr<Deletion> deletion) {
-  while (!deletion->done()) {
-    Coordinator::Command<bool> step =
-        [deletion](Coordinator::Transaction& transaction) -> Result<bool> {
-      VCP_TRY(deletion->step(transaction));
-      return true;
-    };
-    step = with_token_check(who, std::move(step));
-    VCP_CO_TRY(co_await api.coordinator().apply(std::move(step)));
+Async<Result<Deletion>> run_steps(State& api, const http::Principal& who, Deletion deletion) {
+  while (!deletion.done()) {
+    server::AdvanceDeletion<Deletion> command{std::move(deletion)};
+    VCP_CO_TRY_ASSIGN(deletion, co_await api.coordinator().send(std::move(command), token_of(who)));
   }
-  co_return Result<>();
+  co_return deletion;
 }
 
 Async<Result<DeletedTasks>> delete_in_one_cycle(State& api, const http::Principal& who,
                                                 std::vector<EndedTask> tasks) {
   // The command looks up the tasks' index entries in the store, so those must be written first.
   VCP_CO_TRY(co_await api.coordinator().durable_now());
-  Coordinator::Command<DeletedTasks> command =
-      [tasks = std::move(tasks)](Coordinator::Transaction& transaction) {
-        return server::delete_tasks(transaction, tasks);
-      };
-  command = with_token_check(who, std::move(command));
-  co_return co_await api.coordinator().apply(std::move(command));
+  server::DeleteTasks command{std::move(tasks)};
+  co_return co_await api.coordinator().send(std::move(command), token_of(who));
 }
 
 /// The next batch of tasks, small enough to delete in one commit cycle.
@@ -214,8 +202,9 @@ Async<Result<TasksOutcome>> delete_matching(State& api, const http::Principal& w
 Async<Result<>> delete_whole_set(State& api, const http::Principal& who, model::SetPtr set) {
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set->id));
   VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
-  auto deletion = std::make_shared<SetDeletion>(std::move(set));
-  co_return co_await run_steps(api, who, std::move(deletion));
+  SetDeletion deletion(std::move(set));
+  VCP_CO_TRY(co_await run_steps(api, who, std::move(deletion)));
+  co_return Result<>();
 }
 
 /// Deletes the set if possible, and updates the counts in `outcome`.
@@ -308,9 +297,10 @@ Async<Handled> delete_sets(State& api, http::Request& request) {
 
 Async<Handled> delete_blobs(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(auto filter, blob_filter_of(request));
-  const auto deletion = std::make_shared<BlobDeletion>(std::move(filter));
-  VCP_CO_TRY(co_await run_steps(api, request.principal, deletion));
-  const BlobsOutcome outcome{.deleted = deletion->blobs(), .bytes = deletion->bytes()};
+  BlobDeletion deletion(std::move(filter));
+  VCP_CO_TRY_ASSIGN(const auto done,
+                    co_await run_steps(api, request.principal, std::move(deletion)));
+  const BlobsOutcome outcome{.deleted = done.blobs(), .bytes = done.bytes()};
   co_return json_response(protocol::to_json(outcome, Empty::written));
 }
 

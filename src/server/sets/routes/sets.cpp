@@ -2,14 +2,13 @@
 // Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
 #include <algorithm>
 #include <charconv>
-#include <unordered_map>
 #include <vector>
 
 #include "rest/handlers.hpp"
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
-#include "retention/deletion.hpp"
+#include "sets/commands.hpp"
 #include "tasks/routes/submission.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
@@ -22,7 +21,7 @@ using model::SetId;
 using model::SetPtr;
 using model::TaskPtr;
 using model::TaskStatus;
-using server::Coordinator;
+using server::RetrySetTasks;
 using server::SetPage;
 using server::StoredResponse;
 
@@ -86,89 +85,60 @@ bool can_be_retried(const model::Task& task) {
   return task.status == TaskStatus::failed || task.status == TaskStatus::cancelled;
 }
 
-/// A map from the id of each retried task to the id of its replacement.
-using Renewed = std::unordered_map<model::WorkId, model::WorkId>;
-
-/// Updates `spec.after` to wait for the replacements of retried tasks.
-void follow_renewed(model::TaskSpec& spec, const Renewed& renewed) {
-  if (spec.after.is_default()) return;
-  model::After after = *spec.after;
-  for (model::WorkId& id : after.work) {
-    const auto found = renewed.find(id);
-    if (found != renewed.end()) id = found->second;
-  }
-  spec.after = std::move(after);
+Async<Result<server::SubmitTask>> prepare_set_retry(State& api, http::Principal who,
+                                                    const model::Task& task) {
+  VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, task));
+  who.owner = task.spec->owner;
+  auto prepared = prepare_now(api, who, submission);
+  if (!prepared) prepared = co_await prepare(api, who, std::move(submission));
+  if (*prepared) (*prepared)->replaced_status = task.status;
+  co_return std::move(*prepared);
 }
 
-/// Resubmits ended tasks of a set as one batch.
-Async<Result<>> retry_tasks(State& api, const http::Principal& who, std::vector<TaskPtr> tasks,
-                            Renewed& renewed) {
-  std::vector<Coordinator::Creation> creations;
-  for (const TaskPtr& task : tasks) {
-    VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
-    http::Principal owner = who;
-    owner.owner = task->spec->owner;
-    auto prepared = prepare_now(api, owner, submission);
-    if (!prepared) prepared = co_await prepare(api, owner, std::move(submission));
-    if (!*prepared) co_return std::unexpected(prepared->error());
-    (*prepared)->replaced_status = task->status;
-    Coordinator::Command<Coordinator::Render> command =
-        [prepared = std::move(**prepared), old = task->id,
-         &renewed](Coordinator::Transaction& transaction) mutable -> Result<Coordinator::Render> {
-      follow_renewed(prepared.spec, renewed);
-      VCP_TRY_ASSIGN(const auto made, submit(transaction, std::move(prepared)));
-      server::note_replaced(transaction.batch, made->spec->set->set, old);
-      renewed[{old.bytes}] = {made->id.bytes};
-      return [id = made->id] {
-        return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
-      };
-    };
-    creations.push_back(
-        {.token = token_of(who), .idempotency_key = {}, .command = std::move(command)});
-  }
-  if (creations.empty()) co_return Result<>{};
-  VCP_CO_TRY_ASSIGN(const auto outcomes,
-                    co_await api.coordinator().create_all(std::move(creations)));
-  for (const auto& outcome : outcomes) {
-    VCP_CO_TRY(outcome);
-  }
-  co_return Result<>{};
-}
-
+/// Resubmits the failed and cancelled tasks of a set, one page per commit.
 Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) {
-  Coordinator::Command<SetPtr> reopen = [id](Coordinator::Transaction& transaction) {
-    return transaction.scheduler.reopen_set(transaction.now, id);
-  };
   // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
-  VCP_CO_TRY(co_await api.coordinator().apply(std::move(reopen)));
-  Renewed renewed;
+  const server::ReopenSet reopen{id};
+  VCP_CO_TRY(co_await api.coordinator().send(reopen));
+  RetrySetTasks::Replacements replacements;
   for (std::optional<std::uint32_t> next = 0; next;) {
-    VCP_CO_TRY_ASSIGN(SetPage page,
+    VCP_CO_TRY_ASSIGN(const SetPage page,
                       api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether));
     next = page.next;
-    std::erase_if(page.tasks, [](const TaskPtr& task) { return !can_be_retried(*task); });
-    VCP_CO_TRY(co_await retry_tasks(api, who, std::move(page.tasks), renewed));
+    RetrySetTasks command;
+    for (const TaskPtr& task : page.tasks) {
+      if (!can_be_retried(*task)) continue;
+      VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_set_retry(api, who, *task));
+      command.tasks.push_back({.replaced = task->id, .submit = std::move(submit)});
+    }
+    if (command.tasks.empty()) continue;
+    command.replacements = std::move(replacements);
+    VCP_CO_TRY_ASSIGN(replacements,
+                      co_await api.coordinator().send(std::move(command), token_of(who)));
   }
   co_return Result<>();
 }
+
+/// Renders a set as a response that can be stored.
+struct SetRenderer {
+  unsigned status;
+  Time now;
+
+  StoredResponse operator()(const SetPtr& set) const {
+    return {.status = status, .body = render_set(*set, now), .subject = set->id.to_string()};
+  }
+};
 
 /// Returns the stored response for the idempotency key. If there is none, renders the set and
 /// stores that response, or fails with `not_found` if `id` is empty.
 Async<Handled> respond_once(State& api, const http::Principal& who,
                             const std::optional<server::IdempotencyKey>& idempotency_key,
                             std::optional<SetId> id) {
-  Coordinator::Command<Coordinator::Render> command =
-      [id](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    SetPtr set = id ? transaction.scheduler.find_set(*id) : nullptr;
-    if (!set) return not_found("set");
-    return [set = std::move(set), now = transaction.now] {
-      return StoredResponse{
-          .status = 200, .body = render_set(*set, now), .subject = set->id.to_string()};
-    };
-  };
-  Coordinator::Creation creation{
-      .token = token_of(who), .idempotency_key = idempotency_key, .command = std::move(command)};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(std::move(creation)));
+  Result<server::GetSet> command = not_found("set");
+  if (id) command = server::GetSet{*id};
+  const SetRenderer render{.status = 200, .now = api.now()};
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render, token_of(who),
+                                                                    idempotency_key));
   co_return json_response(std::move(created.response.body));
 }
 
@@ -206,22 +176,13 @@ Async<Handled> post_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  auto spec = protocol::read_message<model::SetSpec>(body);
-  VCP_CO_TRY(spec);
-  spec->owner = request.principal.owner;
-  Coordinator::Command<Coordinator::Render> command =
-      [spec =
-           std::move(*spec)](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    VCP_TRY(transaction.views.may_store(spec.owner, 0, 1));
-    return [set = transaction.scheduler.create_set(transaction.now, spec), now = transaction.now] {
-      return StoredResponse{
-          .status = 201, .body = render_set(*set, now), .subject = set->id.to_string()};
-    };
-  };
-  Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = idempotency_key,
-                                 .command = std::move(command)};
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  VCP_CO_TRY_ASSIGN(auto spec, protocol::read_message<model::SetSpec>(body));
+  spec.owner = request.principal.owner;
+  Result<server::CreateSet> command = server::CreateSet{std::move(spec)};
+  const SetRenderer render{.status = 201, .now = api.now()};
+  VCP_CO_TRY_ASSIGN(const auto created,
+                    co_await api.coordinator().create(command, render, token_of(request.principal),
+                                                      idempotency_key));
   co_return created_response(created, kSets);
 }
 
@@ -297,10 +258,8 @@ Async<Handled> list_set_tasks(State& api, Request& request) {
 
 Async<Handled> cancel_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
-  Coordinator::Command<SetPtr> command = [id = set->id](Coordinator::Transaction& transaction) {
-    return transaction.scheduler.cancel_set(transaction.now, id);
-  };
-  auto cancelled = co_await api.coordinator().apply(std::move(command));
+  const server::CancelSet command{set->id};
+  auto cancelled = co_await api.coordinator().send(command);
   co_return co_await show(api, std::move(cancelled));
 }
 

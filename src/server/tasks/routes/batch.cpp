@@ -19,7 +19,6 @@
 namespace vcp::rest {
 
 using model::TaskPtr;
-using server::Coordinator;
 using server::Created;
 using server::IdempotencyKey;
 using server::StoredResponse;
@@ -104,35 +103,14 @@ std::optional<IdempotencyKey> key_for_line(const BatchContext& context,
   return idempotency_key;
 }
 
-/// Returns the command for one line. Preparation errors are reported from inside the command, so
-/// that a repeated request still gets the stored response.
-Coordinator::Creation creation_of(const http::Principal& who, Result<Prepared>& prepared,
-                                  std::optional<IdempotencyKey> idempotency_key) {
-  Coordinator::Command<Coordinator::Render> command =
-      [&prepared](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    VCP_TRY(prepared);
-    VCP_TRY_ASSIGN(const auto task, submit(transaction, std::move(*prepared)));
-    return [id = task->id] {
-      return StoredResponse{.status = 201, .body = {}, .subject = id.to_string()};
-    };
-  };
-  return {.token = token_of(who),
-          .idempotency_key = std::move(idempotency_key),
-          .command = std::move(command)};
-}
-
-/// Makes the group's first command let the next group through, since by then this one is queued.
-void pass_on_first(Coordinator::Creation& first, Sequencer& order, std::uint64_t next) {
-  first.command = [command = std::move(first.command), &order,
-                   next](Coordinator::Transaction& transaction) mutable {
-    order.pass(next);
-    return command(transaction);
-  };
-}
+/// Renders only the id, which is all that a line of the response needs.
+constexpr auto kRenderTaskId = [](const TaskPtr& task) {
+  return StoredResponse{.status = 201, .body = {}, .subject = task->id.to_string()};
+};
 
 /// The submissions of a group, prepared as far as possible without waiting.
 struct ReadGroup {
-  std::vector<Result<Prepared>> prepared;                      ///< one for each line
+  std::vector<Result<server::SubmitTask>> prepared;            ///< one for each line
   std::vector<std::pair<std::size_t, Submission>> unprepared;  ///< with their indexes in `prepared`
 };
 
@@ -175,19 +153,21 @@ Async<ReadGroup> read_on_any_thread(BatchContext& context, const LineGroup& grou
 Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
   const PassOnExit pass{.order = context.order, .next = group.next_index()};
   ReadGroup read = co_await read_on_any_thread(context, group);
-  std::vector<Result<Prepared>>& prepared = read.prepared;
+  std::vector<Result<server::SubmitTask>>& prepared = read.prepared;
   for (auto& line : read.unprepared) {
     auto waited = co_await prepare(context.api, context.who, std::move(line.second));
     prepared[line.first] = std::move(waited);
   }
-  std::vector<Coordinator::Creation> creations;
+  std::vector<server::Creation> creations;
   creations.reserve(group.size());
   for (std::size_t i = 0; i < group.size(); ++i) {
-    creations.push_back(creation_of(context.who, prepared[i], key_for_line(context, group[i])));
+    creations.emplace_back(prepared[i], kRenderTaskId, token_of(context.who),
+                           key_for_line(context, group[i]));
   }
-  pass_on_first(creations.front(), context.order, group.next_index());
+  std::function<void()> let_next_through = [&pass] { pass.order.pass(pass.next); };
   co_await context.order.wait_for_turn(group[0].index);
-  const auto outcomes = co_await context.api.coordinator().create_all(std::move(creations));
+  const auto outcomes = co_await context.api.coordinator().create_all(std::move(creations),
+                                                                      std::move(let_next_through));
 
   constexpr std::size_t kTypicalResponseBytes = 72;
   std::string text;
@@ -208,8 +188,8 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
 
 // --- Results
 
-Async<Result<server::PreparedReport>> prepare_result_line(State& api, const ReportContext& known,
-                                                          LineGroup::Line line) {
+Async<Result<server::ReportResult>> prepare_result_line(State& api, const ReportContext& known,
+                                                        LineGroup::Line line) {
   if (line.too_long) co_return line_too_long();
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(line.text));
@@ -220,33 +200,23 @@ Async<Result<server::PreparedReport>> prepare_result_line(State& api, const Repo
 
 Async<std::string> settle_group(State& api, const http::Principal& who, const ReportContext& known,
                                 const LineGroup& group) {
-  std::vector<Result<server::PreparedReport>> prepared;
+  std::vector<Result<server::ReportResult>> prepared;
   prepared.reserve(group.size());
   for (std::size_t i = 0; i < group.size(); ++i) {
     auto line = co_await prepare_result_line(api, known, group[i]);
     prepared.push_back(std::move(line));
   }
-  const auto* const reports = &prepared;
-  Coordinator::Command<std::vector<Result<TaskPtr>>> command =
-      [reports](Coordinator::Transaction& transaction) {
-        std::vector<Result<TaskPtr>> settled;
-        for (const auto& each : *reports) {
-          if (each) settled.push_back(transaction.report(each->report));
-        }
-        return Result<std::vector<Result<TaskPtr>>>(std::move(settled));
-      };
-  auto guarded = with_token_check(who, std::move(command));
-  const auto settled = co_await api.coordinator().apply(std::move(guarded));
+  const server::ReportResults command{prepared};
+  const auto settled = co_await api.coordinator().send(command, token_of(who));
 
   std::string text;
-  std::size_t next = 0;
   for (std::size_t i = 0; i < group.size(); ++i) {
     const std::uint64_t index = group[i].index;
     if (!prepared[i]) {
       append_problem(text, index, prepared[i].error());
     } else if (!settled) {
       append_problem(text, index, settled.error());
-    } else if (const Result<TaskPtr>& task = (*settled)[next++]; !task) {
+    } else if (const Result<TaskPtr>& task = (*settled)[i]; !task) {
       append_problem(text, index, task.error());
     } else {
       const std::string answer = render_report_response(who, prepared[i]->report.outcome, **task);

@@ -7,6 +7,7 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "tasks/commands.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -15,7 +16,6 @@ namespace vcp::rest {
 using model::Node;
 using model::NodePtr;
 using model::Task;
-using server::Coordinator;
 
 namespace {
 
@@ -146,11 +146,9 @@ Async<Handled> explain_task(State& api, http::Request& request) {
   const std::vector<NodePtr> nodes = api.views().nodes.all();
 
   const Suitable counted = suitable(nodes, task);
-  Coordinator::Command<scheduler::WaitStatus> ask = [id = task.id, counted](
-                                                        Coordinator::Transaction& transaction) {
-    return transaction.scheduler.wait_status(transaction.now, id, counted.nodes, counted.with_room);
-  };
-  VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator().apply(std::move(ask)));
+  const server::ExplainTask command{
+      .id = task.id, .eligible = counted.nodes, .with_room = counted.with_room};
+  VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator().send(command));
 
   VCP_CO_TRY(co_await api.coordinator().durable(task.commit));
   const ExplanationResponse response{

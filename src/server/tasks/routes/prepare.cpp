@@ -6,6 +6,7 @@
 #include "input_files.hpp"
 #include "modules/routes/modules.hpp"
 #include "nodes/node_protocol.hpp"
+#include "proofs/requirement.hpp"
 #include "proofs/routes/proved_calls.hpp"
 #include "rest/responses.hpp"
 #include "submission.hpp"
@@ -14,16 +15,13 @@
 namespace vcp::rest {
 
 using server::Contents;
-using server::Coordinator;
-using server::Views;
+using server::no_such_input_blob;
+using server::no_such_module;
+using server::resolve_proof;
+using server::runs_module;
+using server::SubmitTask;
 
 namespace {
-
-std::unexpected<Error> no_such_module() {
-  return fail_field("/module_id", "there is no such module");
-}
-
-std::unexpected<Error> no_such_blob() { return fail_field("/input_blob", "there is no such blob"); }
 
 /// Resolves the module's name to its digest, if the submission uses a name.
 Result<> resolve_module_name(State& api, const http::Principal& who, Submission& submission) {
@@ -42,7 +40,7 @@ Result<> check_call(const wasm::ModuleInfo& info, const model::TaskSpec& spec) {
 Result<> resolve_input_blob(State& api, const http::Principal& who, Submission& submission) {
   if (!submission.input_blob) return {};
   const auto blob = api.views().blobs.find(who.owner, *submission.input_blob);
-  if (!blob) return no_such_blob();
+  if (!blob) return no_such_input_blob();
   submission.spec.input = {.bytes = {}, .content = blob->digest, .size = blob->size};
   return {};
 }
@@ -50,51 +48,6 @@ Result<> resolve_input_blob(State& api, const http::Principal& who, Submission& 
 bool is_large(const model::Payload& payload) {
   return payload.bytes.size() > server::kMaxRecordBytes;
 }
-
-std::optional<model::ProvingFiles> proving_files(const server::Circuit& circuit) {
-  if (!circuit.proving_key || !circuit.witness_generator) return std::nullopt;
-  return model::ProvingFiles{.proving_key = circuit.proving_key->digest,
-                             .witness_generator = circuit.witness_generator->digest,
-                             .memory_mb = circuit.proving_mb};
-}
-
-/// Checks the task's proof requirement against its circuit, and fills in the files that nodes need
-/// to generate the proof.
-Result<> prepare_proof(const Views& views, const std::string& owner, model::TaskSpec& spec) {
-  if (!spec.verification.proof) return {};
-  model::ProofRequirement demand = *spec.verification.proof;
-  const bool proves = spec.type == model::TaskType::zk_proof;
-  const auto circuit = views.circuits.find(owner, demand.circuit);
-  if (!circuit) {
-    return fail_field(proves ? "/circuit_id" : "/verification/circuit_id",
-                      "there is no such circuit");
-  }
-  demand.files = proving_files(*circuit);
-  if (proves) {
-    if (!demand.files) {
-      return fail_field("/circuit_id",
-                        "the circuit lacks its proving key or its witness generator");
-    }
-    spec.module = demand.files->witness_generator;
-    if (demand.bind.empty()) demand.bind.assign(circuit->public_signals, "any");
-  }
-  const std::size_t entries = demand.bind.size();
-  spec.verification.proof = std::move(demand);
-  if (is_receipt(circuit->format)) {
-    if (entries == 0) return {};
-    return fail_field("/verification/bind",
-                      "must be empty, because a zkVM receipt is bound by its output");
-  }
-  if (entries == circuit->public_signals || find_function(*circuit, spec)) return {};
-  return fail_field(
-      "/verification/bind",
-      "must have an entry for each public signal: the circuit has " +
-          std::to_string(circuit->public_signals) + ", but there are " + std::to_string(entries) +
-          (entries == 0 ? "; no entries are needed once the circuit has a manifest" : ""));
-}
-
-/// Returns whether the task runs a module. A zk_proof task has a circuit instead.
-bool runs_module(const model::TaskSpec& spec) { return spec.type != model::TaskType::zk_proof; }
 
 /// Returns the approximate memory usage of `info`.
 std::size_t bytes_of(const wasm::ModuleInfo& info) {
@@ -152,7 +105,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
     VCP_TRY(find_module(spec.module));
     if (!info_) return false;
   }
-  VCP_TRY(prepare_proof(api_.views(), who_.owner, spec));
+  VCP_TRY(resolve_proof(api_.views(), who_.owner, spec));
   if (is_proved_call(api_, who_.owner, submission)) return false;
   VCP_TRY(resolve_input_blob(api_, who_, submission));
   VCP_TRY(runs_module(spec) ? check_call(*info_, spec) : Result<>());
@@ -160,21 +113,21 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   return true;
 }
 
-std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& who,
-                                            Submission& submission) {
+std::optional<Result<SubmitTask>> prepare_now(State& api, const http::Principal& who,
+                                              Submission& submission) {
   VCP_TRY_ASSIGN(const bool done, QuickPreparer(api, who)(submission));
   if (!done) return std::nullopt;
-  return std::make_optional<Result<Prepared>>(std::in_place, std::move(submission.spec));
+  return std::make_optional<Result<SubmitTask>>(std::in_place, std::move(submission.spec));
 }
 
-Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submission submission) {
-  Prepared prepared;
+Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submission submission) {
+  SubmitTask prepared;
   model::TaskSpec& spec = submission.spec;
   VCP_CO_TRY(check_storage(api, who.owner, spec.input.bytes));
   VCP_CO_TRY(resolve_module_name(api, who, submission));
   VCP_CO_TRY(resolve_input_blob(api, who, submission));
   VCP_CO_TRY(resolve_files(api, who, submission));
-  VCP_CO_TRY(prepare_proof(api.views(), who.owner, spec));
+  VCP_CO_TRY(resolve_proof(api.views(), who.owner, spec));
 
   ModuleInfoCache::Ptr info;
   if (submission.wasm_module) {
@@ -227,33 +180,6 @@ Async<Result<Prepared>> prepare(State& api, const http::Principal& who, Submissi
   spec.owner = who.owner;
   prepared.spec = std::move(spec);
   co_return prepared;
-}
-
-Result<model::TaskPtr> submit(Coordinator::Transaction& transaction, Prepared&& prepared) {
-  model::TaskSpec& spec = prepared.spec;
-  std::vector<server::StoredFile> contents;
-  if (prepared.module) contents.push_back({prepared.module->digest, prepared.module->size});
-  for (const model::Payload* payload : spec.payloads()) {
-    contents.push_back({*payload->content, payload->size});
-  }
-  const std::uint64_t bytes = transaction.views.added_bytes(spec.owner, contents);
-  const bool begins_run = spec.segments && !spec.set;
-  const std::uint64_t objects =
-      std::uint64_t{prepared.module.has_value()} + std::uint64_t{begins_run};
-  VCP_TRY(transaction.views.may_store(spec.owner, bytes, objects));
-  const auto known = [&] { return transaction.has_module(spec.owner, spec.module); };
-  if (prepared.module && !known()) transaction.put_module(std::move(*prepared.module));
-  if (runs_module(spec) && !known()) return no_such_module();
-  // Check the circuit again: its files may have been replaced since the task was prepared.
-  VCP_TRY(prepare_proof(transaction.views, spec.owner, spec));
-  const auto pins_input = [&spec](const Contents::Pin& pin) {
-    return pin.digest() == *spec.input.content;
-  };
-  if (spec.input.content && std::ranges::none_of(prepared.pins, pins_input) &&
-      !transaction.views.blobs.find(spec.owner, *spec.input.content)) {
-    return no_such_blob();
-  }
-  return transaction.submit(std::move(spec), prepared.replaced_status);
 }
 
 }  // namespace vcp::rest

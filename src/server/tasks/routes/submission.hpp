@@ -7,6 +7,7 @@
 
 #include "modules/routes/modules.hpp"
 #include "rest/state.hpp"
+#include "tasks/commands.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
@@ -125,15 +126,6 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
 /// Parses a submission. Fails with `invalid`, listing every bad field.
 [[nodiscard]] Result<Submission> parse_submission(json::Value body);
 
-/// A submission that is ready for the core, and the pins that protect its content until then.
-struct Prepared {
-  model::TaskSpec spec;
-  std::optional<server::Module> module = {};  ///< to be recorded together with the task
-  std::vector<server::Contents::Pin> pins = {};
-  /// The final status of the task that this one replaces, when a set is retried.
-  std::optional<model::TaskStatus> replaced_status = {};
-};
-
 /// Reconstructs the submission of a task, so that it can be submitted again.
 [[nodiscard]] Async<Result<Submission>> submission_of(State& api, const model::Task& task);
 
@@ -157,16 +149,12 @@ class QuickPreparer {
 };
 
 /// Prepares a single submission on the fast path. Returns nothing if it needs `prepare`.
-[[nodiscard]] std::optional<Result<Prepared>> prepare_now(State& api, const http::Principal& who,
-                                                          Submission& submission);
+[[nodiscard]] std::optional<Result<server::SubmitTask>> prepare_now(State& api,
+                                                                    const http::Principal& who,
+                                                                    Submission& submission);
 
 /// Prepares any submission: stores its large parts, inspects the module and checks the call.
-[[nodiscard]] Async<Result<Prepared>> prepare(State& api, const http::Principal& who,
-                                              Submission submission);
-
-/// Records the task, and its module if one was sent with it. Fails with `invalid` if something that
-/// it refers to has been deleted since it was prepared. Must be called from a command.
-[[nodiscard]] Result<model::TaskPtr> submit(server::Coordinator::Transaction& transaction,
-                                            Prepared&& prepared);
+[[nodiscard]] Async<Result<server::SubmitTask>> prepare(State& api, const http::Principal& who,
+                                                        Submission submission);
 
 }  // namespace vcp::rest

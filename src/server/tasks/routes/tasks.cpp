@@ -15,13 +15,9 @@
 namespace vcp::rest {
 
 using http::Request;
-using model::NodePtr;
 using model::Task;
 using model::TaskPtr;
 using model::TaskStatus;
-using server::Coordinator;
-using server::Created;
-using server::IdempotencyKey;
 using server::StoredResponse;
 using server::TaskFilter;
 using server::TaskPage;
@@ -182,26 +178,13 @@ Async<void> await_end(State& api, Duration wait, StoredResponse& answer) {
   if (shown) answer.body = std::move(shown->body);
 }
 
-/// Records the task and renders the response. `prepared` must outlive the operation. The stored
-/// response remains valid even if the task is deleted, so that a repeated request never runs twice.
-Async<Result<Created>> create_task(State& api, const http::Principal& who,
-                                   const std::optional<IdempotencyKey>& idempotency_key,
-                                   Result<Prepared>& prepared) {
-  Coordinator::Command<Coordinator::Render> command =
-      [&prepared](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    // Report the error only now, so that a repeated request still gets the stored response.
-    VCP_TRY(prepared);
-    auto task = submit(transaction, std::move(*prepared));
-    VCP_TRY(task);
-    return [task = std::move(*task)] {
-      const Outputs no_output;
-      return StoredResponse{
-          .status = 201, .body = render_task(*task, &no_output), .subject = task->id.to_string()};
-    };
-  };
-  return api.coordinator().create(
-      {.token = token_of(who), .idempotency_key = idempotency_key, .command = std::move(command)});
-}
+/// Renders the response to a submission. It is replayed even after the task has been deleted, so
+/// that a repeated request never runs twice.
+constexpr auto kRenderNewTask = [](const TaskPtr& task) {
+  const Outputs no_output;
+  return StoredResponse{
+      .status = 201, .body = render_task(*task, &no_output), .subject = task->id.to_string()};
+};
 
 /// Removes deleted tasks and sets from `after`. Those whose files are still needed are kept, so
 /// that the submission is rejected.
@@ -221,7 +204,7 @@ void drop_deleted_predecessors(const server::Views& views, model::TaskSpec& spec
   spec.after = std::move(after);
 }
 
-Async<Result<Prepared>> prepare_retry(State& api, const Request& request) {
+Async<Result<server::SubmitTask>> prepare_retry(State& api, const Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
   if (task->spec->training) {
@@ -317,7 +300,8 @@ Async<Handled> post_task(State& api, Request& request) {
   auto prepared = prepare_now(api, request.principal, submission);
   if (!prepared) prepared = co_await prepare(api, request.principal, std::move(submission));
   VCP_CO_TRY_ASSIGN(auto created,
-                    co_await create_task(api, request.principal, idempotency_key, *prepared));
+                    co_await api.coordinator().create(
+                        *prepared, kRenderNewTask, token_of(request.principal), idempotency_key));
   if (wait > Duration::zero()) {
     co_await await_end(api, wait, created.response);
   }
@@ -328,7 +312,8 @@ Async<Handled> retry_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   auto prepared = co_await prepare_retry(api, request);
   VCP_CO_TRY_ASSIGN(auto created,
-                    co_await create_task(api, request.principal, idempotency_key, prepared));
+                    co_await api.coordinator().create(
+                        prepared, kRenderNewTask, token_of(request.principal), idempotency_key));
   co_return created_response(std::move(created), kTasks);
 }
 
@@ -399,31 +384,21 @@ Async<void> get_input(State& api, http::Exchange& exchange) {
 
 Async<Handled> cancel_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
-  const TaskId id = task->id;
-  Coordinator::Command<TaskPtr> command = [id](Coordinator::Transaction& transaction) {
-    return transaction.cancel(id);
-  };
-  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().apply(std::move(command)));
+  const server::CancelTask command{task->id};
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().send(command));
   co_return co_await show(api, cancelled, 200);
 }
 
 Async<Handled> cancel_tasks(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"ids"}));
   VCP_CO_TRY_ASSIGN(const auto ids, read_ids(query.find("ids").value_or("")));
-  std::vector<TaskId> active;
+  server::CancelTasks command;
   for (const TaskId& id : ids) {
     VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(id));
     const bool seen = task && can_see(request.principal, task->spec->owner);
-    if (seen && !is_final(task->status)) active.push_back(id);
+    if (seen && !is_final(task->status)) command.ids.push_back(id);
   }
-  // Cancel them all in one command, which takes a single disk write.
-  Coordinator::Command<std::vector<TaskId>> command =
-      [active = std::move(active)](
-          Coordinator::Transaction& transaction) mutable -> Result<std::vector<TaskId>> {
-    std::erase_if(active, [&transaction](const TaskId& id) { return !transaction.cancel(id); });
-    return std::move(active);
-  };
-  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().apply(std::move(command)));
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().send(std::move(command)));
   std::string body;
   json::Writer writer(body);
   writer.begin_object().key("cancelled").begin_array();

@@ -6,6 +6,7 @@
 #include "rest/member_schemas.hpp"
 #include "rest/openapi_schemas.hpp"
 #include "rest/responses.hpp"
+#include "tokens/commands.hpp"
 #include "training/routes/terms.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
@@ -59,6 +60,11 @@ void describe(Visitor& visit, const TokenResponse& r) {
 
 std::string render(const Token& token, std::string_view secret = {}) {
   return protocol::to_json(TokenResponse{.token = token, .secret = secret}, Empty::written);
+}
+
+/// Renders the response that is stored, which must not contain the secret.
+StoredResponse render_new_token(const Token& token) {
+  return {.status = 201, .body = render(token), .subject = token.id.to_string()};
 }
 
 /// Checks that an `fl_client` token has a valid client id and is for a job that its creator may
@@ -115,18 +121,12 @@ std::string make_secret(Random& random) {
 
 Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
   const std::string secret = make_secret(coordinator.random());
-  Coordinator::Command<bool> record = [&secret](Coordinator::Transaction& transaction) {
-    transaction.put_token({.id = transaction.next_token_id(),
-                           .secret = sha256(secret),
-                           .role = std::string(to_string(Role::admin)),
-                           .owner = "default",
-                           .name = "made at the first start",
-                           .node = {},
-                           .created_at = transaction.now,
-                           .expires_at = {}});
-    return Result<bool>(true);
-  };
-  VCP_CO_TRY(co_await coordinator.apply(std::move(record)));
+  server::CreateToken command{{.secret = sha256(secret),
+                               .role = std::string(to_string(Role::admin)),
+                               .owner = "default",
+                               .name = "made at the first start",
+                               .created_at = coordinator.clock().now()}};
+  VCP_CO_TRY(co_await coordinator.send(std::move(command)));
   co_return secret;
 }
 
@@ -137,42 +137,21 @@ Async<Handled> post_token(State& api, http::Request& request) {
   if (!may_make(request.principal.role, body)) {
     co_return fail(Code::forbidden, "submitters can only create fl_client tokens");
   }
-  auto token = protocol::read_object(
-      body, [&](Fields& fields) { return read_token(fields, api, request.principal); });
   const std::string secret = make_secret(api.coordinator().random());
-  Result<Token>* const made = &token;
-  Coordinator::Command<Coordinator::Render> record =
-      [made, &secret, &jobs = api.services.fl_jobs](
-          Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    // Report the error only now, so that a repeated request still gets the stored response even
-    // after the token has expired.
-    if (!*made) return std::unexpected(made->error());
-    Token& fresh = **made;
-    if (fresh.fl) {
-      if (!jobs.find(fresh.fl->job)) return not_found("FL job");  // deleted meanwhile
-      VCP_TRY(transaction.views.may_store(fresh.owner, 0, 1));
-    }
-    fresh.secret = sha256(secret);
-    fresh.id = transaction.next_token_id();
-    transaction.put_token(fresh);
-    // The stored response must not contain the secret.
-    StoredResponse answer{.status = 201, .body = render(fresh), .subject = fresh.id.to_string()};
-    return [answer = std::move(answer)] { return answer; };
-  };
-  Coordinator::StillExists still_exists = [](Coordinator::Transaction& transaction,
-                                             const server::OriginalResponse& kept) {
-    const auto id = TokenId::parse(kept.response.subject);
-    return id && transaction.views.tokens.find(*id);
-  };
-  Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = idempotency_key,
-                                 .command = std::move(record),
-                                 .still_exists = std::move(still_exists)};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(std::move(creation)));
+  auto command = protocol::read_object(body, [&](Fields& fields) {
+    server::CreateToken create{read_token(fields, api, request.principal)};
+    create.token.secret = sha256(secret);
+    return create;
+  });
+  VCP_CO_TRY_ASSIGN(auto created,
+                    co_await api.coordinator().create(
+                        command, render_new_token, token_of(request.principal), idempotency_key));
   if (!created.replayed) {
-    created.response.body = render(*token, secret);
-    log_change(request, "token " + token->id.to_string() + " was created: " + token->role + " of " +
-                            token->owner);
+    Token& token = command->token;
+    token.id = *TokenId::parse(created.response.subject);
+    created.response.body = render(token, secret);
+    log_change(request, "token " + token.id.to_string() + " was created: " + token.role + " of " +
+                            token.owner);
   }
   http::Response response = created_response(created, "/api/v1/tokens/");
   response.headers.emplace_back("Cache-Control", "no-store");
@@ -207,14 +186,9 @@ Async<Handled> list_tokens(State& api, http::Request& request) {
 
 Async<Handled> delete_token(State& api, http::Request& request) {
   const auto id = TokenId::parse(request.param("id"));
-  Coordinator::Command<bool> erase = [id](Coordinator::Transaction& transaction) -> Result<bool> {
-    const TokenPtr token = id ? transaction.views.tokens.find(*id) : nullptr;
-    if (!token) return not_found("token");
-    transaction.erase_token(*id);
-    if (!token->node.empty()) transaction.scheduler.end_polls(NodeId{token->node});
-    return true;
-  };
-  VCP_CO_TRY(co_await api.coordinator().apply(std::move(erase)));
+  if (!id) co_return not_found("token");
+  const server::RevokeToken command{*id};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
   log_change(request, "token " + id->to_string() + " was revoked");
   co_return no_content();
 }

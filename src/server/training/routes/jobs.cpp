@@ -8,14 +8,13 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "terms.hpp"
+#include "training/commands.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
 using http::Request;
 using http::Role;
-using server::Coordinator;
-using server::FlJobs;
 using server::FlJobView;
 using server::FlRound;
 using server::FlState;
@@ -32,15 +31,12 @@ std::optional<FlState> parse_state(std::string_view name) {
   return std::nullopt;
 }
 
-using Change = Result<FlJobView> (FlJobs::*)(FlJobs::Transaction&, const FlJobId&);
-
-/// Applies `change` to the job named in the path and responds with the updated job.
-Async<Handled> change_job(State& api, Request& request, Change change) {
+/// Sends a command for the job named in the path, and responds with the updated job.
+template <server::Command Change>
+Async<Handled> change_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
-  Coordinator::Command<FlJobView> command =
-      [&jobs = api.services.fl_jobs, change, id = job.job->id](
-          Coordinator::Transaction& transaction) { return (jobs.*change)(transaction, id); };
-  VCP_CO_TRY_ASSIGN(const auto changed, co_await api.coordinator().apply(std::move(command)));
+  const Change command{job.job->id};
+  VCP_CO_TRY_ASSIGN(const auto changed, co_await api.coordinator().send(command));
   co_return json_response(render_fl_job(changed));
 }
 
@@ -71,6 +67,18 @@ Async<Result<>> check_trainer(State& api, const std::string& owner, const FlTerm
   VCP_CO_TRY_ASSIGN(const auto info, co_await module_info(api, terms.trainer->module));
   if (info->abi == wasm::Abi::wasi_command) co_return Result<>();
   co_return fail_field("/client/module_id", "must be a wasi-command, because it reads files");
+}
+
+Async<Result<server::CreateFlJob>> prepare_fl_job(State& api, const std::string& owner,
+                                                  json::Value body) {
+  VCP_CO_TRY_ASSIGN(auto asked, parse_fl_job(body, api.services.limits));
+  VCP_CO_TRY(co_await check_trainer(api, owner, asked.terms));
+  co_return server::CreateFlJob{
+      .owner = owner, .terms = std::move(asked.terms), .plan = std::move(asked.plan)};
+}
+
+StoredResponse render_new_job(const FlJobView& job) {
+  return {.status = 201, .body = render_fl_job(job), .subject = job.job->id.to_string()};
 }
 
 /// Returns `open` if round `number` is still open, and otherwise reads the closed round from the
@@ -109,35 +117,10 @@ Async<Handled> post_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  auto asked = parse_fl_job(body, api.services.limits);
-  if (asked) {
-    const Result<> good = co_await check_trainer(api, request.principal.owner, asked->terms);
-    if (!good) asked = std::unexpected(good.error());
-  }
-  Result<FlRequest>* const parsed = &asked;
-  Coordinator::Command<Coordinator::Render> command =
-      [&jobs = api.services.fl_jobs, parsed, &owner = request.principal.owner](
-          Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    // Report the error only now, so that a repeated request still gets the stored response.
-    if (!*parsed) return std::unexpected(parsed->error());
-    FlRequest& fresh = **parsed;
-    VCP_TRY_ASSIGN(const auto job,
-                   jobs.create(transaction, owner, std::move(fresh.terms), std::move(fresh.plan)));
-    StoredResponse answer{
-        .status = 201, .body = render_fl_job(job), .subject = job.job->id.to_string()};
-    return [answer = std::move(answer)] { return answer; };
-  };
-  Coordinator::StillExists still_exists = [&jobs = api.services.fl_jobs](
-                                              Coordinator::Transaction&,
-                                              const server::OriginalResponse& kept) {
-    const auto id = FlJobId::parse(kept.response.subject);
-    return id && jobs.find(*id);
-  };
-  Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = idempotency_key,
-                                 .command = std::move(command),
-                                 .still_exists = std::move(still_exists)};
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(std::move(creation)));
+  auto command = co_await prepare_fl_job(api, request.principal.owner, body);
+  VCP_CO_TRY_ASSIGN(const auto created,
+                    co_await api.coordinator().create(
+                        command, render_new_job, token_of(request.principal), idempotency_key));
   co_return created_response(created, "/api/v1/fl/jobs/");
 }
 
@@ -182,21 +165,17 @@ Async<Handled> get_fl_job(State& api, Request& request) {
 
 Async<Handled> delete_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
-  Coordinator::Command<bool> command = [&jobs = api.services.fl_jobs, id = job.job->id](
-                                           Coordinator::Transaction& transaction) -> Result<bool> {
-    VCP_TRY(jobs.erase(transaction, id));
-    return true;
-  };
-  VCP_CO_TRY(co_await api.coordinator().apply(std::move(command)));
+  const server::DeleteFlJob command{job.job->id};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
   co_return no_content();
 }
 
 Async<Handled> pause_fl_job(State& api, Request& request) {
-  return change_job(api, request, &FlJobs::pause);
+  return change_job<server::PauseFlJob>(api, request);
 }
 
 Async<Handled> resume_fl_job(State& api, Request& request) {
-  return change_job(api, request, &FlJobs::resume);
+  return change_job<server::ResumeFlJob>(api, request);
 }
 
 Async<Handled> get_fl_round(State& api, Request& request) {

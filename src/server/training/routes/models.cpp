@@ -9,6 +9,7 @@
 #include "rest/handlers.hpp"
 #include "rest/responses.hpp"
 #include "terms.hpp"
+#include "training/commands.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/fl/incoming.hpp"
 #include "vcp/fl/round.hpp"
@@ -19,7 +20,6 @@ using http::Exchange;
 using http::Request;
 using http::Role;
 using server::Contents;
-using server::Coordinator;
 using server::Created;
 using server::FlJob;
 using server::FlJobView;
@@ -101,11 +101,8 @@ Async<Result<FlJobView>> set_model(State& api, Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive(api, exchange, job.job->owner, std::move(incoming),
                                      api.services.limits.fl_model_bytes));
-  Coordinator::Command<FlJobView> command =
-      [&jobs = api.services.fl_jobs, id = job.job->id, file = received.file()](
-          Coordinator::Transaction& transaction) { return jobs.set_model(transaction, id, file); };
-  auto guarded = with_token_check(exchange.request().principal, std::move(command));
-  co_return co_await api.coordinator().apply(std::move(guarded));
+  const server::SetFlModel command{.id = job.job->id, .model = received.file()};
+  co_return co_await api.coordinator().send(command, token_of(exchange.request().principal));
 }
 
 // --- Updates
@@ -252,25 +249,15 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const FlJob
   VCP_CO_TRY_ASSIGN(
       const auto idempotency_key,
       idempotency_key_of(request, fingerprint(request, pin.digest()), update->client));
-  Coordinator::Command<Coordinator::Render> command =
-      [&jobs = api.services.fl_jobs, &job = *view.job,
-       &update = *update](Coordinator::Transaction& transaction) -> Result<Coordinator::Render> {
-    VCP_TRY_ASSIGN(const auto repeated, jobs.accept(transaction, job.id, update));
-    StoredResponse answer{.status = repeated ? 200U : 202U,
-                          .body = render_fl_update(job, update),
-                          .subject = update.client};
-    return [answer = std::move(answer)] { return answer; };
+  Result<server::AcceptFlUpdate> command =
+      server::AcceptFlUpdate{.id = view.job->id, .update = std::move(*update)};
+  const auto render = [&job = *view.job](const server::Stored<FlUpdate>& stored) {
+    return StoredResponse{.status = stored.is_new ? 202U : 200U,
+                          .body = render_fl_update(job, stored.record),
+                          .subject = stored.record.client};
   };
-  Coordinator::StillExists still_exists =
-      [&jobs = api.services.fl_jobs, &job = *view.job, &client = update->client](
-          Coordinator::Transaction&, const server::OriginalResponse& kept) {
-        return jobs.find(job.id) && kept.response.subject == client;
-      };
-  Coordinator::Creation creation{.token = token_of(request.principal),
-                                 .idempotency_key = idempotency_key,
-                                 .command = std::move(command),
-                                 .still_exists = std::move(still_exists)};
-  co_return co_await api.coordinator().create(std::move(creation));
+  co_return co_await api.coordinator().create(command, render, token_of(request.principal),
+                                              idempotency_key);
 }
 
 /// Returns the problem response for an update. A conflict also reports which round is open.

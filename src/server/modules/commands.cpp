@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands.hpp"
+
+#include "engine/transaction.hpp"
+#include "training/jobs.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::server {
+
+namespace {
+
+/// Assigns the name to `module` and removes it from its previous holder. `module` must include its
+/// description.
+Result<> name_module(Transaction& transaction, Module& module, const PutModule::Naming& naming) {
+  if (naming.name.empty() || naming.name == module.name) return {};
+  if (!module.name.empty() && !naming.replaces) {
+    return fail(Code::conflict, "the module already has the name " + module.name +
+                                    "; to change it, add replace=true");
+  }
+  if (const auto holder = transaction.views.modules.find_named(module.owner, naming.name)) {
+    if (!naming.replaces) {
+      return fail(Code::conflict, "the name " + naming.name + " already belongs to " +
+                                      holder->digest.to_string() +
+                                      "; to give it to this module, add replace=true");
+    }
+    VCP_TRY_ASSIGN(auto description, transaction.views.description_of(*holder));
+    Module nameless = *holder;
+    nameless.description = std::move(description);
+    nameless.name.clear();
+    transaction.change_module(std::move(nameless));
+  }
+  module.name = naming.name;
+  return {};
+}
+
+}  // namespace
+
+Result<Stored<Module>> PutModule::run(Transaction& transaction) {
+  const auto known = transaction.views.modules.find(module.owner, module.digest);
+  if (known) {
+    module.created_at = known->created_at;
+    module.name = known->name;
+  } else {
+    VCP_TRY(transaction.views.may_store(module.owner, {module.digest, module.size}, 1));
+  }
+  VCP_TRY(name_module(transaction, module, naming));
+  if (!known) {
+    transaction.put_module(module);
+  } else if (known->name != module.name) {
+    transaction.change_module(module);
+  }
+  return Stored<Module>{.record = std::move(module), .is_new = !known};
+}
+
+bool PutModule::still_exists(Transaction& transaction, const std::string& owner,
+                             const OriginalResponse& original) {
+  const auto digest = Digest::parse(original.response.subject);
+  return digest && transaction.views.modules.find(owner, *digest);
+}
+
+Result<> DeleteModule::run(Transaction& transaction) const {
+  const auto module = transaction.views.modules.find(owner, digest);
+  if (!module) return no_such("module");
+  if (transaction.fl_jobs != nullptr && transaction.fl_jobs->uses_module(owner, digest)) {
+    return fail(Code::conflict, "unfinished federated learning jobs need this module");
+  }
+  if (transaction.scheduler.uses_content(owner, digest)) {
+    return fail(Code::conflict, "unfinished tasks need this module");
+  }
+  transaction.erase_module(*module);
+  return {};
+}
+
+}  // namespace vcp::server

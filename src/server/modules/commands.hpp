@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "content/contents.hpp"
+#include "engine/command.hpp"
+
+namespace vcp::server {
+
+/// Records an uploaded module unless the owner has it already, and names it. Fails with `no_space`
+/// if it exceeds the owner's quota, and with `conflict` if the name cannot be assigned.
+struct PutModule {
+  struct Naming {
+    std::string name = {};  ///< empty keeps the current name
+    bool replaces = false;  ///< allow renaming the module, or taking the name from another one
+  };
+
+  Module module;
+  Contents::Pin pin;
+  Naming naming = {};
+
+  [[nodiscard]] Result<Stored<Module>> run(Transaction& transaction);
+  [[nodiscard]] static bool still_exists(Transaction& transaction, const std::string& owner,
+                                         const OriginalResponse& original);
+};
+
+/// Deletes a module. Fails with `conflict` while unfinished tasks or FL jobs need it.
+struct DeleteModule {
+  std::string owner;
+  Digest digest;
+
+  [[nodiscard]] Result<> run(Transaction& transaction) const;
+};
+
+}  // namespace vcp::server

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands.hpp"
+
+#include "engine/transaction.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::server {
+
+using model::NodePtr;
+using model::TaskPtr;
+
+namespace {
+
+/// The node limit of a join token that was created without `max_nodes`.
+constexpr std::uint32_t kMaxJoined = 100'000;
+
+/// Fails with `forbidden` if the join token has reached its node limit.
+Result<> check_join_limit(const Transaction& transaction, const TokenId& id) {
+  const auto token = transaction.views.tokens.find(id);
+  if (!token) return {};
+  const std::uint32_t most = token->max_nodes.value_or(kMaxJoined);
+  const std::uint64_t joined = transaction.scheduler.nodes_joined_with(id);
+  if (joined < most) return {};
+  return fail(Code::forbidden, "this token has registered " + std::to_string(joined) +
+                                   " nodes; its limit is " + std::to_string(most));
+}
+
+void revoke_node_token(Transaction& transaction, const NodeId& node) {
+  if (const auto token = transaction.views.tokens.find_for_node(node)) {
+    transaction.erase_token(token->id);
+  }
+}
+
+void renew_node_token(Transaction& transaction, const model::Node& node, const Digest& secret) {
+  revoke_node_token(transaction, node.id());
+  transaction.put_token({.id = transaction.next_token_id(),
+                         .secret = secret,
+                         .role = "node",
+                         .owner = node.registration.owner,
+                         .name = node.id().value,
+                         .node = node.id().value,
+                         .created_at = transaction.now});
+}
+
+}  // namespace
+
+Result<NodePtr> RegisterNode::run(Transaction& transaction) {
+  scheduler::Scheduler& scheduler = transaction.scheduler;
+  if (node.joined_with) VCP_TRY(check_join_limit(transaction, *node.joined_with));
+  const bool again =
+      kind == Kind::local ? scheduler.find_node(node.id) != nullptr : kind == Kind::returning;
+  VCP_TRY_ASSIGN(NodePtr registered,
+                 scheduler.register_node(transaction.now, std::move(node), again));
+  if (leaving) {
+    VCP_TRY_ASSIGN(registered, scheduler.set_offline(transaction.now, registered->id()));
+  }
+  if (kind == Kind::joining) renew_node_token(transaction, *registered, secret);
+  if (kind == Kind::local) revoke_node_token(transaction, registered->id());
+  return registered;
+}
+
+bool RegisterNode::replay(Transaction& transaction, const OriginalResponse& original) const {
+  if (kind != Kind::joining) return true;
+  const NodePtr known = transaction.scheduler.find_node(node.id);
+  if (!known || known->registered_at != original.made_at) return false;
+  renew_node_token(transaction, *known, secret);
+  return true;
+}
+
+Result<> RemoveNode::run(Transaction& transaction) const { return transaction.remove_node(node); }
+
+Result<NodePtr> DrainNode::run(Transaction& transaction) const {
+  return transaction.scheduler.set_draining(transaction.now, node, draining);
+}
+
+Result<scheduler::HeartbeatReply> Heartbeat::run(Transaction& transaction) const {
+  return transaction.scheduler.heartbeat(transaction.now, node, telemetry, leases);
+}
+
+Result<> TakeBackLeases::run(Transaction& transaction) const {
+  for (const scheduler::Offer& offer : offers) {
+    transaction.scheduler.take_back(transaction.now, offer.lease);
+  }
+  return {};
+}
+
+Result<TaskPtr> ReportResult::run(Transaction& transaction) const {
+  return transaction.report(report);
+}
+
+Result<std::vector<Result<TaskPtr>>> ReportResults::run(Transaction& transaction) const {
+  std::vector<Result<TaskPtr>> outcomes;
+  outcomes.reserve(reports.size());
+  for (const Result<ReportResult>& each : reports) {
+    outcomes.push_back(each ? each->run(transaction) : std::unexpected(each.error()));
+  }
+  return outcomes;
+}
+
+Result<bool> NeedsContent::run(Transaction& transaction) const {
+  return transaction.scheduler.needs_content(node, content);
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "commands.hpp"
+
+#include <optional>
+
+#include "engine/transaction.hpp"
+#include "retention/deletion.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::server {
+
+using model::SetPtr;
+
+namespace {
+
+/// Updates `spec.after` to wait for the replacements of retried tasks.
+void follow_replacements(model::TaskSpec& spec, const RetrySetTasks::Replacements& replacements) {
+  if (spec.after.is_default()) return;
+  model::After after = *spec.after;
+  for (model::WorkId& id : after.work) {
+    const auto found = replacements.find(id);
+    if (found != replacements.end()) id = found->second;
+  }
+  spec.after = std::move(after);
+}
+
+}  // namespace
+
+Result<SetPtr> CreateSet::run(Transaction& transaction) const {
+  VCP_TRY(transaction.views.may_store(spec.owner, 0, 1));
+  return transaction.scheduler.create_set(transaction.now, spec);
+}
+
+Result<SetPtr> CancelSet::run(Transaction& transaction) const {
+  return transaction.scheduler.cancel_set(transaction.now, id);
+}
+
+Result<SetPtr> ReopenSet::run(Transaction& transaction) const {
+  return transaction.scheduler.reopen_set(transaction.now, id);
+}
+
+Result<RetrySetTasks::Replacements> RetrySetTasks::run(Transaction& transaction) {
+  std::optional<Error> first_error;
+  for (auto& [replaced, submit] : tasks) {
+    follow_replacements(submit.spec, replacements);
+    const Result<model::TaskPtr> task = submit.run(transaction);
+    if (task) {
+      note_replaced(transaction.batch, (*task)->spec->set->set, replaced);
+      replacements[{replaced.bytes}] = {(*task)->id.bytes};
+    } else if (!first_error) {
+      first_error = task.error();
+    }
+  }
+  if (first_error) return std::unexpected(std::move(*first_error));
+  return std::move(replacements);
+}
+
+Result<SetPtr> GetSet::run(Transaction& transaction) const {
+  SetPtr set = transaction.scheduler.find_set(id);
+  if (!set) return no_such("set");
+  return set;
+}
+
+}  // namespace vcp::server

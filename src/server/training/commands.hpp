@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "engine/command.hpp"
+#include "jobs.hpp"
+#include "records.hpp"
+
+namespace vcp::server {
+
+/// Creates a job that waits for its first model. Fails with `no_space` if the owner has reached its
+/// limit of jobs.
+struct CreateFlJob {
+  std::string owner;
+  FlTerms terms;
+  std::optional<fl::PrivacyPlan> plan = {};  ///< set only for a private job
+
+  [[nodiscard]] Result<FlJobView> run(Transaction& transaction);
+  [[nodiscard]] static bool still_exists(Transaction& transaction, const std::string& owner,
+                                         const OriginalResponse& original);
+};
+
+/// Sets the first global model and opens round 1.
+struct SetFlModel {
+  FlJobId id;
+  StoredFile model;  ///< must be pinned
+
+  [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
+};
+
+/// Accepts a validated update, unless an identical one was accepted already. An update from a node
+/// ends the node's lease, and is rejected if the node has none.
+struct AcceptFlUpdate {
+  FlJobId id;
+  FlUpdate update;  ///< its file must be pinned
+
+  [[nodiscard]] Result<Stored<FlUpdate>> run(Transaction& transaction) const;
+  [[nodiscard]] bool replay(Transaction& transaction, const OriginalResponse& original) const;
+};
+
+/// Stops accepting updates, and cancels the job's training tasks.
+struct PauseFlJob {
+  FlJobId id;
+
+  [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
+};
+
+/// Continues the open round of a paused job, with a new deadline.
+struct ResumeFlJob {
+  FlJobId id;
+
+  [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
+};
+
+/// Deletes a job with its models, updates, rounds and tokens.
+struct DeleteFlJob {
+  FlJobId id;
+
+  [[nodiscard]] Result<> run(Transaction& transaction) const;
+};
+
+}  // namespace vcp::server
