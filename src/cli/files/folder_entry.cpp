@@ -2,10 +2,12 @@
 #include "folder_entry.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 
 #include <cerrno>
 #include <cstddef>
 #include <cstdio>
+#include <thread>
 
 #include "output_file.hpp"
 #include "vcp/base/random.hpp"
@@ -21,6 +23,21 @@ OwnedDescriptor open_entry(const OwnedDescriptor& folder, const std::string& nam
 }
 
 }  // namespace
+
+OwnedDescriptor open_named_folder(const std::string& path) {
+  return OwnedDescriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+}
+
+bool lock_folder(const OwnedDescriptor& folder, std::optional<std::chrono::milliseconds> timeout) {
+  constexpr std::chrono::milliseconds kPause{20};
+  while (::flock(folder.get(), timeout ? LOCK_EX | LOCK_NB : LOCK_EX) != 0 &&
+         errno == EWOULDBLOCK && timeout) {
+    if (*timeout < kPause) return false;
+    std::this_thread::sleep_for(kPause);
+    *timeout -= kPause;
+  }
+  return true;
+}
 
 std::optional<FolderEntry> FolderEntry::find(
     const OwnedDescriptor& root, const std::string& path,

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -37,6 +38,14 @@ class OwnedDescriptor {
  private:
   int descriptor_;
 };
+
+/// Opens a folder that the user named, which may therefore be a link.
+[[nodiscard]] OwnedDescriptor open_named_folder(const std::string& path);
+
+/// Locks a folder until its descriptor is closed. Returns false only if another process still holds
+/// the lock after `timeout`; a file system that cannot lock folders is not an error.
+bool lock_folder(const OwnedDescriptor& folder,
+                 std::optional<std::chrono::milliseconds> timeout = {});
 
 /// A name in an open folder. The entry need not exist.
 struct FolderEntry {

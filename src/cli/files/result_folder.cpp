@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "result_folder.hpp"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <iostream>
 #include <iterator>
@@ -127,13 +126,12 @@ Result<> ResultFolder::finish(EarlierResults earlier) {
 Result<> ResultFolder::open() {
   if (root_) return {};
   VCP_TRY(make_folder(path_));
-  // The user named the folder itself, so it may be a link.
-  root_ = OwnedDescriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  root_ = open_named_folder(path_);
   if (!root_) return failed();
   // On a file system without locks, concurrent runs may leave each other's files unrecorded.
-  if (::flock(root_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+  if (!lock_folder(root_, std::chrono::seconds(0))) {
     std::cerr << "vcp: waiting for another run that is writing into " << plain_text(path_) << '\n';
-    ::flock(root_.get(), LOCK_EX);
+    lock_folder(root_);
   }
   read_record();
   return {};

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "secret_files.hpp"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
+#include <chrono>
 #include <cstddef>
 #include <filesystem>
 #include <iostream>
 #include <system_error>
 
+#include "folder_entry.hpp"
 #include "output_file.hpp"
 #include "proofs/file_kinds.hpp"
 #include "vcp/base/text/text.hpp"
@@ -25,30 +22,14 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxSecretBytes = std::size_t{64} << 20;
 
-/// Locks the folder that contains a file, so that concurrent commands take turns writing a few
-/// small files there. Does nothing on a file system that cannot lock folders.
-class FolderLock {
- public:
-  explicit FolderLock(const fs::path& file)
-      : descriptor_(::open(file.has_parent_path() ? file.parent_path().c_str() : ".",
-                           O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
-    // A script may hold this lock itself while it runs vcp, so the wait has a limit.
-    constexpr int kAttempts = 500;
-    constexpr useconds_t kPauseMicroseconds = 20'000;
-    for (int i = 0; i < kAttempts; ++i) {
-      if (::flock(descriptor_, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
-      ::usleep(kPauseMicroseconds);
-    }
-  }
-  ~FolderLock() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  FolderLock(const FolderLock&) = delete;
-  FolderLock& operator=(const FolderLock&) = delete;
-
- private:
-  int descriptor_;
-};
+/// Locks the folder that contains a file, so that concurrent commands take turns writing there.
+OwnedDescriptor lock_folder_of(const fs::path& file) {
+  OwnedDescriptor folder =
+      open_named_folder(file.has_parent_path() ? file.parent_path().string() : ".");
+  // A script may hold this lock itself while it runs vcp, so the wait has a limit.
+  lock_folder(folder, std::chrono::seconds(10));
+  return folder;
+}
 
 Result<> restrict_to_owner(const std::string& path) {
   std::error_code error;
@@ -103,7 +84,7 @@ Result<> write_secret(const std::string& path, std::string_view bytes) {
 }
 
 Result<std::string> keep_copy(const std::string& path) {
-  const FolderLock lock(path);
+  const OwnedDescriptor lock = lock_folder_of(path);
   const std::string ending = fs::path(path).extension().string();
   const std::string stem = path.substr(0, path.size() - ending.size());
   std::string kept = find_free_stem(stem, {{.ending = ending, .bytes = {}}}) + ending;
@@ -115,7 +96,7 @@ Result<std::string> keep_copy(const std::string& path) {
 
 Result<> write_keeping_salt(const std::string& stem, const FileContent& secret,
                             const std::vector<FileContent>& others) {
-  const FolderLock lock(stem);
+  const OwnedDescriptor lock = lock_folder_of(stem);
   std::vector<FileContent> files{secret};
   files.insert(files.end(), others.begin(), others.end());
   std::vector<std::string> salted;
