@@ -28,15 +28,27 @@ using Commands = std::vector<Command>;
 
 // Each function declares its subcommands in `app` and adds their handlers to `commands`.
 void add_submit(CLI::App& app, Commands& commands);
+void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
+void add_sets(CLI::App& app, Commands& commands);
 void add_tasks(CLI::App& app, Commands& commands);
 void add_nodes(CLI::App& app, Commands& commands);
 void add_modules(CLI::App& app, Commands& commands);
+void add_blobs(CLI::App& app, Commands& commands);
 void add_circuits(CLI::App& app, Commands& commands);
 void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
 void add_receipts(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
 void add_fl(CLI::App& app, Commands& commands);
 void add_tokens(CLI::App& app, Commands& commands);
+void add_usage(CLI::App& app, Commands& commands);
 void add_top(CLI::App& app, Commands& commands);
 void add_backup(CLI::App& app, Commands& commands);
+
+// These do the same within the group that the first parameter names.
+void add_set_submit(CLI::App& sets, Commands& commands);
+void add_sets_rm(CLI::App& sets, Commands& commands);
+void add_tasks_rm(CLI::App& tasks, Commands& commands);
+void add_blobs_rm(CLI::App& blobs, Commands& commands);
+void add_compile(CLI::App& circuits, Commands& commands);
+void add_setup(CLI::App& circuits, Commands& commands);
 
 }  // namespace vcp::cli

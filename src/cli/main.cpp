@@ -10,14 +10,10 @@
 #include <utility>
 
 #include "command.hpp"
-#include "commands/blobs.hpp"
 #include "commands/completion.hpp"
-#include "commands/sets.hpp"
-#include "commands/usage.hpp"
 #include "ids.hpp"
 #include "output/columns.hpp"
 #include "session.hpp"
-#include "submit/run.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "blobs.hpp"
 
 #include <array>
 #include <memory>
 #include <string>
 
-#include "deletion.hpp"
+#include "command.hpp"
 #include "output/print.hpp"
 
 namespace vcp::cli {

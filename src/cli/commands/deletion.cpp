@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "deletion.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "command.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
 #include "vcp/base/time.hpp"

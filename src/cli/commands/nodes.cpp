@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <array>
 #include <memory>
 
 #include "command.hpp"
-#include "node_columns.hpp"
+#include "output/print.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -23,37 +22,16 @@ std::string path_of(const NodeArguments& arguments) {
   return "/nodes/" + client::percent_encode(arguments.id);
 }
 
-std::string free_slots(const Json& node) {
-  return cell(node, "/slots_free") + "/" + cell(node, "/slots");
-}
-
-constexpr auto kNodeColumns = std::to_array<Column>({
-    {"NODE", "/node_id"},
-    {"STATUS", "/status"},
-    {"HEALTH", "/health_score", as_rounded},
-    {"REGION", "/region"},
-    {"TYPE", "/node_type"},
-    {"FREE", "", free_slots},
-    {"CPU %", "/telemetry/cpu_usage_percent", as_rounded},
-    {"MEM %", "/telemetry/memory_usage_percent", as_rounded},
-    {"°C", "/telemetry/temperature_c", as_rounded},
-    {"DONE", "/completed"},
-    {"FAILED", "/failed"},
-    {"SEEN", "/last_seen", as_age},
-});
-
 Result<Exit> list(Session& session, const NodeArguments& arguments) {
   std::string query;
   if (!arguments.status.empty()) query += "&status=" + client::percent_encode(arguments.status);
   if (!arguments.region.empty()) query += "&region=" + client::percent_encode(arguments.region);
   if (!arguments.sort.empty()) query += "&sort=" + arguments.sort;
   if (!query.empty()) query.front() = '?';
-  return print_list(session, "/nodes" + query, arguments.list, kNodeColumns);
+  return print_list(session, "/nodes" + query, arguments.list, node_columns());
 }
 
 }  // namespace
-
-Columns node_columns() { return kNodeColumns; }
 
 void add_nodes(CLI::App& app, Commands& commands) {
   CLI::App* nodes = app.add_subcommand("nodes", "List, drain and remove nodes");

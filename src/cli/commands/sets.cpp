@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sets.hpp"
 
 #include <array>
 #include <chrono>
 #include <memory>
 
-#include "deletion.hpp"
+#include "command.hpp"
 #include "output/print.hpp"
 #include "sweep/set_results.hpp"
-#include "sweep/set_submit.hpp"
 #include "sweep/set_waiting.hpp"
 #include "vcp/client/url.hpp"
 

@@ -3,7 +3,6 @@
 #include <memory>
 
 #include "command.hpp"
-#include "deletion.hpp"
 #include "files/result_files.hpp"
 #include "json/exact.hpp"
 #include "json/responses.hpp"

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "command.hpp"
-#include "node_columns.hpp"
+#include "output/print.hpp"
 #include "proofs/key_reader.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"

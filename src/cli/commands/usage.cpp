@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "usage.hpp"
 
 #include <array>
 #include <memory>
 
+#include "command.hpp"
 #include "output/print.hpp"
 
 namespace vcp::cli {

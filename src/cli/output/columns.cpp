@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "columns.hpp"
 
+#include <array>
 #include <cmath>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -38,6 +39,27 @@ std::string as_pairs(const Json& value) {
 std::string cell(const Json& item, std::string_view pointer, CellFormat format) {
   const Json::json_pointer path{std::string(pointer)};
   return item.contains(path) ? format(item.at(path)) : format(nullptr);
+}
+
+Columns node_columns() {
+  constexpr CellFormat kFreeSlots = [](const Json& node) {
+    return cell(node, "/slots_free") + "/" + cell(node, "/slots");
+  };
+  static constexpr auto kNodeColumns = std::to_array<Column>({
+      {"NODE", "/node_id"},
+      {"STATUS", "/status"},
+      {"HEALTH", "/health_score", as_rounded},
+      {"REGION", "/region"},
+      {"TYPE", "/node_type"},
+      {"FREE", "", kFreeSlots},
+      {"CPU %", "/telemetry/cpu_usage_percent", as_rounded},
+      {"MEM %", "/telemetry/memory_usage_percent", as_rounded},
+      {"°C", "/telemetry/temperature_c", as_rounded},
+      {"DONE", "/completed"},
+      {"FAILED", "/failed"},
+      {"SEEN", "/last_seen", as_age},
+  });
+  return kNodeColumns;
 }
 
 Result<std::string> table_of(const std::vector<std::string>& items, Columns columns) {

@@ -41,6 +41,9 @@ struct Column {
 
 using Columns = std::span<const Column>;
 
+/// Returns the columns that `vcp nodes` and `vcp top` share.
+[[nodiscard]] Columns node_columns();
+
 /// Renders JSON items as a table, truncated to the width of the terminal.
 [[nodiscard]] Result<std::string> table_of(const std::vector<std::string>& items, Columns columns);
 

@@ -3,12 +3,10 @@
 #include <memory>
 
 #include "command.hpp"
-#include "compile.hpp"
 #include "file_kinds.hpp"
 #include "files/files.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
-#include "setup.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/zk/files.hpp"

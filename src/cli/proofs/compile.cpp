@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compiles WebAssembly functions to circuits on the local machine.
-#include "compile.hpp"
+
+#include "vcp/wasm2r1cs/compile.hpp"
 
 #include <memory>
 
+#include "command.hpp"
 #include "file_kinds.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
@@ -11,7 +13,6 @@
 #include "output/warning.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/module_info.hpp"
-#include "vcp/wasm2r1cs/compile.hpp"
 
 namespace vcp::cli {
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates circuit keys on the local machine, in the file formats of circom and snarkjs.
-#include "setup.hpp"
+
+#include "vcp/zk/setup.hpp"
 
 #include <filesystem>
 #include <iostream>
 #include <memory>
 #include <system_error>
 
+#include "command.hpp"
 #include "file_kinds.hpp"
 #include "files/output_file.hpp"
 #include "files/secret_files.hpp"
@@ -16,7 +18,6 @@
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/mapped_file.hpp"
-#include "vcp/zk/setup.hpp"
 
 namespace vcp::cli {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "run.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -8,6 +7,7 @@
 #include <set>
 
 #include "cache_directory.hpp"
+#include "command.hpp"
 #include "count_option.hpp"
 #include "files/files.hpp"
 #include "files/result_files.hpp"

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "set_submit.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -13,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "command.hpp"
 #include "commands/modules.hpp"
 #include "count_option.hpp"
 #include "csv.hpp"
