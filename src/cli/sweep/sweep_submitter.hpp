@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "session.hpp"
+#include "set_results.hpp"
+#include "sweep.hpp"
+#include "sweep_paths.hpp"
+
+namespace vcp::cli {
+
+struct SweepArguments {
+  std::string file;
+  Submission pattern;
+  std::string on_failure;
+  std::string table;
+  std::string folder;
+  bool reads_folder = false;  ///< whether each task's input is its file in `folder`
+  std::uint64_t count = 1;
+  SetTarget target;
+  bool no_wait = false;
+};
+
+struct SubmittedSweep {
+  std::string set_id;
+  std::set<std::string> sources;  ///< the local files that the sweep reads
+};
+
+/// Checks that all `count` tasks can be built, and then submits them as one set. Cancels the set if
+/// a task is refused or a signal arrives first.
+[[nodiscard]] Result<SubmittedSweep> submit_sweep(Session& session, const SweepArguments& arguments,
+                                                  SweepPaths& paths, const Combinations& all,
+                                                  std::uint32_t count);
+
+}  // namespace vcp::cli
