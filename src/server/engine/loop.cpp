@@ -580,7 +580,7 @@ void Loop::close(CommitCycle& cycle) {
 /// Queues a step that removes nodes that have been silent for too long.
 void Loop::forget_nodes() {
   if (scheduler_.expired_nodes(services_.clock.now()).empty()) return;
-  enqueue([](Result<CommitCycle*> cycle) {
+  enqueue_internal([](Result<CommitCycle*> cycle) {
     if (!cycle) return;
     for (const NodeId& id :
          (*cycle)->transaction.scheduler.expired_nodes((*cycle)->transaction.now)) {
@@ -595,8 +595,8 @@ void Loop::forget_nodes() {
 void Loop::sweep_responses(std::string first) {
   const Time expired_by = idempotency_store_.expire_by(services_.clock.now());
   services_.pools.quick.post([this, expired_by, first = std::move(first)] {
-    enqueue([this, expired = idempotency_store_.find_expired(first, expired_by)](
-                Result<CommitCycle*> cycle) {
+    enqueue_internal([this, expired = idempotency_store_.find_expired(first, expired_by)](
+                         Result<CommitCycle*> cycle) {
       if (!cycle) return;
       auto more =
           idempotency_store_.erase((*cycle)->transaction.batch, expired, (*cycle)->transaction.now);

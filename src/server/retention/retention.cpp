@@ -107,7 +107,7 @@ void Loop::walk(std::unique_ptr<Sweep> sweep) {
     if (const Result<> walked = sweep->walk(backend_); !walked) {
       spdlog::warn("cannot look for expired tasks: {}", walked.error().message);
     }
-    enqueue([this, sweep = std::move(sweep)](Result<CommitCycle*> cycle) {
+    enqueue_internal([this, sweep = std::move(sweep)](Result<CommitCycle*> cycle) {
       sweeping_ended_ = false;
       if (cycle) forget(**cycle, *sweep);
     });
@@ -144,7 +144,7 @@ void Loop::forget(CommitCycle& cycle, const Sweep& sweep) {
 /// Runs one step of the deletion per cycle. After an error, the next hourly sweep restarts it.
 template <class Deletion>
 void Loop::run_deletion(Deletion deletion) {
-  enqueue([this, deletion = std::move(deletion)](Result<CommitCycle*> cycle) mutable {
+  enqueue_internal([this, deletion = std::move(deletion)](Result<CommitCycle*> cycle) mutable {
     if (!cycle) return;
     if (const Result<> stepped = deletion.step((*cycle)->transaction); !stepped) {
       spdlog::warn("cannot finish a deletion: {}", stepped.error().message);

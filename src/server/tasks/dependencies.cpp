@@ -235,7 +235,7 @@ void Loop::begin(TaskPtr task, unsigned failures) {
       }
       return retry_later(failures + 1, [this, task, failures] { begin(task, failures + 1); });
     }
-    enqueue([this, id = task->id, all = std::move(all), done](Result<CommitCycle*> cycle) {
+    enqueue_internal([this, id = task->id, all = std::move(all), done](Result<CommitCycle*> cycle) {
       if (!cycle) return;
       Transaction& transaction = (*cycle)->transaction;
       if (!done) {

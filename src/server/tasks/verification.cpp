@@ -170,9 +170,10 @@ void Loop::verify(TaskPtr task, unsigned failures, std::vector<model::Coordinato
             verified->verdict.undecided += "; a quorum without a referee does not need this rerun";
           }
         }
-        enqueue([this, id = task->id, verified = std::move(verified)](Result<CommitCycle*> cycle) {
-          if (cycle) apply_verdict(**cycle, id, verified->verdict);
-        });
+        enqueue_internal(
+            [this, id = task->id, verified = std::move(verified)](Result<CommitCycle*> cycle) {
+              if (cycle) apply_verdict(**cycle, id, verified->verdict);
+            });
       });
 }
 
