@@ -2,7 +2,8 @@
 #include "coordinator.hpp"
 
 #include "backup/restored.hpp"
-#include "loop.hpp"
+#include "consumers.hpp"
+#include "single_writer.hpp"
 #include "training/jobs.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -56,28 +57,30 @@ Result<std::unique_ptr<Coordinator>> Coordinator::open(asio::io_context& io,
   VCP_TRY_ASSIGN(const auto last_commit, store::last_commit(backend));
   std::unique_ptr<Coordinator> coordinator(
       new Coordinator(io, backend, files, clock, random, options, observer));
-  coordinator->loop_ =
-      std::make_unique<Loop>(coordinator->services_, io, backend, options, observer, last_commit);
-  VCP_TRY(coordinator->loop_->load());
+  coordinator->writer_ = std::make_unique<SingleWriter>(coordinator->services_, io, backend,
+                                                        options, observer, last_commit);
+  coordinator->consumers_ = std::make_unique<Consumers>(coordinator->services_, io, backend,
+                                                        *coordinator->writer_, options);
+  VCP_TRY(coordinator->writer_->load(coordinator->consumers_->in_order));
   const Result<> swept = coordinator->services_.contents.remove_all_unused();
   // If the database cannot list its content now, unused content is removed at the next start.
   if (!swept && swept.error().code != Code::unavailable && swept.error().code != Code::no_space) {
     return std::unexpected(swept.error());
   }
-  coordinator->loop_->start();
+  coordinator->writer_->start();
   return coordinator;
 }
 
 void Coordinator::close() {
   backend_.prepare_to_stop();
-  loop_->close();
+  writer_->close();
   services_.live_logs.close();
 }
 
 // --- Writing
 
 void Coordinator::enqueue(std::unique_ptr<Envelope> envelope) {
-  loop_->enqueue([envelope = std::move(envelope)](Result<CommitCycle*> cycle) mutable {
+  writer_->queue().push([envelope = std::move(envelope)](Result<CommitCycle*> cycle) mutable {
     if (!cycle) {
       envelope->refuse(cycle.error());
       return envelope->resume();
@@ -111,7 +114,7 @@ Async<T> Coordinator::decided(Asked&& asked) {
   auto job = std::make_unique<Job>(*this, std::forward<Asked>(asked));
   return suspend<T>([job = std::move(job)](auto resume) mutable {
     Coordinator& self = job->coordinator;
-    self.loop_->enqueue(
+    self.writer_->queue().push(
         [job = std::move(job), resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
           if (!cycle) return resume(std::unexpected(cycle.error()));
           job->coordinator.decide(**cycle, job->asked, job->outcome);
@@ -149,7 +152,7 @@ void Coordinator::decide(CommitCycle& cycle, Creation& creation, Result<Created>
     return;
   }
   if (key) {
-    auto known = loop_->idempotency_store().find(*key, transaction.now);
+    auto known = consumers_->responses.find(*key, transaction.now);
     if (!known) {
       outcome = std::unexpected(known.error());
       return;
@@ -164,7 +167,7 @@ void Coordinator::decide(CommitCycle& cycle, Creation& creation, Result<Created>
     outcome = std::unexpected(render.error());
     return;
   }
-  if (key) loop_->idempotency_store().claim(*key, transaction.commit);
+  if (key) consumers_->responses.claim(*key, transaction.commit);
   cycle.after_placement.push_back({std::move(*render), key, outcome->response});
 }
 
@@ -174,68 +177,70 @@ Async<Result<std::vector<scheduler::Offer>>> Coordinator::lease(NodeId node, std
                                                                 Duration wait) {
   using Offers = Result<std::vector<scheduler::Offer>>;
   return suspend<Offers>([this, node = std::move(node), max, wait](auto resume) mutable {
-    loop_->enqueue([this, node = std::move(node), max, wait,
-                    resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+    writer_->queue().push([this, node = std::move(node), max, wait,
+                           resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
       if (!cycle) return resume(std::unexpected(cycle.error()));
-      loop_->poll(**cycle, node, max, wait, std::move(resume));
+      consumers_->polls.open(**cycle, node, max, wait, std::move(resume));
     });
   });
 }
 
 void Coordinator::end_polls_of(NodeId node) {
-  loop_->enqueue([node = std::move(node)](Result<CommitCycle*> cycle) {
+  writer_->queue().push_internal([node = std::move(node)](Result<CommitCycle*> cycle) {
     if (cycle) (*cycle)->transaction.scheduler.end_polls(node);
   });
 }
 
 Async<Result<TaskPtr>> Coordinator::ended(TaskId id, Duration wait) {
   return suspend<Result<TaskPtr>>([this, id, wait](auto resume) mutable {
-    loop_->enqueue(
+    writer_->queue().push(
         [this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
           if (!cycle) return resume(std::unexpected(cycle.error()));
-          loop_->watch(**cycle, id, wait, std::move(resume));
+          consumers_->watches.add(**cycle, id, wait, std::move(resume));
         });
   });
 }
 
 Async<Result<model::SetPtr>> Coordinator::ended(model::SetId id, Duration wait) {
   return suspend<Result<model::SetPtr>>([this, id, wait](auto resume) mutable {
-    loop_->enqueue(
+    writer_->queue().push(
         [this, id, wait, resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
           if (!cycle) return resume(std::unexpected(cycle.error()));
-          loop_->watch(**cycle, id, wait, std::move(resume));
+          consumers_->watches.add(**cycle, id, wait, std::move(resume));
         });
   });
 }
 
 Async<Result<>> Coordinator::durable(std::uint64_t commit) {
-  if (loop_->gate().passed(commit)) co_return Result<>{};
+  if (writer_->gate().passed(commit)) co_return Result<>{};
   auto start = [this, commit](auto resume) mutable {
     std::vector<DurableGate::Resume> resumes;
     resumes.emplace_back(
         [resume = std::move(resume)](const Result<>& durable) mutable { resume(durable); });
-    loop_->gate().wait(commit, std::move(resumes));
+    writer_->gate().wait(commit, std::move(resumes));
   };
   co_return co_await suspend<Result<>>(std::move(start));
 }
 
 Async<Result<>> Coordinator::durable_now() {
   return suspend<Result<>>([this](auto resume) mutable {
-    loop_->gate().wait_for_begun(
+    writer_->gate().wait_for_begun(
         [resume = std::move(resume)](const Result<>& durable) mutable { resume(durable); });
   });
 }
 
 // --- Stepping
 
-void Coordinator::Steps::commit() { coordinator_.loop_->step_commits(); }
+void Coordinator::Steps::commit() { coordinator_.writer_->committer().step(); }
 bool Coordinator::Steps::work() { return coordinator_.services_.pools.step(); }
-std::optional<Time> Coordinator::Steps::wakes_at() const { return coordinator_.loop_->wakes_at(); }
-void Coordinator::Steps::wake() { coordinator_.loop_->wake(); }
+std::optional<Time> Coordinator::Steps::wakes_at() const {
+  return coordinator_.writer_->wakes_at();
+}
+void Coordinator::Steps::wake() { coordinator_.writer_->queue().wake(); }
 
 void Coordinator::attach(FlJobs& jobs) {
   services_.fl_jobs = &jobs;
-  loop_->on_clock_set(
+  writer_->on_clock_set(
       [&jobs](Transaction& transaction, Duration by) { jobs.follow_clock(transaction, by); });
 }
 
@@ -271,9 +276,9 @@ Result<> Coordinator::can_write() const {
   return has_room(kMinFreeBytes);
 }
 
-Statistics Coordinator::statistics() const { return loop_->statistics(); }
-std::optional<Error> Coordinator::failure() const { return loop_->gate().failure(); }
-std::size_t Coordinator::queued_commands() const { return loop_->queued(); }
-std::size_t Coordinator::queued_commits() const { return loop_->queued_commits(); }
+Statistics Coordinator::statistics() const { return consumers_->statistics.read(); }
+std::optional<Error> Coordinator::failure() const { return writer_->gate().failure(); }
+std::size_t Coordinator::queued_commands() const { return writer_->queue().size(); }
+std::size_t Coordinator::queued_commits() const { return writer_->committer().queued(); }
 
 }  // namespace vcp::server

@@ -22,7 +22,8 @@
 
 namespace vcp::server {
 
-class Loop;
+class SingleWriter;
+struct Consumers;
 struct CommitCycle;
 
 /// Runs the core. Owns the command queue, the single writer and the views that readers copy from,
@@ -173,7 +174,8 @@ class Coordinator {
   const std::uint64_t disk_reserve_bytes_;
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
   Services services_;
-  std::unique_ptr<Loop> loop_;
+  std::unique_ptr<SingleWriter> writer_;
+  std::unique_ptr<Consumers> consumers_;
 };
 
 /// Suspends the calling coroutine and passes `start` a callback that resumes it with a T. The

@@ -51,15 +51,20 @@ void IdempotencyStore::claim(const IdempotencyKey& idempotency_key, std::uint64_
   fresh_.insert_or_assign(std::move(key), commit);
 }
 
-void IdempotencyStore::put(store::Batch& batch, const IdempotencyKey& idempotency_key,
-                           StoredResponse response, Time now) const {
-  const IdempotencyRecord record{.request = idempotency_key.request,
-                                 .expires_at = now + keep_,
-                                 .response = std::move(response)};
-  batch.put(Table::idempotency, idempotency_key.name(), encode(record));
+void IdempotencyStore::on_commit(scheduler::Changes& /*changes*/, CommitCycle& cycle) {
+  for (const auto& pending : cycle.after_placement) {
+    if (!pending.idempotency_key) continue;
+    const IdempotencyRecord record{.request = pending.idempotency_key->request,
+                                   .expires_at = cycle.transaction.now + keep_,
+                                   .response = pending.response};
+    cycle.transaction.batch.put(Table::idempotency, pending.idempotency_key->name(),
+                                encode(record));
+  }
+  forget_durable_claims();
 }
 
-void IdempotencyStore::forget_durable() {
+/// Drops the claims whose responses can now be read from the store.
+void IdempotencyStore::forget_durable_claims() {
   for (; !claims_.empty() && gate_.passed(claims_.front().first); claims_.pop_front()) {
     const auto fresh = fresh_.find(claims_.front().second);
     const bool latest = fresh != fresh_.end() && fresh->second == claims_.front().first;
@@ -67,43 +72,56 @@ void IdempotencyStore::forget_durable() {
   }
 }
 
-void IdempotencyStore::follow_clock(Duration by) {
+// --- Expiry
+
+/// Keeps a forward jump from expiring responses early: a repeated request would count as new.
+void IdempotencyStore::on_clock_set(Duration by) {
   const Time steady = clock_.steady();
   const Duration before = steady < set_until_ ? set_forward_ : Duration(0);
   set_forward_ = std::max(before + by, Duration(0));
   set_until_ = steady + keep_;
 }
 
+/// Returns the expiry cutoff: `now`, minus any recent forward jump of the clock.
 Time IdempotencyStore::expire_by(Time now) const {
   return clock_.steady() < set_until_ ? now - set_forward_ : now;
 }
 
-std::vector<std::string> IdempotencyStore::find_expired(std::string_view first,
-                                                        Time expired_by) const {
-  std::vector<std::string> expired;
-  const auto visit = [&](std::string_view key, std::string_view bytes) {
-    const auto record = decode_idempotency_record(bytes);
-    if (record && record->expires_at <= expired_by) expired.emplace_back(key);
-    return expired.size() < kSweepBatch;
-  };
-  const Result<> scanned =
-      backend_.scan(Table::idempotency, first, "", store::Order::ascending, visit);
-  if (!scanned) spdlog::warn("cannot scan for expired responses: {}", scanned.error().message);
-  return expired;
+struct IdempotencyStore::EraseExpired {
+  IdempotencyStore& responses;
+  std::vector<std::string> keys;
+
+  void run(Transaction& transaction) const { responses.erase_expired(transaction, keys); }
+};
+
+/// Scans for one batch of expired responses on the pool, and queues a command that erases them.
+void IdempotencyStore::scan_from(std::string first, Time now) {
+  pool_.post([this, first = std::move(first), cutoff = expire_by(now)] {
+    std::vector<std::string> expired;
+    const auto visit = [&](std::string_view key, std::string_view bytes) {
+      const auto record = decode_idempotency_record(bytes);
+      if (record && record->expires_at <= cutoff) expired.emplace_back(key);
+      return expired.size() < kSweepBatch;
+    };
+    const Result<> scanned =
+        backend_.scan(Table::idempotency, first, "", store::Order::ascending, visit);
+    if (!scanned) spdlog::warn("cannot scan for expired responses: {}", scanned.error().message);
+    queue_.send(EraseExpired{*this, std::move(expired)});
+  });
 }
 
-std::optional<std::string> IdempotencyStore::erase(store::Batch& batch,
-                                                   const std::vector<std::string>& expired,
-                                                   Time now) const {
-  for (const std::string& key : expired) {
+void IdempotencyStore::erase_expired(Transaction& transaction,
+                                     const std::vector<std::string>& keys) {
+  for (const std::string& key : keys) {
     // The key may have been reused since the scan.
     const auto stored = backend_.get(Table::idempotency, key);
     if (fresh_.contains(key) || !stored || !*stored) continue;
     const auto record = decode_idempotency_record(**stored);
-    if (record && record->expires_at <= expire_by(now)) batch.erase(Table::idempotency, key);
+    if (record && record->expires_at <= expire_by(transaction.now)) {
+      transaction.batch.erase(Table::idempotency, key);
+    }
   }
-  if (expired.size() < kSweepBatch) return std::nullopt;
-  return expired.back() + '\0';
+  if (keys.size() == kSweepBatch) scan_from(keys.back() + '\0', transaction.now);
 }
 
 }  // namespace vcp::server

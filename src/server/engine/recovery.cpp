@@ -2,7 +2,7 @@
 #include "recovery.hpp"
 
 #include <algorithm>
-#include <type_traits>
+#include <unordered_set>
 #include <utility>
 
 #include "vcp/base/big_endian.hpp"
@@ -31,8 +31,7 @@ void add(std::vector<std::shared_ptr<T>>& records, T record) {
 /// Appends every record of a table to `records`. Fails at the first damaged record.
 template <class T, class Records>
 Result<> read_table(const store::Backend& backend, Table table,
-                    std::type_identity_t<Result<T> (*)(std::string_view)> decode,
-                    Records& records) {
+                    Result<T> (*decode)(std::string_view), Records& records) {
   Result<> damage;
   const auto visit = [&](std::string_view, std::string_view bytes) {
     Result<T> record = decode(bytes);
@@ -48,12 +47,10 @@ Result<> read_table(const store::Backend& backend, Table table,
 }
 
 Result<> read_counters(const store::Backend& backend, RecoveredState& stored) {
-  VCP_TRY_ASSIGN(const auto epoch, stored_epoch(backend));
-  stored.last_epoch = epoch;
+  VCP_TRY_ASSIGN(stored.last_epoch, stored_epoch(backend));
   VCP_TRY_ASSIGN(const auto ended, backend.get(Table::meta, kEndedKey));
   if (ended) {
-    VCP_TRY_ASSIGN(const auto counts, decode_counts(*ended));
-    stored.ended = counts;
+    VCP_TRY_ASSIGN(stored.ended, decode_counts(*ended));
   }
   return {};
 }
@@ -70,28 +67,53 @@ Result<> read_last_ended(const store::Backend& backend, RecoveredState& stored) 
                       });
 }
 
+Result<Module> decode_module_for_catalog(std::string_view bytes) {
+  VCP_TRY_ASSIGN(Module module, decode_module(bytes));
+  return in_memory(std::move(module));
+}
+
+/// Tells the scheduler which predecessors of active tasks failed or were cancelled. It may not have
+/// processed all their dependents before the last shutdown.
+Result<> restore_failures(scheduler::Scheduler& scheduler, const RecoveredState& stored,
+                          const TaskStore& tasks) {
+  std::unordered_set<model::WorkId> known;
+  for (const auto& task : stored.active) {
+    if (task->spec->after->on_failure == model::AfterFailure::run) continue;
+    for (const model::WorkId& before : task->spec->after->work) {
+      if (!known.insert(before).second) continue;
+      VCP_TRY_ASSIGN(const model::TaskPtr ended, tasks.find(TaskId{before.bytes}));
+      const bool has_failed =
+          ended && is_final(ended->status) && ended->status != model::TaskStatus::completed;
+      if (has_failed) scheduler.restore_failure(ended->id);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<RecoveredState> recover_state(const store::Backend& backend) {
   RecoveredState stored;
-  Result<> read = read_table<model::Node>(backend, Table::nodes, decode_node, stored.nodes);
-  if (read) read = read_table<model::Set>(backend, Table::sets, decode_set, stored.sets);
-  if (read) read = read_table<model::Task>(backend, Table::active, decode_task, stored.active);
-  if (read) read = read_table<Token>(backend, Table::tokens, decode_token, stored.tokens);
-  if (read) {
-    const auto decode = [](std::string_view bytes) {
-      Result<Module> module = decode_module(bytes);
-      if (module) *module = in_memory(std::move(*module));
-      return module;
-    };
-    read = read_table<Module>(backend, Table::modules, decode, stored.modules);
-  }
-  if (read) read = read_table<Blob>(backend, Table::blobs, decode_blob, stored.blobs);
-  if (read) read = read_table<Circuit>(backend, Table::circuits, decode_circuit, stored.circuits);
-  if (read) read = read_counters(backend, stored);
-  if (read) read = read_last_ended(backend, stored);
-  VCP_TRY(read);
+  VCP_TRY(read_table(backend, Table::nodes, decode_node, stored.nodes));
+  VCP_TRY(read_table(backend, Table::sets, decode_set, stored.sets));
+  VCP_TRY(read_table(backend, Table::active, decode_task, stored.active));
+  VCP_TRY(read_table(backend, Table::tokens, decode_token, stored.tokens));
+  VCP_TRY(read_table(backend, Table::modules, decode_module_for_catalog, stored.modules));
+  VCP_TRY(read_table(backend, Table::blobs, decode_blob, stored.blobs));
+  VCP_TRY(read_table(backend, Table::circuits, decode_circuit, stored.circuits));
+  VCP_TRY(read_counters(backend, stored));
+  VCP_TRY(read_last_ended(backend, stored));
   return stored;
+}
+
+Result<> restore_scheduler(scheduler::Scheduler& scheduler, const RecoveredState& stored,
+                           const TaskStore& tasks) {
+  for (const auto& node : stored.nodes) scheduler.restore(node);
+  for (const auto& set : stored.sets) scheduler.restore(set);
+  for (const auto& task : stored.active) scheduler.restore(task);
+  if (stored.last_epoch) scheduler.restore_epoch(*stored.last_epoch);
+  if (stored.last_ended) scheduler.restore_last_id(*stored.last_ended);
+  return restore_failures(scheduler, stored, tasks);
 }
 
 Module in_memory(Module module) {

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "records/records.hpp"
+#include "records/views.hpp"
+#include "vcp/scheduler/scheduler.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::server {
@@ -26,6 +28,10 @@ struct RecoveredState {
 
 /// Reads the state from the store. Fails with `corrupt` if a record is damaged.
 [[nodiscard]] Result<RecoveredState> recover_state(const store::Backend& backend);
+
+/// Passes the stored nodes, sets and active tasks to a new scheduler. `tasks` must be loaded.
+[[nodiscard]] Result<> restore_scheduler(scheduler::Scheduler& scheduler,
+                                         const RecoveredState& stored, const TaskStore& tasks);
 
 /// Returns the module as the catalog holds it. A long description, which export names can cause, is
 /// dropped and remains only in the store.

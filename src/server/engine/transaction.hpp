@@ -23,7 +23,7 @@
 namespace vcp::server {
 
 /// The context in which commands run during one commit cycle. Commands use it to call the core and
-/// to read and change records. The loop that runs the cycle commits the changes.
+/// to read and change records. The writer commits the changes.
 class Transaction {
  public:
   Transaction(scheduler::Scheduler& mesh_scheduler, Time at, std::uint64_t number,
@@ -109,23 +109,5 @@ class Transaction {
   std::optional<TokenId> last_token_;
   Catalog<Module>::Ptr last_module_;
 };
-
-/// The state of one iteration of the loop, which runs the queued steps, places tasks and commits.
-struct CommitCycle {
-  /// A response that is rendered after placement. Placement may still change the created object,
-  /// and a repeated request must get the same response.
-  struct PendingResponse {
-    Render render;
-    const std::optional<IdempotencyKey>& idempotency_key;
-    StoredResponse& response;
-  };
-
-  Transaction transaction;
-  std::vector<PendingResponse> after_placement = {};
-  std::vector<std::move_only_function<void(const Result<>&)>> when_durable = {};
-};
-
-/// A queued callback. It receives the cycle it runs in, or the error that prevents it from running.
-using Step = std::move_only_function<void(Result<CommitCycle*>)>;
 
 }  // namespace vcp::server

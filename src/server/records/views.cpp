@@ -84,6 +84,11 @@ NodePtr NodeRegistry::find(const NodeId& id) const {
   return found == index_.end() ? nullptr : nodes_[found->second];
 }
 
+std::string NodeRegistry::engine_of(const NodeId& id) const {
+  const NodePtr node = find(id);
+  return node ? node->registration.engine : std::string();
+}
+
 std::vector<NodePtr> NodeRegistry::all() const {
   const Stopwatch stopwatch;
   std::vector<NodePtr> copy;

@@ -41,6 +41,10 @@ class NodeRegistry {
 
   [[nodiscard]] model::NodePtr find(const NodeId& id) const;
 
+  /// Returns the sandbox that a node declared, or an empty string if it declared none or is
+  /// unknown.
+  [[nodiscard]] std::string engine_of(const NodeId& id) const;
+
   /// Returns all nodes, in no particular order.
   [[nodiscard]] std::vector<model::NodePtr> all() const;
 

@@ -62,7 +62,7 @@ void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& t
 
 /// Deletes a set, and then its tasks, in steps of bounded size. The commit that removes the set
 /// also marks its tasks for deletion, so the work can resume after a crash. After that commit the
-/// loop also advances the deletion, in case the caller stops.
+/// server also advances the deletion, in case the caller stops.
 class SetDeletion {
  public:
   /// The record of `set` must be durable.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Starts tasks whose predecessors have ended. Each large file that a predecessor wrote for such a
-// task is stored as separate content, so a node downloads it once however many tasks read it.
+#include "dependencies.hpp"
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/loop.hpp"
 #include "nodes/node_protocol.hpp"
 #include "records/payload.hpp"
 #include "vcp/base/file_list.hpp"
@@ -222,33 +221,57 @@ bool is_permanent(const Error& error) {
   return error.code == Code::not_found || error.code == Code::invalid;
 }
 
+/// Gives a task its collected files, and queues it for placement.
+struct BeginTask {
+  TaskId id;
+  std::unique_ptr<FileCollector> collected;
+
+  void run(Transaction& transaction) const {
+    const TaskPtr task =
+        transaction.scheduler.begin(transaction.now, id, collected->files(), collected->lineage());
+    if (!task) return;
+    for (const Payload& content : collected->fresh()) {
+      if (content.content) transaction.refer(task->spec->owner, *content.content, content.size);
+    }
+    if (task->spec->reuse) transaction.complete_by_reuse(*task);
+  }
+};
+
+/// Cancels a task whose files cannot be collected.
+struct AbandonTask {
+  TaskId id;
+  std::string reason;
+
+  void run(Transaction& transaction) const {
+    const auto cancelled = transaction.scheduler.cancel(transaction.now, id, reason);
+    static_cast<void>(cancelled);  // the task may have ended in the meantime
+  }
+};
+
 }  // namespace
 
-void Loop::begin(TaskPtr task, unsigned failures) {
+void DependentTasks::start(const scheduler::Changes& changes) {
+  for (const TaskPtr& task : changes.to_begin) collect_files(task);
+}
+
+void DependentTasks::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
+  // A set's tasks are listed from the store, so this commit must be durable first.
+  for (const TaskPtr& task : changes.to_begin)
+    cycle.follow_up([this, task] { collect_files(task); });
+}
+
+void DependentTasks::collect_files(TaskPtr task, unsigned failures) {
   services_.pools.quick.post([this, task = std::move(task), failures] {
-    auto all = std::make_unique<FileCollector>(services_.views.tasks, services_.contents);
-    const Result<> done = all->add_borrowed(*task->spec, services_.views.sets);
-    if (!done && !is_permanent(done.error())) {
-      if (failures == 0) {
-        spdlog::warn("cannot prepare the files of task {}; will retry: {}", task->id.to_string(),
-                     done.error().message);
-      }
-      return retry_later(failures + 1, [this, task, failures] { begin(task, failures + 1); });
+    auto collector = std::make_unique<FileCollector>(services_.views.tasks, services_.contents);
+    const Result<> done = collector->add_borrowed(*task->spec, services_.views.sets);
+    if (done) return queue_.send(BeginTask{task->id, std::move(collector)});
+    const Error& failure = done.error();
+    if (is_permanent(failure)) return queue_.send(AbandonTask{task->id, failure.message});
+    if (failures == 0) {
+      spdlog::warn("cannot prepare the files of task {}; will retry: {}", task->id.to_string(),
+                   failure.message);
     }
-    enqueue_internal([this, id = task->id, all = std::move(all), done](Result<CommitCycle*> cycle) {
-      if (!cycle) return;
-      Transaction& transaction = (*cycle)->transaction;
-      if (!done) {
-        const auto cancelled = scheduler_.cancel(transaction.now, id, done.error().message);
-        return static_cast<void>(cancelled);  // the task may have ended in the meantime
-      }
-      const TaskPtr begun = scheduler_.begin(transaction.now, id, all->files(), all->lineage());
-      if (!begun) return;
-      for (const Payload& content : all->fresh()) {
-        if (content.content) transaction.refer(begun->spec->owner, *content.content, content.size);
-      }
-      if (begun->spec->reuse) transaction.complete_by_reuse(*begun);
-    });
+    retry_.after(failures + 1, [this, task, failures] { collect_files(task, failures + 1); });
   });
 }
 

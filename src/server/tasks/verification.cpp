@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The verification work that the core cannot do itself: rerunning a task's ranks, verifying its
-// proof, and joining the outputs of a gang. It runs on a pool, and the verdict is queued as a step.
+#include "verification.hpp"
+
 #include <algorithm>
-#include <boost/asio/steady_timer.hpp>
 #include <memory>
 #include <optional>
 #include <span>
 #include <stop_token>
 #include <vector>
 
-#include "engine/loop.hpp"
 #include "nodes/node_protocol.hpp"
 #include "proofs/proof_check.hpp"
 #include "vcp/base/logging.hpp"
@@ -27,12 +25,20 @@ namespace {
 /// assumes that the module or its memory is too large for this machine.
 constexpr unsigned kMaxFailedReruns = 12;
 constexpr unsigned kMaxTimedOutReruns = 2;  // Each of these costs the task's whole time limit.
-constexpr unsigned kMaxDoublings = 6;       // Limits the backoff between attempts.
 
-/// A verdict, and the pin that keeps its assembled output on disk until it is recorded.
-struct Verified {
-  Verdict verdict;
-  std::optional<Contents::Pin> pin;
+/// Passes a verdict to the scheduler.
+struct ApplyVerdict {
+  TaskId id;
+  Verdict verdict = {};
+  std::optional<Contents::Pin> pin = {};  ///< keeps the assembled output until it is recorded
+
+  void run(Transaction& transaction) const {
+    transaction.scheduler.verified(transaction.now, id, verdict);
+    const model::TaskPtr task = transaction.scheduler.find_task(id);
+    if (!task || !task->assembled || task->assembled != verdict.assembled) return;
+    const model::Payload& output = task->assembled->output;
+    if (output.content) transaction.refer(task->spec->owner, *output.content, output.size);
+  }
 };
 
 /// The context in which the coordinator reruns a task.
@@ -82,7 +88,7 @@ bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
 }
 
 /// Joins the results of all ranks: concatenates their outputs in rank order and sums their gas.
-Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
+Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) {
   const std::uint32_t ranks = task.spec->requirements.min_nodes;
   VCP_TRY_ASSIGN(auto writer, contents.create());
   auto whole = std::make_shared<TaskResult>();
@@ -115,7 +121,7 @@ Result<> assemble(const Task& task, Contents& contents, Verified& verified) {
 }
 
 Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const ProofCheck& proofs,
-               Verified& verified) {
+               ApplyVerdict& verified) {
   if (task.recheck) return rerun_ranks(task, reruns, verified.verdict);
   if (task.spec->verification.mode == model::VerificationMode::proof) {
     return verify_proof(task, proofs, verified.verdict);
@@ -123,74 +129,76 @@ Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const
   return assemble(task, contents, verified);
 }
 
+/// Returns the verdict on a task that the coordinator has given up rerunning.
+Verdict undecided_verdict(const Task& task, const Error& failure) {
+  Verdict verdict;
+  if (failure.code == Code::timed_out) {
+    verdict.wasted_time =
+        std::chrono::seconds(task.spec->requirements.max_execution_time_sec) * kMaxTimedOutReruns;
+  }
+  verdict.undecided =
+      "the coordinator cannot run it again to check the result (" + failure.message + ")";
+  if (task.verification().mode != model::VerificationMode::proof) {
+    verdict.undecided += "; a quorum without a referee does not need this rerun";
+  }
+  return verdict;
+}
+
 }  // namespace
 
-void Loop::verify(TaskPtr task, unsigned failures, std::vector<model::CoordinatorRun> runs) {
-  Reruns reruns{
-      .run = options_.rerun, .stop = services_.pools.stopping.get_token(), .same_engine = {}};
-  for (const model::NodeResult& node_result : task->node_results) {
-    if (engine_of(node_result.lease.node) == services_.receipts.engine()) {
-      reruns.same_engine.push_back(node_result.lease.epoch);
+void TaskVerifier::start(const scheduler::Changes& changes) {
+  for (const model::TaskPtr& task : changes.to_verify) post({.task = task});
+}
+
+/// Queues an attempt on a pool. The nodes' sandboxes are noted now, because they may change later.
+void TaskVerifier::post(Attempt attempt) {
+  std::vector<Epoch> same_engine;
+  for (const model::NodeResult& node_result : attempt.task->node_results) {
+    if (services_.views.nodes.engine_of(node_result.lease.node) == services_.receipts.engine()) {
+      same_engine.push_back(node_result.lease.epoch);
     }
   }
-  Pool& pool =
-      scheduler::ranks_to_run(*task).empty() ? services_.pools.quick : services_.pools.reruns;
-  pool.post(
-      [this, reruns = std::move(reruns), task = std::move(task), failures, runs = std::move(runs)] {
-        auto verified = std::make_unique<Verified>();
-        verified->verdict.runs = runs;
-        const ProofCheck proofs{.files = services_.contents.files(),
-                                .circuits = services_.views.circuits,
-                                .proofs = services_.proofs};
-        const Result<> done = check(*task, reruns, services_.contents, proofs, *verified);
-        if (reruns.stop.stop_requested()) return;
-        if (!done) {
-          const std::string& why = done.error().message;
-          // An outage of the database says nothing about the task, so it uses up no attempts.
-          const bool is_outage = done.error().code == Code::unavailable && backend_.outage();
-          const unsigned counted = is_outage ? std::max(failures, 1U) : failures + 1;
-          if (is_outage || !should_give_up(*task, done.error(), counted)) {
-            if (failures == 0) {
-              spdlog::warn("cannot verify task {}; will retry: {}", task->id.to_string(), why);
-            }
-            return retry_later(counted, [this, task, counted, finished = verified->verdict.runs] {
-              verify(task, counted, finished);
-            });
-          }
-          spdlog::warn("cannot rerun task {}; giving up: {}", task->id.to_string(), why);
-          verified->verdict = {};
-          if (done.error().code == Code::timed_out) {
-            verified->verdict.wasted_time =
-                std::chrono::seconds(task->spec->requirements.max_execution_time_sec) *
-                kMaxTimedOutReruns;
-          }
-          verified->verdict.undecided =
-              "the coordinator cannot run it again to check the result (" + why + ")";
-          if (task->verification().mode != model::VerificationMode::proof) {
-            verified->verdict.undecided += "; a quorum without a referee does not need this rerun";
-          }
-        }
-        enqueue_internal(
-            [this, id = task->id, verified = std::move(verified)](Result<CommitCycle*> cycle) {
-              if (cycle) apply_verdict(**cycle, id, verified->verdict);
-            });
-      });
-}
-
-void Loop::apply_verdict(CommitCycle& cycle, const TaskId& task, const Verdict& verdict) {
-  scheduler_.verified(cycle.transaction.now, task, verdict);
-  const TaskPtr ended = scheduler_.find_task(task);
-  if (!ended || ended->assembled != verdict.assembled || !ended->assembled) return;
-  const model::Payload& output = ended->assembled->output;
-  if (output.content) cycle.transaction.refer(ended->spec->owner, *output.content, output.size);
-}
-
-void Loop::retry_later(unsigned failures, std::function<void()> work) {
-  const auto wait = options_.retry_delay * (1U << std::min(failures - 1, kMaxDoublings));
-  auto timer = std::make_shared<asio::steady_timer>(io_, wait);
-  timer->async_wait([this, timer, work = std::move(work)](const boost::system::error_code& gone) {
-    if (!gone && !gate_.failure()) work();
+  Pools& pools = services_.pools;
+  Pool& pool = scheduler::ranks_to_run(*attempt.task).empty() ? pools.quick : pools.reruns;
+  pool.post([this, attempt = std::move(attempt), same_engine = std::move(same_engine)]() mutable {
+    verify(std::move(attempt), std::move(same_engine));
   });
+}
+
+void TaskVerifier::verify(Attempt attempt, std::vector<Epoch> same_engine) {
+  const Task& task = *attempt.task;
+  const Reruns reruns{.run = rerun_,
+                      .stop = services_.pools.stopping.get_token(),
+                      .same_engine = std::move(same_engine)};
+  const ProofCheck proofs{.files = services_.contents.files(),
+                          .circuits = services_.views.circuits,
+                          .proofs = services_.proofs};
+  ApplyVerdict verified{.id = task.id};
+  verified.verdict.runs = std::move(attempt.runs);
+  const Result<> done = check(task, reruns, services_.contents, proofs, verified);
+  if (reruns.stop.stop_requested()) return;
+  if (!done) {
+    attempt.runs = std::move(verified.verdict.runs);
+    if (retry(attempt, done.error())) return;
+    spdlog::warn("cannot rerun task {}; giving up: {}", task.id.to_string(), done.error().message);
+    verified.verdict = undecided_verdict(task, done.error());
+  }
+  queue_.send(std::move(verified));
+}
+
+/// Schedules another attempt after a failure. Returns false if it is time to give up instead.
+bool TaskVerifier::retry(Attempt attempt, const Error& failure) {
+  const bool is_first = attempt.failures == 0;
+  // An outage of the database says nothing about the task, so it uses up no attempts.
+  const bool is_outage = failure.code == Code::unavailable && services_.views.store.outage();
+  if (is_first || !is_outage) ++attempt.failures;
+  if (!is_outage && should_give_up(*attempt.task, failure, attempt.failures)) return false;
+  if (is_first) {
+    spdlog::warn("cannot verify task {}; will retry: {}", attempt.task->id.to_string(),
+                 failure.message);
+  }
+  retry_.after(attempt.failures, [this, attempt] { post(attempt); });
+  return true;
 }
 
 }  // namespace vcp::server

@@ -11,14 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "vcp/base/result.hpp"
-#include "vcp/base/time.hpp"
+#include "engine/consumer.hpp"
 
 namespace vcp::server {
 
-/// The callbacks that wait for a task or a set to end, each with a deadline. Only for the writer.
+/// The callbacks that wait for one kind of record, each with a deadline on the steady clock.
 template <class Record>
-class Watches {
+class WatchList {
  public:
   using Id = decltype(Record::id);
   using Resume = std::move_only_function<void(Result<std::shared_ptr<const Record>>)>;
@@ -70,6 +69,32 @@ class Watches {
   std::uint64_t last_ = 0;
   std::map<Key, Watch> watches_;
   std::unordered_multimap<Id, Key> by_id_;
+};
+
+/// Holds the requests that wait for a task or a set to end.
+class Watches final : public Consumer {
+ public:
+  explicit Watches(const Clock& clock) : clock_(clock) {}
+
+  /// Passes the record to `resume` once it has ended or `wait` has passed, or null if it does not
+  /// exist. Call these only from a step.
+  void add(CommitCycle& cycle, const TaskId& id, Duration wait,
+           WatchList<model::Task>::Resume resume);
+  void add(CommitCycle& cycle, const model::SetId& id, Duration wait,
+           WatchList<model::Set>::Resume resume);
+
+  void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
+  [[nodiscard]] std::optional<Time> next_wake() const override;
+  void close(CommitCycle& cycle) override;
+  void on_failure(const Error& failure) override;
+
+ private:
+  void time_out(CommitCycle& cycle, Time due);
+
+  const Clock& clock_;
+  WatchList<model::Task> tasks_;
+  WatchList<model::Set> sets_;
+  bool closed_ = false;
 };
 
 }  // namespace vcp::server

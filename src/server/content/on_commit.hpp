@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "engine/consumer.hpp"
+#include "engine/gate.hpp"
+
+namespace vcp::server {
+
+/// Releases the content that records no longer refer to, removes unreferenced files, and stores
+/// each owner's usage.
+class ContentAccounting final : public Consumer {
+ public:
+  ContentAccounting(Services& services, store::Backend& backend, const DurableGate& gate)
+      : services_(services), backend_(backend), gate_(gate) {}
+
+  Result<> load(RecoveredState& stored) override;
+  void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
+  void roll_back(RecoveredState& stored) override;
+
+ private:
+  void remove_unreferenced(CommitCycle& cycle);
+
+  Services& services_;
+  store::Backend& backend_;
+  const DurableGate& gate_;
+};
+
+}  // namespace vcp::server

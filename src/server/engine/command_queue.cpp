@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "command_queue.hpp"
+
+#include <boost/asio/post.hpp>
+
+namespace vcp::server {
+
+void CommandQueue::push(Step step) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (steps_.size() < capacity_) {
+      steps_.push_back(std::move(step));
+      return schedule();
+    }
+  }
+  asio::post(io_, [step = std::move(step)]() mutable {
+    step(fail(Code::unavailable, "the server is busy; try again soon"));
+  });
+}
+
+void CommandQueue::push_internal(Step step) {
+  const std::lock_guard lock(mutex_);
+  steps_.push_back(std::move(step));
+  schedule();
+}
+
+void CommandQueue::wake() {
+  const std::lock_guard lock(mutex_);
+  woken_ = true;
+  schedule();
+}
+
+std::size_t CommandQueue::size() const {
+  const std::lock_guard lock(mutex_);
+  return steps_.size();
+}
+
+/// Posts a cycle unless one is scheduled already. The caller must hold the lock.
+void CommandQueue::schedule() {
+  if (!std::exchange(scheduled_, true)) asio::post(io_, [this] { run(); });
+}
+
+void CommandQueue::run() {
+  std::vector<Step> steps;
+  {
+    const std::lock_guard lock(mutex_);
+    steps.swap(steps_);
+    steps_.reserve(steps.size());
+    woken_ = false;
+  }
+  run_cycle_(std::move(steps));
+  const std::lock_guard lock(mutex_);
+  scheduled_ = false;
+  if (woken_ || !steps_.empty()) schedule();
+}
+
+}  // namespace vcp::server

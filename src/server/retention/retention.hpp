@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "engine/command_queue.hpp"
+#include "engine/consumer.hpp"
+#include "engine/gate.hpp"
+#include "engine/options.hpp"
+
+namespace vcp::server {
+
+/// Deletes expired tasks and unused blobs. A pool job scans the ended tasks in creation order, one
+/// batch at a time, and queues a command that deletes the expired ones. A set's tasks are kept as
+/// long as the set: when the set expires, it is deleted first and its tasks follow.
+class Retention final : public Consumer {
+ public:
+  /// `ended` must outlive the object, and be current whenever `on_commit` is called.
+  Retention(Services& services, CommandQueue& queue, DurableGate& gate, const EndedCounts& ended,
+            const Options& options)
+      : services_(services),
+        queue_(queue),
+        gate_(gate),
+        ended_(ended),
+        keep_ended_for_(options.keep_ended_for),
+        keep_ended_tasks_(options.keep_ended_tasks),
+        keep_unused_blobs_for_(options.keep_unused_blobs_for) {}
+
+  void start(const scheduler::Changes& /*changes*/) override { finish_set_deletions(); }
+  void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
+  void sweep(Transaction& transaction) override;
+
+ private:
+  struct Scan;
+  struct DeleteExpired;
+
+  [[nodiscard]] std::uint64_t surplus() const;
+  [[nodiscard]] bool is_scan_due() const;
+  void start_scan(CommitCycle& cycle);
+  void restart_scan();
+  void delete_expired(Transaction& transaction, const Scan& scan);
+  void finish_set_deletions(std::string_view only = {});
+
+  Services& services_;
+  CommandQueue& queue_;
+  DurableGate& gate_;
+  const EndedCounts& ended_;
+  const std::optional<Duration> keep_ended_for_;
+  const std::optional<std::uint64_t> keep_ended_tasks_;
+  const std::optional<Duration> keep_unused_blobs_for_;
+
+  bool scanning_ = false;
+  bool scan_again_ = false;
+  std::string scanned_to_;                ///< the key at which the next scan begins
+  std::uint64_t kept_at_empty_scan_ = 0;  ///< tasks retained when a scan last deleted none
+  Time last_expired_set_;                 ///< the latest end time of any expired set
+};
+
+}  // namespace vcp::server

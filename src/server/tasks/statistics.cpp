@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "statistics.hpp"
+
+#include "engine/recovery.hpp"
+
+namespace vcp::server {
+
+using model::TaskStatus;
+
+Statistics TaskStatistics::read() const {
+  const std::lock_guard lock(mutex_);
+  return published_;
+}
+
+Result<> TaskStatistics::load(RecoveredState& stored) {
+  ended_ = stored.ended;
+  return {};
+}
+
+void TaskStatistics::start(const scheduler::Changes& /*changes*/) { publish(scheduler_.counts()); }
+
+void TaskStatistics::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
+  bool changed = cycle.transaction.forgotten > 0;
+  ended_.forgotten += cycle.transaction.forgotten;
+  for (const auto& [task, durable] : changes.tasks) {
+    if (!durable || !is_final(task->status)) continue;
+    changed = true;
+    if (task->status == TaskStatus::completed) ++ended_.completed;
+    if (task->status == TaskStatus::failed) ++ended_.failed;
+    if (task->status == TaskStatus::cancelled) ++ended_.cancelled;
+  }
+  if (changed) put_ended(cycle.transaction.batch, ended_);
+  publish(scheduler_.counts());
+}
+
+/// Recounts from the views, because the scheduler's counts include the changes that were lost.
+void TaskStatistics::roll_back(RecoveredState& stored) {
+  scheduler::Counts active;
+  for (const auto& node : stored.nodes) {
+    active.add(scheduler::Counts::of(*views_.nodes.find(node->id())));
+  }
+  for (const auto& task : stored.active) {
+    const TaskStatus status = views_.tasks.find(task->id).value_or(task)->status;
+    if (status == TaskStatus::pending) {
+      ++active.pending;
+    } else if (status == TaskStatus::verifying) {
+      ++active.verifying;
+    } else {
+      ++active.running;
+    }
+  }
+  ended_ = stored.ended;
+  publish(active);
+}
+
+void TaskStatistics::publish(const scheduler::Counts& active) {
+  const std::lock_guard lock(mutex_);
+  published_ = {active, ended_};
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <mutex>
+
+#include "engine/consumer.hpp"
+
+namespace vcp::server {
+
+/// Counts the ended tasks, and publishes those counts together with the scheduler's.
+class TaskStatistics final : public Consumer {
+ public:
+  TaskStatistics(const Views& views, const scheduler::Scheduler& scheduler)
+      : views_(views), scheduler_(scheduler) {}
+
+  /// Returns the statistics as of the last cycle. Thread-safe.
+  [[nodiscard]] Statistics read() const;
+
+  /// Returns the current counts of ended tasks. Only for the writer.
+  [[nodiscard]] const EndedCounts& ended() const { return ended_; }
+
+  Result<> load(RecoveredState& stored) override;
+  void start(const scheduler::Changes& changes) override;
+  void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
+  void roll_back(RecoveredState& stored) override;
+
+ private:
+  void publish(const scheduler::Counts& active);
+
+  const Views& views_;
+  const scheduler::Scheduler& scheduler_;
+  EndedCounts ended_;
+
+  mutable std::mutex mutex_;
+  Statistics published_;
+};
+
+}  // namespace vcp::server

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <utility>
+#include <vector>
+
+#include "engine/command_queue.hpp"
+#include "engine/consumer.hpp"
+#include "engine/options.hpp"
+#include "retry_timer.hpp"
+
+namespace vcp::server {
+
+/// Does the verification work that the scheduler cannot do itself: rerunning a task's ranks,
+/// verifying its proof, and joining the outputs of a gang. The work runs on a pool, and its verdict
+/// is queued as a command.
+class TaskVerifier final : public Consumer {
+ public:
+  TaskVerifier(Services& services, CommandQueue& queue, RetryTimer retry, Rerun rerun)
+      : services_(services), queue_(queue), retry_(retry), rerun_(std::move(rerun)) {}
+
+  void start(const scheduler::Changes& changes) override;
+  void on_commit(scheduler::Changes& changes, CommitCycle& /*cycle*/) override { start(changes); }
+
+ private:
+  struct Attempt {
+    model::TaskPtr task;
+    unsigned failures = 0;
+    std::vector<model::CoordinatorRun> runs = {};  ///< the reruns that earlier attempts completed
+  };
+
+  void post(Attempt attempt);
+  void verify(Attempt attempt, std::vector<Epoch> same_engine);
+  [[nodiscard]] bool retry(Attempt attempt, const Error& failure);
+
+  Services& services_;
+  CommandQueue& queue_;
+  const RetryTimer retry_;
+  const Rerun rerun_;
+};
+
+}  // namespace vcp::server

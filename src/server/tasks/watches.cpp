@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "watches.hpp"
+
+namespace vcp::server {
+
+void Watches::add(CommitCycle& cycle, const TaskId& id, Duration wait,
+                  WatchList<model::Task>::Resume resume) {
+  const model::TaskPtr active = cycle.transaction.scheduler.find_task(id);
+  const bool may_wait = !closed_ && wait > Duration::zero();
+  // A task that ended in this cycle has no receipt yet, so its watch is resumed by `on_commit`.
+  if (active && (may_wait || is_final(active->status))) {
+    return tasks_.add(id, clock_.steady() + wait, std::move(resume));
+  }
+  cycle.respond(std::move(resume), cycle.transaction.views.tasks.find(id).value_or(nullptr));
+}
+
+void Watches::add(CommitCycle& cycle, const model::SetId& id, Duration wait,
+                  WatchList<model::Set>::Resume resume) {
+  model::SetPtr set = cycle.transaction.scheduler.find_set(id);
+  if (set && !set->has_ended() && !closed_ && wait > Duration::zero()) {
+    return sets_.add(id, clock_.steady() + wait, std::move(resume));
+  }
+  cycle.respond(std::move(resume), std::move(set));
+}
+
+void Watches::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
+  for (const auto& [task, durable] : changes.tasks) {
+    if (!is_final(task->status)) continue;
+    for (auto& watch : tasks_.take(task->id)) {
+      cycle.respond(std::move(watch.resume), model::TaskPtr(task));
+    }
+  }
+  for (const auto& [set, durable] : changes.sets) {
+    if (!set->has_ended()) continue;
+    for (auto& watch : sets_.take(set->id)) cycle.respond(std::move(watch.resume), set);
+  }
+  time_out(cycle, clock_.steady());
+}
+
+std::optional<Time> Watches::next_wake() const {
+  const std::optional<Time> task = tasks_.next();
+  const std::optional<Time> set = sets_.next();
+  if (task && set) return std::min(*task, *set);
+  return task ? task : set;
+}
+
+void Watches::close(CommitCycle& cycle) {
+  closed_ = true;
+  time_out(cycle, Time::max());
+}
+
+void Watches::on_failure(const Error& failure) {
+  for (auto& watch : tasks_.take_due(Time::max())) watch.resume(std::unexpected(failure));
+  for (auto& watch : sets_.take_due(Time::max())) watch.resume(std::unexpected(failure));
+}
+
+/// Resumes the watches that are due, with the current state of their task or set.
+void Watches::time_out(CommitCycle& cycle, Time due) {
+  const scheduler::Scheduler& scheduler = cycle.transaction.scheduler;
+  for (auto& watch : tasks_.take_due(due)) {
+    cycle.respond(std::move(watch.resume), scheduler.find_task(watch.id));
+  }
+  for (auto& watch : sets_.take_due(due)) {
+    cycle.respond(std::move(watch.resume), scheduler.find_set(watch.id));
+  }
+}
+
+}  // namespace vcp::server
