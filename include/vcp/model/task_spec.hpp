@@ -13,8 +13,10 @@
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
-#include "vcp/model/node.hpp"
+#include "vcp/model/payload.hpp"
+#include "vcp/model/requirements.hpp"
 #include "vcp/model/set.hpp"
+#include "vcp/model/verification.hpp"
 
 /// The specification of a task. Each structure lists its fields in a `describe` function. Always
 /// add new fields at the end of that function, because it defines the order in stored records.
@@ -22,221 +24,14 @@ namespace vcp::model {
 
 enum class TaskType : std::uint8_t { wasm_execution, computation, zk_proof, federated_learning };
 enum class Strategy : std::uint8_t { weighted, round_robin, least_loaded, latency_aware, spread };
-enum class VerificationMode : std::uint8_t { none, quorum, recheck, automatic, proof };
 
 [[nodiscard]] std::span<const std::string_view> names_of(TaskType);
 [[nodiscard]] std::span<const std::string_view> names_of(Strategy);
-[[nodiscard]] std::span<const std::string_view> names_of(VerificationMode);
 
 [[nodiscard]] std::string_view to_string(TaskType type);
 [[nodiscard]] std::optional<TaskType> parse_task_type(std::string_view text);
 [[nodiscard]] std::string_view to_string(Strategy strategy);
 [[nodiscard]] std::optional<Strategy> parse_strategy(std::string_view text);
-[[nodiscard]] std::string_view to_string(VerificationMode mode);
-
-/// The files that a node needs to generate a proof.
-struct ProvingFiles {
-  Digest proving_key;           ///< A `.zkey` file from snarkjs.
-  Digest witness_generator;     ///< A `.wasm` file from circom.
-  std::uint32_t memory_mb = 0;  ///< Memory needed for proving.
-
-  friend bool operator==(const ProvingFiles&, const ProvingFiles&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<ProvingFiles> auto& r) {
-  visit(r.proving_key, r.witness_generator, r.memory_mb);
-}
-
-/// The function call to prove, for a circuit that was compiled from that function. Only the
-/// submitter, the coordinator and the node may see the private arguments and the salt.
-struct ProvedCall {
-  std::string signals;  ///< The circuit's input signals as JSON, including the salt.
-  /// For a function that takes bytes: the maximum size of its input, which `signals` omits.
-  std::optional<std::uint32_t> input_bytes = {};
-  /// The commitment to the salt and private arguments, in decimal. Empty if all are public.
-  std::string commitment = {};
-  std::string private_args = {};  ///< Like TaskSpec::args, where private arguments are null.
-  Digest r1cs = {};               ///< The circuit's constraints, as declared by its owner.
-  bool salt_is_given = false;     ///< The submitter chose the salt, so a retry keeps it.
-
-  [[nodiscard]] bool is_private() const { return !commitment.empty(); }
-
-  friend bool operator==(const ProvedCall&, const ProvedCall&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<ProvedCall> auto& r) {
-  visit(r.signals, r.input_bytes, r.commitment, r.private_args, r.r1cs);
-  visit(r.salt_is_given, {.since = 5});
-}
-
-/// The proof that a result requires: a proof for `circuit`, bound to the task by either `bind` or
-/// `call`.
-struct ProofRequirement {
-  Digest circuit;
-  std::vector<std::string> bind;  ///< The required value of each public signal. Empty for a zkVM.
-  std::optional<ProvingFiles> files = {};  ///< If unset, nodes need their own proving files.
-  BoxedOptional<ProvedCall> call = {};
-
-  friend bool operator==(const ProofRequirement&, const ProofRequirement&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<ProofRequirement> auto& r) {
-  visit(r.circuit, {.name = "circuit_id",
-                    .help = "proof: the circuit that the proof is verified against.",
-                    .required = true});
-  visit(r.bind, {.name = "bind",
-                 .help = "The required value of each public signal.",
-                 .least = 1,
-                 .count = 4'096,
-                 .schema = "Binding"});
-  visit(r.files);
-  visit(r.call, {.since = 3});
-}
-
-/// Specifies how a result is verified before it is accepted.
-struct Verification {
-  VerificationMode mode = VerificationMode::none;
-  std::uint32_t agree = 2;         ///< quorum: the number of matching results required.
-  std::uint32_t max_replicas = 5;  ///< quorum: the maximum number of runs.
-  bool adaptive = true;            ///< quorum: one result from a trusted node may be enough.
-  double probability = 1;          ///< recheck: the probability of a recheck.
-  double max_wrong = 1e-4;         ///< automatic: acceptable probability of a wrong result.
-  BoxedOptional<ProofRequirement> proof = {};  ///< proof: what must be proved.
-  bool distinct_owners = false;  ///< quorum, automatic: at most one result per node owner.
-  bool referee = false;          ///< quorum: the coordinator's run settles disagreements.
-
-  friend bool operator==(const Verification&, const Verification&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<Verification> auto& r) {
-  using enum VerificationMode;
-  visit(r.mode, {.name = "mode", .required = true});
-  visit(r.agree, {.name = "agree",
-                  .help = "quorum: how many nodes must return the same output hash and exit code.",
-                  .least = 1,
-                  .greatest = 100,
-                  .when = r.mode == quorum});
-  visit(r.max_replicas, {.name = "max_replicas",
-                         .help = "quorum: how many nodes may run the task in total.",
-                         .least = 1,
-                         .greatest = 100,
-                         .when = r.mode == quorum});
-  visit(r.adaptive, {.name = "adaptive",
-                     .help = "quorum: accept the result of a single node with a good record, "
-                             "except for spot checks.",
-                     .when = r.mode == quorum});
-  visit(r.probability, {.name = "probability",
-                        .help = "recheck: how often the coordinator runs the task again.",
-                        .greatest = 1,
-                        .when = r.mode == recheck});
-  visit(r.max_wrong, {.name = "max_wrong",
-                      .help = "auto: the highest acceptable probability of a wrong result.",
-                      .greatest = 1,
-                      .above = true,
-                      .below = true,
-                      .when = r.mode == automatic});
-  visit(r.proof, Flat{.when = r.mode == proof});
-  visit(r.distinct_owners, {.name = "distinct_owners",
-                            .help = "quorum, auto: count only one result per node owner. "
-                                    "Only for tasks with `min_nodes` 1.",
-                            .since = 2,
-                            .empty = Empty::left_out,
-                            .when = r.mode == quorum || r.mode == automatic});
-  visit(r.referee, {.name = "referee",
-                    .help = "quorum: if any two nodes disagree, the coordinator runs the task "
-                            "itself and votes do not count. Such a quorum is not adaptive.",
-                    .since = 5,
-                    .empty = Empty::left_out,
-                    .when = r.mode == quorum});
-}
-
-/// The verification method that the `automatic` mode chose for a task.
-struct Plan {
-  Verification verification;  ///< Its mode is never `automatic`.
-  double wrong = 0;           ///< The probability that an accepted result is wrong.
-  double cost = 0;            ///< The expected cost, in runs.
-
-  friend bool operator==(const Plan&, const Plan&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<Plan> auto& r) {
-  visit(r.verification, r.wrong, r.cost);
-}
-
-/// Labels that a node must have. A label without a value matches any value.
-using WantedLabels = std::vector<std::pair<std::string, std::optional<std::string>>>;
-
-inline constexpr FieldSpec kWantedLabels{
-    .name = "labels",
-    .help = "Labels that a node must have: the value, or `true` for any value.",
-    .greatest = 256,
-    .count = 64,
-    .key = 64,
-    .example = R"({"zone": "b", "ssd": true})"};
-
-/// The conditions that a node must meet to run a task.
-struct Constraints {
-  bool require_gpu = false;
-  std::optional<NodeType> node_type = {};
-  std::vector<std::string> regions = {};  ///< Allowed regions. Empty allows all.
-  WantedLabels labels = {};
-  std::optional<double> min_health_score = {};
-  std::optional<double> min_bandwidth_mbps = {};
-  std::optional<double> max_latency_ms = {};
-  std::optional<double> min_memory_gb = {};
-  std::vector<std::string> features = {};  ///< Required lease features, derived from the task.
-
-  friend bool operator==(const Constraints&, const Constraints&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<Constraints> auto& r) {
-  visit(r.require_gpu, {.name = "require_gpu"});
-  bool require_proof = false;  // Only validated; the proof itself is in `verification`.
-  visit(require_proof, {.name = "require_proof",
-                        .help = "Only valid if the `verification` mode is `proof`.",
-                        .stored = false});
-  visit(r.regions, {.name = "regions",
-                    .help = "The node must be in one of these regions. Empty allows any region.",
-                    .least = 1,
-                    .greatest = 32,
-                    .count = 64});
-  visit(r.node_type, {.name = "node_type", .schema = "NodeType"});
-  visit(r.labels, kWantedLabels);
-  visit(r.min_health_score, {.name = "min_health_score", .greatest = 100});
-  visit(r.min_bandwidth_mbps, {.name = "min_bandwidth_mbps"});
-  visit(r.max_latency_ms,
-        {.name = "max_latency_ms", .help = "Excludes nodes that have not measured their latency."});
-  visit(r.min_memory_gb, {.name = "min_memory_gb"});
-  visit(r.features, {.since = 2});
-}
-
-/// Specifies which nodes may run a task, how many it needs, and how long it may run.
-struct Requirements {
-  std::uint32_t min_nodes = 1;
-  std::uint32_t max_execution_time_sec = 60;
-  BoxedDefault<Constraints> constraints;
-
-  friend bool operator==(const Requirements&, const Requirements&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<Requirements> auto& r) {
-  visit(r.min_nodes, {.name = "min_nodes",
-                      .help = "How many different nodes run the task, each with its own rank. They "
-                              "all start together.",
-                      .least = 1,
-                      .greatest = 1'000,
-                      .required = true});
-  visit(r.max_execution_time_sec,
-        {.name = "max_execution_time_sec", .least = 1, .greatest = 3'600, .required = true});
-  visit(r.constraints, Flat{});
-}
 
 /// Effectively unlimited: more gas than a task can use within any time limit.
 inline constexpr std::uint64_t kNoGasLimit = 1'000'000'000'000'000;
@@ -268,60 +63,6 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
                                 "become part of its result. By default, there is no `/out`.",
                         .greatest = kMaxFilesBytes,
                         .since = 3});
-}
-
-/// A byte string. Small ones are stored inline, and large ones by digest in the content store.
-struct Payload {
-  std::string bytes;
-  BoxedOptional<Digest> content;
-  std::uint64_t size = 0;
-
-  friend bool operator==(const Payload&, const Payload&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<Payload> auto& r) {
-  visit(r.bytes, r.content, r.size);
-}
-
-/// A file in the program's file system, stored as a byte range of one of `TaskFiles::contents`.
-struct TaskFile {
-  std::string path;
-  std::uint32_t content = 0;  ///< Index into TaskFiles::contents.
-  std::uint64_t offset = 0;
-  std::uint64_t size = 0;
-  Digest sha256;
-
-  friend bool operator==(const TaskFile&, const TaskFile&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<TaskFile> auto& r) {
-  visit(r.path, {.name = "path"});
-  visit(r.content, r.offset);
-  visit(r.size, {.name = "size"});
-  visit(r.sha256, {.name = "sha256"});
-}
-
-/// The input or output files of a task. Small files are packed into a shared payload.
-struct TaskFiles {
-  std::vector<TaskFile> list;  ///< Sorted by path.
-  std::vector<Payload> contents;
-
-  /// Returns the hash that represents the files in a receipt. See
-  /// to_json(std::span<const ListedFile>).
-  [[nodiscard]] Digest sha256() const;
-  [[nodiscard]] std::uint64_t size() const;
-
-  /// Returns the file at `path`, or null.
-  [[nodiscard]] const TaskFile* find(std::string_view path) const;
-
-  friend bool operator==(const TaskFiles&, const TaskFiles&) = default;
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<TaskFiles> auto& r) {
-  visit(r.list, r.contents);
 }
 
 /// Input files that come from the /out directory of other tasks.

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/description.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/ids.hpp"
+
+/// The message with which a coordinator gives a task to a node.
+namespace vcp::protocol {
+
+/// The resource limits of one run.
+struct Limits {
+  std::uint64_t gas = 0;
+  std::uint32_t memory_mb = 0;
+  std::uint64_t output_bytes = 0;
+  std::optional<std::uint64_t> files_bytes = {};  ///< Size limit for /out. Unset disables /out.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Limits> auto& r) {
+  visit(r.gas, {.name = "gas", .required = true});
+  visit(r.memory_mb, {.name = "memory_mb", .required = true});
+  visit(r.output_bytes, {.name = "output_bytes", .required = true});
+  visit(r.files_bytes, {.name = "files_bytes"});
+}
+
+/// Lease features that a node can declare support for. Nodes of release 0.1.0 declare none.
+inline constexpr std::string_view kFiles = "files";
+inline constexpr std::string_view kOutputFiles = "output_files";  ///< Limits::files_bytes
+inline constexpr std::string_view kSeed = "seed";
+inline constexpr std::string_view kProvedCalls = "proved_calls";  ///< ProofOrder::signals
+inline constexpr std::string_view kSegments = "segments";         ///< Lease::clock_ns
+inline constexpr std::array kFeatures = {kFiles, kOutputFiles, kSeed, kProvedCalls, kSegments};
+
+/// Specifies the proof that a result requires. The circuit's proving files are optional.
+struct ProofOrder {
+  std::string circuit_id = {};
+  std::vector<std::string> bind = {};            ///< See model::ProofRequirement.
+  std::optional<Digest> proving_key = {};        ///< A `.zkey` file from snarkjs.
+  std::optional<Digest> witness_generator = {};  ///< A `.wasm` file from circom.
+  /// The circuit's input signals as a JSON object. If empty, the task's input holds the signals.
+  std::string signals = {};
+  /// If set, `signals` omits `length` and `input`. They are derived from the task's input, padded
+  /// with zeros to this many bytes.
+  std::optional<std::uint32_t> input_bytes = {};
+};
+
+/// Returns the complete input signals for a task's `input`. The order must have `signals`.
+[[nodiscard]] std::string input_signals(const ProofOrder& order, std::string_view input);
+
+template <class Visitor>
+void describe(Visitor& visit, Is<ProofOrder> auto& r) {
+  visit(r.circuit_id, {.name = "circuit_id", .empty = Empty::written, .schema = "Digest"});
+  visit(r.bind, {.name = "bind", .empty = Empty::written, .schema = "Binding"});
+  visit(r.proving_key, {.name = "proving_key"});
+  visit(r.witness_generator, {.name = "witness_generator"});
+  visit(r.signals, {.name = "signals", .text = Text::json});
+  visit(r.input_bytes, {.name = "input_bytes"});
+}
+
+/// The federated learning round that a lease trains for. The lease's input is the global model, and
+/// its output is the update that is submitted to the round.
+struct TrainingOrder {
+  std::string job_id = {};
+  std::uint64_t round = 0;
+  std::string owner = {};  ///< The owner of the module.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<TrainingOrder> auto& r) {
+  visit(r.job_id, {.name = "job_id", .required = true});
+  visit(r.round, {.name = "round", .required = true});
+  visit(r.owner, {.name = "owner", .required = true, .schema = "Owner"});
+}
+
+/// A file in the program's file system, stored as a byte range of one of `Lease::file_contents`.
+struct LeasedFile {
+  std::string path = {};
+  std::uint32_t content = 0;  ///< Index into Lease::file_contents.
+  std::uint64_t offset = 0;
+  std::uint64_t size = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<LeasedFile> auto& r) {
+  visit(r.path, {.name = "path", .required = true});
+  visit(r.content, {.name = "content", .required = true});
+  visit(r.offset, {.name = "offset", .required = true});
+  visit(r.size, {.name = "size", .required = true});
+}
+
+/// File content in a lease: either inline bytes or the id of a blob.
+struct LeasedContent {
+  std::optional<Digest> blob_id = {};
+  std::string bytes = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<LeasedContent> auto& r) {
+  visit(r.blob_id, {.name = "blob_id"});
+  visit(r.bytes,
+        {.name = "bytes", .help = "The content, if there is no `blob_id`.", .text = Text::base64});
+}
+
+/// A task, or one rank of it, that is assigned to a node until the deadline.
+struct Lease {
+  std::string task_id = {};
+  Epoch epoch{};
+  std::string task_type = "wasm_execution";
+  std::string deadline = {};                ///< Only meaningful if the reader's clock is correct.
+  std::chrono::milliseconds expires_in{0};  ///< Time left unless renewed. 0 if not sent.
+  Digest module_id = {};
+  std::string function = {};  ///< The function of a scalar call. Empty for the other ABIs.
+  std::string args = {};      ///< A JSON array, exactly as submitted, or empty.
+  std::vector<std::string> argv = {};
+  std::vector<std::pair<std::string, std::string>> env = {};
+  std::string input = {};                 ///< The input, unless `input_blob` is set.
+  std::optional<Digest> input_blob = {};  ///< The blob that holds the input.
+  Limits limits = {};
+  std::chrono::seconds max_execution_time{0};
+  std::uint32_t rank = 0;
+  std::uint32_t size = 1;
+  std::uint64_t memory_mb = 0;           ///< Total memory needed, if above the module's limit.
+  std::optional<ProofOrder> proof = {};  ///< If set, the result must include a proof.
+  std::optional<TrainingOrder> training = {};
+  std::string owner = {};  ///< The task's owner. Coordinators of release 0.1.0 omit it.
+  std::vector<LeasedFile> files = {};
+  std::vector<LeasedContent> file_contents = {};
+  std::optional<std::uint64_t> seed = {};  ///< The random seed. If unset, the task's id is used.
+  /// Set only for a segment: the initial value of the program's clock. A segment writes under
+  /// /state instead of /out, and may modify the files that it receives there.
+  std::optional<std::uint64_t> clock_ns = {};
+
+  /// Returns whether this is a zk_proof task, whose module is the witness generator itself.
+  [[nodiscard]] bool proof_only() const { return task_type == "zk_proof"; }
+
+  /// Returns the memory that the lease needs on its node.
+  [[nodiscard]] std::uint64_t needed_mb() const;
+
+  /// Returns the digests of all content that must be downloaded before the lease can run.
+  [[nodiscard]] std::vector<Digest> contents() const;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Lease> auto& r) {
+  visit(r.task_id, {.name = "task_id", .required = true, .schema = "TaskId"});
+  visit(r.epoch, {.name = "epoch", .required = true});
+  visit(r.deadline, {.name = "deadline", .empty = Empty::written, .schema = "Time"});
+  visit(r.owner, {.name = "owner", .empty = Empty::written, .schema = "Owner"});
+  visit(r.expires_in,
+        {.name = "expires_in_ms",
+         .help = "The time until the deadline, for nodes whose clock differs from the server's."});
+  visit(r.task_type, {.name = "task_type", .required = true, .schema = "TaskType"});
+  visit(r.module_id, {.name = "module_id", .required = true});
+  visit(r.function, {.name = "function", .empty = Empty::null});
+  visit(r.args, {.name = "args", .text = Text::json_array, .empty = Empty::written});
+  visit(r.argv, {.name = "argv", .empty = Empty::written});
+  visit(r.env, {.name = "env", .empty = Empty::written});
+  visit(r.input_blob, {.name = "input_blob"});
+  visit(r.input, {.name = "input",
+                  .text = Text::base64,
+                  .empty = Empty::written,
+                  .when = !r.input_blob.has_value()});
+  visit(r.limits, {.name = "limits", .required = true, .schema = "TaskLimits"});
+  visit(r.memory_mb, {.name = "memory_mb",
+                      .help = "How much of the node's memory the task needs. Proving and training "
+                              "can take more than the module's limit."});
+  visit(r.max_execution_time, {.name = "max_execution_time_sec", .required = true});
+  visit(r.rank, {.name = "rank", .required = true});
+  visit(r.size, {.name = "size", .required = true});
+  visit(r.proof, {.name = "proof",
+                  .help = "The proof that the result needs, if any.",
+                  .empty = Empty::null,
+                  .schema = "ProofOrder"});
+  visit(r.training, {.name = "fl", .empty = Empty::null, .schema = "TrainingOrder"});
+  visit(
+      r.files,
+      {.name = "files",
+       .help = "The program's input files, under `/`. Each consists of `size` bytes at `offset` in "
+               "the entry of `file_contents` with index `content`. Omitted if there are none."});
+  visit(r.file_contents, {.name = "file_contents"});
+  visit(r.seed,
+        {.name = "seed",
+         .help = "The seed for the program's random numbers. If absent, use the task's id."});
+  visit(r.clock_ns, {.name = "clock_ns",
+                     .help = "Only for a segment of a run: the initial value of the program's "
+                             "clock. The program may write under `/state` instead of `/out`, and "
+                             "finds the previous segment's files there."});
+}
+
+/// The response to a node's request for work.
+struct Leases {
+  std::vector<Lease> leases = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Leases> auto& r) {
+  visit(r.leases, {.name = "leases", .required = true, .schema = "Lease"});
+}
+
+}  // namespace vcp::protocol
