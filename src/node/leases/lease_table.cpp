@@ -80,7 +80,7 @@ std::optional<LeaseTable::Refusal> LeaseTable::refusal_of(const Lease& lease) co
   if (held_.size() - sent_ > bounds_.slots) {
     return Refusal{"the node has no free slot"};
   }
-  if (lease.proof && !lease.proof->proving_key) {
+  if (lease.proof && !lease.proof->has_files()) {
     return Refusal{"the circuit has no proving key or witness generator", true};
   }
   if (lease.needed_mb() > bounds_.memory_mb) {

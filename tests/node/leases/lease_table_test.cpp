@@ -107,6 +107,14 @@ TEST_F(LeaseTableTest, ALeaseThatWantsAProofWithoutItsFilesIsHandedBack) {
   EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, RunStatus::handed_back)));
 }
 
+TEST_F(LeaseTableTest, ALeaseWithAProvingKeyButNoWitnessGeneratorIsHandedBack) {
+  Lease wanting = sized_lease(1);
+  wanting.proof = {.proving_key = sha256("key")};
+  EXPECT_THAT(wanting.contents(), ::testing::ElementsAre(wanting.module_id));
+  EXPECT_EQ(lease_table_.accept(std::move(wanting)), nullptr);
+  EXPECT_THAT(finished(), ::testing::ElementsAre(Field(&Report::status, RunStatus::handed_back)));
+}
+
 TEST_F(LeaseTableTest, OnlyTheFirstUnreportedResultAsksForTheReporter) {
   accept_ready(1);
   accept_ready(2);

@@ -52,6 +52,9 @@ struct ProofOrder {
   /// If set, `signals` omits `length` and `input`. They are derived from the task's input, padded
   /// with zeros to this many bytes.
   std::optional<std::uint32_t> input_bytes = {};
+
+  /// Returns whether the order names both files that a node needs for proving.
+  [[nodiscard]] bool has_files() const { return proving_key && witness_generator; }
 };
 
 /// Returns the complete input signals for a task's `input`. The order must have `signals`.
