@@ -217,9 +217,10 @@ bool MemberReader::read(std::vector<std::pair<std::string, std::optional<std::st
 
 std::optional<json::Value> MemberReader::elements(const FieldSpec& about) {
   const auto array = fields_.value(about.name.text());
-  if (array && array->is(Kind::array) && array->size() <= about.count) return array;
-  if (array)
-    fields_.fail(about.name.text(), "must be an array of at most " + std::to_string(about.count));
+  if (!array || (array->is(Kind::array) && array->size() <= about.count)) return array;
+  std::string wanted = "must be an array";
+  if (about.count != FieldSpec::kAnyCount) wanted += fmt::format(" of at most {}", about.count);
+  fields_.fail(about.name.text(), std::move(wanted));
   return std::nullopt;
 }
 

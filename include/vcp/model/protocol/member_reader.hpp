@@ -117,8 +117,9 @@ class MemberReader {
   bool read(std::vector<Record>& records, const FieldSpec& about) {
     const auto array = elements(about);
     if (!array) return false;
+    std::size_t index = 0;
     for (const json::Item& item : *array) {
-      Fields fields(item.value, fields_, about.name.text(), records.size());
+      Fields fields(item.value, fields_, about.name.text(), index++);
       MemberReader members(fields);
       if (item.value.is(json::Kind::object)) describe(members, records.emplace_back());
       fields.finish();
