@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "vcp/base/file_list.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::model {
 namespace {
@@ -21,14 +22,16 @@ std::uint64_t TaskSpec::memory_mb() const {
   return proves ? std::max<std::uint64_t>(needed, verification.proof->files->memory_mb) : needed;
 }
 
-Digest TaskFiles::sha256() const {
-  std::vector<ListedFile> listed;
-  listed.reserve(list.size());
+std::vector<ListedFile> TaskFiles::listed() const {
+  std::vector<ListedFile> files;
+  files.reserve(list.size());
   for (const TaskFile& file : list) {
-    listed.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
+    files.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
   }
-  return vcp::sha256(to_json(listed));
+  return files;
 }
+
+Digest TaskFiles::sha256() const { return vcp::sha256(to_json(listed())); }
 
 std::uint64_t TaskFiles::size() const {
   std::uint64_t bytes = 0;
@@ -70,12 +73,14 @@ const CoordinatorRun* Task::coordinator_run(std::uint32_t rank) const {
   return found == coordinator_runs->end() ? nullptr : &*found;
 }
 
-bool TaskResult::matches(const TaskResult& other) const {
-  const bool same_files = written && other.written ? written->sha256 == other.written->sha256
-                                                   : !written && !other.written;
-  const auto clock = [](const TaskResult& run) { return run.segment ? run.segment->clock_ns : 0; };
-  return same_files && output_sha256 == other.output_sha256 && exit_code == other.exit_code &&
-         clock(*this) == clock(other);
+RunResult TaskResult::run_result() const {
+  std::optional<HashedContent> output_files;
+  if (written) output_files = {written->sha256, written->files.size()};
+  return {.output = {output_sha256, output.size},
+          .output_files = output_files,
+          .exit_code = exit_code,
+          .gas_used = gas_used,
+          .clock_ns = segment ? segment->clock_ns : 0};
 }
 
 std::vector<const Payload*> TaskResult::payloads() const {
@@ -117,13 +122,15 @@ const TaskResult* Task::last_run() const {
 
 void require_features(TaskSpec& spec) {
   std::vector<std::string> features;
-  if (spec.files || spec.borrowed || spec.segments) features.emplace_back(protocol::kFiles);
-  if (spec.keeps_files()) features.emplace_back(protocol::kOutputFiles);
-  if (spec.randomness()) features.emplace_back(protocol::kSeed);
-  if (spec.verification.proof && spec.verification.proof->call) {
-    features.emplace_back(protocol::kProvedCalls);
-  }
-  if (spec.segments) features.emplace_back(protocol::kSegments);
+  // Borrowed files and a segment's state arrive after the task is submitted.
+  if (!spec.files && (spec.borrowed || spec.segments)) features.emplace_back("files");
+  const auto require = [&features](const RunField& field, const auto& input) {
+    if (!field.feature.empty() && protocol::has_content(input))
+      features.emplace_back(field.feature);
+  };
+  for_each_leaf(require, spec.run_inputs());
+  const auto& proof = spec.verification.proof;
+  if (proof && proof->call) features.emplace_back("proved_calls");
   if (features.empty()) return;
   Constraints wanted = *spec.requirements.constraints;
   wanted.features = std::move(features);

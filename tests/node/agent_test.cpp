@@ -31,13 +31,15 @@ constexpr std::chrono::seconds kPatience{20};
 const std::string kModule = "a module";
 
 Lease lease(std::uint64_t epoch) {
-  return {.task_id = "t" + std::to_string(epoch),
-          .epoch = Epoch{epoch},
-          .expires_in = std::chrono::seconds(30),
-          .module_id = sha256(kModule),
-          .input = "input " + std::to_string(epoch),
-          .limits = {.memory_mb = 1},
-          .max_execution_time = std::chrono::seconds(60)};
+  Lease made;
+  made.task_id = "t" + std::to_string(epoch);
+  made.epoch = Epoch{epoch};
+  made.expires_in = std::chrono::seconds(30);
+  made.module_id = sha256(kModule);
+  made.input = "input " + std::to_string(epoch);
+  made.limits = {.memory_mb = 1};
+  made.max_execution_time = std::chrono::seconds(60);
+  return made;
 }
 
 Report echo(const Job& job) {

@@ -8,6 +8,7 @@
 
 #include "vcp/base/boxed.hpp"
 #include "vcp/base/description.hpp"
+#include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"
 
 /// The bytes and files that tasks read and write.
@@ -50,6 +51,8 @@ void describe(Visitor& visit, Is<TaskFile> auto& r) {
 struct TaskFiles {
   std::vector<TaskFile> list;  ///< Sorted by path.
   std::vector<Payload> contents;
+
+  [[nodiscard]] std::vector<ListedFile> listed() const;
 
   /// Returns the hash that represents the files in a receipt. See
   /// to_json(std::span<const ListedFile>).

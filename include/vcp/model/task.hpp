@@ -96,8 +96,12 @@ struct TaskResult {
   BoxedOptional<Segment> segment = {};       ///< For a segment: the position where it ended.
   BoxedOptional<protocol::LogCut> log_cut = {};
 
-  /// Returns whether both runs have the same output, files, exit code and segment clock.
-  [[nodiscard]] bool matches(const TaskResult& other) const;
+  [[nodiscard]] RunResult run_result() const;
+
+  /// Returns whether both runs agree; see RunResult.
+  [[nodiscard]] bool matches(const TaskResult& other) const {
+    return agree(run_result(), other.run_result());
+  }
 
   /// Returns the result's payloads that are held in the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;

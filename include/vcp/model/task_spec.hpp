@@ -15,6 +15,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/model/payload.hpp"
 #include "vcp/model/requirements.hpp"
+#include "vcp/model/run.hpp"
 #include "vcp/model/set.hpp"
 #include "vcp/model/verification.hpp"
 
@@ -143,8 +144,6 @@ void describe(Visitor& visit, Is<Lineage> auto& r) {
   visit(r.previous, r.sources, r.sources_omitted);
 }
 
-using Pairs = std::vector<std::pair<std::string, std::string>>;
-
 /// A task's predecessors: the tasks and sets that must end before it can run.
 struct After {
   std::vector<WorkId> work = {};
@@ -233,6 +232,26 @@ struct TaskSpec {
 
   /// Returns whether the files that the program writes are part of its result.
   [[nodiscard]] bool keeps_files() const { return limits.files_bytes > 0; }
+
+  /// Returns everything that determines the task's result.
+  [[nodiscard]] RunInputsView run_inputs() const {
+    const RunLimits run_limits{
+        .gas = limits.gas,
+        .memory_mb = limits.memory_mb,
+        .output_bytes = limits.output_bytes,
+        .files_bytes = keeps_files() ? std::optional(limits.files_bytes) : std::nullopt};
+    return {{.module_id = module,
+             .function = function,
+             .args = is_private() ? verification.proof->call->private_args : args,
+             .argv = argv,
+             .env = env,
+             .limits = run_limits,
+             .size = requirements.min_nodes,
+             .seed = randomness(),
+             .clock_ns = segment ? std::optional(segment->clock_ns) : std::nullopt},
+            standard_input(),
+            files};
+  }
 
   friend bool operator==(const TaskSpec&, const TaskSpec&) = default;
 };

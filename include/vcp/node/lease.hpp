@@ -10,7 +10,6 @@ using protocol::FollowedLog;
 using protocol::Heartbeat;
 using protocol::HeartbeatReply;
 using protocol::Lease;
-using protocol::Limits;
 using protocol::LogPart;
 using protocol::ProofOrder;
 using protocol::Registration;

@@ -5,10 +5,9 @@
 #include <cstdint>
 #include <filesystem>
 #include <string_view>
-#include <vector>
 
-#include "vcp/base/file_list.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/model/task.hpp"
 #include "vcp/node/execute.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/engine.hpp"
@@ -29,7 +28,8 @@ namespace vcp::node {
 [[nodiscard]] Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
                                    std::filesystem::path storage);
 
-/// Lists the files of a report from wasm_execute(), with their hashes. Fails on read errors.
-[[nodiscard]] Result<std::vector<ListedFile>> hashed_files(const Report& report);
+/// Returns the result of a report from wasm_execute() for `lease`, with the hashes of its output
+/// and files but without their content. Fails on read errors.
+[[nodiscard]] Result<model::TaskResult> hashed_result(const Lease& lease, const Report& report);
 
 }  // namespace vcp::node

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rerun.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <iostream>
@@ -10,6 +9,7 @@
 #include <span>
 #include <string_view>
 #include <system_error>
+#include <type_traits>
 #include <utility>
 
 #include "files.hpp"
@@ -19,6 +19,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/model/run.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -29,11 +30,9 @@ namespace {
 /// The fields of a receipt that are needed to rerun its task.
 struct Replay {
   node::Lease lease;
-  std::string output_sha256;
-  std::int64_t exit_code = 0;
-  std::optional<std::uint64_t> gas_used;  ///< nullopt if gas should not be compared
+  model::RecordedRun recorded;
+  bool compares_gas = true;
   std::string engine;
-  std::string written_sha256;  ///< hash of the output files; "" if the task kept none
   /// The rank and gas of each accepted result.
   std::set<std::pair<std::uint64_t, std::uint64_t>> answered_gas;
 };
@@ -43,14 +42,6 @@ struct Replayed {
   node::Report report;
   bool has_answered_gas = true;  ///< whether each rank's gas matches an accepted result
 };
-
-std::vector<std::string> texts_in(json::Value object, std::string_view member) {
-  std::vector<std::string> texts;
-  const auto array = object.find(member);
-  if (!array) return texts;
-  for (const auto& [name, text] : *array) texts.push_back(text.as_string().value_or(""));
-  return texts;
-}
 
 Result<Replay> read_replay(json::Value receipt) {
   const std::string type = text_at(receipt, "task_type");
@@ -65,36 +56,16 @@ Result<Replay> read_replay(json::Value receipt) {
     return fail(Code::invalid,
                 "a training task cannot be run again: its data belongs to the nodes");
   }
-  Replay replay;
-  const auto module = Digest::parse(text_at(receipt, "module_id"));
-  const auto limits = receipt.find("limits");
-  const auto env = receipt.find("env");
-  const auto exit_code = receipt.find("exit_code");
-  if (!module || !limits || !env || !exit_code) {
+  auto recorded = model::read_run(receipt);
+  if (!recorded) {
     return fail(Code::malformed, "the receipt lacks what is needed to run its task again");
   }
-  const auto function = receipt.find("function");
-  replay.lease = {
-      // A reused result got its random numbers from the task that actually ran.
-      .task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id"),
-      .module_id = *module,
-      .function = function ? function->as_string().value_or("") : "",
-      .args = text_at(receipt, "args"),
-      .argv = texts_in(receipt, "argv"),
-      .limits = {.gas = integer_at(*limits, "gas"),
-                 .memory_mb = static_cast<std::uint32_t>(integer_at(*limits, "memory_mb")),
-                 .output_bytes = integer_at(*limits, "output_bytes")},
-      .max_execution_time = std::chrono::hours(1),
-      .size = static_cast<std::uint32_t>(integer_at(receipt, "size"))};
-  if (const auto seed = receipt.find("seed")) replay.lease.seed = seed->as_uint64();
-  if (const auto clock = receipt.find("clock_ns")) replay.lease.clock_ns = clock->as_uint64();
-  for (const auto& [name, value] : *env) {
-    replay.lease.env.emplace_back(name, value.as_string().value_or(""));
-  }
-  std::ranges::sort(replay.lease.env);  // Sort bytewise, as the coordinator does.
-  replay.output_sha256 = text_at(receipt, "output.sha256");
-  replay.exit_code = exit_code->as_int64().value_or(0);
-  replay.gas_used = integer_at(receipt, "gas_used");
+  Replay replay;
+  replay.recorded = std::move(*recorded);
+  static_cast<model::RunParameters&>(replay.lease) = replay.recorded.inputs;
+  // A reused result got its random numbers from the task that actually ran.
+  replay.lease.task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id");
+  replay.lease.max_execution_time = std::chrono::hours(1);
   if (const auto answers = receipt.find("answers")) {
     for (const auto& [name, answer] : *answers) {
       if (text_at(answer, "judgement") != "accepted") continue;
@@ -102,10 +73,6 @@ Result<Replay> read_replay(json::Value receipt) {
     }
   }
   replay.engine = text_at(receipt, "engine");
-  replay.written_sha256 = text_at(receipt, "output_files.sha256");
-  if (!replay.written_sha256.empty()) {
-    replay.lease.limits.files_bytes = integer_at(*limits, "files_bytes");
-  }
   return replay;
 }
 
@@ -117,7 +84,7 @@ Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_
   if (engine.name() != replay.engine) {
     std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
               << engine.name() << ": gas is not compared\n";
-    replay.gas_used.reset();
+    replay.compares_gas = false;
   }
   VCP_TRY_ASSIGN(auto modules,
                  wasm::ModuleCache::open(
@@ -152,32 +119,48 @@ Rerun rerun_differs(const std::string& what, std::string_view here, const std::s
   return {.verdict = what + ": " + std::string(here) + " here, " + there + " in the receipt"};
 }
 
-Result<Rerun> compare_replay(const Replay& claimed, const Replayed& replayed) {
-  const node::Report& found = replayed.report;
-  const std::string output = sha256(found.output).to_string();
-  // A segment that asks for the next one completes with an exit code, which is compared below.
-  const bool continues = claimed.lease.clock_ns && found.status == RunStatus::exit_code;
-  if (found.status != RunStatus::ok && !continues) {
-    return rerun_differs("status", to_string(found.status), "ok");
+template <class T>
+std::string shown_in_verdict(const T& member) {
+  if constexpr (std::is_integral_v<T>) {
+    return std::to_string(member);
+  } else if constexpr (requires { member.has_value(); }) {
+    return member ? shown_in_verdict(*member) : "none";
+  } else {
+    return member.sha256.to_string();
   }
-  if (output != claimed.output_sha256)
-    return rerun_differs("output", output, claimed.output_sha256);
+}
+
+/// Returns the first compared member in which a result differs from that in the receipt.
+std::optional<Rerun> first_difference(const model::RunResult& found,
+                                      const model::RunResult& claimed) {
+  std::optional<Rerun> difference;
+  const auto compare = [&](const model::RunField& field, const auto& here, const auto& there) {
+    if (difference || !field.is_compared || field.name.text().empty() || here == there) return;
+    difference =
+        rerun_differs(std::string(field.label), shown_in_verdict(here), shown_in_verdict(there));
+  };
+  model::RunResult::for_each_member(compare, found, claimed);
+  return difference;
+}
+
+Result<Rerun> compare_replay(const Replay& replay, const Replayed& replayed) {
+  const RunStatus status = replayed.report.status;
+  // A segment that asks for the next one completes with an exit code, which is compared below.
+  const bool continues = replay.lease.clock_ns && status == RunStatus::exit_code;
+  if (status != RunStatus::ok && !continues)
+    return rerun_differs("status", to_string(status), "ok");
+  VCP_TRY_ASSIGN(const auto result, node::hashed_result(replay.lease, replayed.report));
+  const model::RunResult found = result.run_result();
+  const model::RunResult& claimed = replay.recorded.result;
+  if (auto difference = first_difference(found, claimed)) return std::move(*difference);
+
   const std::string gas = std::to_string(found.gas_used);
   Rerun same{.is_same = true,
-             .verdict = "the same: output " + output + ", " + gas + " gas",
-             .clock_ns = found.clock_ns.value_or(0)};
-  if (!claimed.written_sha256.empty()) {
-    VCP_TRY_ASSIGN(auto files, node::hashed_files(found));
-    same.written = std::move(files);
-    const std::string hash = sha256(to_json(same.written)).to_string();
-    if (hash != claimed.written_sha256) return rerun_differs("files", hash, claimed.written_sha256);
-  }
-  if (found.exit_code != claimed.exit_code) {
-    return rerun_differs("exit code", std::to_string(found.exit_code),
-                         std::to_string(claimed.exit_code));
-  }
-  if (!claimed.gas_used || found.gas_used == *claimed.gas_used) return same;
-  const std::string claimed_gas = std::to_string(*claimed.gas_used);
+             .verdict = "the same: output " + shown_in_verdict(found.output) + ", " + gas + " gas",
+             .clock_ns = found.clock_ns};
+  if (result.written) same.written = result.written->files.listed();
+  if (!replay.compares_gas || found.gas_used == claimed.gas_used) return same;
+  const std::string claimed_gas = std::to_string(claimed.gas_used);
   std::cerr << "vcp: the output, the files and the exit code match, but the receipt has "
             << claimed_gas << " gas";
   if (replayed.has_answered_gas) {
@@ -190,7 +173,7 @@ Result<Rerun> compare_replay(const Replay& claimed, const Replayed& replayed) {
 
 /// Downloads the module or the input, which must have the hash that the receipt names.
 Result<std::string> download_for_replay(Session& session, const std::string& target,
-                                        const std::string& what, const std::string& hash) {
+                                        const std::string& what, const Digest& hash) {
   std::string bytes;
   const Result<> done = session.download(target, [&](std::string_view part) -> Result<> {
     if (bytes.size() + part.size() > kMaxModuleBytes) {
@@ -200,7 +183,7 @@ Result<std::string> download_for_replay(Session& session, const std::string& tar
     return {};
   });
   VCP_TRY(done);
-  if (sha256(bytes).to_string() == hash) return bytes;
+  if (sha256(bytes) == hash) return bytes;
   return fail(Code::corrupt, "the server's " + what + " is not the one in the receipt");
 }
 
@@ -211,13 +194,13 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                          const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(auto claimed, read_replay(receipt));
   VCP_TRY_ASSIGN(const auto given, files_to_replay(session, receipt, files, directory));
-  const std::string module_id = claimed.lease.module_id.to_string();
-  VCP_TRY_ASSIGN(
-      const auto module,
-      download_for_replay(session, "/modules/" + module_id + "/content", "module", module_id));
+  const model::RunInputs& inputs = claimed.recorded.inputs;
+  const std::string module_target = "/modules/" + inputs.module_id.to_string() + "/content";
+  VCP_TRY_ASSIGN(const auto module,
+                 download_for_replay(session, module_target, "module", inputs.module_id));
   const std::string task = client::percent_encode(text_at(receipt, "task_id"));
   VCP_TRY_ASSIGN(const auto input, download_for_replay(session, "/tasks/" + task + "/input",
-                                                       "input", text_at(receipt, "input.sha256")));
+                                                       "input", inputs.input.sha256));
   // The module cache needs its own directory, with the same private mode.
   std::error_code ignored;
   std::filesystem::create_directory(directory + "/run", directory, ignored);

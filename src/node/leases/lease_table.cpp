@@ -96,7 +96,7 @@ std::optional<LeaseTable::Refusal> LeaseTable::refusal_of(const Lease& lease) co
 }
 
 void LeaseTable::limit_output(LeaseEntry& held) const {
-  Limits& limits = held.lease.limits;
+  model::RunLimits& limits = held.lease.limits;
   const std::uint64_t counted_mb = held.lease.needed_mb() - limits.memory_mb;
   const std::uint64_t most_mb =
       std::max({counted_mb, bounds_.memory_mb / kOutputDivisor, kMinOutputMb});

@@ -99,7 +99,7 @@ Report Proofs::prove(const Job& job, Report report) {
     return failed(std::move(report), status,
                   status == RunStatus::timeout ? "no proof after " + limit : error.message);
   };
-  const Limits& limits = job.lease.limits;
+  const model::RunLimits& limits = job.lease.limits;
   const std::string own_signals =
       order.signals.empty() ? "" : protocol::input_signals(order, job.input);
   const auto witness =

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "leases/report_log.hpp"
+#include "vcp/base/file_list.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::node {
@@ -89,6 +90,23 @@ void add_files(std::shared_ptr<const wasm::OutputFiles> files, Report& report) {
   report.file_bytes = bytes_of(std::move(files));
 }
 
+Result<std::vector<ListedFile>> hashed_files(const Report& report) {
+  constexpr std::size_t kPartBytes = 256 << 10;
+  std::vector<ListedFile> files;
+  for (const auto& [path, size] : report.files) {
+    files.push_back({.path = path, .size = size, .sha256 = {}});
+  }
+  FileHasher hasher(std::move(files));
+  std::string part(kPartBytes, '\0');
+  for (std::uint64_t offset = 0; !hasher.done();) {
+    VCP_TRY_ASSIGN(const auto count, report.file_bytes.read(offset, part));
+    if (count == 0) return fail(Code::internal, "an output file is shorter than expected");
+    hasher.update(std::string_view(part).substr(0, count));
+    offset += count;
+  }
+  return hasher.take();
+}
+
 }  // namespace
 
 std::array<std::uint8_t, 32> program_seed(std::string_view source, std::uint32_t rank) {
@@ -108,21 +126,23 @@ std::vector<wasm::InputFile> files_of(const Lease& lease,
   return files;
 }
 
-Result<std::vector<ListedFile>> hashed_files(const Report& report) {
-  constexpr std::size_t kPartBytes = 256 << 10;
-  std::vector<ListedFile> files;
-  for (const auto& [path, size] : report.files) {
-    files.push_back({.path = path, .size = size, .sha256 = {}});
+Result<model::TaskResult> hashed_result(const Lease& lease, const Report& report) {
+  model::TaskResult result;
+  result.output_sha256 = sha256(report.output);
+  result.output.size = report.output.size();
+  result.exit_code = report.exit_code;
+  result.gas_used = report.gas_used;
+  if (report.status != RunStatus::ok && report.status != RunStatus::exit_code) return result;
+  if (lease.limits.files_bytes) {
+    VCP_TRY_ASSIGN(const auto files, hashed_files(report));
+    model::WrittenFiles written{.files = {}, .sha256 = sha256(to_json(files))};
+    for (const ListedFile& file : files) {
+      written.files.list.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
+    }
+    result.written = std::move(written);
   }
-  FileHasher hasher(std::move(files));
-  std::string part(kPartBytes, '\0');
-  for (std::uint64_t offset = 0; !hasher.done();) {
-    VCP_TRY_ASSIGN(const auto count, report.file_bytes.read(offset, part));
-    if (count == 0) return fail(Code::internal, "an output file is shorter than expected");
-    hasher.update(std::string_view(part).substr(0, count));
-    offset += count;
-  }
-  return hasher.take();
+  if (lease.clock_ns) result.segment = model::Segment{.clock_ns = report.clock_ns.value_or(0)};
+  return result;
 }
 
 Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,

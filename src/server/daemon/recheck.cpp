@@ -56,15 +56,12 @@ Result<std::unique_ptr<Recheck>> Recheck::create(wasm::Compiler compiler,
   return made;
 }
 
-Result<node::Report> Recheck::execute(const model::Task& task, std::uint32_t rank,
+Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::Lease& lease,
                                       const std::stop_token& stop) const {
-  const model::TaskSpec& spec = *task.spec;
   const bool has_module = spec.type != model::TaskType::zk_proof;
   VCP_TRY_ASSIGN(const auto module, has_module ? files_.read(spec.module) : Result<std::string>());
   VCP_TRY_ASSIGN(auto input, spec.input.content ? files_.read(*spec.input.content)
                                                 : Result<std::string>(spec.input.bytes));
-  const model::Lease as_if{.node = {}, .epoch = {}, .rank = rank, .granted_at = {}};
-  const node::Lease lease = server::to_lease(task, as_if, Duration(0), {});
   std::vector<zk::MappedFile> mapped;
   std::vector<std::string_view> contents;
   for (const protocol::LeasedContent& content : lease.file_contents) {
@@ -101,37 +98,22 @@ Result<node::Report> Recheck::execute(const model::Task& task, std::uint32_t ran
 
 Result<scheduler::Report> Recheck::run(const model::Task& task, std::uint32_t rank,
                                        const std::stop_token& stop) const {
-  const model::TaskSpec& spec = *task.spec;
   const auto start = std::chrono::steady_clock::now();
-  VCP_TRY_ASSIGN(const auto executed, execute(task, rank, stop));
-  const node::Report& ran = executed;
-  const auto outcome = server::outcome_of(spec, ran);
+  const model::Lease as_if{.node = {}, .epoch = {}, .rank = rank, .granted_at = {}};
+  const node::Lease lease = server::to_lease(task, as_if, Duration(0), {});
+  VCP_TRY_ASSIGN(const auto ran, execute(*task.spec, lease, stop));
+  const auto outcome = server::outcome_of(*task.spec, ran);
   if (!is_deterministic(outcome)) return fail(code_of(ran), ran.detail);
   scheduler::Report report;
   report.task = task.id;
   report.rank = rank;
   report.outcome = outcome;
   report.detail = ran.detail;
-  report.result.output_sha256 = sha256(ran.output);
-  report.result.output.size = ran.output.size();
-  report.result.exit_code = ran.exit_code;
-  report.result.gas_used = ran.gas_used;
   // Include compile time: a node that causes a rerun makes the coordinator spend that too.
   const auto took = std::chrono::steady_clock::now() - start;
+  VCP_TRY_ASSIGN(report.result, node::hashed_result(lease, ran));
   report.result.execution_time_ms =
       static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());
-  const bool ended = outcome == RunStatus::ok || outcome == RunStatus::exit_code;
-  if (ended && spec.keeps_files()) {
-    VCP_TRY_ASSIGN(const auto files, node::hashed_files(ran));
-    model::WrittenFiles written{.files = {}, .sha256 = sha256(to_json(files))};
-    for (const ListedFile& file : files) {
-      written.files.list.push_back({.path = file.path, .size = file.size, .sha256 = file.sha256});
-    }
-    report.result.written = std::move(written);
-  }
-  if (ended && spec.segment) {
-    report.result.segment = model::Segment{.clock_ns = ran.clock_ns.value_or(0)};
-  }
   return report;
 }
 

@@ -36,7 +36,7 @@ class Recheck {
  private:
   Recheck(wasm::Engine engine, const store::ContentStore& files);
 
-  [[nodiscard]] Result<node::Report> execute(const model::Task& task, std::uint32_t rank,
+  [[nodiscard]] Result<node::Report> execute(const model::TaskSpec& spec, const node::Lease& lease,
                                              const std::stop_token& stop) const;
 
   wasm::Engine engine_;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Renders receipts. The text is written directly in canonical form, so members must be written in
-// the order that RFC 8785 requires: sorted by name.
+// Renders receipts directly in canonical form, in which members are sorted by name (RFC 8785).
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,9 +10,11 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/log/canonical_json.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::server {
 
+using model::RunField;
 using model::Task;
 using model::TaskSpec;
 using model::VerificationMode;
@@ -20,32 +23,66 @@ namespace {
 
 constexpr std::size_t kUsualReceiptBytes = 1'280;
 
+/// The parts of a receipt that are written straight from the task.
+struct Answers {
+  const Task& task;
+};
+struct RequestedVerification {
+  const Task& task;
+};
+
+/// A run, and the facts about its task: who asked for it, who ran it, and how it was verified.
+struct Receipt {
+  model::RunInputsView inputs;
+  model::RunResult result;
+  const Task& task;
+  Answers answers;
+  RequestedVerification verification;
+  std::string_view engine;
+  std::string_view salt;
+  std::string_view commitment;
+  std::optional<const model::Link*> previous;  ///< Null for the first segment of a run.
+  std::optional<std::uint64_t> sources_omitted;
+  std::uint8_t version = 1;
+
+  static constexpr void for_each_member(auto&& visit, auto&... r) {
+    model::RunInputsView::for_each_member(visit, r.inputs...);
+    model::RunResult::for_each_member(visit, r.result...);
+    visit({.name = "task_id"}, r.task.id...);
+    visit({.name = "task_type"}, r.task.spec->type...);
+    visit({.name = "owner"}, r.task.spec->owner...);
+    visit({.name = "created_at"}, r.task.created_at...);
+    visit({.name = "completed_at"}, r.task.updated_at...);
+    visit({.name = "answers"}, r.answers...);
+    visit({.name = "verification"}, r.verification...);
+    visit({.name = "engine"}, r.engine...);
+    visit({.name = "salt"}, r.salt...);
+    visit({.name = "version"}, r.version...);
+    visit({.name = "reused", .version = 2}, r.task.reused...);
+    visit({.name = "previous", .version = 2}, r.previous...);
+    visit({.name = "sources", .version = 2}, r.task.spec->lineage->sources...);
+    visit({.name = "sources_omitted", .version = 2}, r.sources_omitted...);
+    visit({.name = "commitment", .version = 3}, r.commitment...);
+  }
+};
+
 /// Returns the lowest version that can express the receipt, so that older readers can read as many
 /// receipts as possible. Version 2 adds members; version 3 omits some that version 1 requires.
-std::uint64_t version_of(const Task& task) {
-  const TaskSpec& spec = *task.spec;
-  if (spec.is_private()) return 3;
-  const auto& proof = spec.verification.proof;
-  const bool proved = proof && proof->call;
-  return !spec.lineage.is_default() || task.reused || spec.files || spec.keeps_files() ||
-                 spec.randomness() || proved
-             ? 2
-             : 1;
+std::uint8_t version_of(const Receipt& receipt) {
+  const auto& proof = receipt.task.spec->verification.proof;
+  std::uint8_t version = proof && proof->call ? 2 : 1;
+  const auto raise = [&version](const RunField& field, const auto& member) {
+    if (field.version > version && protocol::has_content(member)) version = field.version;
+  };
+  model::for_each_leaf(raise, receipt);
+  return version;
 }
 
-void write_content(json::Writer& writer, const Digest& digest, std::uint64_t size) {
-  writer.begin_object().member("sha256", digest.text()).member("size", size).end_object();
-}
-
-Digest digest_of(const model::Payload& payload) {
-  return payload.content ? *payload.content : sha256(payload.bytes);
-}
-
-void write_answers(json::Writer& writer, const Task& task) {
-  using model::NodeResult;
+void write_part(json::Writer& writer, const Answers& answers) {
+  const Task& task = answers.task;
   writer.begin_array();
   const bool anonymous = task.spec->training && task.spec->training->anonymous;
-  for (const NodeResult& node_result : task.node_results) {
+  for (const model::NodeResult& node_result : task.node_results) {
     if (anonymous) break;
     writer.begin_object()
         .member("epoch", std::to_underlying(node_result.lease.epoch))
@@ -118,7 +155,8 @@ void write_verification(json::Writer& writer, const Task& task) {
 }
 
 /// Writes the requested verification. For `auto`, adds the chosen plan and its estimated risk.
-void write_requested_verification(json::Writer& writer, const Task& task) {
+void write_part(json::Writer& writer, const RequestedVerification& requested) {
+  const Task& task = requested.task;
   if (!task.plan) return write_verification(writer, task);
   writer.begin_object()
       .member("estimated_wrong", to_text(task.plan->wrong))
@@ -129,109 +167,136 @@ void write_requested_verification(json::Writer& writer, const Task& task) {
   writer.end_object();
 }
 
-void write_link(json::Writer& writer, const model::Link& link) {
+void write_part(json::Writer& writer, const model::Link& link) {
   writer.begin_object().key("receipt_id");
-  if (link.receipt) {
-    writer.string(link.receipt->to_string());
-  } else {
-    writer.null();
-  }
+  link.receipt ? writer.string(link.receipt->text()) : writer.null();
   writer.member("task_id", link.task.text()).end_object();
 }
 
-void write_sources(json::Writer& writer, const model::Lineage& lineage) {
-  if (lineage.sources.empty()) return;
-  writer.key("sources").begin_array();
-  for (const model::Link& source : lineage.sources) write_link(writer, source);
-  writer.end_array();
-  if (lineage.sources_omitted > 0) writer.member("sources_omitted", lineage.sources_omitted);
+void write_part(json::Writer& writer, const std::optional<const model::Link*>& previous) {
+  if (previous.value() != nullptr) return write_part(writer, **previous);
+  writer.null();
 }
 
-/// Returns the environment as a canonical JSON object, sorted by variable name.
-std::string environment(const TaskSpec& spec) {
-  if (spec.env.empty()) return "{}";
+void write_part(json::Writer& writer, const std::vector<model::Link>& links) {
+  writer.begin_array();
+  for (const model::Link& link : links) write_part(writer, link);
+  writer.end_array();
+}
+
+void write_part(json::Writer& writer, const BoxedOptional<model::Reused>& reused) {
+  write_part(writer, model::Link{.task = reused->task, .receipt = reused->receipt});
+}
+
+template <class T>
+void write_part(json::Writer& writer, const T& value) {
+  protocol::write_value(writer, value, Text::any);
+}
+
+void write_part(json::Writer& writer, const model::Payload& input) {
+  write_part(writer, hashed(input));
+}
+
+void write_part(json::Writer& writer, const BoxedOptional<model::TaskFiles>& files) {
+  write_part(writer, hashed(*files));
+}
+
+/// Writes names in UTF-16 order, which can differ from the bytewise order of `pairs`.
+void write_part(json::Writer& writer, const model::Pairs& pairs) {
   std::string object;
-  json::Writer writer(object);
+  json::Writer unsorted(object);
+  protocol::write_value(unsorted, pairs, Text::any);
+  writer.raw(log::canonical_json(object).value());
+}
+
+void write_part(json::Writer& writer, const model::RunLimits& limits);
+
+/// The fields of a record, each with its position in the description, sorted by name.
+template <class Record>
+constexpr auto kCanonicalOrder = [] {
+  constexpr std::size_t kCount = [] {
+    std::size_t count = 0;
+    Record::for_each_member([&count](const RunField& /*field*/) { ++count; });
+    return count;
+  }();
+  std::array<std::pair<RunField, std::size_t>, kCount> fields{};
+  std::size_t at = 0;
+  Record::for_each_member([&](const RunField& field) {
+    fields[at] = {field, at};
+    ++at;
+  });
+  std::ranges::sort(fields, {}, [](const auto& each) { return each.first.name.text(); });
+  return fields;
+}();
+
+/// A member of any type that is waiting for its turn to be written.
+struct PendingMember {
+  const void* value;
+  void (*write)(json::Writer&, const void*);
+  bool is_empty;
+};
+
+template <class Record>
+void write_canonical(json::Writer& writer, const Record& record, bool is_private) {
+  std::array<PendingMember, kCanonicalOrder<Record>.size()> members{};
+  std::size_t count = 0;
+  const auto collect = [&]<class T>(const RunField& /*field*/, const T& member) {
+    const auto write = [](json::Writer& out, const void* value) {
+      write_part(out, *static_cast<const T*>(value));
+    };
+    members[count++] = {&member, write, !protocol::has_content(member)};
+  };
+  Record::for_each_member(collect, record);
   writer.begin_object();
-  for (const auto& [name, value] : spec.env) writer.member(name, value);
+  for (const auto& [field, position] : kCanonicalOrder<Record>) {
+    const PendingMember& member = members[position];
+    const bool is_unused = member.is_empty && field.version > 1;
+    if (field.name.text().empty() || is_unused || (is_private && field.is_secret)) continue;
+    writer.key(field.name);
+    if (member.is_empty && !field.if_empty.empty()) {
+      writer.raw(field.if_empty);
+    } else {
+      member.write(writer, member.value);
+    }
+  }
   writer.end_object();
-  return log::canonical_json(object).value();
+}
+
+void write_part(json::Writer& writer, const model::RunLimits& limits) {
+  write_canonical(writer, limits, /*is_private=*/false);
+}
+
+std::optional<const model::Link*> previous_segment(const TaskSpec& spec) {
+  if (spec.lineage->previous) return &*spec.lineage->previous;
+  // Null distinguishes a first segment from a later one of release 0.2.0, which omits `previous`.
+  if (spec.segment && spec.set && spec.set->index == 0) return nullptr;
+  return std::nullopt;
 }
 
 }  // namespace
 
 std::string render_receipt(const Task& task, std::string_view engine, std::string_view salt) {
   const TaskSpec& spec = *task.spec;
-  const model::TaskResult& result = *task.result();
+  const std::string salt_text = to_hex(salt);
+  Receipt receipt{.inputs = spec.run_inputs(),
+                  .result = task.result()->run_result(),
+                  .task = task,
+                  .answers = {task},
+                  .verification = {task},
+                  .engine = engine,
+                  .salt = salt_text,
+                  .commitment = {},
+                  .previous = previous_segment(spec),
+                  .sources_omitted = {}};
+  if (task.reused) receipt.inputs.seed = task.reused->seed;
+  if (spec.is_private()) receipt.commitment = spec.verification.proof->call->commitment;
+  if (spec.lineage->sources_omitted > 0) receipt.sources_omitted = spec.lineage->sources_omitted;
+  receipt.version = version_of(receipt);
+
   std::string out;
   out.reserve(kUsualReceiptBytes);
   json::Writer writer(out);
-  writer.begin_object().key("answers");
-  write_answers(writer, task);
-  // Written as a string, because arguments may be numbers that canonical JSON cannot represent.
-  if (!spec.is_private()) writer.member("args", spec.args.empty() ? "[]" : spec.args);
-  writer.key("argv").begin_array();
-  for (const std::string& argument : spec.argv) writer.string(argument);
-  writer.end_array();
-  if (spec.segment) writer.member("clock_ns", spec.segment->clock_ns);
-  if (spec.is_private()) writer.member("commitment", spec.verification.proof->call->commitment);
-  writer.member("completed_at", rfc3339_text(task.updated_at))
-      .member("created_at", rfc3339_text(task.created_at))
-      .member("engine", engine);
-  writer.key("env").raw(environment(spec));
-  writer.member("exit_code", result.exit_code);
-  if (spec.files) {
-    writer.key("files");
-    write_content(writer, spec.files->sha256(), spec.files->size());
-  }
-  writer.key("function");
-  if (spec.function.empty()) {
-    writer.null();
-  } else {
-    writer.string(spec.function);
-  }
-  if (!spec.is_private()) {
-    writer.member("gas_used", result.gas_used).key("input");
-    write_content(writer, digest_of(spec.standard_input()), spec.standard_input().size);
-  }
-  writer.key("limits").begin_object();
-  if (spec.keeps_files()) writer.member("files_bytes", spec.limits.files_bytes);
-  writer.member("gas", spec.limits.gas)
-      .member("memory_mb", spec.limits.memory_mb)
-      .member("output_bytes", spec.limits.output_bytes)
-      .end_object()
-      .member("module_id", spec.module.text())
-      .key("output");
-  write_content(writer, result.output_sha256, result.output.size);
-  if (result.written) {
-    writer.key("output_files");
-    write_content(writer, result.written->sha256, result.written->files.size());
-  }
-  writer.member("owner", spec.owner);
-  if (const auto& previous = spec.lineage->previous) {
-    writer.key("previous");
-    write_link(writer, *previous);
-  } else if (spec.segment && spec.set && spec.set->index == 0) {
-    // Distinguishes a first segment from a later one of release 0.2.0, which omits `previous`.
-    writer.member("previous", nullptr);
-  }
-  if (task.reused) {
-    writer.key("reused")
-        .begin_object()
-        .member("receipt_id", task.reused->receipt.text())
-        .member("task_id", task.reused->task.text())
-        .end_object();
-  }
-  writer.member("salt", to_hex(salt));
-  const auto seed = task.reused ? task.reused->seed : spec.randomness();
-  if (seed) writer.member("seed", *seed);
-  writer.member("size", spec.requirements.min_nodes);
-  write_sources(writer, *spec.lineage);
-  writer.member("task_id", task.id.text())
-      .member("task_type", to_string(spec.type))
-      .key("verification");
-  write_requested_verification(writer, task);
-  writer.member("version", version_of(task)).end_object();
+  write_canonical(writer, receipt, spec.is_private());
   return out;
 }
 

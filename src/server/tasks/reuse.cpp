@@ -7,6 +7,7 @@
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::server {
 
@@ -17,8 +18,14 @@ using store::Table;
 namespace {
 
 bool can_be_shared(const TaskSpec& spec) {
-  return !spec.training && !spec.segments && spec.type != model::TaskType::zk_proof &&
-         spec.verification.mode != VerificationMode::proof;
+  bool is_allowed = !spec.training && spec.type != model::TaskType::zk_proof &&
+                    spec.verification.mode != VerificationMode::proof;
+  const auto check = [&is_allowed](const model::RunField& field, const auto& input) {
+    if (field.key == model::InKey::prevents_reuse && protocol::has_content(input))
+      is_allowed = false;
+  };
+  for_each_leaf(check, spec.run_inputs());
+  return is_allowed;
 }
 
 /// Returns whether the verification `had` is at least as strong as `wanted`.
@@ -48,30 +55,21 @@ model::Reused to_reused(const model::Task& task, std::string_view record) {
   return reused;
 }
 
-/// Encodes the spec in the oldest record version that has all the members it uses. The digest is a
-/// key in the store, so it must not change when later releases add members.
-std::string stable_record(const TaskSpec& essence) {
-  return essence.keeps_files() || essence.seed ? encode_record<3>(essence)
-                                               : encode_record<2>(essence);
-}
-
-/// Results in the mode `proof` are never reused, so its keys can index the coordinator's own runs.
-constexpr VerificationMode kOwnRuns = VerificationMode::proof;
-
-std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
-  if (!can_be_shared(spec)) return {};
-  TaskSpec essence;  // only the members that affect the result
+/// Returns the record that release 0.2.0 hashed for a key, which holds the inputs that are marked
+/// InKey::record. Keys are stored, so these bytes must never change.
+std::string frozen_record(const TaskSpec& spec, VerificationMode mode) {
+  TaskSpec essence;
   essence.module = spec.module;
   essence.function = spec.function;
   essence.args = spec.args;
   essence.argv = spec.argv;
   essence.env = spec.env;
-  essence.input.content = spec.input.content ? *spec.input.content : sha256(spec.input.bytes);
+  essence.input.content = hashed(spec.input).sha256;
   essence.requirements.min_nodes = spec.requirements.min_nodes;
   essence.limits = spec.limits;
   essence.verification.mode = mode;
   essence.parameters = spec.parameters;
-  essence.seed = spec.seed;  // without a seed, any randomness is acceptable
+  essence.seed = spec.seed;  // Without a seed, any randomness is acceptable.
   if (spec.files) {
     model::TaskFiles files;
     for (const model::TaskFile& file : spec.files->list) {
@@ -79,7 +77,22 @@ std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
     }
     essence.files = std::move(files);
   }
-  return owned_key(spec.owner, sha256(stable_record(essence)).view());
+  return spec.keeps_files() || spec.seed ? encode_record<3>(essence) : encode_record<2>(essence);
+}
+
+/// Results in the mode `proof` are never reused, so its keys can index the coordinator's own runs.
+constexpr VerificationMode kOwnRuns = VerificationMode::proof;
+
+std::string key_in_mode(const TaskSpec& spec, VerificationMode mode) {
+  if (!can_be_shared(spec)) return {};
+  std::string bytes = frozen_record(spec, mode);
+  const auto append = [&bytes](const model::RunField& field, const auto& input) {
+    if (field.key != model::InKey::appended || !protocol::has_content(input)) return;
+    // The version is fixed, so that the key does not change with kRecordVersion.
+    append_record<5>(bytes, std::pair(std::string(field.name.text()), input));
+  };
+  for_each_leaf(append, spec.run_inputs());
+  return owned_key(spec.owner, sha256(bytes).view());
 }
 
 /// Returns the task that the reuse index has under `key`, or null.

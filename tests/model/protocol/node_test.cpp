@@ -28,22 +28,23 @@ std::string passed_on(const Message& sent) {
 }
 
 TEST(NodeMessages, ArriveAsTheyWereSent) {
-  const Lease lease{.task_id = "t",
-                    .epoch = Epoch{7},
-                    .task_type = "zk_proof",
-                    .expires_in = std::chrono::milliseconds(30'000),
-                    .module_id = sha256("module"),
-                    .function = "f",
-                    .args = "[1, 2.50]",
-                    .argv = {"a", ""},
-                    .env = {{"K", "V"}},
-                    .input = std::string("\0in", 3),
-                    .limits = {.gas = 1, .memory_mb = 2, .output_bytes = 3},
-                    .max_execution_time = std::chrono::seconds(60),
-                    .rank = 1,
-                    .size = 2,
-                    .proof = ProofOrder{.circuit_id = "c", .bind = {"any"}},
-                    .training = TrainingOrder{.job_id = "j", .round = 4, .owner = "ann"}};
+  Lease lease;
+  lease.task_id = "t";
+  lease.epoch = Epoch{7};
+  lease.task_type = "zk_proof";
+  lease.expires_in = std::chrono::milliseconds(30'000);
+  lease.module_id = sha256("module");
+  lease.function = "f";
+  lease.args = "[1, 2.50]";
+  lease.argv = {"a", ""};
+  lease.env = {{"K", "V"}};
+  lease.input = std::string("\0in", 3);
+  lease.limits = {.gas = 1, .memory_mb = 2, .output_bytes = 3};
+  lease.max_execution_time = std::chrono::seconds(60);
+  lease.rank = 1;
+  lease.size = 2;
+  lease.proof = ProofOrder{.circuit_id = "c", .bind = {"any"}};
+  lease.training = TrainingOrder{.job_id = "j", .round = 4, .owner = "ann"};
   EXPECT_EQ(passed_on(lease), to_json(lease));
   const Report report{
       .epoch = Epoch{7}, .status = RunStatus::exit_code, .output = "x", .exit_code = -1};

@@ -19,10 +19,12 @@ using ::testing::UnorderedElementsAre;
 constexpr Load::Seconds kQuick{0.001};
 
 Lease sized_lease(std::uint64_t epoch, std::uint32_t memory_mb = 10) {
-  return {.task_id = "t" + std::to_string(epoch),
-          .epoch = Epoch{epoch},
-          .limits = {.memory_mb = memory_mb},
-          .max_execution_time = std::chrono::seconds(60)};
+  Lease made;
+  made.task_id = "t" + std::to_string(epoch);
+  made.epoch = Epoch{epoch};
+  made.limits = {.memory_mb = memory_mb};
+  made.max_execution_time = std::chrono::seconds(60);
+  return made;
 }
 
 class LeaseTableTest : public ::testing::Test {

@@ -12,7 +12,8 @@ using ::testing::HasSubstr;
 class TrainTest : public ::testing::Test {
  protected:
   Report train(const std::string& owner) {
-    const Lease lease{.training = TrainingOrder{.job_id = "j", .round = 3, .owner = owner}};
+    Lease lease;
+    lease.training = TrainingOrder{.job_id = "j", .round = 3, .owner = owner};
     return execute_({.lease = lease, .module = {}, .input = {}, .stop = stop_.get_token()});
   }
 

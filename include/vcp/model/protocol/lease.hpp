@@ -1,45 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
+#include "vcp/model/run.hpp"
 
 /// The message with which a coordinator gives a task to a node.
 namespace vcp::protocol {
 
-/// The resource limits of one run.
-struct Limits {
-  std::uint64_t gas = 0;
-  std::uint32_t memory_mb = 0;
-  std::uint64_t output_bytes = 0;
-  std::optional<std::uint64_t> files_bytes = {};  ///< Size limit for /out. Unset disables /out.
-};
-
-template <class Visitor>
-void describe(Visitor& visit, Is<Limits> auto& r) {
-  visit(r.gas, {.name = "gas", .required = true});
-  visit(r.memory_mb, {.name = "memory_mb", .required = true});
-  visit(r.output_bytes, {.name = "output_bytes", .required = true});
-  visit(r.files_bytes, {.name = "files_bytes"});
-}
-
-/// Lease features that a node can declare support for. Nodes of release 0.1.0 declare none.
-inline constexpr std::string_view kFiles = "files";
-inline constexpr std::string_view kOutputFiles = "output_files";  ///< Limits::files_bytes
-inline constexpr std::string_view kSeed = "seed";
-inline constexpr std::string_view kProvedCalls = "proved_calls";  ///< ProofOrder::signals
-inline constexpr std::string_view kSegments = "segments";         ///< Lease::clock_ns
-inline constexpr std::array kFeatures = {kFiles, kOutputFiles, kSeed, kProvedCalls, kSegments};
+using model::kFeatures;
 
 /// Specifies the proof that a result requires. The circuit's proving files are optional.
 struct ProofOrder {
@@ -114,34 +91,24 @@ void describe(Visitor& visit, Is<LeasedContent> auto& r) {
         {.name = "bytes", .help = "The content, if there is no `blob_id`.", .text = Text::base64});
 }
 
-/// A task, or one rank of it, that is assigned to a node until the deadline.
-struct Lease {
+/// A task, or one rank of it, that is assigned to a node until the deadline. It holds the
+/// parameters of the run, and either its content or the ids under which to download that.
+struct Lease : model::RunParameters {
   std::string task_id = {};
   Epoch epoch{};
   std::string task_type = "wasm_execution";
   std::string deadline = {};                ///< Only meaningful if the reader's clock is correct.
   std::chrono::milliseconds expires_in{0};  ///< Time left unless renewed. 0 if not sent.
-  Digest module_id = {};
-  std::string function = {};  ///< The function of a scalar call. Empty for the other ABIs.
-  std::string args = {};      ///< A JSON array, exactly as submitted, or empty.
-  std::vector<std::string> argv = {};
-  std::vector<std::pair<std::string, std::string>> env = {};
-  std::string input = {};                 ///< The input, unless `input_blob` is set.
-  std::optional<Digest> input_blob = {};  ///< The blob that holds the input.
-  Limits limits = {};
+  std::string input = {};                   ///< The input, unless `input_blob` is set.
+  std::optional<Digest> input_blob = {};    ///< The blob that holds the input.
   std::chrono::seconds max_execution_time{0};
   std::uint32_t rank = 0;
-  std::uint32_t size = 1;
   std::uint64_t memory_mb = 0;           ///< Total memory needed, if above the module's limit.
   std::optional<ProofOrder> proof = {};  ///< If set, the result must include a proof.
   std::optional<TrainingOrder> training = {};
   std::string owner = {};  ///< The task's owner. Coordinators of release 0.1.0 omit it.
   std::vector<LeasedFile> files = {};
   std::vector<LeasedContent> file_contents = {};
-  std::optional<std::uint64_t> seed = {};  ///< The random seed. If unset, the task's id is used.
-  /// Set only for a segment: the initial value of the program's clock. A segment writes under
-  /// /state instead of /out, and may modify the files that it receives there.
-  std::optional<std::uint64_t> clock_ns = {};
 
   /// Returns whether this is a zk_proof task, whose module is the witness generator itself.
   [[nodiscard]] bool proof_only() const { return task_type == "zk_proof"; }
@@ -191,13 +158,11 @@ void describe(Visitor& visit, Is<Lease> auto& r) {
        .help = "The program's input files, under `/`. Each consists of `size` bytes at `offset` in "
                "the entry of `file_contents` with index `content`. Omitted if there are none."});
   visit(r.file_contents, {.name = "file_contents"});
-  visit(r.seed,
-        {.name = "seed",
-         .help = "The seed for the program's random numbers. If absent, use the task's id."});
-  visit(r.clock_ns, {.name = "clock_ns",
-                     .help = "Only for a segment of a run: the initial value of the program's "
-                             "clock. The program may write under `/state` instead of `/out`, and "
-                             "finds the previous segment's files there."});
+  // The parameters of release 0.1.0 have fixed places above. All later ones follow here.
+  const auto visit_later = [&visit](const model::RunField& field, auto& parameter) {
+    if (!field.feature.empty()) visit(parameter, {.name = field.name, .help = field.help});
+  };
+  model::RunParameters::for_each_member(visit_later, r);
 }
 
 /// The response to a node's request for work.
