@@ -15,7 +15,7 @@ namespace vcp::wasm {
 
 inline constexpr std::uint64_t kPageBytes = 65'536;
 
-/// Thrown while reading a binary and caught in `inspect`, so that readers need not return errors.
+/// Thrown while reading a binary and caught in `decode`, so that readers need not return errors.
 struct Refusal {
   Error error;
 };
@@ -28,7 +28,8 @@ struct Refusal {
 [[noreturn]] inline void refuse(std::string message) { refuse(Code::invalid, std::move(message)); }
 
 /// Reads the primitives of the WebAssembly binary format (Core 2.0, section 5.2), with bounds
-/// checks. Offsets are relative to the start of the binary.
+/// checks. Offsets are relative to the start of the binary. The readers of
+/// single values are always inlined, because calls to them would dominate the scan of a function.
 class Reader {
  public:
   explicit Reader(std::string_view bytes, std::size_t offset = 0)
@@ -38,7 +39,7 @@ class Reader {
   [[nodiscard]] std::size_t offset() const { return offset_ + position_; }
   [[nodiscard]] std::size_t remaining() const { return bytes_.size() - position_; }
 
-  std::uint8_t byte() {
+  [[gnu::always_inline]] std::uint8_t byte() {
     if (at_end()) unexpected_end();
     return static_cast<std::uint8_t>(bytes_[position_++]);
   }
@@ -55,18 +56,34 @@ class Reader {
     return part;
   }
 
+  /// Returns the bytes consumed since the reader was at offset `begin`.
+  [[nodiscard]] std::string_view since(std::size_t begin) const {
+    return bytes_.substr(begin - offset_, offset() - begin);
+  }
+
   /// Consumes the next `size` bytes and returns a reader for them.
   Reader part(std::size_t size) {
     const std::size_t start = offset();
     return Reader(take(size), start);
   }
 
-  std::uint32_t u32() { return static_cast<std::uint32_t>(unsigned_leb(32)); }
-  std::uint64_t u64() { return unsigned_leb(64); }
+  [[gnu::always_inline]] std::uint32_t u32() {
+    return static_cast<std::uint32_t>(unsigned_leb(32));
+  }
+  [[gnu::always_inline]] std::uint64_t u64() { return unsigned_leb(64); }
   std::int64_t s33() { return signed_leb(33); }
-  std::int32_t s32() { return static_cast<std::int32_t>(signed_leb(32)); }
-  void skip_s32() { signed_leb(32); }
-  void skip_s64() { signed_leb(64); }
+  [[gnu::always_inline]] std::int32_t s32() { return static_cast<std::int32_t>(signed_leb(32)); }
+  [[gnu::always_inline]] std::int64_t s64() { return signed_leb(64); }
+
+  /// Reads a little-endian integer of at most 8 bytes.
+  std::uint64_t fixed(std::size_t size) {
+    std::uint64_t value = 0;
+    const std::string_view part = take(size);
+    for (std::size_t i = 0; i < size; ++i) {
+      value |= std::uint64_t{static_cast<std::uint8_t>(part[i])} << (8 * i);
+    }
+    return value;
+  }
 
   /// Reads the length of a vector whose elements occupy at least `element_bytes` each.
   std::uint32_t count(std::string_view what, std::size_t limit, std::size_t element_bytes = 1) {
@@ -76,14 +93,14 @@ class Reader {
     return count;
   }
 
-  [[noreturn]] void malformed(std::string_view what) const {
+  [[noreturn, gnu::cold]] void malformed(std::string_view what) const {
     refuse(Code::malformed, fmt::format("not a WebAssembly module: {} at byte {}", what, offset()));
   }
 
  private:
   [[noreturn]] void unexpected_end() const { malformed("unexpected end"); }
 
-  std::uint64_t unsigned_leb(int bits) {
+  [[gnu::always_inline]] std::uint64_t unsigned_leb(int bits) {
     std::uint64_t value = 0;
     for (int shift = 0;; shift += 7) {
       const std::uint8_t next = byte();
@@ -93,7 +110,7 @@ class Reader {
     }
   }
 
-  std::int64_t signed_leb(int bits) {
+  [[gnu::always_inline]] std::int64_t signed_leb(int bits) {
     std::uint64_t value = 0;
     for (int shift = 0;; shift += 7) {
       const std::uint8_t next = byte();

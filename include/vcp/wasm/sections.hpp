@@ -8,8 +8,11 @@
 
 #include "vcp/wasm/reader.hpp"
 
-/// Tools for rewriting the sections of a binary (Core 2.0, sections 5.2 and 5.5).
+/// Tools for finding and rewriting the sections of a binary (Core 2.0, sections 5.2 and 5.5).
 namespace vcp::wasm {
+
+/// The size of the magic number and the version, which precede the sections.
+inline constexpr std::size_t kHeaderBytes = 8;
 
 /// Section ids.
 enum class Section : std::uint8_t {
@@ -43,35 +46,57 @@ inline void append_signed(std::string& out, std::int32_t value) {
   }
 }
 
-/// Returns a section's content, or nullopt if it is missing. The binary must have passed `inspect`.
-inline std::optional<Reader> find_section(std::string_view binary, Section wanted) {
+/// Calls `visit(id, content, encoding)` for each section of a binary that has passed `inspect`.
+/// `encoding` is the whole section, including its id and size.
+template <class Visit>
+void for_each_section(std::string_view binary, Visit visit) {
   Reader in(binary);
-  in.take(8);
+  in.take(kHeaderBytes);
   while (!in.at_end()) {
+    const std::size_t begin = in.offset();
     const Section id{in.byte()};
     const Reader content = in.part(in.u32());
-    if (id == wanted) return content;
+    visit(id, content, in.since(begin));
   }
-  return std::nullopt;
+}
+
+/// Returns a section's content, or nullopt if it is missing.
+inline std::optional<Reader> find_section(std::string_view binary, Section wanted) {
+  std::optional<Reader> found;
+  for_each_section(binary, [&](Section id, Reader content, std::string_view) {
+    if (id == wanted) found = content;
+  });
+  return found;
+}
+
+/// Returns the content of the first custom section called `name`, or "" if there is none.
+inline std::string_view find_custom_section(std::string_view binary, std::string_view name) {
+  std::optional<std::string_view> found;
+  for_each_section(binary, [&](Section id, Reader content, std::string_view) {
+    if (!found && id == Section::custom && content.take(content.u32()) == name) {
+      found = content.take(content.remaining());
+    }
+  });
+  return found.value_or("");
+}
+
+inline void append_section(std::string& out, Section id, std::string_view content) {
+  out.push_back(static_cast<char>(id));
+  append_unsigned(out, content.size());
+  out.append(content);
 }
 
 /// Returns a copy of the binary with the content of an existing section replaced.
 inline std::string replace_section(std::string_view binary, Section wanted,
                                    std::string_view content) {
-  Reader in(binary);
-  std::string whole(in.take(8));
-  while (!in.at_end()) {
-    const std::size_t begin = in.offset();
-    const Section id{in.byte()};
-    in.take(in.u32());
+  std::string whole(binary.substr(0, kHeaderBytes));
+  for_each_section(binary, [&](Section id, Reader, std::string_view encoding) {
     if (id == wanted) {
-      whole.push_back(static_cast<char>(id));
-      append_unsigned(whole, content.size());
-      whole.append(content);
+      append_section(whole, id, content);
     } else {
-      whole.append(binary.substr(begin, in.offset() - begin));
+      whole.append(encoding);
     }
-  }
+  });
   return whole;
 }
 

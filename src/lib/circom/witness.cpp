@@ -12,7 +12,7 @@
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/wasm/constant.hpp"
+#include "vcp/wasm/decoder.hpp"
 #include "vcp/wasm/session.hpp"
 #include "vcp/zk/prover.hpp"
 

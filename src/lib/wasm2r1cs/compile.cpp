@@ -10,7 +10,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/release.hpp"
-#include "vcp/wasm/reader.hpp"
+#include "vcp/wasm/decoder.hpp"
 #include "vcp/zk/setup.hpp"
 
 namespace vcp::wasm2r1cs {
@@ -88,9 +88,10 @@ std::string describe(std::string_view binary, const Options& options, bool is_re
   return text + "\n";
 }
 
-Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo& info,
+Result<Circuit> compile_checked(wasm::DecodedModule decoded, const wasm::ModuleInfo& info,
                                 const Options& options, const wasm::Compiler& compiler) {
-  Module module(binary);
+  const std::string_view binary = decoded.binary;
+  Module module(std::move(decoded));
   const BuildResult built = build(module, info, options);
   const Lowered& lowered = built.lowered;
   const Constraints& constraints = built.constraints;
@@ -121,15 +122,16 @@ Result<Circuit> compile_checked(std::string_view binary, const wasm::ModuleInfo&
 
 Result<Circuit> compile(std::string_view module, const Options& options,
                         const wasm::Compiler& compiler) {
-  const auto info = wasm::inspect(module);
+  VCP_TRY_ASSIGN(wasm::DecodedModule decoded, wasm::decode(module));
+  const auto info = wasm::check_interface(decoded);
   if (!info) {
-    Error error = info.error();
-    error.message += advice::for_imports(error.message);
+    Error error = info.error().error;
+    error.message += advice::for_imports(info.error());
     return std::unexpected(std::move(error));
   }
   VCP_TRY(compiler.validate(module));
   try {
-    return compile_checked(module, *info, options, compiler);
+    return compile_checked(std::move(decoded), *info, options, compiler);
   } catch (const wasm::Refusal& refusal) {
     return std::unexpected(refusal.error);
   }

@@ -159,20 +159,15 @@ ImageParts lay_out(const Constraints& constraints, const std::vector<InputSignal
 
 /// Returns the module without its custom sections, and with `image` as its initial memory.
 std::string with_data(std::string_view binary, std::string_view image) {
-  wasm::Reader in(binary);
-  std::string whole(in.take(8));
-  while (!in.at_end()) {
-    const std::size_t begin = in.offset();
-    const wasm::Section id{in.byte()};
-    in.take(in.u32());
-    if (id != wasm::Section::custom) whole += binary.substr(begin, in.offset() - begin);
-  }
+  std::string whole(binary.substr(0, wasm::kHeaderBytes));
+  wasm::for_each_section(binary, [&](wasm::Section id, wasm::Reader, std::string_view encoding) {
+    if (id != wasm::Section::custom) whole += encoding;
+  });
   std::string data("\x01\x00\x41\x00\x0b", 5);  // one segment, at address 0
   wasm::append_unsigned(data, image.size());
   data += image;
-  whole.push_back(static_cast<char>(wasm::Section::data));
-  wasm::append_unsigned(whole, data.size());
-  return whole + data;
+  wasm::append_section(whole, wasm::Section::data, data);
+  return whole;
 }
 
 }  // namespace

@@ -287,7 +287,7 @@ TEST(Compile, EndsForProgramsThatDoNot) {
   };
   const std::string endless =
       wasm::assemble("(module (func (export \"f\") (result i32) (loop $l (br $l)) (i32.const 0)))");
-  Module module(endless);
+  Module module(wasm::decode(endless).value());
   try {
     (void)build(module, wasm::inspect(endless).value(), {.function = "f"}, 1'000);
     FAIL();
@@ -309,7 +309,7 @@ TEST(Compile, TakesNoLongerForKnownBranchesInALargeMemory) {
       "(module (memory 4096) (func (export \"f\") (param i32) (result i32) (local i32)"
       " (loop $l (br_if $l (i32.lt_u (local.tee 1 (i32.add (local.get 1) (i32.const 1)))"
       " (i32.const 1000)))) (local.get 0)))");
-  Module module(binary);
+  Module module(wasm::decode(binary).value());
   EXPECT_NO_THROW((void)build(module, wasm::inspect(binary).value(), {.function = "f"}, 10'000));
 }
 

@@ -164,7 +164,7 @@ class Calculation {
 BuildResult built_of(std::string_view binary, const Options& options) {
   const auto info = wasm::inspect(binary);
   if (!info) throw wasm::Refusal{info.error()};
-  Module module(binary);
+  Module module(wasm::decode(binary).value());
   return build(module, *info, options);
 }
 

@@ -151,7 +151,7 @@ class Instance {
   }
 
   void note(const Invocation& called, bool is_assertion) {
-    Module module(binary(""));
+    Module module(wasm::decode(binary("")).value());
     const std::uint32_t index = module.find_export(called.function).value();
     std::string call = fmt::format("(call {}", index);
     for (const Expression& argument : called.arguments) call.append(" ").append(argument.text);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "vcp/wasm/decoder.hpp"
 #include "vcp/wasm/sections.hpp"
 
 namespace vcp::wasm {
@@ -18,7 +19,6 @@ constexpr std::size_t kFewSegments = 100;
 constexpr std::size_t kMaxPaddingBytes = std::size_t{32} << 20;
 
 struct Segment {
-  std::string_view source;   ///< its encoding in the module
   std::string_view bytes;    ///< its data
   std::uint32_t offset = 0;  ///< its address in memory, if active
   bool active = false;
@@ -32,24 +32,19 @@ struct Image {
   bool written = false;
 };
 
-/// Reads a passive segment, or an active one with a constant, in-bounds offset. Returns nullopt for
-/// any other segment, since where it writes or whether it traps is known only at run time.
-std::optional<Segment> read_segment(std::string_view section, Reader& in,
-                                    std::uint64_t memory_bytes) {
-  const std::size_t begin = section.size() - in.remaining();
-  Segment segment;
-  const std::uint32_t flags = in.u32();
-  segment.active = flags != 1;
-  if (flags == 2) in.u32();
-  if (segment.active) {
-    if (in.byte() != 0x41) return std::nullopt;  // i32.const
-    segment.offset = static_cast<std::uint32_t>(in.s32());
-    if (in.byte() != 0x0b) return std::nullopt;  // end
+/// Returns the module's segments, or nullopt unless each is passive or has a constant, in-bounds
+/// offset. Where any other segment writes, or whether it traps, is known only at run time.
+std::optional<std::vector<Segment>> place_segments(const DecodedModule& module) {
+  std::vector<Segment> segments;
+  segments.reserve(module.data.size());
+  for (const auto& [offset, bytes] : module.data) {
+    const std::optional<std::int32_t> literal = offset ? offset->literal() : 0;
+    if (!literal) return std::nullopt;
+    const auto address = static_cast<std::uint32_t>(*literal);
+    if (offset && address + bytes.size() > module.memory_min_bytes()) return std::nullopt;
+    segments.push_back({.bytes = bytes, .offset = address, .active = offset.has_value()});
   }
-  segment.bytes = in.take(in.u32());
-  segment.source = section.substr(begin, section.size() - in.remaining() - begin);
-  if (segment.active && segment.offset + segment.bytes.size() > memory_bytes) return std::nullopt;
-  return segment;
+  return segments;
 }
 
 /// Merges the active segments into images, bridging gaps of up to `max_gap` bytes.
@@ -88,7 +83,9 @@ std::string rewrite(const std::vector<Segment>& segments, std::vector<Image> ima
   std::size_t count = 0;
   for (const Segment& segment : segments) {
     if (!segment.active) {
-      body.append(segment.source);
+      body.push_back('\1');
+      append_unsigned(body, segment.bytes.size());
+      body.append(segment.bytes);
     } else if (Image& image = images[segment.joined]; !image.written) {
       image.written = true;
       body.append(std::string_view("\0\x41", 2));
@@ -108,33 +105,18 @@ std::string rewrite(const std::vector<Segment>& segments, std::vector<Image> ima
   return content.append(body);
 }
 
-std::optional<std::string> join_section(std::string_view section, std::uint64_t memory_bytes,
-                                        bool keep_indices) {
-  Reader in(section);
-  const std::uint32_t count = in.u32();
-  if (count <= kFewSegments) return std::nullopt;
-  std::vector<Segment> segments;
-  segments.reserve(count);
-  for (std::uint32_t i = 0; i < count; ++i) {
-    auto segment = read_segment(section, in, memory_bytes);
-    if (!segment) return std::nullopt;
-    segments.push_back(*segment);
-  }
-  return rewrite(segments, join(segments, kMaxPaddingBytes / count), keep_indices);
-}
-
 }  // namespace
 
 std::optional<std::string> join_data_segments(std::string_view binary) {
   auto data = find_section(binary, Section::data);
-  auto memories = find_section(binary, Section::memories);
-  if (!data || !memories || memories->u32() == 0) return std::nullopt;
-  memories->byte();  // the flag for a maximum size
-  const std::uint64_t memory_bytes = memories->u32() * kPageBytes;
+  if (!data || data->u32() <= kFewSegments) return std::nullopt;
+  const auto module = decode(binary, {.module_bytes = binary.size()});
+  auto segments = module && module->memory ? place_segments(*module) : std::nullopt;
+  if (!segments) return std::nullopt;
+  std::vector<Image> images = join(*segments, kMaxPaddingBytes / segments->size());
   const bool keep_indices = find_section(binary, Section::data_count).has_value();
-  const auto joined = join_section(data->take(data->remaining()), memory_bytes, keep_indices);
-  if (!joined) return std::nullopt;
-  return replace_section(binary, Section::data, *joined);
+  return replace_section(binary, Section::data,
+                         rewrite(*segments, std::move(images), keep_indices));
 }
 
 }  // namespace vcp::wasm

@@ -6,8 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "function_body.hpp"
-#include "vcp/wasm/reader.hpp"
+#include "vcp/wasm/decoder.hpp"
 #include "vcp/wasm/sections.hpp"
 
 namespace vcp::wasm {
@@ -30,18 +29,15 @@ std::string charge(std::string_view binary, std::size_t begin, std::size_t end,
 }
 
 /// Returns the new content of the code section.
-std::string charge_bodies(std::string_view binary, Reader code,
-                          std::span<const std::size_t> throws) {
+std::string charge_bodies(const DecodedModule& module) {
+  std::span<const std::size_t> throws = module.throws;
   std::string content;
-  const std::uint32_t count = code.u32();
-  append_unsigned(content, count);
-  for (std::uint32_t i = 0; i < count; ++i) {
-    const std::uint32_t size = code.u32();
-    const std::size_t begin = code.offset();
-    code.take(size);
+  append_unsigned(content, module.bodies.size());
+  for (const Reader& code : module.bodies) {
+    const std::size_t end = code.offset() + code.remaining();
     std::size_t inside = 0;
-    while (inside < throws.size() && throws[inside] < begin + size) ++inside;
-    const std::string body = charge(binary, begin, begin + size, throws.first(inside));
+    while (inside < throws.size() && throws[inside] < end) ++inside;
+    const std::string body = charge(module.binary, code.offset(), end, throws.first(inside));
     throws = throws.subspan(inside);
     append_unsigned(content, body.size());
     content.append(body);
@@ -52,10 +48,10 @@ std::string charge_bodies(std::string_view binary, Reader code,
 }  // namespace
 
 std::optional<std::string> charge_for_throws(std::string_view binary) {
-  const std::vector<std::size_t> throws = find_throws(binary);
-  if (throws.empty()) return std::nullopt;
-  const Reader code = *find_section(binary, Section::code);
-  return replace_section(binary, Section::code, charge_bodies(binary, code, throws));
+  if (!find_section(binary, Section::tags)) return std::nullopt;
+  const auto module = decode(binary, {.module_bytes = binary.size()});
+  if (!module || module->throws.empty()) return std::nullopt;
+  return replace_section(binary, Section::code, charge_bodies(*module));
 }
 
 }  // namespace vcp::wasm

@@ -22,16 +22,19 @@ bool is_allocator(std::string_view function) {
                              "__rust_realloc", "__rust_dealloc", "raw_vec"});
 }
 
-std::string for_imports(std::string_view message) {
+std::string for_imports(const wasm::InterfaceError& error) {
+  const auto imports = [&error](std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(error.unavailable_imports,
+                               [words](const std::string& name) { return mentions(name, words); });
+  };
   // A module that was linked with the C library imports the same functions for assert and printf.
-  const bool is_wasi = message.contains("exports no _start");
-  if (!is_wasi && !message.starts_with("imports that are not there")) return "";
+  const bool is_wasi = error.lacks_start;
   std::string text;
   const auto add = [&text](std::string_view sentence) { text.append(". ").append(sentence); };
-  if (is_wasi || mentions(message, {"printf", "env.puts", "env.putchar"})) add(kPrinting);
-  if (is_wasi || message.contains("assert")) add(kAssert);
-  if (mentions(message, {"env.malloc", "env.calloc", "env.realloc", "env._Zn"})) add(kAllocation);
-  if (mentions(message, {"env.memcpy", "env.memset", "env.memmove"})) {
+  if (is_wasi || imports({"printf", "env.puts", "env.putchar"})) add(kPrinting);
+  if (is_wasi || imports({"assert"})) add(kAssert);
+  if (imports({"env.malloc", "env.calloc", "env.realloc", "env._Zn"})) add(kAllocation);
+  if (imports({"env.memcpy", "env.memset", "env.memmove"})) {
     add("With -mbulk-memory, clang needs no library for memcpy, memset and memmove");
   }
   return text;

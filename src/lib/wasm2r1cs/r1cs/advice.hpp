@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "vcp/wasm/decoder.hpp"
+
 /// Suggestions that error messages offer to the author of a program that cannot be compiled.
 namespace vcp::wasm2r1cs::advice {
 
@@ -29,7 +31,7 @@ inline constexpr std::string_view kSize =
 [[nodiscard]] bool is_allocator(std::string_view function);
 
 /// Returns advice to append to the sandbox's error message about a module's imports. Returns an
-/// empty string if `message` is about something else.
-[[nodiscard]] std::string for_imports(std::string_view message);
+/// empty string if the error is about something else.
+[[nodiscard]] std::string for_imports(const wasm::InterfaceError& error);
 
 }  // namespace vcp::wasm2r1cs::advice

@@ -322,7 +322,7 @@ void Activation::call_indirect(const Instruction& next) {
   const std::vector<std::uint32_t>& table = machine_.module_.table(next.end);
   const wasm::FunctionType& type = machine_.module_.type(next.immediate);
   const auto trap_reason = [&](std::uint32_t function) -> std::string_view {
-    if (function == Module::kNull) return "indirect call to null";
+    if (function == wasm::kNullFunction) return "indirect call to null";
     return machine_.module_.function_type(function) == type
                ? ""
                : "indirect call of a function of another type";

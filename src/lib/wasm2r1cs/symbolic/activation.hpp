@@ -100,7 +100,7 @@ class Activation {
   Machine& machine_;
   PathWords& path_;
   std::uint32_t index_;
-  const Function& function_;
+  const wasm::DecodedFunction& function_;
   std::vector<Label> labels_;
   std::size_t pc_ = 0;
   std::optional<State> current_;  ///< the current path; empty in unreachable code

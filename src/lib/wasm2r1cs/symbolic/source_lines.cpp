@@ -19,25 +19,6 @@ using wasm::Reader;
 constexpr std::size_t kMaxFiles = 100'000;
 constexpr std::size_t kMaxRows = 4'000'000;
 
-std::string_view custom_section(std::string_view binary, std::string_view name) {
-  Reader in(binary);
-  in.take(8);
-  while (!in.at_end()) {
-    const wasm::Section id{in.byte()};
-    Reader section = in.part(in.u32());
-    if (id == wasm::Section::custom && section.take(section.u32()) == name) {
-      return section.take(section.remaining());
-    }
-  }
-  return {};
-}
-
-std::uint64_t fixed(Reader& in, unsigned bytes) {
-  std::uint64_t value = 0;
-  for (unsigned i = 0; i < bytes; ++i) value |= std::uint64_t{in.byte()} << (8 * i);
-  return value;
-}
-
 /// Reads a null-terminated string.
 std::string_view text(Reader& in) {
   Reader rest = in;
@@ -63,9 +44,9 @@ std::string_view read_form(Reader& in, std::uint64_t form, const Strings& string
     case 0x08:  // string
       return text(in);
     case 0x0e:  // strp
-      return text_at_offset(strings.all, fixed(in, 4));
+      return text_at_offset(strings.all, in.fixed(4));
     case 0x1f:  // line_strp
-      return text_at_offset(strings.line, fixed(in, 4));
+      return text_at_offset(strings.line, in.fixed(4));
     case 0x0b:  // data1
       in.take(1);
       return {};
@@ -98,9 +79,9 @@ std::string_view read_form(Reader& in, std::uint64_t form, const Strings& string
 class SourceLines::Unit {
  public:
   Unit(Reader in, const Strings& strings, SourceLines& lines) : in_(in), lines_(lines) {
-    version_ = static_cast<unsigned>(fixed(in_, 2));
+    version_ = static_cast<unsigned>(in_.fixed(2));
     if (version_ >= 5) in_.take(2);  // address_size and segment_selector_size
-    const auto header = static_cast<std::size_t>(fixed(in_, 4));
+    const auto header = static_cast<std::size_t>(in_.fixed(4));
     Reader program = in_;
     program.take(header);
     min_instruction_length_ = in_.byte();
@@ -183,7 +164,7 @@ class SourceLines::Unit {
             std::uint64_t{(255U - opcode_base_) / line_range_} * min_instruction_length_;
         return;
       case 9:  // fixed_advance_pc
-        row_.address += fixed(in_, 2);
+        row_.address += in_.fixed(2);
         return;
       default:
         for (unsigned i = 0; i < operands_[opcode - 1U]; ++i) in_.u64();
@@ -200,7 +181,7 @@ class SourceLines::Unit {
         file_ = 1;
         return;
       case 2:  // set_address
-        row_.address = fixed(operation, 4);
+        row_.address = operation.fixed(4);
         return;
       default:
         return;
@@ -231,12 +212,12 @@ class SourceLines::Unit {
 SourceLines::SourceLines(std::string_view binary) {
   constexpr std::uint64_t kUnitSizeLimit = 0xfffffff0;
   if (const auto code = wasm::find_section(binary, wasm::Section::code)) code_ = code->offset();
-  const Strings strings{.line = custom_section(binary, ".debug_line_str"),
-                        .all = custom_section(binary, ".debug_str")};
+  const Strings strings{.line = wasm::find_custom_section(binary, ".debug_line_str"),
+                        .all = wasm::find_custom_section(binary, ".debug_str")};
   try {
-    Reader in(custom_section(binary, ".debug_line"));
+    Reader in(wasm::find_custom_section(binary, ".debug_line"));
     while (!in.at_end()) {
-      const std::uint64_t size = fixed(in, 4);
+      const std::uint64_t size = in.fixed(4);
       if (size >= kUnitSizeLimit) break;
       Unit(in.part(size), strings, *this).run();
     }

@@ -48,7 +48,8 @@ TEST_P(GuardedFunctions, HaveOnlyWitnessesWithTheResultOfTheSandbox) {
     const std::string function = fmt::format("f{}", i);
     SCOPED_TRACE(fmt::format("{} of module {}", function, GetParam()));
     try {
-      Module module(binary);  // The step limit catches infinite loops quickly.
+      // The step limit catches infinite loops quickly.
+      Module module(wasm::decode(binary).value());
       const Options options{.function = function, .max_rounds = 4, .revision = 2};
       (void)build(module, wasm::inspect(binary).value(), options, 200'000);
       const Simulated circuit(binary, options);
