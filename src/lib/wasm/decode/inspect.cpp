@@ -101,7 +101,8 @@ std::expected<void, InterfaceError> check_imports(const DecodedModule& module,
     }
   }
   if (!unavailable.empty()) {
-    auto failure = unusable(fmt::format("imports that are not there: {}{}", list_names(unavailable),
+    auto failure = unusable(fmt::format("the module needs imports that are not available: {}{}",
+                                        list_names(unavailable),
                                         host.empty() ? toolchain_hint(unavailable) : ""));
     failure.error().unavailable_imports = std::move(unavailable);
     return failure;

@@ -118,8 +118,7 @@ TEST(Inspect, ModuleOverItsSizeIsTooLarge) {
 }
 
 TEST(Inspect, AllMissingImportsAreListed) {
-  EXPECT_EQ(
-      refusal_of(R"((module
+  EXPECT_EQ(refusal_of(R"((module
     (import "env" "emscripten_notify" (func))
     (import "wasi_snapshot_preview1" "fd_write" (func (param i32 i32 i32 i32) (result i32)))
     (import "wasi_snapshot_preview1" "fd_fly" (func))
@@ -127,8 +126,9 @@ TEST(Inspect, AllMissingImportsAreListed) {
     (import "env" "table" (table 1 funcref))
     (import "env" "base" (global i32))
     (func (export "_start"))))"),
-      "imports that are not there: env.memory (memory), env.table (table), env.base (global), "
-      "env.emscripten_notify, wasi_snapshot_preview1.fd_fly; link it with -sSTANDALONE_WASM");
+            "the module needs imports that are not available: env.memory (memory), env.table "
+            "(table), env.base (global), "
+            "env.emscripten_notify, wasi_snapshot_preview1.fd_fly; link it with -sSTANDALONE_WASM");
 }
 
 TEST(Inspect, WasiFunctionOfAnotherTypeIsRefused) {
