@@ -13,6 +13,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/digest_directory.hpp"
 #include "vcp/base/system/file.hpp"
 
 namespace vcp::store {
@@ -57,10 +58,6 @@ class ContentStore {
   /// `finish` is called. Not thread-safe. Fails with `no_space` if the disk is full.
   class Writer {
    public:
-    Writer(Writer&&) noexcept;
-    Writer& operator=(Writer&&) noexcept;
-    ~Writer();
-
     [[nodiscard]] Result<> append(std::string_view bytes);
     [[nodiscard]] std::uint64_t size() const;
 
@@ -70,9 +67,11 @@ class ContentStore {
 
    private:
     friend class ContentStore;
-    struct State;
-    explicit Writer(std::unique_ptr<State> state);
-    std::unique_ptr<State> state_;
+    Writer(DigestDirectory files, ContentOrigin* origin, TemporaryFile file);
+
+    DigestDirectory files_;
+    ContentOrigin* origin_;
+    std::unique_ptr<TemporaryFile> file_;  // null after `finish`
   };
 
   [[nodiscard]] Result<Writer> create();
@@ -80,17 +79,19 @@ class ContentStore {
   /// Stores `bytes` by calling `create`, `append` and `finish`.
   [[nodiscard]] Result<Digest> put(std::string_view bytes);
 
-  [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
+  [[nodiscard]] const std::filesystem::path& directory() const { return files_.root(); }
 
   /// Returns a new temporary path, for libraries that write their own files. The next `open`
   /// deletes the file unless it has been passed to `adopt`.
-  [[nodiscard]] std::filesystem::path new_path();
+  [[nodiscard]] std::filesystem::path new_path() const { return files_.temporary_path(*random_); }
 
   /// Moves a complete, synced file from a `new_path` into the store, and returns its digest.
   [[nodiscard]] Result<Digest> adopt(const std::filesystem::path& file);
 
   /// Returns the local path for `digest`. Does not fetch the content; call `size` first to do that.
-  [[nodiscard]] std::filesystem::path path(const Digest& digest) const;
+  [[nodiscard]] std::filesystem::path path(const Digest& digest) const {
+    return files_.path(digest);
+  }
 
   /// Reads the whole content. Fails with `not_found`, or with `corrupt` on a digest mismatch.
   [[nodiscard]] Result<std::string> read(const Digest& digest) const;
@@ -113,7 +114,7 @@ class ContentStore {
   [[nodiscard]] Result<File> open_file(const Digest& digest) const;
   [[nodiscard]] Result<> fetch(const Digest& digest) const;
 
-  std::filesystem::path directory_;
+  DigestDirectory files_;
   Random* random_;
   ContentOrigin* origin_;
 };

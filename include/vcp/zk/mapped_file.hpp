@@ -1,33 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <filesystem>
-#include <string_view>
-#include <utility>
-
-#include "vcp/base/result.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 
 namespace vcp::zk {
 
-/// A memory-mapped file. Truncating the file while it is mapped can kill this process.
-class MappedFile {
- public:
-  /// Maps a file. Fails with `io` if it cannot be read, or `invalid` if it is not a regular file.
-  [[nodiscard]] static Result<MappedFile> open(const std::filesystem::path& path);
-
-  MappedFile(MappedFile&& other) noexcept : bytes_(std::exchange(other.bytes_, {})) {}
-  MappedFile& operator=(MappedFile&& other) noexcept {
-    std::swap(bytes_, other.bytes_);
-    return *this;
-  }
-  ~MappedFile();
-
-  [[nodiscard]] std::string_view bytes() const { return bytes_; }
-
- private:
-  explicit MappedFile(std::string_view bytes) : bytes_(bytes) {}
-
-  std::string_view bytes_;
-};
+using vcp::MappedFile;
 
 }  // namespace vcp::zk

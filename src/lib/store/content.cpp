@@ -3,13 +3,10 @@
 
 #include <fcntl.h>
 
-#include <array>
-#include <span>
 #include <utility>
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/system/file.hpp"
-#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -17,20 +14,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The subdirectory for temporary files.
-constexpr std::string_view kUnfinished = "unfinished";
-
-/// Returns the path for `digest`. Files are spread over 256 directories by the digest's first byte.
-fs::path content_path(const fs::path& directory, const Digest& digest) {
-  const std::string hex = digest.hex();
-  return directory / hex.substr(0, 2) / hex;
-}
-
-std::string random_name(Random& random) {
-  std::array<std::byte, 16> bytes;
-  random.fill(bytes);
-  return to_hex({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
-}
+constexpr DigestDirectory::Layout kContentLayout{
+    .is_sharded = true, .is_durable = true, .temporary_prefix = "unfinished/"};
 
 constexpr std::size_t kPart = 1 << 20;
 
@@ -45,103 +30,60 @@ Result<Digest> hash_file(const fs::path& path) {
   }
 }
 
-/// Uploads the file to `origin`, if there is one.
-Result<> send(ContentOrigin* origin, const Digest& digest, const fs::path& path) {
-  if (origin == nullptr) return {};
-  const Result<File> file = File::open(path, O_RDONLY);
-  return file ? origin->put(digest, *file) : std::unexpected(file.error());
+/// Uploads a synced file to `origin`, if there is one, and then renames it to its digest.
+Result<Digest> publish_content(const DigestDirectory& files, ContentOrigin* origin,
+                               const fs::path& path, const Digest& digest) {
+  if (origin != nullptr) {
+    VCP_TRY_ASSIGN(const File file, File::open(path, O_RDONLY));
+    VCP_TRY(origin->put(digest, file));
+  }
+  VCP_TRY(files.publish(path, digest));
+  return digest;
 }
 
 }  // namespace
 
 Result<> for_each_content_file(const fs::path& directory,
                                const std::function<void(const Digest&, const fs::path&)>& visit) {
-  std::error_code error;
-  if (!fs::exists(directory, error) && !error) return {};
-  for (fs::recursive_directory_iterator at(directory, error), end; !error && at != end;
-       at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    // Only two-digit directories hold content. Others, such as lost+found, may be unreadable.
-    if (name.size() != 2) at.disable_recursion_pending();
-    const std::optional<Digest> digest = Digest::parse("sha256:" + name);
-    if (digest && at->path() == content_path(directory, *digest)) visit(*digest, at->path());
-  }
-  if (error) return fail(Code::io, "cannot list " + directory.string() + ": " + error.message());
-  return {};
+  return DigestDirectory(directory, kContentLayout).for_each(visit);
 }
 
-struct ContentStore::Writer::State {
-  State(fs::path directory, fs::path unfinished, File opened, ContentOrigin* keeps)
-      : root(std::move(directory)),
-        path(std::move(unfinished)),
-        file(std::move(opened)),
-        origin(keeps) {}
-  State(const State&) = delete;
-  State& operator=(const State&) = delete;
-  ~State() {
-    if (!named) (void)remove_path(path);  // if that fails, the next open removes it
-  }
-
-  /// Syncs the file, uploads it to the origin, and then durably renames it to its digest.
-  Result<> publish(const Digest& digest) {
-    const fs::path target = content_path(root, digest);
-    VCP_TRY(file.sync());
-    VCP_TRY(send(origin, digest, path));
-    VCP_TRY(make_directory(target.parent_path()));
-    Result<> renamed = rename_durably(path, target);
-    named = renamed.has_value();
-    return renamed;
-  }
-
-  fs::path root;
-  fs::path path;
-  File file;
-  ContentOrigin* origin;
-  Sha256 hash;
-  std::uint64_t size = 0;
-  bool named = false;
-};
-
-ContentStore::Writer::Writer(std::unique_ptr<State> state) : state_(std::move(state)) {}
-ContentStore::Writer::Writer(Writer&&) noexcept = default;
-ContentStore::Writer& ContentStore::Writer::operator=(Writer&&) noexcept = default;
-ContentStore::Writer::~Writer() = default;
+ContentStore::Writer::Writer(DigestDirectory files, ContentOrigin* origin, TemporaryFile file)
+    : files_(std::move(files)),
+      origin_(origin),
+      file_(std::make_unique<TemporaryFile>(std::move(file))) {}
 
 Result<> ContentStore::Writer::append(std::string_view bytes) {
-  VCP_CHECK(state_);
-  state_->hash.update(bytes);
-  state_->size += bytes.size();
-  return state_->file.write(bytes);
+  VCP_CHECK(file_);
+  return file_->append(bytes);
 }
 
 std::uint64_t ContentStore::Writer::size() const {
-  VCP_CHECK(state_);
-  return state_->size;
+  VCP_CHECK(file_);
+  return file_->size();
 }
 
 Result<Digest> ContentStore::Writer::finish() {
-  VCP_CHECK(state_);
-  const std::unique_ptr<State> state = std::move(state_);
-  const Digest digest = state->hash.finish();
-  VCP_TRY(state->publish(digest));
-  return digest;
+  VCP_CHECK(file_);
+  const std::unique_ptr<TemporaryFile> file = std::move(file_);
+  VCP_TRY(file->sync());
+  return publish_content(files_, origin_, file->path(), file->finish());
 }
 
 Result<ContentStore> ContentStore::open(const fs::path& directory, Random& random,
                                         ContentOrigin* origin) {
-  const fs::path unfinished = directory / kUnfinished;
+  const fs::path unfinished = (directory / kContentLayout.temporary_prefix).parent_path();
   VCP_TRY(remove_path(unfinished));
   VCP_TRY(make_directory(unfinished));
   return ContentStore(directory, random, origin);
 }
 
 ContentStore::ContentStore(fs::path directory, Random& random, ContentOrigin* origin)
-    : directory_(std::move(directory)), random_(&random), origin_(origin) {}
+    : files_(std::move(directory), kContentLayout), random_(&random), origin_(origin) {}
 
 Result<ContentStore::Writer> ContentStore::create() {
-  const fs::path path = new_path();
-  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_CREAT | O_EXCL));
-  return Writer(std::make_unique<Writer::State>(directory_, path, std::move(file), origin_));
+  VCP_TRY_ASSIGN(TemporaryFile file, TemporaryFile::create(new_path()));
+  return Writer(files_, origin_, std::move(file));
 }
 
 Result<Digest> ContentStore::put(std::string_view bytes) {
@@ -150,16 +92,9 @@ Result<Digest> ContentStore::put(std::string_view bytes) {
   return writer.finish();
 }
 
-fs::path ContentStore::new_path() { return directory_ / kUnfinished / random_name(*random_); }
-
 Result<Digest> ContentStore::adopt(const fs::path& file) {
-  const Result<Digest> digest = hash_file(file);
-  VCP_TRY(digest);
-  const fs::path target = content_path(directory_, *digest);
-  VCP_TRY(send(origin_, *digest, file));
-  VCP_TRY(make_directory(target.parent_path()));
-  VCP_TRY(rename_durably(file, target));
-  return digest;
+  VCP_TRY_ASSIGN(const Digest digest, hash_file(file));
+  return publish_content(files_, origin_, file, digest);
 }
 
 Result<std::string> ContentStore::read(const Digest& digest) const {
@@ -183,12 +118,12 @@ Result<std::uint64_t> ContentStore::size(const Digest& digest) const {
 }
 
 Result<> ContentStore::for_each(const std::function<void(const Digest&)>& visit) const {
-  Result<> listed = for_each_content_file(
-      directory_, [&visit](const Digest& digest, const fs::path&) { visit(digest); });
+  Result<> listed =
+      files_.for_each([&visit](const Digest& digest, const fs::path&) { visit(digest); });
   if (!listed || origin_ == nullptr) return listed;
   std::error_code error;
   return origin_->for_each([&](const Digest& digest) {
-    if (!fs::exists(content_path(directory_, digest), error)) visit(digest);
+    if (!fs::exists(files_.path(digest), error)) visit(digest);
   });
 }
 
@@ -196,13 +131,11 @@ Result<> ContentStore::remove(const Digest& digest) {
   if (origin_ != nullptr) {
     VCP_TRY(origin_->remove(digest));
   }
-  return remove_path(content_path(directory_, digest));
+  return files_.remove(digest);
 }
 
-fs::path ContentStore::path(const Digest& digest) const { return content_path(directory_, digest); }
-
 Result<File> ContentStore::open_file(const Digest& digest) const {
-  const fs::path path = content_path(directory_, digest);
+  const fs::path path = files_.path(digest);
   Result<File> file = File::open(path, O_RDONLY);
   if (!file && file.error().code == Code::not_found && origin_ != nullptr) {
     VCP_TRY(fetch(digest));
@@ -216,20 +149,18 @@ Result<File> ContentStore::open_file(const Digest& digest) const {
 
 /// Downloads content from the origin piece by piece. Does nothing if the origin does not have it.
 Result<> ContentStore::fetch(const Digest& digest) const {
-  const fs::path path = directory_ / kUnfinished / random_name(*random_);
-  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_CREAT | O_EXCL));
-  Writer::State copy(directory_, path, std::move(file), nullptr);
+  VCP_TRY_ASSIGN(TemporaryFile copy, TemporaryFile::create(new_path()));
   for (std::uint64_t number = 0;; ++number) {
     VCP_TRY_ASSIGN(const auto piece, origin_->piece(digest, number));
     if (!piece && number == 0) return {};
     if (!piece) break;
-    copy.hash.update(*piece);
-    VCP_TRY(copy.file.write(*piece));
+    VCP_TRY(copy.append(*piece));
   }
-  if (copy.hash.finish() != digest) {
+  if (copy.finish() != digest) {
     return fail(Code::corrupt, "content " + digest.to_string() + " is damaged in the database");
   }
-  return copy.publish(digest);
+  VCP_TRY(copy.sync());
+  return files_.publish(copy.path(), digest);
 }
 
 }  // namespace vcp::store

@@ -129,16 +129,16 @@ Async<Result<>> Fetcher::fetch(Digest content) {
 }
 
 Async<Result<>> Fetcher::try_fetch(Digest content) {
-  VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin(content));
+  VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin());
   std::uint64_t bytes = 0;
-  const ByteSink sink = [&file = *incoming, &bytes](std::string_view part) {
+  const ByteSink sink = [&incoming, &bytes](std::string_view part) {
     bytes += part.size();
-    return file.append(part);
+    return incoming.append(part);
   };
   auto begin = std::chrono::steady_clock::now();
   VCP_CO_TRY(co_await link_.download(content, sink));
   measured(bytes, std::chrono::steady_clock::now() - begin);
-  co_return cache_.admit(content, *incoming);
+  co_return cache_.admit(content, incoming);
 }
 
 void Fetcher::done(const Digest& content, const Result<>& result) {

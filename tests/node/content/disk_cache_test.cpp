@@ -20,11 +20,11 @@ class DiskCacheTest : public ::testing::Test {
   Result<> put(const std::string& bytes) { return put_as(sha256(bytes), bytes); }
 
   Result<> put_as(const Digest& id, const std::string& bytes) {
-    auto incoming = cache_->begin(id);
+    auto incoming = cache_->begin();
     EXPECT_TRUE(incoming);
-    auto appended = (*incoming)->append(bytes);
+    auto appended = incoming->append(bytes);
     if (!appended) return appended;
-    return cache_->admit(id, **incoming);
+    return cache_->admit(id, *incoming);
   }
 
   bool has(const std::string& bytes) {

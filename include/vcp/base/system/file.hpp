@@ -64,7 +64,11 @@ class File {
 /// Syncs the directory's entries to disk.
 [[nodiscard]] Result<> sync_directory(const std::filesystem::path& path);
 
-/// Renames a file or directory durably, replacing an existing file.
+/// Renames a file or directory, replacing an existing file.
+[[nodiscard]] Result<> rename_path(const std::filesystem::path& from,
+                                   const std::filesystem::path& to);
+
+/// Calls rename_path() and syncs the new name to disk.
 [[nodiscard]] Result<> rename_durably(const std::filesystem::path& from,
                                       const std::filesystem::path& to);
 

@@ -157,8 +157,13 @@ Result<> sync_directory(const std::filesystem::path& path) {
   return directory.sync();
 }
 
-Result<> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
+Result<> rename_path(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (std::rename(from.c_str(), to.c_str()) != 0) return system_failure(errno, "rename to", to);
+  return {};
+}
+
+Result<> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
+  VCP_TRY(rename_path(from, to));
   return sync_directory(to.has_parent_path() ? to.parent_path() : ".");
 }
 

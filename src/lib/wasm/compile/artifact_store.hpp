@@ -8,7 +8,9 @@
 #include <string>
 #include <string_view>
 
+#include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/digest_directory.hpp"
 
 namespace vcp::wasm {
 
@@ -29,22 +31,21 @@ class ArtifactStore {
 
   /// Returns the named entry, or nullopt if it is missing or fails authentication. An entry that
   /// fails authentication is logged and deleted.
-  [[nodiscard]] std::optional<Entry> load(const std::string& name) const;
+  [[nodiscard]] std::optional<Entry> load(const Digest& name) const;
 
   /// Stores an entry, then evicts the least recently used entries to stay within the budget. A
   /// failure is only logged, and causes a cache miss later.
-  void save(const std::string& name, std::string_view binary, std::string_view artifact) const;
+  void save(const Digest& name, std::string_view binary, std::string_view artifact) const;
 
  private:
   using Key = std::array<std::uint8_t, 32>;
 
-  ArtifactStore(std::filesystem::path directory, std::uint64_t budget_bytes, const Key& key)
-      : directory_(std::move(directory)), budget_bytes_(budget_bytes), key_(key) {}
+  ArtifactStore(DigestDirectory files, std::uint64_t budget_bytes, const Key& key)
+      : files_(std::move(files)), budget_bytes_(budget_bytes), key_(key) {}
 
-  [[nodiscard]] std::string mac(const std::string& name, std::string_view content) const;
-  void evict() const;
+  [[nodiscard]] std::string mac(const Digest& name, std::string_view content) const;
 
-  std::filesystem::path directory_;
+  DigestDirectory files_;
   std::uint64_t budget_bytes_;
   Key key_;
 };

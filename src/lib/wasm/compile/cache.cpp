@@ -83,8 +83,8 @@ struct ModuleCache::State {
   }
 
   /// Returns the module's file name, which differs between engines.
-  [[nodiscard]] std::string file_name(const Digest& digest) const {
-    return sha256(std::string(digest.view()) + engine.name()).hex();
+  [[nodiscard]] Digest file_name(const Digest& digest) const {
+    return sha256(std::string(digest.view()) + engine.name());
   }
 
   CompiledPtr load_from_disk(const Digest& digest) {

@@ -10,8 +10,8 @@
 #include "field/ratio.hpp"
 #include "key_prover.hpp"
 #include "resources.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/zk/mapped_file.hpp"
 
 namespace vcp::zk {
 

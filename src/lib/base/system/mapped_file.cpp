@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "vcp/zk/mapped_file.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -10,18 +10,18 @@
 #include <string>
 #include <system_error>
 
-namespace vcp::zk {
+namespace vcp {
 namespace {
 
-std::unexpected<Error> os_error(const std::filesystem::path& path) {
+std::unexpected<Error> mapping_failure(const std::filesystem::path& path) {
   return fail(Code::io, path.string() + ": " + std::generic_category().message(errno));
 }
 
 }  // namespace
 
-Result<MappedFile> MappedFile::open(const std::filesystem::path& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (file < 0) return os_error(path);
+Result<MappedFile> MappedFile::open(const std::filesystem::path& path, int flags) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | flags);
+  if (file < 0) return mapping_failure(path);
   struct stat status{};
   if (::fstat(file, &status) != 0 || !S_ISREG(status.st_mode)) {
     ::close(file);
@@ -33,7 +33,7 @@ Result<MappedFile> MappedFile::open(const std::filesystem::path& path) {
   const int error = errno;
   ::close(file);
   errno = error;
-  if (address == MAP_FAILED) return os_error(path);
+  if (address == MAP_FAILED) return mapping_failure(path);
   return MappedFile({static_cast<const char*>(address), size});
 }
 
@@ -41,4 +41,4 @@ MappedFile::~MappedFile() {
   if (!bytes_.empty()) ::munmap(const_cast<char*>(bytes_.data()), bytes_.size());
 }
 
-}  // namespace vcp::zk
+}  // namespace vcp
