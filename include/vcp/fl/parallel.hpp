@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
+
+#include "vcp/base/system/threads.hpp"
 
 namespace vcp::fl {
 
@@ -11,10 +14,15 @@ namespace vcp::fl {
 using ParallelFor =
     std::function<void(std::size_t count, const std::function<void(std::size_t)>& body)>;
 
-/// Returns a ParallelFor that runs everything on the calling thread.
-[[nodiscard]] ParallelFor serial();
-
 /// Returns a ParallelFor that uses the calling thread and starts `threads - 1` more for each call.
-[[nodiscard]] ParallelFor on_threads(std::size_t threads);
+[[nodiscard]] inline ParallelFor on_threads(std::size_t threads) {
+  return [threads](std::size_t count, const std::function<void(std::size_t)>& body) {
+    in_parallel(std::max(static_cast<unsigned>(threads), 1U), count,
+                [&body](unsigned, std::size_t number) { body(number); });
+  };
+}
+
+/// Returns a ParallelFor that runs everything on the calling thread.
+[[nodiscard]] inline ParallelFor serial() { return on_threads(1); }
 
 }  // namespace vcp::fl

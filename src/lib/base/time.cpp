@@ -5,6 +5,8 @@
 #include <array>
 #include <cstring>
 
+#include "vcp/base/text/ascii.hpp"
+
 namespace vcp {
 namespace {
 
@@ -33,8 +35,6 @@ void put(char* out, unsigned value) {
   }();
   std::memcpy(out, kPairs[value].data(), 2);
 }
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 /// Consumes a text from left to right. After the first mismatch, `failed()` returns true.
 class Scanner {

@@ -22,6 +22,7 @@
 #include "nearest.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/system/output.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/text/utf8.hpp"
 #include "vcp/base/try.hpp"
@@ -35,13 +36,6 @@ using Texts = std::vector<std::string>;
 
 std::unexpected<Error> invalid(std::string_view subject, std::string_view problem) {
   return fail(Code::invalid, std::string(subject) + ": " + std::string(problem));
-}
-
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower;
 }
 
 /// Returns whether the text looks like a database URL or connection string, however malformed, or
@@ -163,8 +157,7 @@ Result<> check_numbers(const CLI::App& app) {
 /// Strips leading zeros, which would make CLI11 parse the number as octal.
 std::string without_leading_zeros(std::string number) {
   const std::size_t first = number.starts_with('-') || number.starts_with('+') ? 1 : 0;
-  while (number.size() > first + 1 && number[first] == '0' &&
-         std::isdigit(static_cast<unsigned char>(number[first + 1])) != 0) {
+  while (number.size() > first + 1 && number[first] == '0' && is_digit(number[first + 1])) {
     number.erase(first, 1);
   }
   return number;
@@ -341,11 +334,6 @@ std::optional<std::size_t> line_of_other_encoding(std::string_view text) {
   return std::nullopt;
 }
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = std::min(text.find_first_not_of(" \t\r"), text.size());
-  return text.substr(first, text.find_last_not_of(" \t\r") + 1 - first);
-}
-
 std::string_view line_of(std::string_view text, std::size_t line) {
   for (; line > 1; --line) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
   return text.substr(0, text.find('\n'));
@@ -356,7 +344,7 @@ std::string_view line_of(std::string_view text, std::size_t line) {
 std::string quoting_advice(std::string_view text) {
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return {};
-  std::string value(trimmed(text.substr(equals + 1, text.find(" #") - equals - 1)));
+  std::string value(trim<is_white_space>(text.substr(equals + 1, text.find(" #") - equals - 1)));
   for (const std::string_view quote : {"\u201C", "\u201D", "\u201E", "\u2018", "\u2019"}) {
     if (value.starts_with(quote)) value.erase(0, quote.size());
     if (value.ends_with(quote)) value.erase(value.size() - quote.size());
@@ -365,8 +353,8 @@ std::string quoting_advice(std::string_view text) {
   const std::string word = lower_case(value);
   constexpr std::array<std::string_view, 6> kBooleans{"true", "false", "yes", "no", "on", "off"};
   if (std::ranges::find(kBooleans, word) != kBooleans.end()) return " (write true or false)";
-  return " (text needs quotes: " + std::string(trimmed(text.substr(0, equals))) + " = \"" + value +
-         "\")";
+  return " (text needs quotes: " + std::string(trim<is_white_space>(text.substr(0, equals))) +
+         " = \"" + value + "\")";
 }
 
 /// Explains a syntax error in `line`. The TOML parser's own message may quote part of the line.

@@ -6,6 +6,7 @@
 #include "escape.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/text/utf8.hpp"
 
@@ -23,7 +24,6 @@ constexpr int kDepthCeiling = 1000;
 constexpr std::size_t kTypicalNodes = 64;
 constexpr std::size_t kTypicalBytesPerNode = 8;
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
 }  // namespace

@@ -7,16 +7,10 @@
 #include <cstdint>
 #include <string_view>
 
+#include "vcp/base/text/ascii.hpp"
+
 // Locale-independent ASCII functions for parsing HTTP.
 namespace vcp::http {
-
-[[nodiscard]] constexpr char to_lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-[[nodiscard]] constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-[[nodiscard]] constexpr bool is_alpha(char c) { return to_lower(c) >= 'a' && to_lower(c) <= 'z'; }
 
 /// A set of characters: all letters and digits, plus those passed to the constructor.
 class CharSet {
@@ -57,15 +51,6 @@ class CharSet {
   if (a.size() != b.size()) return false;
   if (!a.empty() && (a.front() | 0x20) != (b.front() | 0x20)) return false;  // the common case
   return a == b || std::equal(a.begin(), a.end(), b.begin(), same);
-}
-
-[[nodiscard]] constexpr bool is_blank(char c) { return c == ' ' || c == '\t'; }
-
-/// Removes leading and trailing spaces and tabs.
-[[nodiscard]] constexpr std::string_view trim(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
 }
 
 /// Calls `visit` with each element of a comma-separated list, trimmed, until it returns false.

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <condition_variable>
 #include <utility>
 
 #include "database_error.hpp"
@@ -12,6 +11,7 @@
 #include "postgresql/libpq/probe.hpp"
 #include "postgresql/libpq/schema.hpp"
 #include "replica.hpp"
+#include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/store/shared.hpp"
 
@@ -130,13 +130,7 @@ Result<std::unique_ptr<SharedStore::Leadership>> SharedStore::stand_by(
   Follower follower(tables, *clock_, random_, *replica_, url, [&](const Leader& leader) {
     return note_leader(leader, std::exchange(before, leader));
   });
-  std::mutex mutex;
-  std::condition_variable_any never;
-  const auto pause = [&](BootClock::duration time) {
-    std::unique_lock lock(mutex);
-    never.wait_for(lock, stop, time, [] { return false; });
-  };
-  if (health_->outage()) pause(kPauseAfterFailedTerm);
+  if (health_->outage()) sleep_for(kPauseAfterFailedTerm, stop);
   while (!stop.stop_requested()) {
     const bool may_lead = !pool_->cannot_connect() && can_commit(tables, *health_, stop);
     Result<bool> leads = follower.poll(may_lead);
@@ -152,7 +146,7 @@ Result<std::unique_ptr<SharedStore::Leadership>> SharedStore::stand_by(
     if (!leads && !stop.stop_requested()) {
       VCP_TRY(note_failure(leads.error()));
     }
-    pause(kFollowInterval);
+    sleep_for(kFollowInterval, stop);
   }
   return nullptr;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
@@ -14,17 +15,8 @@ namespace {
 
 using Verifiers = std::shared_ptr<const ReceiptVerifiers>;
 
-constexpr std::string_view kWhiteSpace = " \t\r\n";
-
 bool begins_with(std::string_view text, char character) {
-  const std::size_t first = text.find_first_not_of(kWhiteSpace);
-  return first != std::string_view::npos && text[first] == character;
-}
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(kWhiteSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kWhiteSpace) - first + 1);
+  return trim<is_white_space>(text).starts_with(character);
 }
 
 /// Prefixes the error message with the file that it refers to.
@@ -72,7 +64,7 @@ Result<KeyFile> read_key_file(std::string_view key, const Verifiers& verifiers) 
 /// Returns the hexadecimal digits in `file`, ignoring surrounding white space and a 0x prefix.
 /// Returns an empty view if the file contains anything else.
 std::string_view hex_digits(std::string_view file) {
-  std::string_view text = trimmed(file);
+  std::string_view text = trim<is_white_space>(file);
   if (text.starts_with("0x")) text.remove_prefix(2);
   return from_hex(text) ? text : std::string_view();
 }

@@ -9,6 +9,7 @@
 #include "ntt.hpp"
 #include "point_checks.hpp"
 #include "resources.hpp"
+#include "vcp/base/system/threads.hpp"
 
 namespace vcp::zk {
 

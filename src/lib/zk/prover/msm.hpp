@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "packed.hpp"
-#include "parallel.hpp"
 #include "secret.hpp"
+#include "vcp/base/system/threads.hpp"
 
 // Computes Σ kᵢPᵢ for many points using the bucket method (Pippenger; Bernstein, Doumen, Lange and
 // Oosterwijk, eprint 2012/549, section 4) with signed digits. The points in a bucket are added in

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "field/mont.hpp"
-#include "parallel.hpp"
+#include "vcp/base/system/threads.hpp"
 
 namespace vcp::zk {
 

@@ -9,6 +9,7 @@
 
 #include "msm.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/system/threads.hpp"
 
 // Validates whole arrays of untrusted packed points.
 

@@ -13,6 +13,7 @@
 #include "field/ratio.hpp"
 #include "prover/ntt.hpp"
 #include "prover/point_checks.hpp"
+#include "vcp/base/system/threads.hpp"
 
 namespace vcp::zk {
 

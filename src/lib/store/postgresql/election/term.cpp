@@ -2,14 +2,13 @@
 #include "term.hpp"
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 #include <optional>
 
 #include "postgresql/database_error.hpp"
 #include "postgresql/libpq/probe.hpp"
 #include "postgresql/libpq/schema.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -73,8 +72,6 @@ WaitPolicy SharedStore::Term::wait_policy() const {
 /// Probes the database periodically. A load balancer sends no requests to a server that is not
 /// ready, so only probes can detect that an outage is over.
 void SharedStore::Term::recover_until_ended(const std::stop_token& stop) {
-  std::mutex mutex;
-  std::condition_variable_any never;
   while (lease_.holds() && !stop.stop_requested()) {
     recover(Work::commit);
     // After a failed commit, the in-memory state is ahead of the log. A new term reloads it.
@@ -85,8 +82,7 @@ void SharedStore::Term::recover_until_ended(const std::stop_token& stop) {
     recover(Work::download);
     contents_.remove_leftovers(wait_policy());
     step_down_if_cut_off();
-    std::unique_lock lock(mutex);
-    never.wait_for(lock, stop, kProbeInterval, [] { return false; });
+    sleep_for(kProbeInterval, stop);
   }
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
+#include <stop_token>
 
-namespace vcp::zk {
+namespace vcp {
 
 /// Calls `task(worker, number)` for each number below `count`, starting them in order on up to
 /// `threads` threads, including the caller's. `worker` is the thread's index, below `threads`.
@@ -13,4 +15,7 @@ namespace vcp::zk {
 void in_parallel(unsigned threads, std::size_t count,
                  const std::function<void(unsigned worker, std::size_t number)>& task);
 
-}  // namespace vcp::zk
+/// Sleeps for `duration`, or until a stop is requested.
+void sleep_for(std::chrono::nanoseconds duration, const std::stop_token& stop);
+
+}  // namespace vcp

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "parallel.hpp"
+#include "vcp/base/system/threads.hpp"
 
 #include <algorithm>
 #include <atomic>
+#include <condition_variable>
+#include <mutex>
 #include <thread>
 #include <vector>
 
 #include "vcp/base/check.hpp"
 
-namespace vcp::zk {
+namespace vcp {
 
 void in_parallel(unsigned threads, std::size_t count,
                  const std::function<void(unsigned worker, std::size_t number)>& task) {
@@ -23,4 +25,10 @@ void in_parallel(unsigned threads, std::size_t count,
   work(0);
 }
 
-}  // namespace vcp::zk
+void sleep_for(std::chrono::nanoseconds duration, const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, duration, [] { return false; });
+}
+
+}  // namespace vcp
