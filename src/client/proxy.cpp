@@ -3,19 +3,15 @@
 
 #include <array>
 
+#include "url_parts.hpp"
+
 namespace vcp::client {
 
 namespace {
 
 /// Returns the host in `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT][/]`.
-std::string_view host_of(std::string_view proxy) {
-  if (auto scheme = proxy.find("://"); scheme != std::string_view::npos) {
-    proxy.remove_prefix(scheme + 3);
-  }
-  proxy = proxy.substr(0, proxy.find('/'));
-  if (auto user = proxy.rfind('@'); user != std::string_view::npos) proxy.remove_prefix(user + 1);
-  if (proxy.starts_with('[')) return proxy.substr(1, proxy.find(']') - 1);
-  return proxy.substr(0, proxy.find(':'));
+std::string host_of(const std::string& proxy) {
+  return UrlParts(proxy, CURLU_GUESS_SCHEME | CURLU_NON_SUPPORT_SCHEME).host();
 }
 
 bool is_this_machine(std::string_view host) {

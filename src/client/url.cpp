@@ -2,9 +2,11 @@
 #include "vcp/client/url.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <optional>
+#include <memory>
+#include <new>
 
+#include "url_parts.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::client {
@@ -14,15 +16,9 @@ namespace {
 /// The maximum length of a DNS name. IP addresses are shorter.
 constexpr std::size_t kMaxHostBytes = 253;
 
-bool is_alphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
-bool is_host_char(char c) { return is_alphanumeric(c) || c == '-' || c == '.' || c == '_'; }
-
-bool is_ipv6_char(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F') || c == ':' ||
-         c == '.';
+/// Excludes user information, percent-encoding and international names, which libcurl accepts.
+bool is_authority_char(char c) {
+  return is_alpha(c) || is_digit(c) || std::string_view("-._:[]").contains(c);
 }
 
 bool is_path_char(char c) { return c > ' ' && c < 0x7f && c != '?' && c != '#'; }
@@ -31,27 +27,22 @@ std::unexpected<Error> bad_url(std::string_view text, std::string_view why) {
   return fail(Code::invalid, std::string(text) + ": " + std::string(why));
 }
 
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-  std::uint16_t port = 0;
-  const char* end = text.data() + text.size();
-  auto [stop, ec] = std::from_chars(text.data(), end, port);
-  if (ec != std::errc() || stop != end || port == 0) return std::nullopt;
-  return port;
-}
-
-/// Removes the host from the start of `rest` and returns it, or "" if there is none.
-std::string take_host(std::string_view& rest) {
-  if (rest.starts_with('[')) {
-    std::size_t close = rest.find(']');
-    if (close == std::string_view::npos) return {};
-    std::string_view host = rest.substr(1, close - 1);
-    rest.remove_prefix(close + 1);
-    return std::ranges::all_of(host, is_ipv6_char) ? std::string(host) : std::string();
+/// Sets the host and port of `url` from `HOST[:PORT]`. Returns what is wrong, or "" on success.
+std::string_view read_authority(std::string_view authority, Url& url) {
+  const std::string allowed(authority.begin(),
+                            std::ranges::find_if_not(authority, is_authority_char));
+  const UrlParts parts("http://" + allowed + "/", 0);
+  url.host = parts.host();
+  if (allowed.empty() || allowed.starts_with(':') || parts.error() == CURLUE_BAD_IPV6 ||
+      url.host.size() > kMaxHostBytes) {
+    return "the URL has no host";
   }
-  auto stop = std::ranges::find_if_not(rest, is_host_char);
-  std::string host(rest.begin(), stop);
-  rest.remove_prefix(host.size());
-  return host;
+  const bool is_valid = parts.error() == CURLUE_OK && allowed == authority;
+  if (allowed.contains(allowed.starts_with('[') ? "]:" : ":")) {
+    if (!is_valid || parts.port() == 0) return "the port must be a number from 1 to 65535";
+    url.port = static_cast<std::uint16_t>(parts.port());
+  }
+  return is_valid ? "" : "unexpected character after the host";
 }
 
 }  // namespace
@@ -65,30 +56,15 @@ std::string Url::authority() const {
 std::string Url::origin() const { return (tls ? "https://" : "http://") + authority(); }
 
 Result<Url> parse_url(std::string_view text) {
-  Url url;
-  std::string_view rest = text;
-  if (rest.starts_with("https://")) {
-    url.tls = true;
-    url.port = 443;
-    rest.remove_prefix(8);
-  } else if (rest.starts_with("http://")) {
-    rest.remove_prefix(7);
-  } else {
+  Url url{.tls = text.starts_with("https://")};
+  if (!url.tls && !text.starts_with("http://")) {
     return bad_url(text, "the URL must begin with http:// or https://");
   }
-
-  url.host = take_host(rest);
-  if (url.host.empty() || url.host.size() > kMaxHostBytes)
-    return bad_url(text, "the URL has no host");
-  if (rest.starts_with(':')) {
-    std::size_t end = std::min(rest.find('/'), rest.size());
-    auto port = parse_port(rest.substr(1, end - 1));
-    if (!port) return bad_url(text, "the port must be a number from 1 to 65535");
-    url.port = *port;
-    rest.remove_prefix(end);
-  }
-  if (!rest.empty() && !rest.starts_with('/'))
-    return bad_url(text, "unexpected character after the host");
+  if (url.tls) url.port = 443;
+  std::string_view rest = text.substr(text.find("://") + 3);
+  const std::string_view authority = rest.substr(0, rest.find('/'));
+  rest.remove_prefix(authority.size());
+  if (const auto why = read_authority(authority, url); !why.empty()) return bad_url(text, why);
   if (!std::ranges::all_of(rest, is_path_char))
     return bad_url(text, "unexpected character in the path");
   while (rest.ends_with('/')) rest.remove_suffix(1);
@@ -111,19 +87,11 @@ Result<std::vector<Url>> parse_urls(std::string_view text) {
 }
 
 std::string percent_encode(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string out;
-  for (char c : text) {
-    if (is_alphanumeric(c) || c == '-' || c == '.' || c == '_' || c == '~') {
-      out += c;
-      continue;
-    }
-    auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += kDigits[byte >> 4];
-    out += kDigits[byte & 15];
-  }
-  return out;
+  if (text.empty()) return {};  // libcurl takes a length of 0 to mean a null-terminated string
+  const std::unique_ptr<char, decltype(&curl_free)> encoded(
+      curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size())), curl_free);
+  if (!encoded) throw std::bad_alloc();
+  return encoded.get();
 }
 
 }  // namespace vcp::client
