@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "proxy.hpp"
 
+#include <arpa/inet.h>
+
 #include <array>
 
 #include "url_parts.hpp"
@@ -14,9 +16,10 @@ std::string host_of(const std::string& proxy) {
   return UrlParts(proxy, CURLU_GUESS_SCHEME | CURLU_NON_SUPPORT_SCHEME).host();
 }
 
-bool is_this_machine(std::string_view host) {
-  return host == "localhost" || host.ends_with(".localhost") || host.starts_with("127.") ||
-         host == "::1";
+bool is_this_machine(const std::string& host) {
+  in_addr address{};
+  if (::inet_pton(AF_INET, host.c_str(), &address) == 1) return host.starts_with("127.");
+  return host == "localhost" || host.ends_with(".localhost") || host == "::1";
 }
 
 }  // namespace

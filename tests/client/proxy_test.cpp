@@ -50,6 +50,14 @@ TEST(FindProxy, OnlyOneOnThisMachineReachesThisMachine) {
             "http://u:p@[::1]:3128/");
 }
 
+TEST(FindProxy, NameThatBeginsLikeALoopbackAddressIsRemote) {
+  EXPECT_EQ(proxy_of("http://127.example.org", {{"http_proxy", "proxy.example.org:3128"}}),
+            "proxy.example.org:3128");
+  EXPECT_EQ(proxy_of("http://127.0.0.1:8080", {{"http_proxy", "127.example.org:3128"}}), "");
+  EXPECT_EQ(proxy_of("http://127.0.0.1:8080", {{"http_proxy", "127.0.0.2:3128"}}),
+            "127.0.0.2:3128");
+}
+
 /// Sets environment variables for one test.
 class ProxyTest : public ::testing::Test {
  protected:
