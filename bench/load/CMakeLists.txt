@@ -3,7 +3,7 @@
 set(CMAKE_UNITY_BUILD OFF) # the files here share names
 
 add_library(vcp_load STATIC batch.cpp driver.cpp histogram.cpp picture.cpp prepared.cpp
-                            recorder.cpp report.cpp response_reader.cpp scenario.cpp schedule.cpp
+                            recorder.cpp report.cpp response_parser.cpp scenario.cpp schedule.cpp
                             target.cpp)
 target_link_libraries(vcp_load PUBLIC vcp::client PRIVATE fmt::fmt)
 
@@ -16,7 +16,7 @@ endif()
 
 vcp_test_program(load LINKS vcp_load
                  SOURCES histogram_test.cpp picture_test.cpp prepared_test.cpp recorder_test.cpp
-                         response_reader_test.cpp schedule_test.cpp)
+                         response_parser_test.cpp schedule_test.cpp)
 
 add_test(NAME load.smoke
          COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"

@@ -60,17 +60,17 @@ Async<void> BatchStream::write() {
 
 Async<void> BatchStream::read(Recorder& recorder) {
   std::vector<char> buffer(kReadBytes);
-  auto state = ResponseReader::State::more;
+  auto state = ResponseParser::State::more;
   error_code error;
-  while (state == ResponseReader::State::more && !error) {
+  while (state == ResponseParser::State::more && !error) {
     const auto [failure, count] = co_await socket_.async_read_some(asio::buffer(buffer), kToTuple);
     error = failure;
-    state = reader_.feed({buffer.data(), count}, body_);
-    if (reader_.status() == 200) take_answers(recorder);
+    state = parser_.feed({buffer.data(), count});
+    if (parser_.status() == 200) take_answers(recorder);
   }
   socket_.close(error);
   const std::string reason =
-      reader_.status() == 200 ? "no answer" : "status " + std::to_string(reader_.status());
+      parser_.status() == 200 ? "no answer" : "status " + std::to_string(parser_.status());
   for (; answered_ < count_; ++answered_) recorder.failed(reason);
 }
 

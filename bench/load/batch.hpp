@@ -8,7 +8,7 @@
 #include "driver.hpp"
 #include "prepared.hpp"
 #include "recorder.hpp"
-#include "response_reader.hpp"
+#include "response_parser.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
 
@@ -37,8 +37,8 @@ class BatchStream {
   std::size_t line_bytes_;
   std::uint64_t count_;
   std::vector<Moment> sent_;  // of each block
-  ResponseReader reader_;
   std::string body_;
+  ResponseParser parser_{body_};
   std::uint64_t answered_ = 0;
 };
 

@@ -7,6 +7,7 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/write.hpp>
 #include <exception>
+#include <optional>
 #include <utility>
 
 namespace vcp::load {
@@ -46,8 +47,8 @@ struct Driver::Lane {
   Timer timer;
   Moment sent = Moment::max();  ///< no request is under way
   bool timed_out = false;
-  ResponseReader reader;
   std::string body;
+  std::optional<ResponseParser> parser;
   std::array<char, kReadBytes> buffer;
 };
 
@@ -107,7 +108,7 @@ Async<void> Driver::serve(Lane& lane) {
 Async<void> Driver::exchange(Lane& lane, const Ticket& ticket) {
   lane.sent = Clock::now();
   lane.timed_out = false;
-  lane.reader.begin();
+  lane.parser.emplace(lane.body);
   lane.body.clear();
   error_code error = co_await send(lane, plan_.request.at(ticket.number));
   if (!error) error = co_await receive(lane);
@@ -119,7 +120,7 @@ Async<void> Driver::exchange(Lane& lane, const Ticket& ticket) {
     co_return;
   }
   judge(lane, ticket);
-  if (!lane.reader.keeps_alive()) lane.socket.close(ignored);
+  if (!lane.parser->keep_alive()) lane.socket.close(ignored);
 }
 
 /// The socket takes a small request at once, and nothing waits; a rest is copied, because the next
@@ -136,23 +137,23 @@ Async<error_code> Driver::send(Lane& lane, std::string_view request) {
 }
 
 Async<error_code> Driver::receive(Lane& lane) {
-  auto state = ResponseReader::State::more;
-  while (state == ResponseReader::State::more) {
+  auto state = ResponseParser::State::more;
+  while (state == ResponseParser::State::more) {
     const auto [error, count] =
         co_await lane.socket.async_read_some(asio::buffer(lane.buffer), kToTuple);
     if (error) co_return error;
-    state = lane.reader.feed({lane.buffer.data(), count}, lane.body);
+    state = lane.parser->feed({lane.buffer.data(), count});
   }
   error_code outcome;
-  if (state == ResponseReader::State::broken) {
+  if (state == ResponseParser::State::broken) {
     outcome = make_error_code(boost::system::errc::bad_message);
   }
   co_return outcome;
 }
 
 void Driver::judge(const Lane& lane, const Ticket& ticket) {
-  if (lane.reader.status() != plan_.status) {
-    recorder_.failed("status " + std::to_string(lane.reader.status()));
+  if (lane.parser->status() != plan_.status) {
+    recorder_.failed("status " + std::to_string(lane.parser->status()));
   } else if (!plan_.text.empty() && lane.body.find(plan_.text) == std::string::npos) {
     recorder_.failed("an answer without " + plan_.text);
   } else {

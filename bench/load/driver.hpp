@@ -12,7 +12,7 @@
 
 #include "prepared.hpp"
 #include "recorder.hpp"
-#include "response_reader.hpp"
+#include "response_parser.hpp"
 #include "schedule.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
