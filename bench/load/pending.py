@@ -72,7 +72,8 @@ def main():
     arguments = parser.parse_args()
     programs = Programs(arguments.bin_dir)
     with tempfile.TemporaryDirectory(prefix="vcp-pending-", dir=arguments.directory) as directory:
-        daemon = Daemon(programs, pathlib.Path(directory), args=["--log-level", "warn"])
+        settings = ["--log-level", "warn", "--max-pending-per-owner", "0"]
+        daemon = Daemon(programs, pathlib.Path(directory), args=settings)
         try:
             if arguments.ended:
                 daemon.start().terminate()
