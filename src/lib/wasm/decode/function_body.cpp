@@ -109,6 +109,7 @@ class BodyDecoder {
         locals_(module.function_type(index).params.size()) {}
 
   void run() {
+    blocks_.reserve(32);  // deep enough for most functions
     read_locals();
     while (!blocks_.empty()) {
       Instruction next{.offset = static_cast<std::uint32_t>(in_.offset())};
