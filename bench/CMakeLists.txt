@@ -21,6 +21,6 @@ target_include_directories(bench_placement PRIVATE "${CMAKE_SOURCE_DIR}/src/sche
 vcp_bench(trust_simulation trust.cpp LINKS vcp::scheduler)
 target_include_directories(trust_simulation PRIVATE "${CMAKE_SOURCE_DIR}/src/scheduler")
 
-vcp_bench(http_null load/http_null.cpp LINKS vcp::http)
-vcp_bench(ended_tasks load/ended_tasks.cpp LINKS vcp::server)
+vcp_bench(http_null load/harness/http_null.cpp LINKS vcp::http)
+vcp_bench(ended_tasks load/harness/ended_tasks.cpp LINKS vcp::server)
 target_include_directories(ended_tasks PRIVATE "${CMAKE_SOURCE_DIR}/src/server")

@@ -2,21 +2,22 @@
 # The load harness, its tests, and a short run of it.
 set(CMAKE_UNITY_BUILD OFF) # the files here share names
 
-add_library(vcp_load STATIC batch.cpp driver.cpp histogram.cpp picture.cpp prepared.cpp
-                            recorder.cpp report.cpp response_parser.cpp scenario.cpp schedule.cpp
-                            target.cpp)
+set(sources batch.cpp driver.cpp histogram.cpp picture.cpp prepared.cpp recorder.cpp report.cpp
+            response_parser.cpp scenario.cpp schedule.cpp target.cpp)
+list(TRANSFORM sources PREPEND harness/)
+add_library(vcp_load STATIC ${sources})
+target_include_directories(vcp_load PUBLIC harness)
 target_link_libraries(vcp_load PUBLIC vcp::client PRIVATE fmt::fmt)
 
-add_executable(vcp-load vcp_load.cpp)
+add_executable(vcp-load harness/vcp_load.cpp)
 target_link_libraries(vcp-load PRIVATE vcp_load vcp::config CLI11::CLI11)
 
 if(NOT BUILD_TESTING)
   return()
 endif()
 
-vcp_test_program(load LINKS vcp_load
-                 SOURCES histogram_test.cpp picture_test.cpp prepared_test.cpp recorder_test.cpp
-                         response_parser_test.cpp schedule_test.cpp)
+file(GLOB tests CONFIGURE_DEPENDS harness/tests/*.cpp)
+vcp_test_program(load LINKS vcp_load SOURCES ${tests})
 
 add_test(NAME load.smoke
          COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"
