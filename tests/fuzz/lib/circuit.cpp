@@ -38,7 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                      .max_constraints = 2'000,
                                      .revision = static_cast<std::uint32_t>(size % 3)};
     try {
-      wasm2r1cs::Module module(binary);
+      wasm2r1cs::Module module(wasm::decode(binary).value());
       const wasm2r1cs::BuildResult built = wasm2r1cs::build(module, *info, options, 2'000);
       (void)wasm2r1cs::warnings(built, module, options);
     } catch (const wasm::Refusal& refusal) {
