@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "deadline.hpp"
 
-#include <condition_variable>
-#include <mutex>
+#include "vcp/base/system/threads.hpp"
 
 namespace vcp::node {
 
@@ -13,18 +12,11 @@ Deadline::Deadline(Clock::time_point end, const std::stop_token& stop)
     return;
   }
   timer_ = std::jthread([this] {
-    sleep_until(end_, source_.get_token());
+    sleep_for(end_ - Clock::now(), source_.get_token());
     source_.request_stop();
   });
 }
 
 Deadline::~Deadline() { source_.request_stop(); }
-
-void sleep_until(Deadline::Clock::time_point end, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::condition_variable_any woken;
-  std::unique_lock lock(mutex);
-  woken.wait_until(lock, stop, end, [] { return false; });
-}
 
 }  // namespace vcp::node

@@ -30,7 +30,4 @@ class Deadline {
   std::jthread timer_;
 };
 
-/// Sleeps until `end`, or until a stop is requested.
-void sleep_until(Deadline::Clock::time_point end, const std::stop_token& stop);
-
 }  // namespace vcp::node

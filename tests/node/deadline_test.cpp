@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "vcp/base/system/threads.hpp"
+
 namespace vcp::node {
 namespace {
 
@@ -12,7 +14,7 @@ const Clock::time_point kNever = Clock::now() + std::chrono::hours(1);
 
 TEST(Deadline, AsksToStopOnceItsTimeHasCome) {
   const Deadline deadline(Clock::now() + std::chrono::milliseconds(1), {});
-  sleep_until(kNever, deadline.token());
+  sleep_for(kNever - Clock::now(), deadline.token());
   EXPECT_TRUE(deadline.token().stop_requested());
   EXPECT_TRUE(deadline.has_passed());
 }

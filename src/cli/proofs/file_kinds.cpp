@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "json/text.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 #include "vcp/zk/files.hpp"
-#include "vcp/zk/mapped_file.hpp"
 
 namespace vcp::cli {
 
@@ -75,7 +75,7 @@ FileKind kind_of_json(const Json& value) {
 
 FileKind kind_of_file(const std::string& path) {
   if (!is_regular_argument(path)) return FileKind::unknown;
-  const auto file = zk::MappedFile::open(path);
+  const auto file = MappedFile::open(path);
   if (!file) return FileKind::unknown;
   const std::string_view bytes = file->bytes();
   for (const KindInfo& info : kFileKinds) {

@@ -15,9 +15,9 @@
 #include "output/print.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/zk/mapped_file.hpp"
 
 namespace vcp::cli {
 
@@ -41,7 +41,7 @@ bool is_in_place(const SetupArguments& arguments) {
 /// Backs up the key at `path` if it has contributions, because they cannot be recreated.
 Result<> keep_finished_key(const std::string& path) {
   if (!is_regular_argument(path)) return {};
-  const auto file = zk::MappedFile::open(path);
+  const auto file = MappedFile::open(path);
   if (!file || !zk::export_key(file->bytes())) return {};
   VCP_TRY_ASSIGN(const auto kept, keep_copy(path));
   std::cerr << "vcp: the earlier key, which has contributions, is kept in " << kept << '\n';
@@ -57,21 +57,21 @@ Result<Exit> save_key(const Result<zk::NewKey>& made, const SetupArguments& argu
 }
 
 Result<Exit> set_up(const SetupArguments& arguments) {
-  VCP_TRY_ASSIGN(const auto circuit, zk::MappedFile::open(arguments.in));
-  VCP_TRY_ASSIGN(const auto tau, zk::MappedFile::open(arguments.ptau));
+  VCP_TRY_ASSIGN(const auto circuit, MappedFile::open(arguments.in));
+  VCP_TRY_ASSIGN(const auto tau, MappedFile::open(arguments.ptau));
   SystemRandom random;
   return save_key(zk::set_up(circuit.bytes(), tau.bytes(), arguments.threads, random), arguments);
 }
 
 Result<Exit> contribute(const SetupArguments& arguments) {
-  VCP_TRY_ASSIGN(const auto key, zk::MappedFile::open(arguments.in));
+  VCP_TRY_ASSIGN(const auto key, MappedFile::open(arguments.in));
   SystemRandom random;
   return save_key(zk::contribute(key.bytes(), arguments.name, arguments.threads, random),
                   arguments);
 }
 
 Result<Exit> export_key(const SetupArguments& arguments) {
-  VCP_TRY_ASSIGN(const auto file, zk::MappedFile::open(arguments.in));
+  VCP_TRY_ASSIGN(const auto file, MappedFile::open(arguments.in));
   VCP_TRY_ASSIGN(const auto key, zk::export_key(file.bytes()));
   return to_exit(write_file(arguments.out, key, 0666));
 }

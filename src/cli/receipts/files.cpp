@@ -54,7 +54,7 @@ Result<LocalFile> download_given_file(Session& session, const json::Value& recei
       kStateDownloadTimeout, file.size + kMaxProblemBytes);
   if (saved) saved = out.finish();
   VCP_TRY(saved);
-  VCP_TRY_ASSIGN(auto content, zk::MappedFile::open(place));
+  VCP_TRY_ASSIGN(auto content, MappedFile::open(place));
   if (sha256(content.bytes()) != file.sha256) {
     return fail(Code::corrupt,
                 "the server's " + json::quote(file.path) + " does not match the receipt");

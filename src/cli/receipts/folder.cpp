@@ -12,9 +12,9 @@
 #include "json/exact.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
-#include "vcp/zk/mapped_file.hpp"
 
 namespace vcp::cli {
 
@@ -62,7 +62,7 @@ Result<std::vector<ListedFile>> list_received_files(const std::string& folder) t
     if (files.size() == kMaxTaskFiles) {
       return fail(Code::invalid, "--out: " + folder + " has more files than a task can write");
     }
-    VCP_TRY_ASSIGN(const auto content, zk::MappedFile::open(entry.path()));
+    VCP_TRY_ASSIGN(const auto content, MappedFile::open(entry.path()));
     const std::string_view bytes = content.bytes();
     files.push_back({.path = std::move(path), .size = bytes.size(), .sha256 = sha256(bytes)});
   }

@@ -66,7 +66,7 @@ Result<> add(PathMapping file, std::vector<LocalFile>& files) {
     return fail(Code::invalid, "--file: there are more than " + std::to_string(kMaxTaskFiles) +
                                    " files: put them into an archive");
   }
-  VCP_TRY_ASSIGN(auto content, zk::MappedFile::open(file.source));
+  VCP_TRY_ASSIGN(auto content, MappedFile::open(file.source));
   files.push_back({std::move(file.path), std::move(file.source), std::move(content)});
   return {};
 }

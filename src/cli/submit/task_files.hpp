@@ -12,8 +12,8 @@
 #include "session.hpp"
 #include "submission.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/wasm/files.hpp"
-#include "vcp/zk/mapped_file.hpp"
 
 /// The local files that are passed to a program.
 namespace vcp::cli {
@@ -24,7 +24,7 @@ void declare_files(CLI::App& app, std::vector<std::string>& files);
 struct LocalFile {
   std::string path;              ///< the path that the program sees, relative to `/`
   std::filesystem::path source;  ///< the local path
-  zk::MappedFile content;
+  MappedFile content;
 };
 
 /// A callback that resolves a path written by the user to a local path.

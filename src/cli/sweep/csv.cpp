@@ -9,6 +9,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
@@ -19,16 +20,8 @@ namespace {
 
 using Cells = std::vector<std::string>;
 
-constexpr std::string_view kBlanks = " \t";
-
 std::unexpected<Error> line_error(std::size_t line, const std::string& detail) {
   return fail(Code::invalid, "line " + std::to_string(line) + ": " + detail);
-}
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) + 1 - first);
 }
 
 /// Removes the first character if it is one of `characters`, and returns whether it was.
@@ -80,7 +73,7 @@ char separator_of(std::string_view text) {
     std::string_view row = text.substr(start, at - start);
     if (row.ends_with('\r')) row.remove_suffix(1);
     // Below a single-column header, the comma is part of the number.
-    if (start > 0 && has_decimal_comma(trimmed(row))) return ';';
+    if (start > 0 && has_decimal_comma(trim(row))) return ';';
     if (const auto separator = separator_in(row)) return *separator;
     start = at + 1;
   }
@@ -130,7 +123,7 @@ class RowReader {
     std::string_view cell = text_.substr(0, end);
     text_.remove_prefix(end);
     if (cell.ends_with('\r') && (text_.empty() || text_.front() == '\n')) cell.remove_suffix(1);
-    return std::string(trimmed(cell));
+    return std::string(trim(cell));
   }
 
   Result<std::string> quoted() {
@@ -260,7 +253,7 @@ Result<Csv> read_csv(std::string_view bytes) {
 
 void append_csv_cell(std::string& out, std::string_view cell) {
   const bool plain = cell.find_first_of(",;\t\"\r\n") == std::string_view::npos;
-  if (plain && trimmed(cell) == cell) {
+  if (plain && trim(cell) == cell) {
     out.append(cell);
     return;
   }
@@ -294,7 +287,7 @@ std::string escape_formula(std::string cell) {
   // East Asian spreadsheets also accept the full-width signs.
   constexpr std::array<std::string_view, 8> kSigns{"=",      "+",      "-",      "@",
                                                    "\uFF1D", "\uFF0B", "\uFF0D", "\uFF20"};
-  if (is_plain_number(trimmed(cell))) return cell;
+  if (is_plain_number(trim(cell))) return cell;
   // Spreadsheets may drop spaces and control characters before they look for a sign.
   const auto visible = std::ranges::find_if(cell, [](unsigned char c) { return c > ' '; });
   const std::string_view before(cell.begin(), visible);

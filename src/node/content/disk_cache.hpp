@@ -17,8 +17,6 @@
 
 namespace vcp::node {
 
-using CachedFile = MappedFile;
-
 /// A content-addressed disk cache with a size limit and LRU eviction. Files left by an earlier
 /// process are verified against their hash before first use. Thread-safe.
 class DiskCache {

@@ -28,7 +28,7 @@ struct LeaseEntry {
   enum class State : std::uint8_t { fetching, waiting, running, finished };
 
   Lease lease;
-  std::unordered_map<Digest, std::shared_ptr<const CachedFile>> files;  ///< the lease's content
+  std::unordered_map<Digest, std::shared_ptr<const MappedFile>> files;  ///< the lease's content
   std::vector<Digest> missing_content;  ///< content not yet in `files`, fetched from back to front
   std::stop_source stop;
   LiveLog log;  ///< standard error so far

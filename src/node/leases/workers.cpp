@@ -6,7 +6,7 @@
 
 #include <exception>
 
-#include "deadline.hpp"
+#include "vcp/base/system/threads.hpp"
 
 namespace vcp::node {
 
@@ -90,7 +90,7 @@ void Workers::work(const std::stop_token& stop) {
     if (options_.rest > 0) {
       const auto rest =
           std::chrono::duration_cast<LeaseEntry::Clock::duration>(busy * options_.rest);
-      sleep_until(LeaseEntry::Clock::now() + rest, stop);
+      sleep_for(rest, stop);
     }
   }
 }

@@ -2,14 +2,13 @@
 #include "new_log.hpp"
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 #include <utility>
 
 #include "daemon/identity/log_keys.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
@@ -35,14 +34,11 @@ Result<VerifierKeys> keys_in_use(const std::string& database) {
 /// Returns an empty list if a stop is requested.
 VerifierKeys wait_for_new_log(const std::string& database, const VerifierKeys& old_keys,
                               const std::stop_token& stop) {
-  std::mutex mutex;
-  std::condition_variable_any never;
-  std::unique_lock lock(mutex);
   while (!stop.stop_requested()) {
     VerifierKeys keys = keys_in_use(database).value_or(VerifierKeys());
     if (!keys.empty() && !old_keys.empty() && keys.front().name != old_keys.front().name)
       return keys;
-    never.wait_for(lock, stop, kNewLogPollInterval, [] { return false; });
+    sleep_for(kNewLogPollInterval, stop);
   }
   return {};
 }

@@ -5,9 +5,9 @@
 
 #include "local_node.hpp"
 #include "nodes/node_protocol.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
-#include "vcp/zk/mapped_file.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -24,9 +24,9 @@ Code code_of(const node::Report& ran) {
   return ran.status == RunStatus::timeout ? Code::timed_out : Code::unavailable;
 }
 
-Result<zk::MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
+Result<MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
   VCP_TRY(files.size(digest));
-  return zk::MappedFile::open(files.path(digest));
+  return MappedFile::open(files.path(digest));
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
   VCP_TRY_ASSIGN(const auto module, has_module ? files_.read(spec.module) : Result<std::string>());
   VCP_TRY_ASSIGN(auto input, spec.input.content ? files_.read(*spec.input.content)
                                                 : Result<std::string>(spec.input.bytes));
-  std::vector<zk::MappedFile> mapped;
+  std::vector<MappedFile> mapped;
   std::vector<std::string_view> contents;
   for (const protocol::LeasedContent& content : lease.file_contents) {
     if (!content.blob_id) {
@@ -90,7 +90,7 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
   }
   VCP_TRY_ASSIGN(const auto generator, files_.read(demand->files->witness_generator));
   VCP_TRY_ASSIGN(auto key, map_content(files_, demand->files->proving_key));
-  const auto kept = std::make_shared<const zk::MappedFile>(std::move(key));
+  const auto kept = std::make_shared<const MappedFile>(std::move(key));
   job.witness_generator = generator;
   job.proving_key = {.bytes = kept->bytes(), .owner = kept};
   return execute_and_prove_(job);
