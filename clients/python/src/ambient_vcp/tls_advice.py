@@ -20,7 +20,7 @@ _ADVICE = {
         "the dates of the server's tls_certificate"
     ),
     "(Hostname|IP address) mismatch": (
-        "its certificate was issued for another name; use one of its names in the URL, or give "
+        "its certificate was not issued for this name; use one of its names in the URL, or give "
         "the server a tls_certificate with this name"
     ),
     "self.signed certificate|unable to get .*issuer|unable to verify the first|signature failure": (
