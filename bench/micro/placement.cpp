@@ -6,7 +6,7 @@
 #include <array>
 #include <memory>
 
-#include "placement/ready.hpp"
+#include "queues/ready.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace {

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "borrowers.hpp"
-#include "placement/pending.hpp"
-#include "placement/ready.hpp"
+#include "queues/borrowers.hpp"
+#include "queues/queues.hpp"
+#include "queues/ready.hpp"
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 

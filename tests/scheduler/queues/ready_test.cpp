@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "placement/ready.hpp"
+#include "queues/ready.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "pending.hpp"
+#include "queues.hpp"
 
 #include <algorithm>
 #include <bit>

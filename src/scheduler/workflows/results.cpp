@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "comparison.hpp"
-#include "quorum.hpp"
+#include "replication/comparison.hpp"
+#include "replication/quorum.hpp"
 #include "state.hpp"
 #include "vcp/base/check.hpp"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cmath>
 
-#include "lifecycle.hpp"
 #include "replication/quorum.hpp"
 #include "state.hpp"
 #include "vcp/base/try.hpp"
+#include "workflows/lifecycle.hpp"
 
 namespace vcp::scheduler {
 namespace {

@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "placement/pending.hpp"
+#include "queues/queues.hpp"
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/base/ids.hpp"
 

@@ -3,14 +3,13 @@
 //
 // Cycles are impossible: a task can only wait for older tasks and sets. A task in a set can only
 // wait for tasks and sets that are older than its set, or for other tasks in the same set.
-#include "vcp/scheduler/predecessors.hpp"
-
 #include <algorithm>
 #include <string_view>
 
+#include "records/spec_size.hpp"
 #include "replication/quorum.hpp"
-#include "spec_size.hpp"
 #include "state.hpp"
+#include "vcp/scheduler/predecessors.hpp"
 
 namespace vcp::scheduler {
 namespace {
