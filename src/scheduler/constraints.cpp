@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "vcp/scheduler/constraints.hpp"
+
 #include <algorithm>
 #include <array>
-
-#include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -75,6 +75,22 @@ bool meets(const Node& node, const BoxedDefault<Constraints>& wanted) {
          std::ranges::all_of(kConstraints, [&](const ConstraintCheck& constraint) {
            return constraint.passes(node, *wanted);
          });
+}
+
+bool accepts_work(const Node& node) {
+  return !node.offline && !node.draining && !node.in_cooldown && (!node.safe_mode || node.trial);
+}
+
+bool has_memory(const Node& node, std::uint64_t needed_mb) {
+  return node.registration.capabilities.memory_gb * 1024 >= static_cast<double>(needed_mb);
+}
+
+bool has_memory(const Node& node, const TaskSpec& spec) {
+  return has_memory(node, spec.memory_mb());
+}
+
+bool has_room(const Node& node, const TaskSpec& spec) {
+  return node.slots_free() > 0 && has_memory(node, node.memory_with(spec.memory_mb()));
 }
 
 }  // namespace vcp::scheduler

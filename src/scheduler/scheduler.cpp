@@ -1,314 +1,389 @@
 // SPDX-License-Identifier: Apache-2.0
-// The scheduler's record keeping, recovery, timers and change tracking.
 #include "vcp/scheduler/scheduler.hpp"
 
-#include <algorithm>
-#include <cmath>
-#include <numeric>
+#include <utility>
 
 #include "replication/quorum.hpp"
-#include "replication/trust.hpp"
-#include "state.hpp"
+#include "vcp/base/try.hpp"
+#include "workflows/lifecycle.hpp"
+#include "workflows/placement.hpp"
+#include "workflows/results.hpp"
+#include "workflows/segments.hpp"
 
 namespace vcp::scheduler {
+namespace {
 
-Counts::Contribution Counts::of(const Node& node) {
-  return {.status = node.status(),
-          .cores = node.offline ? 0 : node.registration.capabilities.cpu_cores,
-          .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
-          .error_nanos =
-              static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9))};
-}
+/// The most tasks cancelled or released in one call, so that other work is not held up.
+constexpr std::size_t kMaxTasksPerStep = 1'000;
 
-void Counts::add(const Contribution& node) {
-  ++nodes[std::to_underlying(node.status)];
-  cores += node.cores;
-  health_micros += node.health_micros;
-  error_nanos += node.error_nanos;
-}
+auto no_such_node(const NodeId& id) { return fail(Code::not_found, "no node named " + id.value); }
 
-void Counts::subtract(const Contribution& node) {
-  --nodes[std::to_underlying(node.status)];
-  cores -= node.cores;
-  health_micros -= node.health_micros;
-  error_nanos -= node.error_nanos;
-}
+}  // namespace
 
-std::uint64_t Counts::all_nodes() const {
-  return std::accumulate(nodes.begin(), nodes.end(), std::uint64_t{0});
-}
+/// The wiring of the scheduler. Each part owns its data, and can use only the parts above it.
+struct Scheduler::Parts {
+  Parts(Settings given, Random& source) : settings(std::move(given)), random(source) {}
 
-double Counts::average_health() const {
-  const std::uint64_t all = all_nodes();
-  return all == 0 ? 0 : static_cast<double>(health_micros) / 1e6 / static_cast<double>(all);
-}
+  const Settings settings;
+  BufferedRandom random;
+  UuidSource ids{random};
+  StepClock clock;
 
-// --- Records
+  Queues queues{settings};
 
-Task& Scheduler::State::edit(TaskEntry& entry, bool durable) {
-  if (!entry.touched) {
-    entry.record = std::make_shared<Task>(*entry.record);
-    entry.touched = true;
-    touched_tasks.push_back(entry.record->id);
-  }
-  entry.durable |= durable;
-  return *entry.record;
-}
+  Successors successors;
+  Sets sets{clock, ids, successors};
+  Tasks tasks{clock, ids, queues, sets, successors};
+  Nodes nodes{settings, clock};
+  Polls polls{clock, nodes};
+  Leases leases{settings, clock, nodes, polls, tasks};
 
-Node& Scheduler::State::edit(NodeEntry& entry, bool durable) {
-  entry.version = ++versions;
-  entry.durable |= durable;
-  return edit_leases(entry);
-}
+  Planner planner{settings, random, nodes};
+  Judge judge{settings, clock, nodes};
 
-/// Returns the node's record for editing. The caller may only change its lease count and memory.
-Node& Scheduler::State::edit_leases(NodeEntry& entry) {
-  if (!entry.touched) {
-    entry.record = std::make_shared<Node>(*entry.record);
-    touch(entry);
-  }
-  mark_stale(entry);
-  return *entry.record;
-}
+  Candidates candidates{random, queues, nodes, polls};
+  Gangs gangs{settings, clock, nodes, polls, tasks, candidates};
+  Backlog backlog{settings, clock, queues, nodes, tasks, gangs};
+  Refusals refusals{clock, nodes, tasks, backlog};
+  Dependencies dependencies{successors, sets, tasks, backlog};
 
-/// Marks the node as changed. Its record must not have been published yet.
-void Scheduler::State::touch(NodeEntry& entry) {
-  entry.touched = true;
-  touched_nodes.push_back(&entry);
-}
+  // clang-format off
+  Placement placement{clock, queues, nodes, tasks, leases, planner, candidates, gangs, backlog,
+                      dependencies};
+  Lifecycle lifecycle{settings, clock, random, nodes, tasks, leases, backlog, refusals,
+                      dependencies};
+  // clang-format on
+  Segments segments{sets, tasks, backlog};
+  Results results{nodes, tasks, leases, planner, judge, backlog, refusals, lifecycle, segments};
 
-NodeEntry* Scheduler::State::find(const NodeId& id) {
-  const auto found = nodes.find(id);
-  return found == nodes.end() ? nullptr : &found->second;
-}
+  std::vector<TaskEntry*> restored;  ///< Used only until `start`.
+};
 
-/// Returns the task's entry, or null if the task is unknown or has ended.
-TaskEntry* Scheduler::State::find(const TaskId& id) {
-  const auto found = tasks.find(id);
-  return found == tasks.end() || is_final(found->second.record->status) ? nullptr : &found->second;
-}
+Scheduler::Scheduler(Settings settings, Random& random)
+    : parts_(std::make_unique<Parts>(std::move(settings), random)) {}
+Scheduler::~Scheduler() = default;
 
-/// Updates the counters to match the node's current record.
-void Scheduler::State::count(NodeEntry& entry) {
-  const Node& node = *entry.record;
-  const Counts::Contribution now_counted = Counts::of(node);
-  if (!entry.counted || entry.counted->status != now_counted.status) {
-    transitions.push_back({wall_clock(), Transition::OfNode{node.id(), now_counted.status}});
-  }
-  uncount(entry);
-  entry.counted = now_counted;
-  counts.add(now_counted);
-}
-
-void Scheduler::State::uncount(NodeEntry& entry) {
-  if (!entry.counted) return;
-  counts.subtract(*entry.counted);
-  entry.counted.reset();
+/// Sets the time of the current step, and returns the parts.
+Scheduler::Parts& Scheduler::at(Time now) {
+  parts_->clock.set(now);
+  return *parts_;
 }
 
 // --- Recovery
 
-Scheduler::Scheduler(Settings settings, Random& random)
-    : state_(std::make_unique<State>(std::move(settings), random)) {}
-Scheduler::~Scheduler() = default;
-
-void Scheduler::restore(std::shared_ptr<Node> node) { state_->admit(std::move(node)); }
+void Scheduler::restore(std::shared_ptr<Node> node) {
+  add_handle(parts_->nodes.restore(std::move(node)));
+}
+void Scheduler::restore(std::shared_ptr<Set> set) { parts_->sets.restore(std::move(set)); }
 
 void Scheduler::restore(std::shared_ptr<Task> task) {
-  state_->ids.continue_after(task->id);
-  state_->restored.push_back(&state_->adopt(std::move(task)));
+  parts_->restored.push_back(&parts_->tasks.restore(std::move(task)));
 }
 
-void Scheduler::restore_epoch(Epoch last) { state_->last_epoch = last; }
-void Scheduler::restore_last_id(const TaskId& last) { state_->ids.continue_after(last); }
-
-namespace {
-
-/// Returns when a restored task may be placed. The wait is capped at the original length of the
-/// back-off, because the clock may have been fast when the task was stored.
-Time still_waits_until(const Task& task, Time now, Duration longest) {
-  const Duration waited = std::clamp(task.not_before - task.updated_at, Duration(0), longest);
-  return std::min(task.not_before, now + waited);
-}
-
-}  // namespace
+void Scheduler::restore_failure(const TaskId& id) { parts_->dependencies.restore_failure(id); }
+void Scheduler::restore_epoch(Epoch last) { parts_->leases.continue_after(last); }
+void Scheduler::restore_last_id(const TaskId& last) { parts_->ids.continue_after(last); }
 
 void Scheduler::start(Time now) {
-  State& state = *state_;
-  state.set_time(now);
-  for (auto& [id, node] : state.nodes) {
-    // A live node polls immediately or sends a heartbeat within one interval. Wait no longer,
-    // because a node that shut down while the coordinator was stopped could not report it.
-    if (!node.record->offline) state.set_heartbeat_timeout(node, 1);
-    node.unseen = true;
-    state.count(node);
-  }
-  for (TaskEntry* entry : std::exchange(state.restored, {})) {
+  Parts& parts = at(now);
+  parts.nodes.start();
+  for (TaskEntry* const entry : std::exchange(parts.restored, {})) {
     const Task& task = *entry->record;
-    for (const Lease& lease : task.leases) state.hold(task, lease);
-    if (task.refusals || is_stalled(task)) state.wait_for_others(task.id);
-    entry->not_before =
-        still_waits_until(task, now, state.settings.max_retry_backoff) - state.ahead;
+    parts.leases.restore(*entry);
+    if (task.refusals || is_stalled(task)) parts.refusals.watch(task.id);
     if (task.status == TaskStatus::verifying) {
-      state.to_verify.push_back(task.id);
+      parts.results.request_verification(task.id);
     } else if (task.started == 0 && !task.spec->after.is_default()) {
-      state.wait_for_predecessors(*entry);
-    } else if (entry->not_before > state.now) {
-      state.backing_off.set(entry->not_before, task.id);
+      parts.dependencies.wait(*entry);
     } else {
-      state.enqueue(*entry);
+      parts.backlog.restore(*entry);
     }
   }
-  for (const auto& [id, set] : state.sets) {
-    if (!set.record->given_up.empty() && !set.active.empty()) state.given_up_sets.insert(id);
-    state.release_if_ended(set);
-  }
-  for (const TaskId& id : std::exchange(state.restored_failures, {})) {
-    state.release_successors({id.bytes}, "task " + id.to_string() + " did not complete");
-  }
-  state.transitions.clear();  // Restoring a record is not a status change.
+  parts.sets.start();
+  parts.dependencies.start();
 }
 
-// --- Time
+// --- Nodes
+
+Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bool again) {
+  Parts& parts = at(now);
+  std::optional<Handle> node = parts.nodes.find(registration.id);
+  if (node && !again) {
+    return fail(Code::conflict,
+                "a node named " + registration.id.value +
+                    " is already registered; to register again, it must use its own token");
+  }
+  if (!node && again) return no_such_node(registration.id);
+  if (node) {
+    vacate(*node);
+    parts.nodes.register_again(*node, std::move(registration));
+  } else {
+    node = parts.nodes.add(std::move(registration));
+    add_handle(*node);
+  }
+  return parts.nodes.share(*node);
+}
+
+Result<> Scheduler::remove_node(Time now, const NodeId& id) {
+  Parts& parts = at(now);
+  const std::optional<Handle> node = parts.nodes.find(id);
+  if (!node) return no_such_node(id);
+  vacate(*node);
+  parts.candidates.remove_node(*node);
+  parts.nodes.remove(*node);
+  return {};
+}
+
+/// Introduces a new node to the parts that keep data for each node.
+void Scheduler::add_handle(Handle node) {
+  parts_->polls.add_node(node);
+  parts_->leases.add_node(node);
+  parts_->candidates.add_node(node);
+}
+
+/// Takes everything from a node that belongs to its current registration, without penalizing it.
+void Scheduler::vacate(Handle node) {
+  Parts& parts = *parts_;
+  parts.gangs.release_node(node);
+  while (!parts.leases.held_by(node).empty()) {
+    parts.lifecycle.revoke(*parts.leases.held_by(node).begin());
+  }
+  parts.refusals.forget_node(parts.nodes[node].id());
+  parts.polls.reset_node(node);
+}
+
+Result<NodePtr> Scheduler::set_draining(Time now, const NodeId& id, bool draining) {
+  Nodes& nodes = at(now).nodes;
+  const std::optional<Handle> node = nodes.find(id);
+  if (!node) return no_such_node(id);
+  nodes.set_draining(*node, draining);
+  return nodes.share(*node);
+}
+
+Result<NodePtr> Scheduler::set_offline(Time now, const NodeId& id) {
+  Nodes& nodes = at(now).nodes;
+  const std::optional<Handle> node = nodes.find(id);
+  if (!node) return no_such_node(id);
+  nodes.set_offline(*node);
+  return nodes.share(*node);
+}
+
+Result<HeartbeatReply> Scheduler::heartbeat(Time now, const NodeId& id, const Telemetry& telemetry,
+                                            std::span<const LeaseRef> leases) {
+  Parts& parts = at(now);
+  const std::optional<Handle> node = parts.nodes.find(id);
+  if (!node) return no_such_node(id);
+  parts.nodes.heartbeat(*node, telemetry);
+  HeartbeatReply reply{.node = parts.nodes.share(*node), .cancelled = {}};
+  for (const LeaseRef& named : leases) {
+    if (!parts.leases.renew(*node, named)) reply.cancelled.push_back(named);
+  }
+  return reply;
+}
+
+Result<> Scheduler::poll(PollId poll, const NodeId& id, std::uint32_t max, Time until) {
+  const std::optional<Handle> node = parts_->nodes.find(id);
+  if (!node) return no_such_node(id);
+  parts_->nodes.note_poll(*node);
+  parts_->polls.open(poll, *node, max, until);
+  return {};
+}
+
+void Scheduler::end_polls(const NodeId& id) {
+  if (const auto node = parts_->nodes.find(id)) parts_->polls.respond_to_node(*node);
+}
+
+void Scheduler::close_polls() { parts_->polls.close(); }
+
+// --- Tasks
+
+Result<TaskPtr> Scheduler::submit(Time now, TaskSpec&& spec, std::optional<TaskStatus> replaced) {
+  Parts& parts = at(now);
+  VCP_TRY(parts.queues.check_quota(spec.owner));
+  VCP_TRY(parts.dependencies.check(spec));
+  if (spec.segments && !spec.set) parts.segments.begin_run(spec);
+  VCP_TRY(parts.sets.claim_position(spec, replaced));
+  require_features(spec);
+  TaskEntry& entry = parts.tasks.create(std::move(spec));
+  if (entry.record->spec->after.is_default()) {
+    parts.backlog.enqueue(entry);
+  } else {
+    parts.dependencies.wait(entry);
+  }
+  return entry.record.share();
+}
+
+Result<TaskPtr> Scheduler::submit_reused(Time now, TaskSpec&& spec, const Task& equal,
+                                         Reused reused, std::optional<TaskStatus> replaced) {
+  Parts& parts = at(now);
+  VCP_TRY(parts.sets.claim_position(spec, replaced));
+  TaskEntry& entry = parts.tasks.create(std::move(spec));
+  parts.lifecycle.complete_reused(entry, equal, std::move(reused));
+  return entry.record.share();
+}
+
+TaskPtr Scheduler::complete_reused(Time now, const TaskId& id, const Task& equal, Reused reused) {
+  TaskEntry* const entry = at(now).tasks.find_active(id);
+  if (entry == nullptr || entry->record->status != TaskStatus::pending) return nullptr;
+  parts_->lifecycle.complete_reused(*entry, equal, std::move(reused));
+  return entry->record.share();
+}
+
+TaskPtr Scheduler::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage) {
+  TaskEntry* const entry = at(now).tasks.find_active(id);
+  if (entry == nullptr) return nullptr;
+  parts_->dependencies.resolve(*entry, std::move(files), std::move(lineage));
+  return entry->record.share();
+}
+
+Result<TaskPtr> Scheduler::report(Time now, const Report& report) {
+  return at(now).results.report(report);
+}
+
+void Scheduler::take_back(Time now, const Lease& lease) { at(now).lifecycle.revoke(lease.epoch); }
+void Scheduler::note_late(Time now, const Report& report) { at(now).judge.judge_late(report); }
+
+void Scheduler::verified(Time now, const TaskId& id, const Verdict& verdict) {
+  at(now).results.verified(id, verdict);
+}
+
+Result<TaskPtr> Scheduler::cancel(Time now, const TaskId& id, std::string why) {
+  if (TaskEntry* const entry = at(now).tasks.find_active(id)) {
+    parts_->lifecycle.cancel(*entry, std::move(why));
+    return entry->record.share();
+  }
+  const TaskPtr ended = find_task(id);
+  if (!ended) return fail(Code::not_found, "no such task");
+  return fail(Code::conflict,
+              "the task has already ended with status " + std::string(to_string(ended->status)));
+}
+
+std::vector<TaskPtr> Scheduler::continue_runs(Time now) { return at(now).segments.continue_runs(); }
+
+// --- Sets
+
+SetPtr Scheduler::create_set(Time now, SetSpec spec) {
+  return at(now).sets.create(std::move(spec));
+}
+
+Result<SetPtr> Scheduler::cancel_set(Time now, const SetId& id) {
+  VCP_TRY(at(now).sets.cancel(id));
+  cancel_abandoned();
+  return find_set(id);
+}
+
+/// Cancels the next batch of tasks whose sets were cancelled.
+void Scheduler::cancel_abandoned() {
+  Parts& parts = *parts_;
+  for (std::size_t i = 0; i < kMaxTasksPerStep && parts.sets.has_abandoned(); ++i) {
+    Sets::Abandoned next = parts.sets.next_abandoned();
+    parts.lifecycle.cancel(parts.tasks.at(next.task), std::move(next.why));
+  }
+}
+
+Result<SetPtr> Scheduler::reopen_set(Time now, const SetId& id) {
+  VCP_TRY(at(now).sets.reopen(id));
+  return find_set(id);
+}
+
+void Scheduler::forget_set(const SetId& id) { parts_->sets.forget(id); }
+
+// --- Time and placement
+
+void Scheduler::set_clock_ahead(Duration ahead) { parts_->clock.set_ahead(ahead); }
 
 void Scheduler::advance(Time now) {
-  State& state = *state_;
-  state.set_time(now);
-  while (const auto epoch = state.lease_ends.take_due(state.now)) {
-    const LiveLease& lease = state.leases.at(*epoch);
-    const bool out_of_time = lease.deadline >= lease.limit;
-    state.lose_lease(*epoch, out_of_time ? RunStatus::timeout : RunStatus::node_lost,
-                     out_of_time ? "the node had sent no result well after the time limit"
-                                 : "the lease expired without a heartbeat from the node");
+  Parts& parts = at(now);
+  parts.lifecycle.expire_leases();
+  parts.nodes.advance();
+  parts.backlog.advance();
+  parts.judge.advance();
+  while (auto next = parts.refusals.take_unschedulable()) {
+    parts.lifecycle.fail(next->task, next->reason, std::move(next->detail));
   }
-  while (const auto node = state.heartbeat_timeouts.take_due(state.now)) {
-    state.edit(*state.by_handle[*node], true).offline = true;
-  }
-  while (const auto node = state.cooldown_ends.take_due(state.now))
-    state.set_cooldown(*state.by_handle[*node], {});
-  while (const auto id = state.backing_off.take_due(state.now)) {
-    state.enqueue(*state.find(*id));
-  }
-  while (const auto id = state.avoidances.take_due(state.now)) {
-    TaskEntry& entry = *state.find(*id);
-    state.dequeue(entry);
-    state.enqueue(entry);
-  }
-  while (const auto key = state.late_run_ends.take_due(state.now)) state.late_runs.erase(*key);
-  state.fail_unschedulable();
-  state.reserve_for_aged();
+  parts.gangs.advance();
 }
 
-void Scheduler::set_clock_ahead(Duration ahead) { state_->ahead = ahead; }
+void Scheduler::place(Time now) {
+  Parts& parts = at(now);
+  cancel_abandoned();
+  for (std::size_t i = 0; i < kMaxTasksPerStep && parts.successors.has_released(); ++i) {
+    auto stopped = parts.dependencies.process_released();
+    if (stopped) parts.lifecycle.cancel(stopped->task, std::move(stopped->why));
+  }
+  parts.placement.place();
+  parts.polls.respond_to_served();
+  parts.dependencies.admit_borrowers();
+  parts.polls.respond_to_expired();
+}
 
 std::optional<Time> Scheduler::next_event() const {
+  const Parts& parts = *parts_;
   std::optional<Time> first;
-  const auto consider = [&first](std::optional<Time> at) {
-    if (at && (!first || *at < *first)) first = at;
-  };
-  consider(state_->lease_ends.next());
-  consider(state_->heartbeat_timeouts.next());
-  consider(state_->cooldown_ends.next());
-  consider(state_->backing_off.next());
-  consider(state_->poll_ends.next());
-  consider(state_->gang_ages.next());
-  consider(state_->unschedulable.next());
-  if (!state_->polls.empty()) consider(state_->avoidances.next());
-  if (!state_->given_up_sets.empty() || !state_->released.empty()) consider(state_->now);
-  for (const Reservation& reservation : state_->reservations) consider(reservation.review_at);
-  if (first) *first += state_->ahead;
-  return first;
+  if (parts.sets.has_abandoned() || parts.successors.has_released()) first = parts.clock.now();
+  for (const std::optional<Time>& each :
+       {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
+        parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),
+        parts.refusals.next_event()}) {
+    first = earlier(first, each);
+  }
+  if (!first) return std::nullopt;
+  return parts.clock.to_wall(*first);
 }
 
 Changes Scheduler::take_changes(std::uint64_t commit) {
-  State& state = *state_;
+  Parts& parts = *parts_;
   Changes changes;
-  changes.tasks.reserve(state.touched_tasks.size());
-  for (const TaskId& id : state.touched_tasks) {
-    const auto entry = state.tasks.find(id);
-    TaskEntry& task = entry->second;
-    if (task.durable) task.record->commit = commit;
-    changes.tasks.push_back({task.record, task.durable});
-    task.touched = task.durable = false;
-    if (is_final(task.record->status)) state.tasks.erase(entry);
-  }
-  for (NodeEntry* node : state.touched_nodes) {
-    state.count(*node);
-    if (node->durable) node->record->commit = commit;
-    changes.nodes.push_back({node->record, node->durable});
-    node->touched = node->durable = false;
-  }
-  for (const SetId& id : std::exchange(state.touched_sets, {})) {
-    SetEntry* const set = state.find(id);
-    if (!set) continue;  // The set has been removed.
-    if (set->durable) set->record->commit = commit;
-    changes.sets.push_back({set->record, set->durable});
-    set->touched = set->durable = false;
-  }
-  for (const TaskId& id : std::exchange(state.to_verify, {})) {
-    const TaskEntry* entry = state.find(id);
-    if (entry && entry->record->status == TaskStatus::verifying) {
-      changes.to_verify.push_back(entry->record);
-    }
-  }
-  for (const TaskId& id : std::exchange(state.to_begin, {})) {
-    if (const TaskEntry* entry = state.find(id)) changes.to_begin.push_back(entry->record);
-  }
-  state.touched_tasks.clear();
-  state.touched_nodes.clear();
-  changes.removed_nodes = std::exchange(state.removed_nodes, {});
-  changes.removed_sets = std::exchange(state.removed_sets, {});
-  changes.dropped_contents = std::exchange(state.dropped_contents, {});
-  changes.polls = std::exchange(state.poll_responses, {});
-  changes.transitions = std::exchange(state.transitions, {});
-  state.transitions.reserve(changes.transitions.size());
-  if (std::exchange(state.issued_epoch, false)) changes.last_epoch = state.last_epoch;
+  parts.tasks.publish(changes, commit);
+  parts.nodes.publish(changes, commit);  // Appends to the tasks' transitions.
+  parts.sets.publish(changes, commit);
+  parts.polls.publish(changes);
+  parts.leases.publish(changes);
+  parts.dependencies.publish(changes);
+  parts.results.publish(changes);
   return changes;
 }
 
 // --- Queries
 
-TaskPtr Scheduler::find_task(const TaskId& id) const {
-  const auto found = state_->tasks.find(id);
-  return found == state_->tasks.end() ? nullptr : found->second.record;
-}
+TaskPtr Scheduler::find_task(const TaskId& id) const { return parts_->tasks.find(id); }
+SetPtr Scheduler::find_set(const SetId& id) const { return parts_->sets.find(id); }
+bool Scheduler::is_awaited(const WorkId& id) const { return parts_->successors.is_awaited(id); }
 
 NodePtr Scheduler::find_node(const NodeId& id) const {
-  const auto found = state_->nodes.find(id);
-  return found == state_->nodes.end() ? nullptr : found->second.record;
+  const std::optional<Handle> node = parts_->nodes.find(id);
+  return node ? parts_->nodes.share(*node) : nullptr;
 }
 
-const Counts& Scheduler::counts() const { return state_->counts; }
+Counts Scheduler::counts() const {
+  Counts counts = parts_->nodes.counts();
+  counts.pending = parts_->tasks.count(TaskStatus::pending);
+  counts.running = parts_->tasks.count(TaskStatus::running);
+  counts.verifying = parts_->tasks.count(TaskStatus::verifying);
+  counts.trust = parts_->judge.counts();
+  counts.trust.spot_checks = parts_->planner.spot_checks();
+  return counts;
+}
 
 std::uint64_t Scheduler::nodes_joined_with(const TokenId& token) const {
-  return static_cast<std::uint64_t>(std::ranges::count_if(state_->nodes, [&](const auto& each) {
-    return each.second.record->registration.joined_with == token;
-  }));
+  return parts_->nodes.count_joined_with(token);
 }
 
-std::vector<NodeId> Scheduler::expired_nodes(Time now) const {
-  std::vector<NodeId> gone;
-  if (!state_->settings.forget_nodes_after) return gone;
-  for (const auto& [id, node] : state_->nodes) {
-    const bool silent = node.record->last_seen + *state_->settings.forget_nodes_after <= now;
-    if (silent && node.record->offline) gone.push_back(id);
-  }
-  return gone;
+std::vector<NodeId> Scheduler::expired_nodes(Time now) const { return parts_->nodes.expired(now); }
+
+WaitStatus Scheduler::wait_status(Time now, const TaskId& id, std::uint64_t eligible,
+                                  std::uint64_t with_room) const {
+  const TaskEntry* const entry = parts_->tasks.find_active(id);
+  return entry ? parts_->placement.wait_status(now, *entry, eligible, with_room) : WaitStatus();
 }
 
 bool Scheduler::needs_content(const NodeId& node, const Digest& content) const {
-  const auto found = state_->nodes.find(node);
-  if (found == state_->nodes.end()) return false;
-  return std::ranges::any_of(found->second.leases, [&](Epoch epoch) {
-    const TaskSpec& spec = *state_->tasks.at(state_->leases.at(epoch).task).record->spec;
-    bool needed = false;
-    spec.for_each_content([&](const Digest& each) { needed = needed || each == content; });
-    return needed;
-  });
+  const std::optional<Handle> handle = parts_->nodes.find(node);
+  return handle && parts_->leases.needs_content(*handle, content);
 }
 
 bool Scheduler::uses_content(const std::string& owner, const Digest& content) const {
-  return state_->pending.owner(owner).content_uses.contains(content);
+  return parts_->queues.uses_content(owner, content);
 }
 
 }  // namespace vcp::scheduler

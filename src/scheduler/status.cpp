@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "vcp/scheduler/status.hpp"
+
 #include <array>
+#include <cmath>
+#include <numeric>
 #include <utility>
 
-#include "vcp/scheduler/scheduler.hpp"
+#include "replication/trust.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -12,6 +16,37 @@ constexpr std::array<std::string_view, 10> kWaitReasons{
     "free_slots", "quota",  "reservation",  "turn",     "other_tasks"};
 
 }  // namespace
+
+Counts::Contribution Counts::of(const Node& node) {
+  return {.status = node.status(),
+          .cores = node.offline ? 0 : node.registration.capabilities.cpu_cores,
+          .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
+          .error_nanos =
+              static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9))};
+}
+
+void Counts::add(const Contribution& node) {
+  ++nodes[std::to_underlying(node.status)];
+  cores += node.cores;
+  health_micros += node.health_micros;
+  error_nanos += node.error_nanos;
+}
+
+void Counts::subtract(const Contribution& node) {
+  --nodes[std::to_underlying(node.status)];
+  cores -= node.cores;
+  health_micros -= node.health_micros;
+  error_nanos -= node.error_nanos;
+}
+
+std::uint64_t Counts::all_nodes() const {
+  return std::accumulate(nodes.begin(), nodes.end(), std::uint64_t{0});
+}
+
+double Counts::average_health() const {
+  const std::uint64_t all = all_nodes();
+  return all == 0 ? 0 : static_cast<double>(health_micros) / 1e6 / static_cast<double>(all);
+}
 
 std::span<const std::string_view> names_of(WaitReason) { return kWaitReasons; }
 

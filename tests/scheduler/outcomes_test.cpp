@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "mesh.hpp"
-#include "replication/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -64,7 +63,8 @@ class Trial {
       node.features = {protocol::kFeatures.begin(), protocol::kFeatures.end()};
       nodes_.push_back(mesh_.add_node(std::move(node))->id().value);
     }
-    const std::size_t first = width(spec);  // Few nodes poll at first, so the liar gets a lease.
+    const std::size_t first =
+        replication_of(spec).width;  // Few nodes poll at first, so the liar gets a lease.
     task_ = mesh_.submit(std::move(spec));
     for (int round = 0; round < kRounds && !is_final(task()->status); ++round) {
       play_round(round == 0 ? first : kNodes);

@@ -2,6 +2,8 @@
 // A round of federated learning: as many nodes as it wants, each once, none compared with another.
 #include <gmock/gmock.h>
 
+#include <set>
+
 #include "mesh.hpp"
 
 namespace vcp::scheduler {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "vcp/model/node.hpp"
+#include "vcp/model/replication.hpp"
 #include "vcp/model/set.hpp"
 #include "vcp/model/task.hpp"
 

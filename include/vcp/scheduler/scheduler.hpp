@@ -1,226 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
-#include <unordered_map>
-#include <utility>
-#include <variant>
 #include <vector>
 
 #include "vcp/base/ids.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/scheduler/changes.hpp"
+#include "vcp/scheduler/constraints.hpp"
 #include "vcp/scheduler/model.hpp"
+#include "vcp/scheduler/reports.hpp"
+#include "vcp/scheduler/settings.hpp"
+#include "vcp/scheduler/status.hpp"
 
 namespace vcp::scheduler {
-
-/// The scheduling weight and the quotas of one owner.
-struct OwnerPolicy {
-  double weight = 1;  ///< The owner's share within a priority is proportional to this.
-  std::uint64_t max_pending = UINT64_MAX;
-  std::uint64_t max_running = UINT64_MAX;
-  // The coordinator, not the scheduler, enforces the following limits.
-  std::uint64_t max_stored_bytes = UINT64_MAX;  ///< Bytes in the content store.
-  std::uint64_t max_objects = UINT64_MAX;       ///< Modules, blobs, circuits and FL client tokens.
-  std::uint64_t max_fl_jobs = UINT64_MAX;
-
-  friend bool operator==(const OwnerPolicy&, const OwnerPolicy&) = default;
-};
-
-struct Settings {
-  Duration lease_ttl{30'000};
-  Duration heartbeat_interval{10'000};
-  std::uint32_t missed_heartbeats = 3;  ///< A node that misses this many is offline.
-  Duration retry_backoff{100};          ///< Doubles with each failure, with jitter.
-  Duration max_retry_backoff{30'000};
-  /// How long a node may prepare a lease before the task's time limit starts to count.
-  Duration max_preparation = std::chrono::hours(1);
-  Duration prefer_other_node{2'000};   ///< How long a retry avoids nodes where the task failed.
-  std::uint32_t max_placements = 100;  ///< Limit per task, regardless of how its leases ended.
-  std::uint32_t poison_nodes = 3;      ///< A task fails once its lease was lost on this many nodes.
-  std::optional<Duration> forget_nodes_after = {};  ///< If set, nodes silent this long are removed.
-  Strategy strategy = Strategy::weighted;           ///< Default for tasks that do not specify one.
-  Duration gang_patience{2'000};     ///< How long a gang waits before it reserves nodes.
-  std::uint32_t trusted_after = 10;  ///< Consecutive confirmed results that adaptive quorums need.
-  double recheck_cost = 1;  ///< For `automatic`: the cost of a recheck, relative to a node's run.
-  double coalition = 0.01;  ///< For `automatic`: the fraction of nodes assumed to collude.
-  OwnerPolicy any_owner;
-  std::map<std::string, OwnerPolicy> owners;  ///< Per-owner overrides of `any_owner`.
-
-  [[nodiscard]] const OwnerPolicy& policy(const std::string& owner) const;
-};
-
-/// Identifies a poll: a node's open request for leases.
-enum class PollId : std::uint64_t {};
-
-/// A lease and its task, as delivered to a node.
-struct Offer {
-  TaskPtr task;
-  Lease lease;
-  Time deadline;
-};
-
-/// The response to a poll. It contains no offers if the poll timed out.
-struct PollResponse {
-  PollId poll{};
-  std::vector<Offer> offers;
-};
-
-/// A node's report on how a lease ended.
-struct Report {
-  TaskId task;
-  NodeId node;
-  Epoch epoch{};
-  std::uint32_t rank = 0;
-  RunStatus outcome = RunStatus::ok;
-  std::string detail;
-  TaskResult result;
-  bool unfit = false;       ///< The node handed the task back and can never run it.
-  bool over_quota = false;  ///< The owner's storage quota caused `output_too_large`.
-};
-
-struct LeaseRef {
-  TaskId task;
-  Epoch epoch{};
-  std::optional<double> progress = {};  ///< From 0 to 1, as reported by the node.
-  bool preparing = false;               ///< The node is still downloading or compiling.
-};
-
-struct HeartbeatReply {
-  NodePtr node;
-  std::vector<LeaseRef> cancelled;  ///< Leases that the node listed but does not hold.
-};
-
-/// Verification counters since startup.
-struct TrustCounts {
-  std::uint64_t confirmed = 0;            ///< Results that matched other nodes or a recheck.
-  std::uint64_t disputed = 0;             ///< Results that were found to be wrong.
-  std::uint64_t rechecked = 0;            ///< Tasks that the coordinator reran.
-  std::uint64_t spot_checks = 0;          ///< Spot checks of trusted nodes.
-  std::uint64_t accepted_adaptively = 0;  ///< Results of trusted nodes accepted unchecked.
-};
-
-/// Totals over all tasks and nodes, updated with each change.
-struct Counts {
-  std::uint64_t pending = 0;
-  std::uint64_t running = 0;
-  std::uint64_t verifying = 0;
-  std::array<std::uint64_t, 4> nodes{};  ///< Indexed by NodeStatus.
-  std::uint64_t cores = 0;               ///< CPU cores of all nodes that are not offline.
-  std::uint64_t health_micros = 0;       ///< Sum of all nodes' health scores, in millionths.
-  std::uint64_t error_nanos = 0;         ///< Sum of all nodes' error rates, in billionths.
-  TrustCounts trust;
-
-  /// One node's contribution to the totals.
-  struct Contribution {
-    NodeStatus status = NodeStatus::online;
-    std::uint64_t cores = 0;
-    std::uint64_t health_micros = 0;
-    std::uint64_t error_nanos = 0;
-  };
-  [[nodiscard]] static Contribution of(const Node& node);
-  void add(const Contribution& node);
-  void subtract(const Contribution& node);
-
-  [[nodiscard]] std::uint64_t all_nodes() const;
-  [[nodiscard]] double average_health() const;  ///< Returns 0 if there are no nodes.
-};
-
-/// A status change of a task or a node.
-struct Transition {
-  struct OfTask {
-    TaskId task;
-    std::shared_ptr<const TaskSpec> spec;
-    TaskStatus status;
-  };
-  struct OfNode {
-    NodeId node;
-    NodeStatus status;
-  };
-
-  Time at;
-  std::variant<OfTask, OfNode> subject;
-};
-
-/// The reason why a task is waiting.
-enum class WaitReason : std::uint8_t {
-  nothing,
-  result,
-  verification,
-  back_off,
-  eligible_nodes,
-  free_slots,
-  quota,
-  reservation,  ///< Suitable nodes are reserved for a gang, or this gang is still reserving nodes.
-  turn,
-  other_tasks,  ///< Some of its predecessors have not ended.
-};
-[[nodiscard]] std::span<const std::string_view> names_of(WaitReason);
-[[nodiscard]] std::string_view to_string(WaitReason reason);
-
-/// Describes why a task is waiting, and its position in the queue.
-struct WaitStatus {
-  WaitReason waiting_for = WaitReason::nothing;
-  std::optional<std::uint64_t> position = {};  ///< Tasks ahead, by priority and submission order.
-  std::optional<Time> until = {};              ///< The end of the back-off.
-  std::uint64_t nodes_reserved = 0;            ///< Nodes reserved for this gang so far.
-  std::vector<Epoch> preparing = {};  ///< Leases whose nodes are still downloading or compiling.
-  std::vector<TaskId> tasks_before = {};  ///< Tasks that must end first.
-  std::vector<SetId> sets_before = {};    ///< Sets that must end first.
-};
-
-/// The outcome of the coordinator's verification of a task.
-struct Verdict {
-  struct Refusal {
-    Epoch epoch{};
-    RunStatus reason = RunStatus::refuted;
-    std::string detail;
-  };
-  std::vector<Refusal> refused;                 ///< Results that failed verification.
-  std::string undecided = {};                   ///< Why no decision was possible, or empty.
-  std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang.
-  std::vector<CoordinatorRun> runs = {};        ///< One run for each rank in `ranks_to_run`.
-  std::vector<Epoch> same_engine = {};          ///< Results that declare the coordinator's engine.
-  Duration wasted_time{0};  ///< If undecided: time spent on runs that timed out.
-};
-
-/// Returns the ranks that the coordinator must run itself to verify the task.
-[[nodiscard]] std::vector<std::uint32_t> ranks_to_run(const Task& task);
-
-/// A changed record, and whether it must be written to the store. Changes such as renewals and
-/// telemetry are kept in memory only.
-template <class Ptr>
-struct Change {
-  Ptr record;
-  bool durable = true;
-};
-
-/// The task is mutable so that the caller can add its receipt before publishing it to readers.
-using TaskChange = Change<std::shared_ptr<Task>>;
-
-/// Everything that happened since the last `take_changes`: the records to store and publish, and
-/// the poll responses to send once those records are durable.
-struct Changes {
-  std::vector<TaskChange> tasks;
-  std::vector<Change<SetPtr>> sets;
-  std::vector<SetId> removed_sets;
-  std::vector<Change<NodePtr>> nodes;
-  std::vector<NodeId> removed_nodes;
-  std::vector<PollResponse> polls;
-  /// The owner and digest of each piece of content that a record has stopped referring to.
-  std::vector<std::pair<std::string, Digest>> dropped_contents;
-  std::vector<TaskPtr> to_verify;       ///< Call `Scheduler::verified` for each.
-  std::vector<TaskPtr> to_begin;        ///< Predecessors ended; call `Scheduler::begin` for each.
-  std::vector<Transition> transitions;  ///< In chronological order.
-  std::optional<Epoch> last_epoch;      ///< Set if new epochs were issued.
-};
 
 /// Tracks nodes, tasks and leases, and decides which node runs which task.
 ///
@@ -359,7 +157,7 @@ class Scheduler {
 
   /// Returns whether an active task is waiting for this task or set to end, or needs its files.
   [[nodiscard]] bool is_awaited(const WorkId& id) const;
-  [[nodiscard]] const Counts& counts() const;
+  [[nodiscard]] Counts counts() const;
 
   /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;
@@ -379,30 +177,14 @@ class Scheduler {
   [[nodiscard]] bool uses_content(const std::string& owner, const Digest& content) const;
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  struct Parts;
+
+  Parts& at(Time now);
+  void add_handle(std::uint32_t node);
+  void vacate(std::uint32_t node);
+  void cancel_abandoned();
+
+  std::unique_ptr<Parts> parts_;
 };
-
-/// Handles a report whose lease is no longer live. Returns the task if the report duplicates one
-/// that was already applied, and fails with `conflict` otherwise.
-[[nodiscard]] Result<TaskPtr> handle_late_report(const TaskPtr& task, const Report& report);
-
-/// Tests a node against one constraint, ignoring its status and its free slots and memory.
-/// `constraints` lists all checks, with the names and in the order that `explain` shows.
-struct ConstraintCheck {
-  std::string_view name;
-  bool (*passes)(const Node& node, const Constraints& wanted);
-};
-[[nodiscard]] std::span<const ConstraintCheck> constraints();
-[[nodiscard]] bool meets(const Node& node, const BoxedDefault<Constraints>& wanted);
-
-/// Returns whether the node's current state allows it to receive new work.
-[[nodiscard]] bool accepts_work(const Node& node);
-
-/// Returns whether the node has enough memory for the task when it is idle.
-[[nodiscard]] bool has_memory(const Node& node, const TaskSpec& spec);
-
-/// Returns whether the node currently has a free slot and enough memory for the task.
-[[nodiscard]] bool has_room(const Node& node, const TaskSpec& spec);
 
 }  // namespace vcp::scheduler

@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks with predecessors. Such a task is not queued until all of its predecessors have ended.
-//
-// Cycles are impossible: a task can only wait for older tasks and sets. A task in a set can only
-// wait for tasks and sets that are older than its set, or for other tasks in the same set.
-#include <algorithm>
+#include "dependencies.hpp"
+
+#include <memory>
 #include <string_view>
+#include <utility>
 
 #include "records/spec_size.hpp"
-#include "replication/quorum.hpp"
-#include "state.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 
 namespace vcp::scheduler {
 namespace {
-
-/// The most successors processed in one call, so that other work is not held up.
-constexpr std::size_t kMaxReleased = 1'000;
 
 /// Stored tasks are recognized by this suffix of their detail, so it must not change.
 constexpr std::string_view kStoppedByPredecessor = ", which it was to come after";
@@ -26,28 +20,21 @@ bool was_stopped_by_predecessor(const Task& task) {
   return task.status == TaskStatus::cancelled && task.detail.ends_with(kStoppedByPredecessor);
 }
 
-/// Returns whether the task or set has not ended yet. Unknown ids are treated as ended.
-bool Scheduler::State::is_open(const WorkId& id) {
-  const SetEntry* set = find(SetId{id.bytes});
-  return set ? !set->record->has_ended() : find(TaskId{id.bytes}) != nullptr;
+void Dependencies::start() {
+  for (const TaskId& id : std::exchange(restored_failures_, {})) {
+    successors_.release({id.bytes}, "task " + id.to_string() + " did not complete");
+  }
 }
 
-/// Returns whether the task or set is known to have ended without completing.
-bool Scheduler::State::has_failed(const WorkId& id) {
-  const SetEntry* set = find(SetId{id.bytes});
-  if (!set) return restored_failures.contains(TaskId{id.bytes});
-  return set->record->has_ended() && set->record->status() != SetStatus::completed;
-}
-
-Result<> Scheduler::State::check_order(const TaskSpec& spec) {
+Result<> Dependencies::check(const TaskSpec& spec) const {
   const After& after = *spec.after;
   const WorkId own_set{spec.set ? spec.set->set.bytes : WorkId{}.bytes};
   for (std::size_t i = 0; i < after.work.size(); ++i) {
     const WorkId& before = after.work[i];
     const std::string pointer = "/after/" + std::to_string(i);
-    const SetEntry* set = find(SetId{before.bytes});
-    const TaskEntry* task = find(TaskId{before.bytes});
-    if ((set && set->record->spec.owner != spec.owner) ||
+    const SetPtr set = sets_.find({before.bytes});
+    const TaskEntry* const task = tasks_.find_active({before.bytes});
+    if ((set && set->spec.owner != spec.owner) ||
         (task && task->record->spec->owner != spec.owner)) {
       return fail_field(pointer, "there is no such task or set");
     }
@@ -67,119 +54,124 @@ Result<> Scheduler::State::check_order(const TaskSpec& spec) {
   return {};
 }
 
-/// Makes a task that has never run wait for its predecessors, or begins it if all have ended.
-void Scheduler::State::wait_for_predecessors(TaskEntry& entry) {
+void Dependencies::wait(TaskEntry& entry) {
   const After& after = *entry.record->spec->after;
   bool waits = false;
   for (const WorkId& before : after.work) {
     const bool decides = after.on_failure == AfterFailure::cancel && has_failed(before);
     if (!decides && !is_open(before)) continue;
-    successors[before].insert(entry.record->id);
+    successors_.add(before, entry.record->id);
     waits = true;
   }
   if (!waits) begin(entry);
 }
 
+std::optional<Dependencies::Stopped> Dependencies::process_released() {
+  const auto [id, failure] = successors_.take_released();
+  TaskEntry* const entry = tasks_.find_active(id);
+  if (entry == nullptr) return std::nullopt;  // The task was cancelled.
+  if (!failure.empty() && entry->record->spec->after->on_failure == AfterFailure::cancel) {
+    return Stopped{*entry, failure + std::string(kStoppedByPredecessor)};
+  }
+  if (!still_waits(*entry->record)) begin(*entry);
+  return std::nullopt;
+}
+
 /// Queues a task whose predecessors have all ended. If it borrows files or may reuse a result, the
 /// coordinator must look those up first.
-void Scheduler::State::begin(TaskEntry& entry) {
+void Dependencies::begin(TaskEntry& entry) {
   const TaskSpec& spec = *entry.record->spec;
   if (spec.borrowed) {
-    const QueueKey queue{.owner = entry.owner,
-                         .task_class = entry.task_class,
-                         .inverse_priority = inverse_priority(spec),
-                         .width = width(spec)};
-    borrowers.add(entry.record->id, queue);
+    borrowers_.add(entry.record->id, {.owner = &entry.ticket.owner,
+                                      .task_class = &entry.ticket.task_class,
+                                      .inverse_priority = inverse_priority(spec),
+                                      .width = replication_of(spec).width});
   } else if (spec.reuse) {
-    to_begin.push_back(entry.record->id);
+    to_begin_.push_back(entry.record->id);
   } else {
-    enqueue(entry);
+    backlog_.enqueue(entry);
   }
 }
 
-/// Asks the coordinator to resolve the borrowed files of the tasks that will be placed soon.
-void Scheduler::State::admit_borrowers() {
-  for (auto admitted = borrowers.admit(); !admitted.empty(); admitted = borrowers.admit()) {
+void Dependencies::admit_borrowers() {
+  for (auto admitted = borrowers_.admit(); !admitted.empty(); admitted = borrowers_.admit()) {
     for (const TaskId& id : admitted) {
-      TaskEntry& entry = tasks.at(id);
-      if (still_waits(entry)) {  // A set has been reopened, so its files are incomplete.
-        borrowers.remove(id);
-        wait_for_predecessors(entry);
+      TaskEntry& entry = tasks_.at(id);
+      if (still_waits(*entry.record)) {  // A set has been reopened, so its files are incomplete.
+        borrowers_.remove(id);
+        wait(entry);
       } else {
-        to_begin.push_back(id);
+        to_begin_.push_back(id);
       }
     }
   }
 }
 
-TaskPtr Scheduler::begin(Time now, const TaskId& id, TaskFiles files, Lineage lineage) {
-  State& state = *state_;
-  state.set_time(now);
-  TaskEntry* const entry = state.find(id);
-  if (entry == nullptr) return nullptr;
-  if (entry->record->spec->borrowed) {
-    auto spec = std::make_shared<TaskSpec>(*entry->record->spec);
+void Dependencies::resolve(TaskEntry& entry, TaskFiles files, Lineage lineage) {
+  if (entry.record->spec->borrowed) {
+    auto spec = std::make_shared<TaskSpec>(*entry.record->spec);
     spec->files = std::move(files);
     spec->borrowed.reset();
     spec->lineage = std::move(lineage);
-    state.borrowers.set_bytes(
-        id, file_list_bytes(*spec) + spec->lineage->sources.size() * sizeof(Link));
-    state.use_content(*entry->owner, *spec);
-    state.unuse_content(*entry->owner, *entry->record->spec);
-    state.edit(*entry).spec = std::move(spec);
+    borrowers_.set_bytes(entry.record->id,
+                         file_list_bytes(*spec) + spec->lineage->sources.size() * sizeof(Link));
+    tasks_.replace_spec(entry, std::move(spec));
   }
-  state.enqueue(*entry);
-  return entry->record;
+  backlog_.enqueue(entry);
 }
 
-/// Schedules the successors of an ended task or set for `process_released`.
-void Scheduler::State::release_successors(const WorkId& id, std::string failure) {
-  auto waiting = successors.extract(id);
-  if (waiting.empty()) return;
-  if (!failure.empty()) released_failures.insert(id);
-  released.push_back(
-      {.predecessor = id, .tasks = std::move(waiting.mapped()), .failure = std::move(failure)});
+void Dependencies::forget(const TaskId& id) {
+  borrowers_.remove(id);
+  if (!cursors_.empty()) cursors_.erase(id);
+}
+
+bool Dependencies::list_open(const Task& task, WaitStatus& status) const {
+  for (const WorkId& before : task.spec->after->work) {
+    if (!is_open(before)) continue;
+    if (sets_.find({before.bytes})) {
+      status.sets_before.push_back({before.bytes});
+    } else {
+      status.tasks_before.push_back({before.bytes});
+    }
+  }
+  return !status.sets_before.empty() || !status.tasks_before.empty();
+}
+
+void Dependencies::publish(Changes& changes) {
+  for (const TaskId& id : std::exchange(to_begin_, {})) {
+    if (const TaskEntry* const entry = tasks_.find_active(id)) {
+      changes.to_begin.push_back(entry->record.share());
+    }
+  }
+}
+
+/// Returns whether the task or set has not ended yet. Unknown ids are treated as ended.
+bool Dependencies::is_open(const WorkId& id) const {
+  const SetPtr set = sets_.find({id.bytes});
+  return set ? !set->has_ended() : tasks_.find_active({id.bytes}) != nullptr;
+}
+
+/// Returns whether the task or set is known to have ended without completing.
+bool Dependencies::has_failed(const WorkId& id) const {
+  const SetPtr set = sets_.find({id.bytes});
+  if (!set) return restored_failures_.contains({id.bytes});
+  return set->has_ended() && set->status() != SetStatus::completed;
 }
 
 /// Returns whether any predecessor of the task has not ended. The search resumes where the last one
 /// stopped, so that thousands of predecessors that end one by one take linear time. It wraps around
 /// because a set that has ended can be reopened.
-bool Scheduler::State::still_waits(TaskEntry& entry) {
-  const std::vector<WorkId>& work = entry.record->spec->after->work;
-  for (std::size_t left = work.size(); left > 0; --left) {
-    if (is_open(work[entry.awaited])) return true;
-    entry.awaited = static_cast<std::uint32_t>((entry.awaited + 1) % work.size());
+bool Dependencies::still_waits(const Task& task) {
+  const std::vector<WorkId>& work = task.spec->after->work;
+  const auto cursor = cursors_.find(task.id);
+  const std::size_t first = cursor == cursors_.end() ? 0 : cursor->second;
+  for (std::size_t i = 0; i < work.size(); ++i) {
+    const std::size_t at = (first + i) % work.size();
+    if (!is_open(work[at])) continue;
+    if (at != first) cursors_[task.id] = at;
+    return true;
   }
   return false;
-}
-
-void Scheduler::State::process_released() {
-  for (std::size_t left = kMaxReleased; left > 0 && !released.empty(); --left) {
-    Released& first = released.front();
-    const std::string failure = first.failure;
-    const TaskId id = first.tasks.front();
-    first.tasks.erase(id);
-    if (first.tasks.empty()) {
-      if (!failure.empty()) released_failures.erase(released_failures.find(first.predecessor));
-      released.pop_front();
-    }
-    TaskEntry* const entry = find(id);
-    if (!entry) continue;  // The task was cancelled.
-    const After& after = *entry->record->spec->after;
-    if (!failure.empty() && after.on_failure == AfterFailure::cancel) {
-      cancel(*entry, failure + std::string(kStoppedByPredecessor));
-    } else if (!still_waits(*entry)) {
-      begin(*entry);
-    }
-  }
-}
-
-void Scheduler::restore_failure(const TaskId& id) { state_->restored_failures.insert(id); }
-
-bool Scheduler::is_awaited(const WorkId& id) const {
-  // After a crash, only the record of a failure keeps its remaining successors from running.
-  return state_->successors.contains(id) || state_->lenders.contains(id) ||
-         state_->released_failures.contains(id);
 }
 
 }  // namespace vcp::scheduler

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reservations for gangs. A gang that has waited too long reserves nodes as they become free until
-// it has enough, so that small tasks cannot starve it. Gangs cannot deadlock: they are served in a
-// fixed order, each slot is reserved for at most one gang, and a gang that cannot get enough nodes
-// reserves none. A node's unreserved slots remain available to other tasks (backfilling).
-#include <algorithm>
+#include "gangs.hpp"
 
-#include "state.hpp"
+#include <algorithm>
+#include <utility>
+
+#include "vcp/scheduler/constraints.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -16,155 +15,119 @@ constexpr std::size_t kMaxReservations = 16;
 /// The number of review periods that a complete reservation waits for a node to poll.
 constexpr int kPollWaitPeriods = 5;
 
+std::pair<std::uint8_t, TaskId> serving_order(const Reservation& reservation) {
+  const Task& gang = *reservation.gang->record;
+  return {inverse_priority(*gang.spec), gang.id};
+}
+
 }  // namespace
 
-std::uint64_t Scheduler::State::eligible_nodes(const TaskClass& task_class) const {
-  return static_cast<std::uint64_t>(std::ranges::count_if(by_handle, [&](const NodeEntry* node) {
-    return node && accepts_work(*node->record) &&
-           node->record->registration.capabilities.memory_gb * 1024 >=
-               static_cast<double>(task_class.memory_mb) &&
-           meets(*node->record, task_class.ready.constraints());
-  }));
+void Gangs::wait(const TaskId& gang) { waits_.set(clock_.now() + settings_.gang_patience, gang); }
+
+void Gangs::forget(const TaskEntry& entry) {
+  waits_.drop(entry.record->id);
+  const auto found = std::ranges::find(reservations_, &entry, &Reservation::gang);
+  if (found == reservations_.end()) return;
+  while (!found->nodes.empty()) release(*found, found->nodes.back());
+  reservations_.erase(found);
 }
 
-/// Returns whether a reservation could succeed: the gang's owner may run another task, and there
-/// are enough eligible nodes.
-bool Scheduler::State::may_reserve(const TaskEntry& gang) const {
-  return gang.queue->listed && eligible_nodes(*gang.task_class) >= gang.queue->width;
-}
-
-void Scheduler::State::reserve_for_aged() {
-  while (const auto id = gang_ages.take_due(now)) {
-    TaskEntry& entry = *find(*id);
-    if (!entry.queue) continue;
-    if (reservations.size() == kMaxReservations || !may_reserve(entry)) {
-      gang_ages.set(now + settings.gang_patience, *id);
-      continue;
-    }
-    const auto sort_key = [this](const Reservation& each) {
-      return std::pair(inverse_priority(*tasks.at(each.task).record->spec), each.task);
-    };
-    Reservation fresh{.task = *id,
-                      .width = entry.queue->width,
-                      .nodes = {},
-                      .review_at = now + settings.gang_patience,
-                      .complete_since = {}};
-    reservations.insert(std::ranges::upper_bound(reservations, sort_key(fresh), {}, sort_key),
-                        std::move(fresh));
-  }
-}
-
-void Scheduler::State::serve_reservations() {
-  for (std::size_t i = 0; i < reservations.size();) {
-    const TaskId id = reservations[i].task;
-    if (reservations[i].review_at <= now) review(reservations[i]);
-    if (i >= reservations.size() || reservations[i].task != id) continue;  // It was dropped.
-    fill(reservations[i]);
-    refresh_stale();
-    const bool complete = reservations[i].complete_since.has_value();
-    if (complete && tasks.at(id).queue->listed &&
-        std::ranges::all_of(reservations[i].nodes,
-                            [this](const NodeEntry* node) { return can_be_granted(*node); })) {
-      const std::vector<NodeEntry*> chosen = reservations[i].nodes;
-      start(tasks.at(id), chosen);  // This ends the reservation.
-      refresh_stale();
-      continue;
-    }
-    ++i;
-  }
-}
-
-bool Scheduler::State::can_be_granted(const NodeEntry& node) const {
-  return is_polling(node) && accepts_work(*node.record) && node.record->slots_free() > 0;
-}
-
-/// Adds ready nodes to the reservation, up to the number that it still needs.
-void Scheduler::State::fill(Reservation& reservation) {
-  TaskEntry& entry = tasks.at(reservation.task);
-  ReadyNodes& ready = entry.task_class->ready;
-  if (reservation.nodes.size() == reservation.width || ready.size() + recent_pollers.size() == 0)
-    return;
-  for (NodeEntry* node : reservation.nodes) {
-    if (!ready.contains(node->handle)) continue;
-    ready.erase(node->handle);
-    mark_stale(*node);
-  }
-  set_aside(*entry.queue);
-  const auto keep = [&](NodeEntry& node) {
-    ++node.gang_slots;
-    node.gang_mb += entry.task_class->memory_mb;
-    mark_stale(node);
-    reservation.nodes.push_back(&node);
-  };
-  while (reservation.nodes.size() < reservation.width && ready.size() > 0) {
-    NodeEntry& node = choose(*entry.record, *entry.task_class);
-    ready.erase(node.handle);
-    keep(node);
-  }
-  if (reservation.nodes.size() < reservation.width) {
-    for (NodeEntry* node : recent_pollers_for(*entry.queue)) {
-      const bool known = std::ranges::find(reservation.nodes, node) != reservation.nodes.end();
-      if (!known && reservation.nodes.size() < reservation.width) keep(*node);
-    }
-  }
-  if (reservation.nodes.size() < reservation.width) return;
-  reservation.complete_since = now;
-  for (NodeEntry* node : reservation.nodes) {
-    ++node->awaited_by;
-    mark_stale(*node);
-  }
-}
-
-/// Releases the nodes that have become unusable, or drops the reservation if it cannot succeed.
-void Scheduler::State::review(Reservation& reservation) {
-  TaskEntry& entry = tasks.at(reservation.task);
-  reservation.review_at = now + settings.gang_patience;
-  if (!may_reserve(entry)) {
-    gang_ages.set(now + settings.gang_patience, reservation.task);
-    return drop_reservation(reservation.task);
-  }
-  const bool timed_out =
-      reservation.complete_since &&
-      now - *reservation.complete_since >= settings.gang_patience * kPollWaitPeriods;
-  const std::vector<NodeEntry*> kept = reservation.nodes;
-  for (NodeEntry* node : kept) {
-    const bool unusable = !accepts_work(*node->record) ||
-                          !meets(*node->record, entry.task_class->ready.constraints());
-    if (unusable || (timed_out && !is_polling(*node))) release(reservation, *node);
-  }
-}
-
-void Scheduler::State::release(Reservation& reservation, NodeEntry& node) {
-  if (reservation.complete_since) {
-    for (NodeEntry* each : reservation.nodes) {
-      --each->awaited_by;
-      mark_stale(*each);
-    }
-    reservation.complete_since.reset();
-  }
-  std::erase(reservation.nodes, &node);
-  --node.gang_slots;
-  node.gang_mb -= tasks.at(reservation.task).record->spec->memory_mb();
-  mark_stale(node);
-}
-
-void Scheduler::State::release_all(Reservation& reservation) {
-  while (!reservation.nodes.empty()) release(reservation, *reservation.nodes.back());
-}
-
-/// Releases all reservations of a node that is being removed or is registering again.
-void Scheduler::State::release_holds_on(NodeEntry& node) {
-  for (Reservation& reservation : reservations) {
-    const bool is_reserved = std::ranges::find(reservation.nodes, &node) != reservation.nodes.end();
+void Gangs::release_node(Handle node) {
+  for (Reservation& reservation : reservations_) {
+    const bool is_reserved = std::ranges::find(reservation.nodes, node) != reservation.nodes.end();
     if (is_reserved) release(reservation, node);
   }
 }
 
-void Scheduler::State::drop_reservation(const TaskId& task) {
-  const auto reservation = std::ranges::find(reservations, task, &Reservation::task);
-  if (reservation == reservations.end()) return;
-  release_all(*reservation);
-  reservations.erase(reservation);
+void Gangs::advance() {
+  while (const auto id = waits_.take_due(clock_.now())) {
+    TaskEntry& gang = tasks_.at(*id);
+    if (reservations_.size() == kMaxReservations || !may_reserve(gang)) {
+      wait(*id);
+      continue;
+    }
+    Reservation fresh{.gang = &gang, .review_at = clock_.now() + settings_.gang_patience};
+    const auto at =
+        std::ranges::upper_bound(reservations_, serving_order(fresh), {}, serving_order);
+    reservations_.insert(at, std::move(fresh));
+  }
+}
+
+std::optional<Time> Gangs::next_event() const {
+  std::optional<Time> first = waits_.next();
+  for (const Reservation& each : reservations_) first = earlier(first, each.review_at);
+  return first;
+}
+
+const Reservation* Gangs::serve(std::size_t& at) {
+  while (at < reservations_.size()) {
+    Reservation& reservation = reservations_[at];
+    if (reservation.review_at <= clock_.now()) {
+      const TaskEntry& gang = *reservation.gang;
+      if (!may_reserve(gang)) {
+        forget(gang);
+        wait(gang.record->id);
+        continue;
+      }
+      reservation.review_at = clock_.now() + settings_.gang_patience;
+      release_unusable(reservation);
+    }
+    fill(reservation);
+    candidates_.refresh();
+    if (can_start(reservation)) return &reservation;
+    ++at;
+  }
+  return nullptr;
+}
+
+const Reservation* Gangs::find(const TaskEntry& entry) const {
+  const auto found = std::ranges::find(reservations_, &entry, &Reservation::gang);
+  return found == reservations_.end() ? nullptr : &*found;
+}
+
+/// Returns whether a reservation could succeed: the gang's owner may run another task, and there
+/// are enough eligible nodes.
+bool Gangs::may_reserve(const TaskEntry& gang) const {
+  return gang.queue->listed &&
+         nodes_.count_eligible(*gang.record->spec, accepts_work) >= gang.queue->width;
+}
+
+bool Gangs::can_start(const Reservation& reservation) const {
+  return reservation.complete_since && reservation.gang->queue->listed &&
+         std::ranges::all_of(reservation.nodes, [this](Handle node) {
+           const Node& record = nodes_[node];
+           return polls_.is_polling(node) && accepts_work(record) && record.slots_free() > 0;
+         });
+}
+
+/// Adds ready nodes to the reservation, up to the number that it still needs.
+void Gangs::fill(Reservation& reservation) {
+  if (reservation.complete_since) return;
+  const TaskEntry& gang = *reservation.gang;
+  candidates_.reserve(*gang.record, *gang.queue, reservation.nodes);
+  if (reservation.nodes.size() < gang.queue->width) return;
+  reservation.complete_since = clock_.now();
+  candidates_.withhold(reservation.nodes, 1);
+}
+
+/// Releases the nodes that can no longer run the gang, or have kept it waiting for too long.
+void Gangs::release_unusable(Reservation& reservation) {
+  const bool timed_out =
+      reservation.complete_since &&
+      clock_.now() - *reservation.complete_since >= settings_.gang_patience * kPollWaitPeriods;
+  const auto& wanted = reservation.gang->ticket.task_class.ready.constraints();
+  const std::vector<Handle> reserved = reservation.nodes;
+  for (const Handle node : reserved) {
+    const bool unusable = !accepts_work(nodes_[node]) || !meets(nodes_[node], wanted);
+    if (unusable || (timed_out && !polls_.is_polling(node))) release(reservation, node);
+  }
+}
+
+void Gangs::release(Reservation& reservation, Handle node) {
+  if (reservation.complete_since) candidates_.withhold(reservation.nodes, -1);
+  reservation.complete_since.reset();
+  std::erase(reservation.nodes, node);
+  candidates_.release(node, reservation.gang->ticket.task_class.memory_mb);
 }
 
 }  // namespace vcp::scheduler

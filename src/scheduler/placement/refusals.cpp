@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks that nodes hand back. A node that can never run a task is not offered it again until the
-// node re-registers. If no node can run a task, it eventually fails with the last node's reason.
-// A stalled task also fails when there are no nodes left to try.
+#include "refusals.hpp"
+
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "replication/quorum.hpp"
-#include "state.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -18,86 +18,80 @@ bool refuses(const Task& task, const NodeId& node) {
          std::ranges::find(*task.refusals, node, &Attempt::node) != task.refusals->end();
 }
 
+Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
+  const Task& task = *entry.record;
+  if (is_inconclusive(task)) {
+    return {entry, RunStatus::no_agreement,
+            "no result could be confirmed, and no other node can run it" +
+                (task.failures.empty() ? "" : ": " + task.failures.back().detail)};
+  }
+  if (is_stalled(task)) return {entry, task.failures.back().outcome, task.failures.back().detail};
+  const Attempt& last = task.refusals->back();
+  return {entry, last.outcome, "no node can run it; " + last.node.value + " said: " + last.detail};
+}
+
 }  // namespace
 
-/// Requeues a task that was handed back, without using up a retry. The delay doubles each time,
-/// because the cause may persist.
-void Scheduler::State::take_back(TaskEntry& entry, const Report& report) {
-  Task& task = edit(entry);
+std::uint32_t Refusals::note_hand_back(TaskEntry& entry, const Report& report) {
+  Task& task = tasks_.edit(entry);
   task.handed_back_by = report.node;
-  const auto doublings = std::min(entry.handed_back++, 20U);
-  const auto wait = std::min<Duration>(settings.retry_backoff * (std::int64_t{1} << doublings),
-                                       settings.max_retry_backoff);
   if (report.unfit && !refuses(task, report.node)) {
     std::vector<Attempt> refusals = task.refusals ? *task.refusals : std::vector<Attempt>();
     refusals.push_back({report.node, report.epoch, report.outcome, report.detail});
     task.refusals = std::move(refusals);
   }
-  requeue(entry, now + wait);
-  if (task.refusals && !is_final(task.status)) wait_for_others(task.id);
+  if (task.refusals) watch(task.id);
+  return hand_backs_[task.id]++;
 }
 
-void Scheduler::State::wait_for_others(const TaskId& refused_task) {
-  refused.insert(refused_task);
-  unschedulable.set(now + kUnschedulableTimeout, refused_task);
+void Refusals::watch(const TaskId& id) {
+  watched_.insert(id);
+  timeouts_.set(clock_.now() + kUnschedulableTimeout, id);
 }
 
-/// Fails the tasks that have timed out waiting for a node that can run them.
-void Scheduler::State::fail_unschedulable() {
-  while (const auto id = unschedulable.take_due(now)) {
-    TaskEntry& entry = *find(*id);
+void Refusals::forget(const TaskId& id) {
+  watched_.erase(id);
+  timeouts_.drop(id);
+  if (!hand_backs_.empty()) hand_backs_.erase(id);
+}
+
+void Refusals::forget_node(const NodeId& node) {
+  for (auto at = watched_.begin(); at != watched_.end();) {
+    TaskEntry& entry = tasks_.at(*at++);
+    if (!refuses(*entry.record, node)) continue;
+    Task& task = tasks_.edit(entry);
+    std::vector<Attempt> refusals = *task.refusals;
+    std::erase_if(refusals, [&node](const Attempt& each) { return each.node == node; });
+    task.refusals.reset();
+    if (!refusals.empty()) {
+      task.refusals = std::move(refusals);
+    } else if (!is_stalled(task)) {
+      watched_.erase(task.id);
+      timeouts_.drop(task.id);
+    }
+    backlog_.update_queue(entry);
+  }
+}
+
+std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
+  while (const auto id = timeouts_.take_due(clock_.now())) {
+    TaskEntry& entry = tasks_.at(*id);
     const Task& task = *entry.record;
-    const auto could_run = [&](const NodeEntry* node) {
-      return node && has_memory(*node->record, *task.spec) && !refuses(task, node->record->id()) &&
-             meets(*node->record, task.spec->requirements.constraints);
-    };
     const bool stalled = is_stalled(task);
     if (!stalled && !task.refusals) continue;  // Later results resolved the disagreement.
-    const bool has_candidates =
-        stalled ? has_other_nodes(task)
-                : std::ranges::count_if(by_handle, could_run) >= task.spec->requirements.min_nodes;
-    if (task.status != TaskStatus::pending || has_candidates) {
-      unschedulable.set(now + kUnschedulableTimeout, *id);
-      continue;
-    }
-    if (is_inconclusive(task)) {
-      fail_task(entry, RunStatus::no_agreement,
-                "no result could be confirmed, and no other node can run it" +
-                    (task.failures.empty() ? "" : ": " + task.failures.back().detail));
-      continue;
-    }
-    if (stalled) {
-      fail_task(entry, task.failures.back().outcome, task.failures.back().detail);
-      continue;
-    }
-    const Attempt last = task.refusals->back();
-    fail_task(entry, last.outcome,
-              "no node can run it; " + last.node.value + " said: " + last.detail);
+    const bool has_hope = task.status != TaskStatus::pending ||
+                          (stalled ? backlog_.has_other_nodes(task) : has_willing_nodes(task));
+    if (!has_hope) return explain_unschedulable(entry);
+    watch(*id);
   }
+  return std::nullopt;
 }
 
-/// Clears the refusals of a node that is being removed or is registering again, because it may be
-/// able to run those tasks now.
-void Scheduler::State::forget_refusals(const NodeId& node) {
-  const std::set<TaskId> tasks_refused = refused;
-  for (const TaskId& id : tasks_refused) {
-    TaskEntry& entry = *find(id);
-    if (!refuses(*entry.record, node)) continue;
-    std::vector<Attempt> refusals = *entry.record->refusals;
-    std::erase_if(refusals, [&node](const Attempt& each) { return each.node == node; });
-    if (refusals.empty()) {
-      edit(entry).refusals.reset();
-      if (!is_stalled(*entry.record)) {
-        unschedulable.drop(id);
-        refused.erase(id);
-      }
-    } else {
-      edit(entry).refusals = std::move(refusals);
-    }
-    if (!entry.queue) continue;
-    dequeue(entry);
-    enqueue(entry);
-  }
+/// Returns whether enough eligible nodes have not refused the task. Unlike a stalled task, a
+/// refused task has not failed anywhere, so it also waits for nodes that are offline or draining.
+bool Refusals::has_willing_nodes(const Task& task) const {
+  const auto is_willing = [&task](const Node& node) { return !refuses(task, node.id()); };
+  return nodes_.count_eligible(*task.spec, is_willing) >= replication_of(task).ranks;
 }
 
 }  // namespace vcp::scheduler

@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "queues/queues.hpp"
+#include "queues.hpp"
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/base/ids.hpp"
 

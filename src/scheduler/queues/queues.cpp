@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "counter.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/text/append.hpp"
 
 namespace vcp::scheduler {
@@ -44,11 +46,23 @@ std::string class_key(const TaskSpec& spec, Strategy strategy) {
   return key;
 }
 
+void use_content(Owner& owner, const TaskSpec& spec) {
+  spec.for_each_content([&owner](const Digest& content) { ++owner.content_uses[content]; });
+}
+
+void release_content(Owner& owner, const TaskSpec& spec) {
+  spec.for_each_content([&owner](const Digest& content) {
+    const auto uses = owner.content_uses.find(content);
+    VCP_CHECK(uses != owner.content_uses.end());
+    if (--uses->second == 0) owner.content_uses.erase(uses);
+  });
+}
+
 }  // namespace
 
 // --- Classes
 
-TaskClass* Pending::join(const TaskSpec& spec) {
+Ticket Queues::join(const TaskSpec& spec) {
   const Strategy strategy = spec.strategy.value_or(settings_.strategy);
   std::string key = class_key(spec, strategy);
   auto found = classes_.find(key);
@@ -56,14 +70,19 @@ TaskClass* Pending::join(const TaskSpec& spec) {
     found = classes_.emplace(key, std::make_unique<TaskClass>(key, spec, strategy)).first;
   }
   ++found->second->tasks;
-  return found->second.get();
+  Owner& owner = find_owner(spec.owner);
+  use_content(owner, spec);
+  return {owner, *found->second};
 }
 
-void Pending::leave(TaskClass* task_class) {
-  if (--task_class->tasks == 0 && !task_class->indexed) classes_.erase(task_class->key);
+void Queues::leave(const Ticket& ticket, const TaskSpec& spec) {
+  release_content(ticket.owner, spec);
+  TaskClass& task_class = ticket.task_class;
+  adjust(task_class.tasks, -1);
+  if (task_class.tasks == 0 && !task_class.indexed) classes_.erase(task_class.key);
 }
 
-TaskClass* Pending::take_unindexed() {
+TaskClass* Queues::take_unindexed() {
   while (!unindexed_.empty()) {
     TaskClass* const next = unindexed_.back();
     unindexed_.pop_back();
@@ -83,7 +102,7 @@ TaskClass* Pending::take_unindexed() {
 }
 
 /// Drops idle classes from the index if there are too many, starting with the earliest indexed.
-void Pending::drop_idle_classes() {
+void Queues::drop_idle_classes() {
   auto idle = static_cast<std::size_t>(std::ranges::count(indexed_, 0U, &TaskClass::pending));
   if (idle <= kIdleClasses) return;
   std::erase_if(indexed_, [&](TaskClass* each) {
@@ -103,7 +122,7 @@ const OwnerPolicy& Settings::policy(const std::string& owner) const {
   return own == owners.end() ? any_owner : own->second;
 }
 
-Owner& Pending::owner(const std::string& name) {
+Owner& Queues::find_owner(const std::string& name) {
   if (last_owner_ == nullptr || last_owner_->first != name) {
     const auto [entry, fresh] = owners_.try_emplace(name);
     if (fresh) entry->second.policy = settings_.policy(name);
@@ -112,7 +131,25 @@ Owner& Pending::owner(const std::string& name) {
   return last_owner_->second;
 }
 
-void Pending::charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks) {
+void Queues::replace_content(const Ticket& ticket, const TaskSpec& from, const TaskSpec& to) {
+  use_content(ticket.owner, to);
+  release_content(ticket.owner, from);
+}
+
+bool Queues::uses_content(const std::string& owner, const Digest& content) const {
+  const auto found = owners_.find(owner);
+  return found != owners_.end() && found->second.content_uses.contains(content);
+}
+
+Result<> Queues::check_quota(const std::string& name) {
+  const Owner& owner = find_owner(name);
+  if (owner.pending < owner.policy.max_pending) return {};
+  return fail(Code::rate_limited, "owner " + name + " has " + std::to_string(owner.pending) +
+                                      " pending tasks; the limit is " +
+                                      std::to_string(owner.policy.max_pending));
+}
+
+void Queues::charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks) {
   double& share = owner.share[inverse_priority];
   level_[inverse_priority] = std::max(level_[inverse_priority], share);
   share += tasks / owner.policy.weight;
@@ -123,9 +160,10 @@ void Pending::charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t 
   }
 }
 
-void Pending::count_running(Owner& owner, bool more) {
+void Queues::count(Owner& owner, TaskStatus status, int step) {
+  if (status == TaskStatus::pending) return adjust(owner.pending, step);
   const bool was_full = owner.running >= owner.policy.max_running;
-  owner.running = more ? owner.running + 1 : owner.running - 1;
+  adjust(owner.running, step);
   if (was_full == (owner.running >= owner.policy.max_running)) return;
   for (Queue* queue : owner.queues) {
     if (queue->listed) unlist(*queue);
@@ -135,7 +173,7 @@ void Pending::count_running(Owner& owner, bool more) {
 
 // --- Queues
 
-Queue& Pending::queue_for(const QueueKey& key) {
+Queue& Queues::queue_for(const QueueKey& key) {
   const auto [entry, fresh] = queues_.try_emplace(key, key);
   if (fresh) {
     // An owner that was idle starts level with the others; unused share does not accumulate.
@@ -149,7 +187,7 @@ Queue& Pending::queue_for(const QueueKey& key) {
   return entry->second;
 }
 
-Queue* Pending::add(const TaskId& task, const QueueKey& key) {
+Queue* Queues::add(const TaskId& task, const QueueKey& key) {
   Queue* const queue = &queue_for(key);
   queue->tasks.insert(task);
   ++key.task_class->pending;
@@ -163,11 +201,11 @@ Queue* Pending::add(const TaskId& task, const QueueKey& key) {
   return queue;
 }
 
-void Pending::remove(const TaskId& task, Queue* queue) {
+void Queues::remove(const TaskId& task, Queue* queue) {
   const bool was_first = queue->listed && queue->order.first == task;
   if (was_first) unlist(*queue);
   queue->tasks.erase(task);
-  --queue->task_class->pending;
+  adjust(queue->task_class->pending, -1);
   if (queue->tasks.empty()) {
     queue->owner->queues.erase(queue);
     queues_.erase(queues_.find(*queue));
@@ -176,23 +214,23 @@ void Pending::remove(const TaskId& task, Queue* queue) {
   }
 }
 
-bool Pending::may_list(const Queue& queue) const {
+bool Queues::may_list(const Queue& queue) const {
   return queue.continuing || queue.owner->running < queue.owner->policy.max_running;
 }
 
-void Pending::list(Queue& queue) {
+void Queues::list(Queue& queue) {
   queue.order = {queue.inverse_priority, queue.owner->share[queue.inverse_priority],
                  queue.tasks.front(), &queue};
   queue.task_class->heads.insert(queue.order);
   queue.listed = true;
 }
 
-void Pending::unlist(Queue& queue) {
+void Queues::unlist(Queue& queue) {
   queue.task_class->heads.erase(queue.order);
   queue.listed = false;
 }
 
-std::uint64_t Pending::position(const Task& task) const {
+std::uint64_t Queues::position(const Task& task) const {
   std::uint64_t before = 0;
   for (const auto& [key, queue] : queues_) {
     if (key.inverse_priority < inverse_priority(*task.spec)) before += queue.tasks.size();

@@ -13,7 +13,8 @@
 
 #include "ready.hpp"
 #include "vcp/base/id_sequence.hpp"
-#include "vcp/scheduler/scheduler.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/scheduler/settings.hpp"
 
 namespace vcp::scheduler {
 
@@ -84,31 +85,37 @@ struct Queue : QueueKey {
   QueueOrder order;     ///< Its entry in `heads`, if listed.
 };
 
-/// The class and queue of a task.
-struct Place {
-  TaskClass* task_class = nullptr;
-  Queue* queue = nullptr;  ///< Null if the task is not queued.
+/// The owner and class of an active task. The task's entry holds it, which saves lookups.
+struct Ticket {
+  Owner& owner;
+  TaskClass& task_class;
 };
 
 /// Holds the queues of tasks that are ready for placement, their classes, and each owner's usage.
-class Pending {
+class Queues {
  public:
-  explicit Pending(const Settings& settings) : settings_(settings) {}
+  explicit Queues(const Settings& settings) : settings_(settings) {}
 
-  /// Returns the class for `spec` and counts one more task in it. `leave` undoes this.
-  [[nodiscard]] TaskClass* join(const TaskSpec& spec);
-  void leave(TaskClass* task_class);
+  /// Counts an active task in its class, and its content for its owner. `leave` undoes this, and
+  /// invalidates the ticket.
+  [[nodiscard]] Ticket join(const TaskSpec& spec);
+  void leave(const Ticket& ticket, const TaskSpec& spec);
 
-  [[nodiscard]] Owner& owner(const std::string& name);
+  /// Counts the content of a task's new spec in place of that of its old one.
+  static void replace_content(const Ticket& ticket, const TaskSpec& from, const TaskSpec& to);
+  [[nodiscard]] bool uses_content(const std::string& owner, const Digest& content) const;
+
+  /// Fails with `rate_limited` if the owner may not have another pending task.
+  [[nodiscard]] Result<> check_quota(const std::string& name);
+
+  /// Adds `step`, which is 1 or -1, to the owner's count of tasks with an active status.
+  void count(Owner& owner, TaskStatus status, int step);
 
   [[nodiscard]] Queue* add(const TaskId& task, const QueueKey& key);
   void remove(const TaskId& task, Queue* queue);
 
   /// Adds `tasks` placements to the owner's usage at the given priority.
   void charge(Owner& owner, std::uint8_t inverse_priority, std::uint32_t tasks);
-
-  /// Increments the owner's count of running tasks if `more` is true, and decrements it otherwise.
-  void count_running(Owner& owner, bool more);
 
   /// Returns the classes that track ready nodes: all with pending tasks, and a few idle ones.
   [[nodiscard]] const std::vector<TaskClass*>& indexed() const { return indexed_; }
@@ -120,6 +127,7 @@ class Pending {
   [[nodiscard]] std::uint64_t position(const Task& task) const;
 
  private:
+  [[nodiscard]] Owner& find_owner(const std::string& name);
   void list(Queue& queue);
   void unlist(Queue& queue);
   [[nodiscard]] Queue& queue_for(const QueueKey& key);

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <tuple>
 
-#include "vcp/scheduler/scheduler.hpp"
+#include "vcp/scheduler/constraints.hpp"
 
 namespace vcp::scheduler {
 namespace {

@@ -1,94 +1,119 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
+#include "leases.hpp"
 
-#include "state.hpp"
+#include <algorithm>
+#include <utility>
+
+#include "vcp/base/check.hpp"
+#include "vcp/scheduler/constraints.hpp"
 
 namespace vcp::scheduler {
 
+void Leases::add_node(Handle node) {
+  if (node >= by_node_.size()) by_node_.resize(node + 1);
+  VCP_CHECK(by_node_[node].empty());
+}
+
+void Leases::continue_after(Epoch last) { last_epoch_ = std::max(last_epoch_, last); }
+
+void Leases::restore(TaskEntry& entry) {
+  for (const Lease& lease : entry.record->leases) {
+    continue_after(lease.epoch);
+    hold(entry, lease, nodes_.find(lease.node).value());
+  }
+}
+
+void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, bool trusted) {
+  VCP_CHECK(accepts_work(nodes_[node]) && nodes_[node].slots_free() > 0);
+  last_epoch_ = Epoch{std::to_underlying(last_epoch_) + 1};
+  issued_epoch_ = true;
+  Task& task = tasks_.edit(entry);
+  task.leases.push_back({.node = nodes_[node].id(),
+                         .epoch = last_epoch_,
+                         .rank = rank,
+                         .granted_at = clock_.wall_clock(),
+                         .trusted = trusted});
+  ++task.started;
+  const Lease& lease = task.leases.back();
+  const Time deadline = hold(entry, lease, node).deadline;
+  nodes_.note_grant(node, lease.epoch);
+  polls_.offer(node, {entry.record.share(), lease, clock_.to_wall(deadline)});
+}
+
 /// Starts tracking a lease from the task's record as live.
-void Scheduler::State::hold(const Task& task, const Lease& lease) {
-  const Duration time_limit = std::chrono::seconds(task.spec->requirements.max_execution_time_sec);
-  const Time granted_at = std::min(lease.granted_at - ahead, now);  // The clock may have been fast.
-  LiveLease live{.task = task.id,
-                 .node = lease.node,
-                 .rank = lease.rank,
-                 .deadline = now + settings.lease_ttl,
-                 .limit = std::max(granted_at + time_limit, now) + settings.lease_ttl,
-                 .prepared_until = now + settings.max_preparation,
-                 .memory_mb = task.spec->memory_mb()};
-  NodeEntry& node = nodes.at(lease.node);
-  Node& record = edit_leases(node);
-  ++record.leases;
-  record.reserved_mb += live.memory_mb;
-  record.largest_mb = std::max(record.largest_mb, live.memory_mb);
-  ++regions[node.region].leases;
-  node.leases.insert(lease.epoch);
-  lease_ends.set(live.deadline, lease.epoch);
-  leases.emplace(lease.epoch, std::move(live));
+const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node) {
+  const TaskSpec& spec = *entry.record->spec;
+  const Time now = clock_.now();
+  // The clock may have been fast when a restored lease was granted.
+  const Time granted_at = std::min(clock_.to_monotonic(lease.granted_at), now);
+  const LiveLease live{.task = entry,
+                       .node = node,
+                       .deadline = now + settings_.lease_ttl,
+                       .limit = std::max(granted_at + time_limit(spec), now) + settings_.lease_ttl,
+                       .prepared_until = now + settings_.max_preparation,
+                       .memory_mb = spec.memory_mb()};
+  const auto [held, is_new_epoch] = live_.emplace(lease.epoch, live);
+  VCP_CHECK(is_new_epoch);
+  nodes_.add_lease(node, live.memory_mb);
+  by_node_[node].insert(lease.epoch);
+  ends_.set(live.deadline, lease.epoch);
+  return held->second;
 }
 
-/// Removes the lease from its node and its task. The caller decides what happens to the task.
-void Scheduler::State::end_lease(Epoch epoch, Task& task) {
-  const auto lease = leases.find(epoch);
-  if (NodeEntry* node = find(lease->second.node)) {
-    Node& record = edit_leases(*node);
-    --record.leases;
-    record.reserved_mb -= lease->second.memory_mb;
-    if (record.leases == 0) record.largest_mb = 0;
-    --regions[node->region].leases;
-    node->leases.erase(epoch);
-    std::erase_if(node->undelivered,
-                  [epoch](const Offer& offer) { return offer.lease.epoch == epoch; });
-    if (node->trial == epoch) node->trial.reset();
+bool Leases::renew(Handle node, const LeaseRef& named) {
+  const auto found = live_.find(named.epoch);
+  if (found == live_.end()) return false;
+  LiveLease& lease = found->second;
+  if (lease.node != node || lease.task.record->id != named.task) return false;
+  lease.preparing = named.preparing;
+  if (named.preparing) {  // The time limit has not started yet.
+    const Time begins = std::min(clock_.now(), lease.prepared_until);
+    const Time ends = begins + time_limit(*lease.task.record->spec);
+    lease.limit = std::max(lease.limit, ends + settings_.lease_ttl);
   }
-  lease_ends.drop(lease->second.deadline, epoch);
-  leases.erase(lease);
-  std::erase_if(task.leases, [epoch](const Lease& each) { return each.epoch == epoch; });
+  ends_.drop(lease.deadline, named.epoch);
+  lease.deadline = std::min(clock_.now() + settings_.lease_ttl, lease.limit);
+  ends_.set(lease.deadline, named.epoch);
+  if (named.progress) tasks_.edit(lease.task, false).progress = named.progress;
+  return true;
 }
 
-/// Ends all leases of the task, or only those of `rank`, without penalizing their nodes.
-void Scheduler::State::end_leases(TaskEntry& entry, std::optional<std::uint32_t> rank) {
-  Task& task = edit(entry);
-  const std::vector<Lease> live = task.leases;
-  for (const Lease& lease : live) {
-    if (!rank || lease.rank == *rank) end_lease(lease.epoch, task);
+void Leases::end(Epoch epoch) {
+  const auto found = live_.find(epoch);
+  VCP_CHECK(found != live_.end());
+  const LiveLease& lease = found->second;
+  std::erase_if(tasks_.edit(lease.task).leases,
+                [epoch](const Lease& each) { return each.epoch == epoch; });
+  nodes_.remove_lease(lease.node, epoch, lease.memory_mb);
+  polls_.withdraw(lease.node, epoch);
+  by_node_[lease.node].erase(epoch);
+  ends_.drop(lease.deadline, epoch);
+  live_.erase(found);
+}
+
+void Leases::end_all(TaskEntry& entry, std::optional<std::uint32_t> rank) {
+  const std::vector<Lease> leases = entry.record->leases;
+  for (const Lease& lease : leases) {
+    if (!rank || lease.rank == *rank) end(lease.epoch);
   }
 }
 
-/// Ends a lease as a failed attempt, which counts against its node.
-void Scheduler::State::lose_lease(Epoch epoch, RunStatus outcome, std::string_view detail) {
-  const LiveLease live = leases.at(epoch);
-  TaskEntry& entry = tasks.at(live.task);
-  const Lease lease = *std::ranges::find(entry.record->leases, epoch, &Lease::epoch);
-  end_lease(epoch, edit(entry));
-  fail_attempt(entry, lease, outcome, std::string(detail));
+const LiveLease* Leases::find(Epoch epoch) const {
+  const auto found = live_.find(epoch);
+  return found == live_.end() ? nullptr : &found->second;
 }
 
-/// Ends a lease and requeues its task, without penalizing the node or using up a retry.
-void Scheduler::State::requeue(Epoch epoch) {
-  const auto lease = leases.find(epoch);
-  if (lease == leases.end()) return;  // Its gang has already been requeued.
-  TaskEntry& entry = tasks.at(lease->second.task);
-  end_lease(epoch, edit(entry));
-  requeue(entry, now);
+bool Leases::needs_content(Handle node, const Digest& content) const {
+  return std::ranges::any_of(by_node_[node], [&](Epoch epoch) {
+    bool needed = false;
+    live_.at(epoch).task.record->spec->for_each_content(
+        [&](const Digest& each) { needed = needed || each == content; });
+    return needed;
+  });
 }
 
-void Scheduler::take_back(Time now, const Lease& lease) {
-  state_->set_time(now);
-  state_->requeue(lease.epoch);
-}
-
-void Scheduler::State::renew(Epoch epoch, LiveLease& lease, bool preparing) {
-  lease.preparing = preparing;
-  if (preparing) {  // The time limit has not started yet.
-    const TaskSpec& spec = *tasks.at(lease.task).record->spec;
-    const Duration time_limit = std::chrono::seconds(spec.requirements.max_execution_time_sec);
-    const Time begins = std::min(now, lease.prepared_until);
-    lease.limit = std::max(lease.limit, begins + time_limit + settings.lease_ttl);
-  }
-  lease_ends.drop(lease.deadline, epoch);
-  lease.deadline = std::min(now + settings.lease_ttl, lease.limit);
-  lease_ends.set(lease.deadline, epoch);
+void Leases::publish(Changes& changes) {
+  if (std::exchange(issued_epoch_, false)) changes.last_epoch = last_epoch_;
 }
 
 }  // namespace vcp::scheduler

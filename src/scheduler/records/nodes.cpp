@@ -1,25 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// Node registration, heartbeats, circuit breakers and polls for leases.
-#include <algorithm>
+#include "nodes.hpp"
 
-#include "spec_size.hpp"
-#include "state.hpp"
+#include <algorithm>
+#include <utility>
+
+#include "vcp/base/check.hpp"
 
 namespace vcp::scheduler {
 namespace {
-
-/// A node whose poll returned nothing is expected to poll again within this time.
-constexpr Duration kNextPollGrace{5'000};
 
 constexpr Duration kStoreLastSeenInterval{24 * 60 * 60 * 1'000};
 
 /// The cooldown for each lease that a node hands back after it has run out of credits.
 constexpr Duration kCooldown{2'000};
 constexpr Duration kMaxCooldown{60'000};
-
-/// A poll gets no more leases once it holds this many bytes. Nodes reject responses larger than
-/// 256 MiB, and JSON escaping can turn one byte into six.
-constexpr std::uint64_t kFullPollBytes = 8 << 20;
 
 /// Returns whether both registrations declare the same labels, region, type and GPU availability.
 bool declares_same(const Registration& a, const Registration& b) {
@@ -29,308 +23,321 @@ bool declares_same(const Registration& a, const Registration& b) {
 
 }  // namespace
 
-/// Adds a node that has just been registered or restored.
-NodeEntry& Scheduler::State::admit(std::shared_ptr<Node> node) {
-  NodeEntry& entry = nodes[node->id()];
-  if (free_handles.empty()) {
-    entry.handle = static_cast<Handle>(by_handle.size());
-    by_handle.push_back(&entry);
+// --- Registry
+
+std::optional<Handle> Nodes::find(const NodeId& id) const {
+  const auto found = entries_.find(id);
+  return found == entries_.end() ? std::nullopt : std::optional(found->second.handle);
+}
+
+const Node* Nodes::find_record(const NodeId& id) const {
+  const auto found = entries_.find(id);
+  return found == entries_.end() ? nullptr : &*found->second.record;
+}
+
+Nodes::Entry* Nodes::find_entry(const NodeId& id) {
+  const auto found = entries_.find(id);
+  return found == entries_.end() ? nullptr : &found->second;
+}
+
+Handle Nodes::restore(std::shared_ptr<Node> node) {
+  const NodeId id = node->id();
+  Entry& entry = entries_.try_emplace(id, std::move(node)).first->second;
+  if (free_handles_.empty()) {
+    entry.handle = static_cast<Handle>(by_handle_.size());
+    by_handle_.push_back(&entry);
   } else {
-    entry.handle = free_handles.back();
-    free_handles.pop_back();
-    by_handle[entry.handle] = &entry;
+    entry.handle = free_handles_.back();
+    free_handles_.pop_back();
+    by_handle_[entry.handle] = &entry;
   }
-  entry.region = regions.intern(node->registration.region);
-  entry.stored_last_seen = node->last_seen;
-  entry.record = std::move(node);
-  entry.version = ++versions;
-  return entry;
+  entry.region = regions_.intern(entry.record->registration.region);
+  entry.stored_last_seen = entry.record->last_seen;
+  entry.version = ++last_version_;
+  return entry.handle;
+}
+
+void Nodes::start() {
+  for (auto& [id, entry] : entries_) {
+    // A live node polls immediately or sends a heartbeat within one interval. Wait no longer,
+    // because a node that shut down while the coordinator was stopped could not report it.
+    if (!entry.record->offline) set_heartbeat_timeout(entry, 1);
+    entry.unseen = true;
+    recount(entry);
+  }
+}
+
+Handle Nodes::add(Registration registration) {
+  auto fresh = std::make_shared<Node>();
+  fresh->registration = std::move(registration);
+  fresh->registered_at = clock_.wall_clock();
+  const Handle node = restore(std::move(fresh));
+  by_handle_[node]->record.mark_new(changed_, node);
+  mark_seen(*by_handle_[node]);
+  return node;
+}
+
+void Nodes::register_again(Handle node, Registration registration) {
+  Entry& entry = *by_handle_[node];
+  entry.region = regions_.intern(registration.region);
+  Node& record = edit(entry, true);
+  registration.joined_with = record.registration.joined_with;
+  if (!declares_same(record.registration, registration)) record.redeclared_at = clock_.wall_clock();
+  record.registration = std::move(registration);
+  mark_seen(entry);
+}
+
+void Nodes::remove(Handle node) {
+  const Entry& entry = *std::exchange(by_handle_[node], nullptr);
+  heartbeat_timeouts_.drop(entry.offline_at, node);
+  if (entry.record->in_cooldown) cooldown_ends_.drop(entry.cooldown_until, node);
+  if (entry.counted) counts_.subtract(*entry.counted);
+  std::erase(changed_, node);
+  std::erase(stale_, node);
+  free_handles_.push_back(node);
+  removed_.push_back(entry.record->id());
+  entries_.erase(removed_.back());
+}
+
+std::uint64_t Nodes::count_joined_with(const TokenId& token) const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(entries_, [&](const auto& each) {
+    return each.second.record->registration.joined_with == token;
+  }));
+}
+
+std::vector<NodeId> Nodes::expired(Time now) const {
+  std::vector<NodeId> ids;
+  if (!settings_.forget_nodes_after) return ids;
+  for (const auto& [id, entry] : entries_) {
+    const bool silent = entry.record->last_seen + *settings_.forget_nodes_after <= now;
+    if (silent && entry.record->offline) ids.push_back(id);
+  }
+  return ids;
+}
+
+// --- Health
+
+void Nodes::heartbeat(Handle node, const Telemetry& telemetry) {
+  Entry& entry = *by_handle_[node];
+  mark_seen(entry);
+  edit(entry, false).telemetry = telemetry;
+  update_breaker(entry);
+}
+
+void Nodes::note_poll(Handle node) {
+  if (by_handle_[node]->unseen) mark_seen(*by_handle_[node]);
 }
 
 /// Records contact with a node. The time is stored once a day, so that the node does not appear to
 /// have expired after a restart.
-void Scheduler::State::mark_seen(NodeEntry& node) {
-  const Time seen = wall_clock();
-  const bool must_store = seen >= node.stored_last_seen + kStoreLastSeenInterval;
-  if (must_store) node.stored_last_seen = seen;
-  Node& record = edit(node, must_store || node.record->offline);
+void Nodes::mark_seen(Entry& entry) {
+  const Time seen = clock_.wall_clock();
+  const bool must_store = seen >= entry.stored_last_seen + kStoreLastSeenInterval;
+  if (must_store) entry.stored_last_seen = seen;
+  Node& record = edit(entry, must_store || entry.record->offline);
   record.last_seen = seen;
   record.offline = false;
-  node.unseen = false;
-  set_heartbeat_timeout(node, settings.missed_heartbeats);
+  entry.unseen = false;
+  set_heartbeat_timeout(entry, settings_.missed_heartbeats);
 }
 
 /// Schedules the node to go offline after `intervals` heartbeat intervals of silence.
-void Scheduler::State::set_heartbeat_timeout(NodeEntry& node, std::uint32_t intervals) {
-  heartbeat_timeouts.drop(node.offline_at, node.handle);
-  node.offline_at = now + settings.heartbeat_interval * intervals;
-  heartbeat_timeouts.set(node.offline_at, node.handle);
+void Nodes::set_heartbeat_timeout(Entry& entry, std::uint32_t intervals) {
+  heartbeat_timeouts_.drop(entry.offline_at, entry.handle);
+  entry.offline_at = clock_.now() + settings_.heartbeat_interval * intervals;
+  heartbeat_timeouts_.set(entry.offline_at, entry.handle);
 }
 
 /// Trips or half-opens the node's circuit breaker, based on its last heartbeat.
-void Scheduler::State::update_breaker(NodeEntry& node) {
-  const SafetyPolicy& policy = node.record->registration.safety_policy;
-  const Telemetry& measured = *node.record->telemetry;
+void Nodes::update_breaker(Entry& entry) {
+  const SafetyPolicy& policy = entry.record->registration.safety_policy;
+  const Telemetry& measured = *entry.record->telemetry;
   const bool unsafe = measured.temperature_c.value_or(0) > policy.max_temperature_c ||
                       measured.avg_latency_ms.value_or(0) > policy.latency_bound_ms();
-  Node& record = edit(node, unsafe && !node.record->safe_mode);  // Must survive a restart.
+  Node& record = edit(entry, unsafe && !entry.record->safe_mode);  // Must survive a restart.
   if (unsafe) {
     record.safe_mode = true;
     record.trial = false;
-    node.trial.reset();
-  } else if (record.safe_mode && !node.trial) {
+    entry.trial.reset();
+  } else if (record.safe_mode && !entry.trial) {
     record.trial = true;
   }
 }
 
-/// Records that the node finished a run. If that run was its `trial`, the node leaves safe mode.
-void Scheduler::State::note_result(NodeEntry& node, bool trial) {
-  Node& record = edit(node, true);
+void Nodes::set_offline(Handle node) {
+  Entry& entry = *by_handle_[node];
+  heartbeat_timeouts_.drop(entry.offline_at, node);
+  edit(entry, true).offline = true;
+}
+
+void Nodes::set_draining(Handle node, bool draining) {
+  edit(*by_handle_[node], true).draining = draining;
+}
+
+void Nodes::extend_cooldown(const NodeId& id, Duration time) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr || time <= Duration::zero()) return;
+  set_cooldown(*entry, (entry->record->in_cooldown ? entry->cooldown_until : clock_.now()) + time);
+}
+
+/// Withholds new work from the node until the given time. Passing nullopt ends the cooldown.
+void Nodes::set_cooldown(Entry& entry, std::optional<Time> until) {
+  if (entry.record->in_cooldown) cooldown_ends_.drop(entry.cooldown_until, entry.handle);
+  edit(entry, false).in_cooldown = until.has_value();
+  if (!until) return;
+  entry.cooldown_until = *until;
+  cooldown_ends_.set(*until, entry.handle);
+}
+
+void Nodes::advance() {
+  while (const auto node = heartbeat_timeouts_.take_due(clock_.now())) set_offline(*node);
+  while (const auto node = cooldown_ends_.take_due(clock_.now())) {
+    set_cooldown(*by_handle_[*node], std::nullopt);
+  }
+}
+
+std::optional<Time> Nodes::next_event() const {
+  return earlier(heartbeat_timeouts_.next(), cooldown_ends_.next());
+}
+
+// --- Load
+
+void Nodes::add_lease(Handle node, std::uint64_t memory_mb) {
+  Entry& entry = *by_handle_[node];
+  Node& record = edit_load(entry);
+  ++record.leases;
+  record.reserved_mb += memory_mb;
+  record.largest_mb = std::max(record.largest_mb, memory_mb);
+  ++regions_[entry.region].leases;
+}
+
+void Nodes::remove_lease(Handle node, Epoch epoch, std::uint64_t memory_mb) {
+  Entry& entry = *by_handle_[node];
+  Node& record = edit_load(entry);
+  Regions::Load& region = regions_[entry.region];
+  VCP_CHECK(record.leases > 0 && record.reserved_mb >= memory_mb && region.leases > 0);
+  --record.leases;
+  record.reserved_mb -= memory_mb;
+  if (record.leases == 0) record.largest_mb = 0;
+  --region.leases;
+  if (entry.trial == epoch) entry.trial.reset();
+}
+
+void Nodes::note_grant(Handle node, Epoch epoch) {
+  Entry& entry = *by_handle_[node];
+  regions_[entry.region].last_granted = ++grants_;
+  if (!entry.record->safe_mode) return;
+  edit(entry, false).trial = false;
+  entry.trial = epoch;
+}
+
+// --- Track records
+
+void Nodes::note_result(Handle node, bool trial) {
+  Entry& entry = *by_handle_[node];
+  Node& record = edit(entry, true);
   record.consecutive_errors = 0;
   if (trial) record.safe_mode = false;
   const std::uint32_t most = kInitialHandBackCredits + 2 * record.registration.slots;
-  node.hand_back_credits = std::min(node.hand_back_credits + 1, most);
+  entry.hand_back_credits = std::min(entry.hand_back_credits + 1, most);
 }
 
 /// Charges a node for handing back a lease. There are legitimate reasons to do so occasionally: the
 /// owner's schedule, a shutdown or a full disk. But if it were free, a node could skip tasks until
 /// it got one that is not verified. So each result earns one credit and each hand-back costs two.
 /// A node without credits gets a cooldown, which is harmless if it does not want work anyway.
-void Scheduler::State::note_hand_back(NodeEntry& node) {
-  if (node.hand_back_credits >= 2) {
-    node.hand_back_credits -= 2;
+void Nodes::note_hand_back(Handle node) {
+  Entry& entry = *by_handle_[node];
+  if (entry.hand_back_credits >= 2) {
+    entry.hand_back_credits -= 2;
     return;
   }
-  const Time from = node.record->in_cooldown ? node.cooldown_until : now;
-  set_cooldown(node, std::max(from, std::min(from + kCooldown, now + kMaxCooldown)));
+  const Time now = clock_.now();
+  const Time from = entry.record->in_cooldown ? entry.cooldown_until : now;
+  set_cooldown(entry, std::max(from, std::min(from + kCooldown, now + kMaxCooldown)));
 }
 
-/// Withholds new work from the node until the given time. Passing nullopt ends the cooldown.
-void Scheduler::State::set_cooldown(NodeEntry& node, std::optional<Time> until) {
-  if (node.record->in_cooldown) cooldown_ends.drop(node.cooldown_until, node.handle);
-  edit(node, false).in_cooldown = until.has_value();
-  if (!until) return;
-  node.cooldown_until = *until;
-  cooldown_ends.set(*until, node.handle);
-}
-
-/// Extends the node's cooldown by `time`, or starts a cooldown of that length.
-void Scheduler::State::extend_cooldown(const NodeId& id, Duration time) {
-  NodeEntry* const node = find(id);
-  if (node == nullptr || time <= Duration::zero()) return;
-  set_cooldown(*node, (node->record->in_cooldown ? node->cooldown_until : now) + time);
-}
-
-/// Records an accepted result. `confirmed` means that other nodes or the coordinator verified it.
-void Scheduler::State::note_counted(const NodeId& id, bool confirmed) {
-  if (confirmed) ++counts.trust.confirmed;
-  NodeEntry* node = find(id);
-  if (!node) return;
-  Node& record = edit(*node, true);
+void Nodes::note_accepted(const NodeId& id, bool confirmed) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr) return;
+  Node& record = edit(*entry, true);
   ++record.completed;
   if (confirmed) ++record.valid_in_a_row;
 }
 
-void Scheduler::State::note_dispute(const NodeId& id) {
-  ++counts.trust.disputed;
-  NodeEntry* node = find(id);
-  if (!node) return;
-  Node& record = edit(*node, true);
+void Nodes::note_dispute(const NodeId& id) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr) return;
+  Node& record = edit(*entry, true);
   ++record.disputed;
   ++record.failed;
   record.valid_in_a_row = 0;
 }
 
-/// Records a failure that was the node's fault.
-void Scheduler::State::note_failure(const NodeId& id) {
-  if (NodeEntry* node = find(id)) ++edit(*node, true).failed;
+void Nodes::note_failure(const NodeId& id) {
+  if (Entry* const entry = find_entry(id)) ++edit(*entry, true).failed;
 }
 
-/// Records a lease that ended without a result. Too many in a row put the node into safe mode.
-void Scheduler::State::note_error(const NodeId& id) {
-  NodeEntry* node = find(id);
-  if (!node) return;
-  Node& record = edit(*node, true);
+void Nodes::note_error(const NodeId& id) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr) return;
+  Node& record = edit(*entry, true);
   ++record.consecutive_errors;
   if (record.consecutive_errors >= record.registration.safety_policy.max_consecutive_errors) {
     record.safe_mode = true;
   }
 }
 
-/// Requeues all tasks that the node has leased, without penalizing it or using up retries.
-void Scheduler::State::requeue_all(NodeEntry& node) {
-  const std::set<Epoch> epochs = node.leases;
-  for (const Epoch epoch : epochs) requeue(epoch);
+// --- Changes
+
+Node& Nodes::edit(Entry& entry, bool durable) {
+  entry.version = ++last_version_;
+  mark_stale(entry.handle);
+  return entry.record.edit(durable, changed_, entry.handle);
 }
 
-// --- Commands
-
-Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bool again) {
-  State& state = *state_;
-  state.set_time(now);
-  NodeEntry* node = state.find(registration.id);
-  if (node && !again) {
-    return fail(Code::conflict,
-                "a node named " + registration.id.value +
-                    " is already registered; to register again, it must use its own token");
-  }
-  if (!node && again) return fail(Code::not_found, "no node named " + registration.id.value);
-  if (!node) {
-    auto fresh = std::make_shared<Node>();
-    fresh->registration = std::move(registration);
-    fresh->registered_at = now;
-    node = &state.admit(std::move(fresh));
-    state.touch(*node);
-  } else {
-    state.release_holds_on(*node);
-    state.requeue_all(*node);
-    state.forget_refusals(registration.id);
-    state.respond_to_polls(*node);  // They belong to the previous registration.
-    state.forget_poller(*node);
-    node->region = state.regions.intern(registration.region);
-    registration.joined_with = node->record->registration.joined_with;
-    Node& record = state.edit(*node, true);
-    if (!declares_same(record.registration, registration)) record.redeclared_at = now;
-    record.registration = std::move(registration);
-  }
-  node->durable = true;
-  state.mark_seen(*node);
-  return node->record;
+/// Returns the node's record for editing. The caller may only change its lease count and memory.
+Node& Nodes::edit_load(Entry& entry) {
+  mark_stale(entry.handle);
+  return entry.record.edit(false, changed_, entry.handle);
 }
 
-Result<> Scheduler::remove_node(Time now, const NodeId& id) {
-  State& state = *state_;
-  state.set_time(now);
-  NodeEntry* node = state.find(id);
-  if (!node) return fail(Code::not_found, "no node named " + id.value);
-  state.release_holds_on(*node);
-  state.requeue_all(*node);
-  state.forget_refusals(id);
-  state.respond_to_polls(*node);
-  state.forget_poller(*node);
-  state.refresh(*node);  // The node has no polls, so this removes it from every index.
-  state.heartbeat_timeouts.drop(node->offline_at, node->handle);
-  if (node->record->in_cooldown) state.cooldown_ends.drop(node->cooldown_until, node->handle);
-  state.uncount(*node);
-  std::erase(state.touched_nodes, node);
-  std::erase(state.stale_nodes, node);
-  state.by_handle[node->handle] = nullptr;
-  state.free_handles.push_back(node->handle);
-  state.nodes.erase(id);
-  state.removed_nodes.push_back(id);
-  return {};
+void Nodes::mark_stale(Handle node) {
+  if (!std::exchange(by_handle_[node]->stale, true)) stale_.push_back(node);
 }
 
-Result<NodePtr> Scheduler::set_draining(Time now, const NodeId& id, bool draining) {
-  state_->set_time(now);
-  NodeEntry* node = state_->find(id);
-  if (!node) return fail(Code::not_found, "no node named " + id.value);
-  state_->edit(*node, true).draining = draining;
-  return node->record;
+std::optional<Handle> Nodes::take_stale() {
+  if (stale_.empty()) return std::nullopt;
+  const Handle node = stale_.back();
+  stale_.pop_back();
+  by_handle_[node]->stale = false;
+  return node;
 }
 
-Result<NodePtr> Scheduler::set_offline(Time now, const NodeId& id) {
-  state_->set_time(now);
-  NodeEntry* node = state_->find(id);
-  if (!node) return fail(Code::not_found, "no node named " + id.value);
-  state_->heartbeat_timeouts.drop(node->offline_at, node->handle);
-  state_->edit(*node, true).offline = true;
-  return node->record;
+void Nodes::put_into(ReadyNodes& index, Handle node) const {
+  const Entry& entry = *by_handle_[node];
+  index.put(node, *entry.record, entry.region, entry.version);
 }
 
-Result<HeartbeatReply> Scheduler::heartbeat(Time now, const NodeId& id, const Telemetry& telemetry,
-                                            std::span<const LeaseRef> leases) {
-  State& state = *state_;
-  state.set_time(now);
-  NodeEntry* node = state.find(id);
-  if (!node) return fail(Code::not_found, "no node named " + id.value);
-  state.mark_seen(*node);
-  state.edit(*node, false).telemetry = telemetry;
-  state.update_breaker(*node);
+/// Updates the totals to match the node's record. Returns whether the node's status is new.
+bool Nodes::recount(Entry& entry) {
+  const auto before = std::exchange(entry.counted, Counts::of(*entry.record));
+  if (before) counts_.subtract(*before);
+  counts_.add(*entry.counted);
+  return !before || before->status != entry.counted->status;
+}
 
-  HeartbeatReply reply;
-  for (const LeaseRef& named : leases) {
-    const auto lease = state.leases.find(named.epoch);
-    if (lease == state.leases.end() || lease->second.node != id ||
-        lease->second.task != named.task) {
-      reply.cancelled.push_back(named);
-      continue;
+void Nodes::publish(Changes& changes, std::uint64_t commit) {
+  for (const Handle node : changed_) {
+    Entry& entry = *by_handle_[node];
+    if (recount(entry)) {
+      changes.transitions.push_back(
+          {clock_.wall_clock(), Transition::OfNode{entry.record->id(), entry.counted->status}});
     }
-    state.renew(named.epoch, lease->second, named.preparing);
-    if (named.progress) {
-      state.edit(state.tasks.at(named.task), false).progress = named.progress;
-    }
+    changes.nodes.push_back(entry.record.publish<NodePtr>(commit));
   }
-  reply.node = node->record;
-  return reply;
-}
-
-// --- Polls
-
-/// Adds a lease to a poll that wants one. Tasks that do not fit stay queued for the next poll.
-void Scheduler::State::add_offer(NodeEntry& node, OpenPoll& poll, Offer offer) {
-  poll.bytes += lease_bytes(*offer.task->spec);
-  poll.offers.push_back(std::move(offer));
-  const std::uint32_t served = poll.bytes < kFullPollBytes ? 1 : poll.wanted;
-  poll.wanted -= served;
-  node.wanted -= served;
-}
-
-void Scheduler::State::respond(std::map<PollId, OpenPoll>::iterator poll) {
-  NodeEntry& node = *find(poll->second.node);
-  std::erase(node.polls, poll->first);
-  node.wanted -= poll->second.wanted;
-  mark_stale(node);
-  poll_ends.drop(poll->second.until, poll->first);
-  if (poll->second.offers.empty() && node.wanted == 0) {
-    node.polling_until = now + kNextPollGrace;
-    recent_pollers.insert(node.handle);
-  }
-  poll_responses.push_back({poll->first, std::move(poll->second.offers)});
-  polls.erase(poll);
-}
-
-void Scheduler::State::forget_poller(NodeEntry& node) {
-  node.polling_until.reset();
-  recent_pollers.erase(node.handle);
-}
-
-void Scheduler::State::respond_to_polls(NodeEntry& node) {
-  const std::vector<PollId> open = node.polls;
-  for (const PollId poll : open) respond(polls.find(poll));
-}
-
-Result<> Scheduler::poll(PollId poll, const NodeId& id, std::uint32_t max, Time until) {
-  State& state = *state_;
-  NodeEntry* node = state.find(id);
-  if (!node) return fail(Code::not_found, "no node named " + id.value);
-  if (node->unseen) state.mark_seen(*node);
-  if (state.polls_closed) {
-    state.poll_responses.push_back({poll, {}});
-    return {};
-  }
-  OpenPoll open{.node = id, .wanted = max, .until = until - state.ahead, .offers = {}};
-  node->wanted += max;
-  while (open.wanted > 0 && !node->undelivered.empty()) {
-    State::add_offer(*node, open, std::move(node->undelivered.front()));
-    node->undelivered.erase(node->undelivered.begin());
-  }
-  if (!open.offers.empty()) state.served_polls.push_back(poll);
-  node->polls.push_back(poll);
-  state.poll_ends.set(open.until, poll);
-  state.polls.emplace(poll, std::move(open));
-  state.forget_poller(*node);
-  state.mark_stale(*node);
-  return {};
-}
-
-void Scheduler::end_polls(const NodeId& id) {
-  if (NodeEntry* node = state_->find(id)) state_->respond_to_polls(*node);
-}
-
-void Scheduler::close_polls() {
-  state_->polls_closed = true;
-  while (!state_->polls.empty()) state_->respond(state_->polls.begin());
+  changed_.clear();
+  changes.removed_nodes = std::exchange(removed_, {});
 }
 
 }  // namespace vcp::scheduler

@@ -1,51 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sets of tasks: keeping their counters up to date, and cancelling them in batches.
-#include <algorithm>
+#include "sets.hpp"
 
-#include "state.hpp"
+#include <algorithm>
+#include <utility>
+
+#include "counter.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::scheduler {
-namespace {
 
-/// The most tasks cancelled in one call, so that other work is not held up.
-constexpr std::size_t kMaxCancelled = 1'000;
-
-}  // namespace
-
-SetEntry* Scheduler::State::find(const SetId& id) {
-  const auto found = sets.find(id);
-  return found == sets.end() ? nullptr : &found->second;
+void Sets::restore(std::shared_ptr<Set> set) {
+  const SetId id = set->id;
+  ids_.continue_after(id);
+  set->running = 0;  // Its tasks are counted as they are restored.
+  entries_.try_emplace(id, std::move(set));
 }
 
-SetPtr Scheduler::State::make_set(SetSpec spec) {
+void Sets::start() {
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.record->given_up.empty() && !entry.active.empty()) given_up_.insert(id);
+    release_if_ended(*entry.record);
+  }
+}
+
+SetPtr Sets::create(SetSpec spec) {
   auto set = std::make_shared<Set>();
-  set->created_at = set->updated_at = wall_clock();
-  set->id = ids.next<SetId>(set->created_at);
+  set->created_at = set->updated_at = clock_.wall_clock();
+  set->id = ids_.next<SetId>(set->created_at);
   set->spec = std::move(spec);
-  SetEntry& entry = sets[set->id];
-  entry.record = set;
-  entry.touched = entry.durable = true;
-  touched_sets.push_back(set->id);
+  entries_.try_emplace(set->id, set).first->second.record.mark_new(changed_, set->id);
   return set;
 }
 
-Set& Scheduler::State::edit(SetEntry& entry, bool durable) {
-  if (!entry.touched) {
-    entry.record = std::make_shared<Set>(*entry.record);
-    entry.touched = true;
-    touched_sets.push_back(entry.record->id);
-  }
-  entry.durable |= durable;
-  return *entry.record;
+SetPtr Sets::find(const SetId& id) const {
+  const auto found = entries_.find(id);
+  return found == entries_.end() ? nullptr : found->second.record.share();
 }
 
-/// Assigns a new task its index in its set. If `replaced` is set, the task takes over the index of
-/// an earlier task that ended with that status.
-Result<> Scheduler::State::claim_set_position(TaskSpec& spec, std::optional<TaskStatus> replaced) {
+Result<> Sets::reopen(const SetId& id) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr) return fail(Code::not_found, "no such set");
+  if (given_up_.contains(id)) return fail(Code::conflict, "the set is still being cancelled");
+  Set& set = edit(*entry, true);
+  set.given_up.clear();
+  if (entry->active.empty()) set.busy_since.reset();
+  return {};
+}
+
+void Sets::forget(const SetId& id) {
+  given_up_.erase(id);
+  if (entries_.erase(id) > 0) removed_.push_back(id);
+}
+
+// --- Cancelling
+
+Result<> Sets::cancel(const SetId& id) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr) return fail(Code::not_found, "no such set");
+  if (entry->record->has_ended()) {
+    return fail(Code::conflict, "the set has already ended with status " +
+                                    std::string(to_string(entry->record->status())));
+  }
+  give_up(*entry, "cancelled by the submitter");
+  return {};
+}
+
+void Sets::give_up(Entry& entry, std::string why) {
+  if (!entry.record->given_up.empty()) return;
+  Set& set = edit(entry, true);
+  set.given_up = std::move(why);
+  set.spec.tasks = set.submitted;
+  set.updated_at = clock_.wall_clock();
+  if (!entry.active.empty()) given_up_.insert(set.id);
+  release_if_ended(set);
+}
+
+Sets::Abandoned Sets::next_abandoned() const {
+  const Entry& entry = entries_.at(*given_up_.begin());
+  return {entry.active.front(), "its set was stopped: " + entry.record->given_up};
+}
+
+// --- Counting
+
+Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced) {
   if (!spec.set) return {};
   SetPosition place = *spec.set;
-  SetEntry* entry = find(place.set);
-  if (!entry || entry->record->spec.owner != spec.owner) {
+  Entry* const entry = find_entry(place.set);
+  if (entry == nullptr || entry->record->spec.owner != spec.owner) {
     return fail_field("/set_id", "there is no such set");
   }
   const Set& current = *entry->record;
@@ -73,116 +114,65 @@ Result<> Scheduler::State::claim_set_position(TaskSpec& spec, std::optional<Task
   return {};
 }
 
-void Scheduler::State::count_in_set(const Task& task, TaskStatus status, bool more) {
-  SetEntry* entry = find(task.spec->set->set);
-  if (!entry) return;
-  if (more && !is_final(status)) entry->active.insert(task.id);
-  if (status == TaskStatus::pending) return;
-  Set& set = edit(*entry, is_final(status));
-  if (!is_final(status)) {
-    set.running = more ? set.running + 1 : set.running - 1;
-    if (set.busy_since) return;
-    set.busy_since = wall_clock();
-    set.ended_before_busy = set.ended();
-    return;
-  }
-  entry->active.erase(task.id);
-  set.updated_at = wall_clock();
+void Sets::count(const Task& task, int step) {
+  Entry* const entry = find_entry(task.spec->set->set);
+  if (entry == nullptr) return;
+  if (is_final(task.status)) return count_end(*entry, task);
+  if (step > 0) entry->active.insert(task.id);
+  if (task.status == TaskStatus::pending) return;
+  Set& set = edit(*entry, false);
+  adjust(set.running, step);
+  if (set.busy_since) return;
+  set.busy_since = clock_.wall_clock();
+  set.ended_before_busy = set.ended();
+}
+
+void Sets::count_end(Entry& entry, const Task& task) {
+  Set& set = edit(entry, true);
+  entry.active.erase(task.id);
+  if (entry.active.empty()) given_up_.erase(set.id);
+  set.updated_at = clock_.wall_clock();
   // A run ends with the first segment that does not ask to be continued.
-  if (task.spec->segments && status == TaskStatus::completed && !task.wants_next()) {
+  if (task.spec->segments && task.status == TaskStatus::completed && !task.wants_next()) {
     set.spec.tasks = set.submitted;
   }
-  ++(status == TaskStatus::completed ? set.completed
-     : status == TaskStatus::failed  ? set.failed
-                                     : set.cancelled);
-  if (status == TaskStatus::failed && set.spec.on_failure == OnFailure::cancel) {
-    give_up(*entry, "task " + task.id.to_string() + " failed");
+  ++(task.status == TaskStatus::completed ? set.completed
+     : task.status == TaskStatus::failed  ? set.failed
+                                          : set.cancelled);
+  const auto active = static_cast<std::uint32_t>(entry.active.size());
+  VCP_CHECK(set.running <= active && set.ended() + active <= set.submitted);
+  if (task.status == TaskStatus::failed && set.spec.on_failure == OnFailure::cancel) {
+    give_up(entry, "task " + task.id.to_string() + " failed");
   }
-  release_if_ended(*entry);
+  release_if_ended(set);
 }
 
-void Scheduler::State::release_if_ended(const SetEntry& entry) {
-  const Set& set = *entry.record;
+void Sets::release_if_ended(const Set& set) {
   if (!set.has_ended()) return;
-  release_successors({set.id.bytes}, set.status() == SetStatus::completed
-                                         ? std::string()
-                                         : "set " + set.id.to_string() + ' ' +
-                                               std::string(to_string(set.status())));
+  successors_.release({set.id.bytes}, set.status() == SetStatus::completed
+                                          ? std::string()
+                                          : "set " + set.id.to_string() + ' ' +
+                                                std::string(to_string(set.status())));
 }
 
-// --- Cancelling
+// --- Changes
 
-void Scheduler::State::give_up(SetEntry& entry, std::string why) {
-  if (!entry.record->given_up.empty()) return;
-  Set& set = edit(entry, true);
-  set.given_up = std::move(why);
-  set.spec.tasks = set.submitted;
-  set.updated_at = wall_clock();
-  if (!entry.active.empty()) given_up_sets.insert(set.id);
-  release_if_ended(entry);
+Sets::Entry* Sets::find_entry(const SetId& id) {
+  const auto found = entries_.find(id);
+  return found == entries_.end() ? nullptr : &found->second;
 }
 
-void Scheduler::State::cancel_given_up() {
-  std::size_t left = kMaxCancelled;
-  while (!given_up_sets.empty() && left > 0) {
-    SetEntry& entry = *find(*given_up_sets.begin());
-    for (; !entry.active.empty() && left > 0; --left) {
-      cancel(*find(entry.active.front()), "its set was stopped: " + entry.record->given_up);
-    }
-    if (entry.active.empty()) given_up_sets.erase(given_up_sets.begin());
+Set& Sets::edit(Entry& entry, bool durable) {
+  return entry.record.edit(durable, changed_, entry.record->id);
+}
+
+void Sets::publish(Changes& changes, std::uint64_t commit) {
+  for (const SetId& id : changed_) {
+    Entry* const entry = find_entry(id);  // Null if the set has been removed.
+    if (entry != nullptr) changes.sets.push_back(entry->record.publish<SetPtr>(commit));
   }
-}
-
-// --- Commands
-
-void Scheduler::restore(std::shared_ptr<Set> set) {
-  state_->ids.continue_after(set->id);
-  set->running = 0;  // Its tasks are counted as they are restored.
-  const SetId id = set->id;
-  state_->sets[id].record = std::move(set);
-}
-
-SetPtr Scheduler::create_set(Time now, SetSpec spec) {
-  state_->set_time(now);
-  return state_->make_set(std::move(spec));
-}
-
-Result<SetPtr> Scheduler::cancel_set(Time now, const SetId& id) {
-  State& state = *state_;
-  state.set_time(now);
-  SetEntry* entry = state.find(id);
-  if (!entry) return fail(Code::not_found, "no such set");
-  if (entry->record->has_ended()) {
-    return fail(Code::conflict, "the set has already ended with status " +
-                                    std::string(to_string(entry->record->status())));
-  }
-  state.give_up(*entry, "cancelled by the submitter");
-  state.cancel_given_up();
-  return entry->record;
-}
-
-Result<SetPtr> Scheduler::reopen_set(Time now, const SetId& id) {
-  State& state = *state_;
-  state.set_time(now);
-  SetEntry* entry = state.find(id);
-  if (!entry) return fail(Code::not_found, "no such set");
-  if (!entry->record->given_up.empty() && !entry->active.empty()) {
-    return fail(Code::conflict, "the set is still being cancelled");
-  }
-  Set& set = state.edit(*entry, true);
-  set.given_up.clear();
-  if (entry->active.empty()) set.busy_since.reset();
-  return entry->record;
-}
-
-void Scheduler::forget_set(const SetId& id) {
-  state_->given_up_sets.erase(id);  // Its last tasks may have ended before being cancelled.
-  if (state_->sets.erase(id) > 0) state_->removed_sets.push_back(id);
-}
-
-SetPtr Scheduler::find_set(const SetId& id) const {
-  const auto found = state_->sets.find(id);
-  return found == state_->sets.end() ? nullptr : found->second.record;
+  changed_.clear();
+  changes.removed_sets = std::exchange(removed_, {});
 }
 
 }  // namespace vcp::scheduler

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "comparison.hpp"
+#include "vcp/scheduler/reports.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -16,14 +17,14 @@ std::uint32_t live_runs(const Task& task, std::uint32_t rank) {
   return static_cast<std::uint32_t>(std::ranges::count(task.leases, rank, &Lease::rank));
 }
 
-bool counts(const NodeResult& node_result, std::uint32_t rank) {
+bool counts_for(const NodeResult& node_result, std::uint32_t rank) {
   return node_result.lease.rank == rank && node_result.is_viable();
 }
 
 Tally first_result(const Task& task, std::uint32_t rank) {
   Tally result;
   for (const NodeResult& node_result : task.node_results) {
-    if (counts(node_result, rank)) result.winner = &node_result;
+    if (counts_for(node_result, rank)) result.winner = &node_result;
   }
   result.wanted = result.winner || live_runs(task, rank) > 0 ? 0 : 1;
   return result;
@@ -38,10 +39,11 @@ struct Plurality {
 Plurality plurality(const Task& task, std::uint32_t rank) {
   Plurality best;
   for (const NodeResult& node_result : task.node_results) {
-    if (!counts(node_result, rank)) continue;
-    const auto votes = static_cast<std::uint32_t>(std::ranges::count_if(
-        task.node_results,
-        [&](const NodeResult& other) { return counts(other, rank) && same(node_result, other); }));
+    if (!counts_for(node_result, rank)) continue;
+    const auto votes = static_cast<std::uint32_t>(
+        std::ranges::count_if(task.node_results, [&](const NodeResult& other) {
+          return counts_for(other, rank) && same(node_result, other);
+        }));
     if (votes > best.votes) best = {&node_result, votes};
   }
   return best;
@@ -59,27 +61,25 @@ bool lone_trusted_run(const Task& task, std::uint32_t rank, std::size_t result_c
   });
 }
 
-/// Tallies a training round. Every result counts, whatever it contains; failed runs have no result.
-Tally cohort(const Task& task) {
+/// Tallies pooled results. Every result counts, whatever it contains; failed runs have no result.
+Tally pool(const Task& task, std::size_t replicas) {
   const std::size_t result_count = task.node_results.size();
-  const std::size_t clients = task.spec->training->clients;
   Tally result;
-  if (result_count >= clients) result.winner = &task.node_results.back();
+  if (result_count >= replicas) result.winner = &task.node_results.back();
   const std::size_t expected = result_count + task.leases.size();
-  result.wanted = static_cast<std::uint32_t>(clients - std::min(clients, expected));
+  result.wanted = static_cast<std::uint32_t>(replicas - std::min(replicas, expected));
   return result;
 }
 
-Tally quorum(const Task& task, std::uint32_t rank) {
-  const Verification& asked = task.verification();
+Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   const auto result_count = static_cast<std::uint32_t>(std::ranges::count_if(
-      task.node_results, [&](const NodeResult& each) { return counts(each, rank); }));
+      task.node_results, [&](const NodeResult& each) { return counts_for(each, rank); }));
   const std::uint32_t live = live_runs(task, rank);
   const Plurality best = plurality(task, rank);
   Tally result;
   const bool accepted = best.node_result && best.node_result->judgement == Judgement::accepted;
-  result.contested = asked.referee && !accepted && best.votes < result_count;
-  if (accepted || result.contested || best.votes >= asked.agree) {
+  result.contested = policy.has_referee() && !accepted && best.votes < result_count;
+  if (accepted || result.contested || best.votes >= policy.replicas) {
     result.winner = best.node_result;
     return result;
   }
@@ -87,38 +87,50 @@ Tally quorum(const Task& task, std::uint32_t rank) {
     result.winner = best.node_result;
     return result;
   }
-  if (result_count + live == 0 && asked.adaptive && task.spec->requirements.min_nodes == 1) {
+  if (result_count + live == 0 && policy.adaptive) {
     result.wanted = 1;  // Whether more runs are needed depends on the node that is chosen.
     return result;
   }
   const std::uint32_t expected = best.votes + live;
-  if (expected >= asked.agree) return result;
+  if (expected >= policy.replicas) return result;
   const std::uint32_t room =
-      asked.max_replicas > result_count + live ? asked.max_replicas - result_count - live : 0;
-  result.cannot_agree = expected + room < asked.agree;
-  result.wanted = result.cannot_agree ? 0 : asked.agree - expected;
+      policy.max_replicas > result_count + live ? policy.max_replicas - result_count - live : 0;
+  result.cannot_agree = expected + room < policy.replicas;
+  result.wanted = result.cannot_agree ? 0 : policy.replicas - expected;
   return result;
 }
 
 }  // namespace
 
 Tally tally(const Task& task, std::uint32_t rank) {
-  if (task.spec->training) return cohort(task);
+  const Replication policy = replication_of(task);
+  if (policy.pools()) return pool(task, policy.replicas);
   // Once the coordinator has run the rank itself, a single matching result is enough.
-  const bool votes =
-      task.verification().mode == VerificationMode::quorum && !task.coordinator_run(rank);
-  return votes ? quorum(task, rank) : first_result(task, rank);
+  const bool votes = policy.votes() && !task.coordinator_run(rank);
+  return votes ? quorum(task, policy, rank) : first_result(task, rank);
 }
 
 std::optional<std::uint32_t> next_rank_to_run(const Task& task) {
-  for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
+  const std::uint32_t ranks = replication_of(task).ranks;
+  for (std::uint32_t rank = 0; rank < ranks; ++rank) {
     if (tally(task, rank).wanted > 0) return rank;
   }
   return std::nullopt;
 }
 
+std::vector<std::uint32_t> ranks_to_run(const Task& task) {
+  std::vector<std::uint32_t> ranks;
+  for (const NodeResult& node_result : task.node_results) {
+    const std::uint32_t rank = node_result.lease.rank;
+    if (!task.recheck || !is_undecided(node_result) || task.coordinator_run(rank) != nullptr)
+      continue;
+    if (std::ranges::find(ranks, rank) == ranks.end()) ranks.push_back(rank);
+  }
+  return ranks;
+}
+
 std::vector<std::uint32_t> contested_ranks(const Task& task) {
-  std::vector<const NodeResult*> first(task.spec->requirements.min_nodes);
+  std::vector<const NodeResult*> first(replication_of(task).ranks);
   std::set<std::uint32_t> ranks;
   for (const NodeResult& node_result : task.node_results) {
     if (!node_result.is_viable()) continue;
@@ -130,12 +142,11 @@ std::vector<std::uint32_t> contested_ranks(const Task& task) {
 }
 
 bool all_ranks_have_results(const Task& task) {
-  const Verification& asked = task.verification();
-  const bool voted = asked.mode == VerificationMode::quorum && !asked.referee;
-  std::vector<std::uint32_t> missing(task.spec->requirements.min_nodes,
-                                     asked.referee ? asked.agree : 1);
+  const Replication policy = replication_of(task);
+  const bool voted = policy.votes() && !policy.has_referee();
+  std::vector<std::uint32_t> missing(policy.ranks, policy.has_referee() ? policy.replicas : 1);
   for (const CoordinatorRun& run : *task.coordinator_runs) missing[run.rank] = 1;
-  if (asked.referee) {
+  if (policy.has_referee()) {
     for (const std::uint32_t rank : contested_ranks(task)) missing[rank] = 0;
   }
   for (const NodeResult& node_result : task.node_results) {
@@ -146,21 +157,46 @@ bool all_ranks_have_results(const Task& task) {
   return std::ranges::max(missing) == 0;
 }
 
-std::uint32_t width(const TaskSpec& spec) {
-  const std::uint32_t ranks = spec.requirements.min_nodes;
-  const bool compared = ranks > 1 && spec.verification.mode == VerificationMode::quorum;
-  return compared ? ranks * spec.verification.agree : ranks;
+std::uint32_t nodes_needed(const Task& task) {
+  return starts_from_scratch(task) ? replication_of(task).width : 1;
+}
+
+bool starts_from_scratch(const Task& task) {
+  return task.leases.empty() && std::ranges::none_of(task.node_results, &NodeResult::is_viable);
+}
+
+std::vector<NodeId> barred_nodes(const Task& task) {
+  const Replication policy = replication_of(task);
+  std::vector<NodeId> nodes(policy.excluded.begin(), policy.excluded.end());
+  for (const NodeResult& node_result : task.node_results) {
+    if (policy.needs_distinct_nodes() || !node_result.is_viable()) {
+      nodes.push_back(node_result.lease.node);
+    }
+  }
+  if (policy.needs_distinct_nodes()) {
+    for (const Lease& lease : task.leases) nodes.push_back(lease.node);
+  }
+  for (const Attempt& attempt : task.failures) {
+    // A node that failed on its own data would fail in the same way again.
+    const bool would_repeat = policy.pools() && is_deterministic(attempt.outcome);
+    if (would_repeat || is_past_retries(task)) nodes.push_back(attempt.node);
+  }
+  if (task.refusals) {
+    for (const Attempt& refusal : *task.refusals) nodes.push_back(refusal.node);
+  }
+  sort_unique(nodes);
+  return nodes;
 }
 
 bool is_past_retries(const Task& task) {
-  return task.failures.size() > task.spec->max_retries &&
-         task.spec->verification.mode != VerificationMode::none;
+  const Replication policy = replication_of(task);
+  return policy.is_verified() && policy.max_retries && task.failures.size() > *policy.max_retries;
 }
 
 bool is_inconclusive(const Task& task) {
   return std::ranges::any_of(task.node_results, [&task](const NodeResult& node_result) {
     const auto differs = [&](const NodeResult& other) {
-      return counts(other, node_result.lease.rank) &&
+      return counts_for(other, node_result.lease.rank) &&
              engines_may_differ(node_result, other, task.spec->limits.gas);
     };
     return node_result.judgement == Judgement::inconclusive ||

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -24,9 +25,19 @@ struct Tally {
 /// Returns whether every rank has enough results to proceed to verification or completion.
 [[nodiscard]] bool all_ranks_have_results(const Task& task);
 
-/// Returns how many nodes the task needs at the same time to start; a gang gets all or none. The
-/// spec is enough to determine this, because `automatic` never chooses a quorum for a gang.
-[[nodiscard]] std::uint32_t width(const TaskSpec& spec);
+/// Returns how many nodes the task needs at the same time for its next placement.
+[[nodiscard]] std::uint32_t nodes_needed(const Task& task);
+
+/// Returns whether the task has no live leases and no viable results, so all ranks must be placed.
+[[nodiscard]] bool starts_from_scratch(const Task& task);
+
+/// Returns the nodes that must not get the task, sorted.
+[[nodiscard]] std::vector<NodeId> barred_nodes(const Task& task);
+
+/// Returns whether the result has not been judged yet.
+[[nodiscard]] inline bool is_undecided(const NodeResult& node_result) {
+  return node_result.judgement == Judgement::open;
+}
 
 /// Returns the ranks whose viable results disagree, in ascending order.
 [[nodiscard]] std::vector<std::uint32_t> contested_ranks(const Task& task);
@@ -47,5 +58,13 @@ struct Tally {
 /// each consecutive confirmed result (BOINC's adaptive replication) but never reaches zero.
 [[nodiscard]] double spot_check_probability(std::uint32_t valid_in_a_row,
                                             std::uint32_t trusted_after);
+
+template <class T>
+void sort_unique(std::vector<T>& values) {
+  if (values.size() < 2) return;
+  std::ranges::sort(values);
+  const auto duplicates = std::ranges::unique(values);
+  values.erase(duplicates.begin(), duplicates.end());
+}
 
 }  // namespace vcp::scheduler

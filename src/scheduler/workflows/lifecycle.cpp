@@ -1,48 +1,165 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "lifecycle.hpp"
 
-#include <array>
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+#include <vector>
 
-#include "vcp/base/check.hpp"
+#include "replication/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
 
-struct Step {
-  TaskStatus from;
-  TaskStatus to;
-};
-
-// The allowed status transitions of a task. A final status never changes.
-constexpr std::array<Step, 13> kSteps{{
-    {TaskStatus::pending, TaskStatus::running},      // leased
-    {TaskStatus::pending, TaskStatus::completed},    // reused the result of an identical task
-    {TaskStatus::pending, TaskStatus::failed},       // no node can run it
-    {TaskStatus::pending, TaskStatus::cancelled},    //
-    {TaskStatus::running, TaskStatus::pending},      // the lease ended; requeued
-    {TaskStatus::running, TaskStatus::verifying},    // a result needs verification
-    {TaskStatus::running, TaskStatus::completed},    // a result was accepted directly
-    {TaskStatus::running, TaskStatus::failed},       // a permanent failure, or no retries left
-    {TaskStatus::running, TaskStatus::cancelled},    //
-    {TaskStatus::verifying, TaskStatus::pending},    // the result was rejected; requeued
-    {TaskStatus::verifying, TaskStatus::completed},  //
-    {TaskStatus::verifying, TaskStatus::failed},     //
-    {TaskStatus::verifying, TaskStatus::cancelled},  //
-}};
-
-constexpr bool allowed(TaskStatus from, TaskStatus to) {
-  for (const Step& each : kSteps) {
-    if (each.from == from && each.to == to) return true;
+/// Marks conflicting results as inconclusive when a gang restarts before its referee has run. This
+/// keeps them on record, so that the referee still runs later.
+void keep_disagreements(Task& task) {
+  const std::vector<std::uint32_t> ranks = contested_ranks(task);
+  for (NodeResult& node_result : task.node_results) {
+    if (node_result.is_viable() && std::ranges::binary_search(ranks, node_result.lease.rank)) {
+      node_result.judgement = Judgement::inconclusive;
+    }
   }
-  return false;
 }
 
 }  // namespace
 
-void move_to(Task& task, TaskStatus to, Time now) {
-  VCP_CHECK(allowed(task.status, to));
-  task.status = to;
-  task.updated_at = now;
+// --- Ending tasks
+
+void Lifecycle::complete(TaskEntry& entry) { end(entry, TaskStatus::completed); }
+
+void Lifecycle::complete_reused(TaskEntry& entry, const Task& equal, Reused reused) {
+  Task& task = tasks_.edit(entry);
+  std::ranges::copy_if(
+      equal.node_results, std::back_inserter(task.node_results),
+      [](const NodeResult& node_result) { return node_result.judgement == Judgement::accepted; });
+  task.assembled = equal.assembled;
+  task.plan = equal.plan;
+  task.rechecked = equal.rechecked;
+  task.reused = std::move(reused);
+  complete(entry);
+}
+
+void Lifecycle::fail(TaskEntry& entry, RunStatus reason, std::string detail) {
+  Task& task = tasks_.edit(entry);
+  task.reason = reason;
+  task.detail = std::move(detail);
+  end(entry, TaskStatus::failed);
+}
+
+void Lifecycle::cancel(TaskEntry& entry, std::string why) {
+  Task& task = tasks_.edit(entry);
+  task.reason = RunStatus::cancelled;
+  task.detail = std::move(why);
+  end(entry, TaskStatus::cancelled);
+}
+
+void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
+  Task& task = tasks_.edit(entry);
+  backlog_.dequeue(entry);
+  leases_.end_all(entry);
+  refusals_.forget(task.id);
+  dependencies_.forget(task.id);
+  task.progress.reset();
+  if (status != TaskStatus::failed) task.aborted_run.reset();
+  tasks_.set_status(entry, status);
+}
+
+// --- Retrying tasks
+
+void Lifecycle::fail_attempt(TaskEntry& entry, Attempt attempt) {
+  Task& task = tasks_.edit(entry);
+  task.failures.push_back(attempt);
+  if (!is_deterministic(attempt.outcome)) {
+    nodes_.note_error(attempt.node);
+    // The time limit may be too short for any node, so a timeout counts only if the task completes.
+    if (attempt.outcome != RunStatus::timeout) nodes_.note_failure(attempt.node);
+  }
+  if (retries_exhausted(task)) return fail(entry, attempt.outcome, std::move(attempt.detail));
+  retry(entry);
+}
+
+bool Lifecycle::retries_exhausted(const Task& task) const {
+  const std::optional<std::uint32_t> max_retries = replication_of(task).max_retries;
+  if (!max_retries) return false;
+  std::set<NodeId> failed_on;
+  std::set<NodeId> lost_on;
+  for (const Attempt& attempt : task.failures) {
+    failed_on.insert(attempt.node);
+    if (attempt.outcome == RunStatus::node_lost) lost_on.insert(attempt.node);
+  }
+  if (lost_on.size() >= settings_.poison_nodes) return true;
+  if (task.failures.size() <= *max_retries) return false;
+  // A single node must not be able to fail a verified task while other nodes could still try it.
+  return !is_past_retries(task) || failed_on.size() > *max_retries ||
+         !backlog_.has_other_nodes(task);
+}
+
+void Lifecycle::retry(TaskEntry& entry) {
+  const Duration longest = back_off(entry.record->failures.size() - 1);
+  // Wait between half and all of the delay, so that tasks that failed together retry separately.
+  const double part = 0.5 + random_.uniform() / 2;
+  requeue(entry, std::chrono::round<Duration>(longest * part));
+}
+
+void Lifecycle::hand_back(TaskEntry& entry, const Report& report) {
+  // The delay doubles each time, because the cause may persist.
+  requeue(entry, back_off(refusals_.note_hand_back(entry, report)));
+}
+
+Duration Lifecycle::back_off(std::size_t doublings) const {
+  const std::int64_t factor = std::int64_t{1} << std::min<std::size_t>(doublings, 20);
+  return std::min<Duration>(settings_.retry_backoff * factor, settings_.max_retry_backoff);
+}
+
+void Lifecycle::revoke(Epoch epoch) {
+  const LiveLease* const lease = leases_.find(epoch);
+  if (lease == nullptr) return;
+  TaskEntry& entry = lease->task;
+  leases_.end(epoch);
+  requeue(entry, Duration::zero());
+}
+
+void Lifecycle::expire_leases() {
+  while (const auto epoch = leases_.take_expired()) {
+    const LiveLease lease = *leases_.find(*epoch);
+    leases_.end(*epoch);
+    const bool out_of_time = lease.deadline >= lease.limit;
+    fail_attempt(lease.task, {nodes_[lease.node].id(), *epoch,
+                              out_of_time ? RunStatus::timeout : RunStatus::node_lost,
+                              out_of_time ? "the node had sent no result well after the time limit"
+                                          : "the lease expired without a heartbeat from the node"});
+  }
+}
+
+/// Queues a task again after `delay`, because a run produced no usable result.
+void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
+  Task& task = tasks_.edit(entry);
+  const Replication policy = replication_of(task);
+  if (policy.is_gang()) restart_gang(entry);
+  if (task.started >= settings_.max_placements * policy.runs) {
+    return fail(entry, RunStatus::node_lost,
+                "it was assigned " + std::to_string(task.started) + " times without a result");
+  }
+  backlog_.back_off(entry, clock_.now() + delay);
+  task.progress.reset();
+  tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+  if (is_stalled(task)) refusals_.watch(task.id);
+}
+
+/// Discards the leases and viable results of all ranks, because a gang only ever runs as a whole.
+void Lifecycle::restart_gang(TaskEntry& entry) {
+  Task& task = tasks_.edit(entry);
+  leases_.end_all(entry);
+  if (replication_of(task).has_referee()) keep_disagreements(task);
+  for (const NodeResult& node_result : task.node_results) {
+    if (!node_result.is_viable()) continue;
+    for (const Payload* payload : node_result.result->payloads()) {
+      tasks_.drop_content(task, *payload->content);
+    }
+  }
+  std::erase_if(task.node_results, [](const NodeResult& each) { return each.is_viable(); });
 }
 
 }  // namespace vcp::scheduler

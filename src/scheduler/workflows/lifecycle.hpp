@@ -1,11 +1,81 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "vcp/scheduler/model.hpp"
+#include <cstddef>
+#include <string>
+
+#include "clock.hpp"
+#include "placement/backlog.hpp"
+#include "placement/dependencies.hpp"
+#include "placement/refusals.hpp"
+#include "records/leases.hpp"
+#include "records/nodes.hpp"
+#include "records/tasks.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/scheduler/reports.hpp"
+#include "vcp/scheduler/settings.hpp"
 
 namespace vcp::scheduler {
 
-/// Changes the status of a task. Aborts the process if the transition is not allowed.
-void move_to(Task& task, TaskStatus to, Time now);
+/// Retries and ends tasks.
+class Lifecycle {
+ public:
+  Lifecycle(const Settings& settings, const StepClock& clock, Random& random, Nodes& nodes,
+            Tasks& tasks, Leases& leases, Backlog& backlog, Refusals& refusals,
+            Dependencies& dependencies)
+      : settings_(settings),
+        clock_(clock),
+        random_(random),
+        nodes_(nodes),
+        tasks_(tasks),
+        leases_(leases),
+        backlog_(backlog),
+        refusals_(refusals),
+        dependencies_(dependencies) {}
+
+  // --- Ending tasks
+
+  void complete(TaskEntry& entry);
+
+  /// Completes a task that has not run with the results of `equal`, a completed task.
+  void complete_reused(TaskEntry& entry, const Task& equal, Reused reused);
+  void fail(TaskEntry& entry, RunStatus reason, std::string detail);
+  void cancel(TaskEntry& entry, std::string why);
+
+  // --- Retrying tasks
+
+  /// Records that an ended lease produced no result, then either retries or fails its task.
+  void fail_attempt(TaskEntry& entry, Attempt attempt);
+
+  /// Requeues a task after a back-off that depends on its number of failures, which must not be 0.
+  void retry(TaskEntry& entry);
+  [[nodiscard]] bool retries_exhausted(const Task& task) const;
+
+  /// Requeues a task that a node handed back, without using up a retry.
+  void hand_back(TaskEntry& entry, const Report& report);
+
+  /// Ends a lease and requeues its task, without penalizing the node or using up a retry. Does
+  /// nothing if the lease has already ended.
+  void revoke(Epoch epoch);
+
+  /// Ends each lease whose deadline has passed as a failed attempt.
+  void expire_leases();
+
+ private:
+  void end(TaskEntry& entry, TaskStatus status);
+  void requeue(TaskEntry& entry, Duration delay);
+  void restart_gang(TaskEntry& entry);
+  [[nodiscard]] Duration back_off(std::size_t doublings) const;
+
+  const Settings& settings_;
+  const StepClock& clock_;
+  Random& random_;
+  Nodes& nodes_;
+  Tasks& tasks_;
+  Leases& leases_;
+  Backlog& backlog_;
+  Refusals& refusals_;
+  Dependencies& dependencies_;
+};
 
 }  // namespace vcp::scheduler

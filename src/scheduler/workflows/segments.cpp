@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs that exceed the time limit of a single task. Such a run is a set of tasks called segments,
-// each of which continues from the state that the previous one wrote. Only the newest segment keeps
-// the state, unless the submitter asks to keep all of it.
-#include <algorithm>
+#include "segments.hpp"
 
-#include "state.hpp"
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
 #include "vcp/base/big_endian.hpp"
 
 namespace vcp::scheduler {
@@ -61,23 +63,25 @@ TaskSpec next_segment(const Task& ended) {
 
 }  // namespace
 
-/// Creates the set for a run, and makes `spec` its first segment.
-void Scheduler::State::begin_run(TaskSpec& spec) {
-  const SetPtr run = make_set({.owner = spec.owner,
-                               .name = *spec.name,
-                               .tasks = *spec.segments,
-                               .on_failure = OnFailure::cancel});
+void Segments::begin_run(TaskSpec& spec) {
+  const SetPtr run = sets_.create({.owner = spec.owner,
+                                   .name = *spec.name,
+                                   .tasks = *spec.segments,
+                                   .on_failure = OnFailure::cancel});
   spec.set = SetPosition{.set = run->id};
   if (spec.segment) return;  // The task replays a later segment.
   if (!spec.seed) spec.seed = seed_from(run->id.to_string());
   spec.segment = Segment();
 }
 
+void Segments::note_completion(const Task& task) {
+  if (task.wants_next()) unfinished_.push_back(task.id);
+}
+
 /// Releases the state files of an ended segment, now that the next segment has the current state.
-void Scheduler::State::drop_state(Task& ended) {
-  const std::string& owner = ended.spec->owner;
+void Segments::drop_state(Task& ended) {
   const auto drop = [&](Payload& payload) {
-    if (payload.content) dropped_contents.emplace_back(owner, *payload.content);
+    if (payload.content) tasks_.drop_content(ended, *payload.content);
     payload = {.bytes = {}, .content = {}, .size = payload.size};
   };
   for (NodeResult& node_result : ended.node_results) {
@@ -102,20 +106,18 @@ void Scheduler::State::drop_state(Task& ended) {
   ended.spec = std::move(spec);
 }
 
-std::vector<TaskPtr> Scheduler::continue_runs(Time now) {
-  State& state = *state_;
-  state.set_time(now);
+std::vector<TaskPtr> Segments::continue_runs() {
   std::vector<TaskPtr> segments;
-  for (const TaskId& id : std::exchange(state.unfinished, {})) {
-    TaskEntry& ended = state.tasks.at(id);  // Ended tasks remain until `take_changes`.
+  for (const TaskId& id : std::exchange(unfinished_, {})) {
+    TaskEntry& ended = tasks_.at(id);
     TaskSpec next = next_segment(*ended.record);
-    if (!state.claim_set_position(next, std::nullopt)) continue;  // The run has been cancelled.
-    TaskEntry& begun = state.make_task(std::move(next));
-    state.enqueue(begun);
-    Task& task = state.edit(ended);
+    if (!sets_.claim_position(next, std::nullopt)) continue;  // The run has been cancelled.
+    TaskEntry& begun = tasks_.create(std::move(next));
+    backlog_.enqueue(begun);
+    Task& task = tasks_.edit(ended);
     task.next = begun.record->id;
-    if (!task.spec->keep_state) state.drop_state(task);
-    segments.push_back(begun.record);
+    if (!task.spec->keep_state) drop_state(task);
+    segments.push_back(begun.record.share());
   }
   return segments;
 }

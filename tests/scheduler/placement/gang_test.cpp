@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <set>
+
 #include "scheduler/mesh.hpp"
 
 namespace vcp::scheduler {

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "vcp/scheduler/model.hpp"
+
+namespace vcp::scheduler {
+
+/// Identifies a poll: a node's open request for leases.
+enum class PollId : std::uint64_t {};
+
+/// A lease and its task, as delivered to a node.
+struct Offer {
+  TaskPtr task;
+  Lease lease;
+  Time deadline;
+};
+
+/// The response to a poll. It contains no offers if the poll timed out.
+struct PollResponse {
+  PollId poll{};
+  std::vector<Offer> offers;
+};
+
+/// A status change of a task or a node.
+struct Transition {
+  struct OfTask {
+    TaskId task;
+    std::shared_ptr<const TaskSpec> spec;
+    TaskStatus status;
+  };
+  struct OfNode {
+    NodeId node;
+    NodeStatus status;
+  };
+
+  Time at;
+  std::variant<OfTask, OfNode> subject;
+};
+
+/// A changed record, and whether it must be written to the store. Changes such as renewals and
+/// telemetry are kept in memory only.
+template <class Ptr>
+struct Change {
+  Ptr record;
+  bool durable = true;
+};
+
+/// The task is mutable so that the caller can add its receipt before publishing it to readers.
+using TaskChange = Change<std::shared_ptr<Task>>;
+
+/// Everything that happened since the last `take_changes`: the records to store and publish, and
+/// the poll responses to send once those records are durable.
+struct Changes {
+  std::vector<TaskChange> tasks;
+  std::vector<Change<SetPtr>> sets;
+  std::vector<SetId> removed_sets;
+  std::vector<Change<NodePtr>> nodes;
+  std::vector<NodeId> removed_nodes;
+  std::vector<PollResponse> polls;
+  /// The owner and digest of each piece of content that a record has stopped referring to.
+  std::vector<std::pair<std::string, Digest>> dropped_contents;
+  std::vector<TaskPtr> to_verify;       ///< Call `Scheduler::verified` for each.
+  std::vector<TaskPtr> to_begin;        ///< Predecessors ended; call `Scheduler::begin` for each.
+  std::vector<Transition> transitions;  ///< In chronological order.
+  std::optional<Epoch> last_epoch;      ///< Set if new epochs were issued.
+};
+
+}  // namespace vcp::scheduler

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "vcp/scheduler/model.hpp"
+
+namespace vcp::scheduler {
+
+/// Tests a node against one constraint, ignoring its status and its free slots and memory.
+/// `constraints` lists all checks, with the names and in the order that `explain` shows.
+struct ConstraintCheck {
+  std::string_view name;
+  bool (*passes)(const Node& node, const Constraints& wanted);
+};
+[[nodiscard]] std::span<const ConstraintCheck> constraints();
+[[nodiscard]] bool meets(const Node& node, const BoxedDefault<Constraints>& wanted);
+
+/// Returns whether the node's current state allows it to receive new work.
+[[nodiscard]] bool accepts_work(const Node& node);
+
+/// Returns whether the node has enough memory for the task when it is idle.
+[[nodiscard]] bool has_memory(const Node& node, std::uint64_t needed_mb);
+[[nodiscard]] bool has_memory(const Node& node, const TaskSpec& spec);
+
+/// Returns whether the node currently has a free slot and enough memory for the task.
+[[nodiscard]] bool has_room(const Node& node, const TaskSpec& spec);
+
+}  // namespace vcp::scheduler

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "clock.hpp"
+#include "gangs.hpp"
+#include "queues/queues.hpp"
+#include "records/nodes.hpp"
+#include "records/tasks.hpp"
+#include "timers.hpp"
+#include "vcp/scheduler/settings.hpp"
+
+namespace vcp::scheduler {
+
+/// Decides when a task that needs a run enters a queue, and which nodes that queue excludes.
+class Backlog {
+ public:
+  Backlog(const Settings& settings, const StepClock& clock, Queues& queues, const Nodes& nodes,
+          Tasks& tasks, Gangs& gangs)
+      : settings_(settings),
+        clock_(clock),
+        queues_(queues),
+        nodes_(nodes),
+        tasks_(tasks),
+        gangs_(gangs) {}
+
+  /// Queues the task if it needs more runs and is not queued already.
+  void enqueue(TaskEntry& entry);
+
+  /// Removes the task from its queue, and cancels its back-off and its reservation.
+  void dequeue(TaskEntry& entry);
+
+  /// Moves a queued task to the right queue after its excluded nodes have changed.
+  void update_queue(TaskEntry& entry);
+
+  /// Dequeues the task, and queues it again at `until` on the monotonic clock.
+  void back_off(TaskEntry& entry, Time until);
+
+  /// Queues a restored task now, or when the rest of its back-off has passed.
+  void restore(TaskEntry& entry);
+
+  /// Returns when the task's back-off ends on the monotonic clock, or nullopt if it has none.
+  [[nodiscard]] std::optional<Time> back_off_end(const TaskId& id) const {
+    return back_offs_.of(id);
+  }
+
+  /// Returns whether enough eligible nodes that are not barred from the task are online.
+  [[nodiscard]] bool has_other_nodes(const Task& task) const;
+
+  void advance();
+
+  /// Returns the next event. The end of an avoidance matters only if some node `is_polling`.
+  [[nodiscard]] std::optional<Time> next_event(bool is_polling) const;
+
+ private:
+  [[nodiscard]] std::vector<std::string> barred_owners(const Task& task) const;
+  void avoid_tried_nodes(const TaskEntry& entry, std::vector<NodeId>& excluded);
+
+  const Settings& settings_;
+  const StepClock& clock_;
+  Queues& queues_;
+  const Nodes& nodes_;
+  Tasks& tasks_;
+  Gangs& gangs_;
+  KeyedTimers<TaskId> back_offs_;
+  KeyedTimers<TaskId> avoidances_;  // When a task stops avoiding the nodes that it has tried.
+};
+
+}  // namespace vcp::scheduler

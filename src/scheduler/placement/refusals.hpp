@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+
+#include "backlog.hpp"
+#include "clock.hpp"
+#include "records/nodes.hpp"
+#include "records/tasks.hpp"
+#include "timers.hpp"
+#include "vcp/scheduler/reports.hpp"
+
+namespace vcp::scheduler {
+
+/// Tracks the tasks that nodes hand back. A node that can never run a task is not offered it again
+/// until the node registers again. If no node can run a task, it eventually fails with the last
+/// node's reason. A stalled task also fails when there are no nodes left to try.
+class Refusals {
+ public:
+  /// A task that no node can run, and the failure that it must end with.
+  struct Unschedulable {
+    TaskEntry& task;
+    RunStatus reason;
+    std::string detail;
+  };
+
+  Refusals(const StepClock& clock, const Nodes& nodes, Tasks& tasks, Backlog& backlog)
+      : clock_(clock), nodes_(nodes), tasks_(tasks), backlog_(backlog) {}
+
+  /// Records that a node handed the task back. Returns how many times this had happened before.
+  [[nodiscard]] std::uint32_t note_hand_back(TaskEntry& entry, const Report& report);
+
+  /// Starts or restarts the time that a refused or stalled task waits for a suitable node.
+  void watch(const TaskId& id);
+
+  /// Forgets a task that has ended.
+  void forget(const TaskId& id);
+
+  /// Clears the refusals of a node that is being removed or is registering again, because it may be
+  /// able to run those tasks now.
+  void forget_node(const NodeId& node);
+
+  /// Returns the next task that has timed out waiting for a node. The caller must fail it.
+  [[nodiscard]] std::optional<Unschedulable> take_unschedulable();
+  [[nodiscard]] std::optional<Time> next_event() const { return timeouts_.next(); }
+
+ private:
+  [[nodiscard]] bool has_willing_nodes(const Task& task) const;
+
+  const StepClock& clock_;
+  const Nodes& nodes_;
+  Tasks& tasks_;
+  Backlog& backlog_;
+  std::set<TaskId> watched_;
+  KeyedTimers<TaskId> timeouts_;
+  std::unordered_map<TaskId, std::uint32_t> hand_backs_;
+};
+
+}  // namespace vcp::scheduler

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <unordered_map>
+#include <vector>
+
+#include "clock.hpp"
+#include "nodes.hpp"
+#include "polls.hpp"
+#include "tasks.hpp"
+#include "timers.hpp"
+#include "vcp/scheduler/changes.hpp"
+#include "vcp/scheduler/reports.hpp"
+#include "vcp/scheduler/settings.hpp"
+
+namespace vcp::scheduler {
+
+/// The part of a live lease that is not stored in its task's record.
+struct LiveLease {
+  TaskEntry& task;
+  Handle node = 0;
+  Time deadline;
+  Time limit;           ///< Renewals cannot extend the deadline beyond this.
+  Time prepared_until;  ///< Preparation can postpone `limit` until this time.
+  std::uint64_t memory_mb = 0;
+  bool preparing = false;  ///< As last reported by the node.
+};
+
+/// Issues epochs, and keeps the live leases in step with the records of their tasks and nodes. The
+/// caller decides what happens to a task whose lease has ended.
+class Leases {
+ public:
+  Leases(const Settings& settings, const StepClock& clock, Nodes& nodes, Polls& polls, Tasks& tasks)
+      : settings_(settings), clock_(clock), nodes_(nodes), polls_(polls), tasks_(tasks) {}
+
+  /// Makes room for a new node's handle.
+  void add_node(Handle node);
+
+  /// Ensures that all new epochs are greater than `last`.
+  void continue_after(Epoch last);
+
+  /// Gives each lease of a restored task a full term.
+  void restore(TaskEntry& entry);
+
+  /// Leases a rank of the task to a node that has a free slot, and offers the lease to that node.
+  void grant(TaskEntry& entry, Handle node, std::uint32_t rank, bool trusted);
+
+  /// Renews a lease from a heartbeat. Returns false if the node does not hold it.
+  [[nodiscard]] bool renew(Handle node, const LeaseRef& named);
+
+  /// Ends a live lease.
+  void end(Epoch epoch);
+
+  /// Ends all leases of the task, or only those of `rank`.
+  void end_all(TaskEntry& entry, std::optional<std::uint32_t> rank = std::nullopt);
+
+  /// Returns the lease, or null if it has ended.
+  [[nodiscard]] const LiveLease* find(Epoch epoch) const;
+  [[nodiscard]] const std::set<Epoch>& held_by(Handle node) const { return by_node_[node]; }
+
+  /// Returns whether any of the node's leases needs the content.
+  [[nodiscard]] bool needs_content(Handle node, const Digest& content) const;
+
+  /// Returns the next lease whose deadline has passed. The caller must end it.
+  [[nodiscard]] std::optional<Epoch> take_expired() { return ends_.take_due(clock_.now()); }
+  [[nodiscard]] std::optional<Time> next_event() const { return ends_.next(); }
+
+  void publish(Changes& changes);
+
+ private:
+  const LiveLease& hold(TaskEntry& entry, const Lease& lease, Handle node);
+
+  const Settings& settings_;
+  const StepClock& clock_;
+  Nodes& nodes_;
+  Polls& polls_;
+  Tasks& tasks_;
+  std::unordered_map<Epoch, LiveLease> live_;
+  std::vector<std::set<Epoch>> by_node_;  // Indexed by handle.
+  TimerQueue<Epoch> ends_;
+  Epoch last_epoch_{};
+  bool issued_epoch_ = false;  // Since the last `publish`.
+};
+
+}  // namespace vcp::scheduler

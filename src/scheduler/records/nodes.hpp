@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+#include "clock.hpp"
+#include "queues/ready.hpp"
+#include "timers.hpp"
+#include "tracked.hpp"
+#include "vcp/scheduler/changes.hpp"
+#include "vcp/scheduler/constraints.hpp"
+#include "vcp/scheduler/settings.hpp"
+#include "vcp/scheduler/status.hpp"
+
+namespace vcp::scheduler {
+
+/// The registry of nodes, with their liveness, circuit breakers, cooldowns and track records.
+/// Other classes refer to a node by its handle, and index their own per-node data with it.
+class Nodes {
+ public:
+  Nodes(const Settings& settings, const StepClock& clock) : settings_(settings), clock_(clock) {}
+
+  // --- Registry
+
+  /// Returns a node's record. The reference is invalidated by any change to the node.
+  [[nodiscard]] const Node& operator[](Handle node) const { return *by_handle_[node]->record; }
+  [[nodiscard]] NodePtr share(Handle node) const { return by_handle_[node]->record.share(); }
+  [[nodiscard]] std::optional<Handle> find(const NodeId& id) const;
+
+  /// Returns the node's record, or null if the node has been removed.
+  [[nodiscard]] const Node* find_record(const NodeId& id) const;
+
+  [[nodiscard]] Handle restore(std::shared_ptr<Node> node);
+
+  /// Finishes recovery, and gives each node one heartbeat interval.
+  void start();
+
+  [[nodiscard]] Handle add(Registration registration);
+
+  /// Replaces the registration of a node, which must hold no leases.
+  void register_again(Handle node, Registration registration);
+
+  /// Removes a node, which must hold no leases. Its handle will be reused.
+  void remove(Handle node);
+
+  /// Counts the nodes that pass `test` and could run the task when idle.
+  [[nodiscard]] std::uint64_t count_eligible(const TaskSpec& spec, auto test) const {
+    return static_cast<std::uint64_t>(std::ranges::count_if(by_handle_, [&](const Entry* entry) {
+      return entry != nullptr && test(*entry->record) && has_memory(*entry->record, spec) &&
+             meets(*entry->record, spec.requirements.constraints);
+    }));
+  }
+  [[nodiscard]] std::uint64_t count_joined_with(const TokenId& token) const;
+  [[nodiscard]] std::vector<NodeId> expired(Time now) const;
+
+  /// Returns the totals over all nodes as of the last `publish`. The other members are zero.
+  [[nodiscard]] const Counts& counts() const { return counts_; }
+
+  // --- Health
+
+  void heartbeat(Handle node, const Telemetry& telemetry);
+
+  /// Counts a poll as a heartbeat if it is the node's first contact since the scheduler started.
+  void note_poll(Handle node);
+  void set_offline(Handle node);
+  void set_draining(Handle node, bool draining);
+
+  /// Extends the node's cooldown by `time`, or starts a cooldown of that length.
+  void extend_cooldown(const NodeId& id, Duration time);
+
+  /// Takes silent nodes offline, and ends the cooldowns that are due.
+  void advance();
+  [[nodiscard]] std::optional<Time> next_event() const;
+
+  // --- Load
+
+  void add_lease(Handle node, std::uint64_t memory_mb);
+  void remove_lease(Handle node, Epoch epoch, std::uint64_t memory_mb);
+
+  /// Records a new lease. If the node is in safe mode, this lease is its trial.
+  void note_grant(Handle node, Epoch epoch);
+  [[nodiscard]] bool is_trial(Handle node, Epoch epoch) const {
+    return by_handle_[node]->trial == epoch;
+  }
+  [[nodiscard]] const Regions& regions() const { return regions_; }
+
+  // --- Track records. Those that take an id do nothing if the node has been removed.
+
+  /// Records that the node finished a run. If that run was its `trial`, the node leaves safe mode.
+  void note_result(Handle node, bool trial);
+  void note_hand_back(Handle node);
+
+  /// Records an accepted result. `confirmed` means that other nodes or the coordinator verified it.
+  void note_accepted(const NodeId& id, bool confirmed);
+  void note_dispute(const NodeId& id);
+
+  /// Records a failure that was the node's fault.
+  void note_failure(const NodeId& id);
+
+  /// Records a lease that ended without a result. Too many in a row put the node into safe mode.
+  void note_error(const NodeId& id);
+
+  // --- Changes
+
+  /// Records that the node's entries in the placement indexes may be out of date.
+  void mark_stale(Handle node);
+
+  /// Returns the stale node that was marked last, and clears its mark.
+  [[nodiscard]] std::optional<Handle> take_stale();
+
+  /// Adds the node to an index, or updates its entry.
+  void put_into(ReadyNodes& index, Handle node) const;
+
+  void publish(Changes& changes, std::uint64_t commit);
+
+ private:
+  /// The hand-back credits of a new node. Handing back a lease costs two credits.
+  static constexpr std::uint32_t kInitialHandBackCredits = 16;
+
+  struct Entry {
+    explicit Entry(std::shared_ptr<Node> node) : record(std::move(node)) {}
+
+    Tracked<Node> record;
+    std::uint64_t version = 0;  ///< Changes whenever anything except the node's leases changes.
+    Handle handle = 0;
+    RegionId region = 0;
+    Time stored_last_seen;       ///< The value of `last_seen` in the store.
+    Time offline_at;             ///< When the node goes offline without a heartbeat.
+    Time cooldown_until;         ///< Only valid during a cooldown.
+    std::optional<Epoch> trial;  ///< The lease whose result can end safe mode.
+    std::uint32_t hand_back_credits = kInitialHandBackCredits;
+    bool unseen = false;  ///< No contact since the scheduler started.
+    bool stale = false;
+    std::optional<Counts::Contribution> counted;
+  };
+
+  [[nodiscard]] Entry* find_entry(const NodeId& id);
+  Node& edit(Entry& entry, bool durable);
+  Node& edit_load(Entry& entry);
+  void mark_seen(Entry& entry);
+  void set_heartbeat_timeout(Entry& entry, std::uint32_t intervals);
+  void update_breaker(Entry& entry);
+  void set_cooldown(Entry& entry, std::optional<Time> until);
+  bool recount(Entry& entry);
+
+  const Settings& settings_;
+  const StepClock& clock_;
+  std::unordered_map<NodeId, Entry> entries_;
+  std::vector<Entry*> by_handle_;  // Null for free handles.
+  std::vector<Handle> free_handles_;
+  Regions regions_;
+  Counts counts_;
+  TimerQueue<Handle> heartbeat_timeouts_;
+  TimerQueue<Handle> cooldown_ends_;
+  std::vector<Handle> changed_;
+  std::vector<Handle> stale_;
+  std::vector<NodeId> removed_;
+  std::uint64_t last_version_ = 0;
+  std::uint64_t grants_ = 0;
+};
+
+}  // namespace vcp::scheduler

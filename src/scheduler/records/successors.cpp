@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "successors.hpp"
+
+#include <utility>
+
+#include "vcp/base/check.hpp"
+
+namespace vcp::scheduler {
+
+void Successors::release(const WorkId& predecessor, std::string failure) {
+  auto waiting = waiting_.extract(predecessor);
+  if (waiting.empty()) return;
+  if (!failure.empty()) released_failures_.insert(predecessor);
+  released_.push_back({predecessor, std::move(waiting.mapped()), std::move(failure)});
+}
+
+Successors::Released Successors::take_released() {
+  Batch& first = released_.front();
+  Released next{first.tasks.front(), first.failure};
+  first.tasks.erase(next.task);
+  if (first.tasks.empty()) {
+    if (!next.failure.empty()) released_failures_.erase(released_failures_.find(first.predecessor));
+    released_.pop_front();
+  }
+  return next;
+}
+
+void Successors::borrow_files(const TaskSpec& spec) {
+  if (!spec.borrowed) return;
+  for (const BorrowedFiles& files : *spec.borrowed) ++lenders_[files.from];
+}
+
+void Successors::return_files(const TaskSpec& spec) {
+  if (!spec.borrowed) return;
+  for (const BorrowedFiles& files : *spec.borrowed) {
+    const auto uses = lenders_.find(files.from);
+    VCP_CHECK(uses != lenders_.end());
+    if (--uses->second == 0) lenders_.erase(uses);
+  }
+}
+
+bool Successors::is_awaited(const WorkId& id) const {
+  // After a crash, only the record of a failure keeps its remaining successors from running.
+  return waiting_.contains(id) || lenders_.contains(id) || released_failures_.contains(id);
+}
+
+}  // namespace vcp::scheduler

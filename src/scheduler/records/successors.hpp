@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <set>
+#include <string>
+#include <unordered_map>
+
+#include "vcp/base/id_sequence.hpp"
+#include "vcp/scheduler/model.hpp"
+
+namespace vcp::scheduler {
+
+/// Records which tasks are waiting for a task or set to end, or need its files. When the task or
+/// set ends, its successors are released, to be taken one at a time.
+class Successors {
+ public:
+  /// A task whose predecessor has ended.
+  struct Released {
+    TaskId task;
+    std::string failure;  ///< How the predecessor ended. Empty if it completed.
+  };
+
+  void add(const WorkId& predecessor, const TaskId& task) { waiting_[predecessor].insert(task); }
+
+  /// Releases the successors of an ended task or set. `failure` is empty if it completed.
+  void release(const WorkId& predecessor, std::string failure);
+
+  [[nodiscard]] bool has_released() const { return !released_.empty(); }
+  [[nodiscard]] Released take_released();
+
+  /// Counts a task as a borrower of the files that `spec` names. `return_files` undoes this.
+  void borrow_files(const TaskSpec& spec);
+  void return_files(const TaskSpec& spec);
+
+  /// Returns whether the record of a task or set must be kept for its successors.
+  [[nodiscard]] bool is_awaited(const WorkId& id) const;
+
+ private:
+  struct Batch {
+    WorkId predecessor;
+    IdSequence<TaskId> tasks;
+    std::string failure;
+  };
+
+  std::unordered_map<WorkId, IdSequence<TaskId>> waiting_;
+  std::deque<Batch> released_;
+  std::multiset<WorkId> released_failures_;  // Predecessors in `released_` that did not complete.
+  std::unordered_map<WorkId, std::uint64_t> lenders_;  // Borrower counts by task or set.
+};
+
+}  // namespace vcp::scheduler

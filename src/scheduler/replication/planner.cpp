@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "planner.hpp"
+
+#include <algorithm>
+
+#include "quorum.hpp"
+#include "trust.hpp"
+
+namespace vcp::scheduler {
+
+void Planner::plan(Task& task, const Node& node) const {
+  const Replication policy = replication_of(task);
+  if (!policy.max_wrong) return;
+  if (!task.coordinator_runs->empty()) return;  // All further results are compared with those runs.
+  if (starts_from_scratch(task)) task.plan.reset();
+  if (task.plan && !policy.is_gang()) return;
+  // The ranks of a gang run at the same time, so a gang has no other nodes to form a quorum with.
+  // It is always planned as a recheck, at the rate that its least trusted node requires.
+  const std::uint64_t all = nodes_.counts().all_nodes();
+  NodePool others;
+  if (!policy.is_gang() && all > 1) {
+    others.nodes = all - 1;
+    others.error_rate =
+        static_cast<double>(nodes_.counts().error_nanos) * 1e-9 / static_cast<double>(all);
+  }
+  // Each segment of a run is another opportunity for a wrong result.
+  const std::uint32_t segments = task.spec->segments.value_or(1);
+  const PlanTerms terms{.recheck_cost = settings_.recheck_cost,
+                        .coalition = settings_.coalition,
+                        .trusted_after = segments > 1 ? UINT32_MAX : settings_.trusted_after};
+  Plan made = choose_plan(track_record(node), others, terms, *policy.max_wrong / segments).value();
+  made.verification.distinct_owners = policy.distinct_owners;
+  if (!task.plan || made.verification.probability > task.plan->verification.probability) {
+    task.plan = made;
+  }
+}
+
+bool Planner::trusts(const Task& task, const Node& node) {
+  if (!replication_of(task).adaptive || !task.leases.empty() || !task.node_results.empty()) {
+    return false;
+  }
+  const double checked = spot_check_probability(node.valid_in_a_row, settings_.trusted_after);
+  if (random_.uniform() >= checked) return true;
+  if (checked < 1) ++spot_checks_;
+  return false;
+}
+
+bool Planner::needs_coordinator_run(const Task& task) {
+  const Replication policy = replication_of(task);
+  const auto any_open = [&task](auto has) {
+    return std::ranges::any_of(task.node_results, [&](const NodeResult& node_result) {
+      return is_undecided(node_result) && has(node_result.outcome);
+    });
+  };
+  const bool all_viable = std::ranges::all_of(task.node_results, &NodeResult::is_viable);
+  switch (policy.check) {
+    case Replication::Check::referee:
+      return !all_viable || !contested_ranks(task).empty();
+    case Replication::Check::proof:  // A failure cannot be proved.
+      return any_open([](RunStatus outcome) { return outcome != RunStatus::ok; });
+    case Replication::Check::recheck:
+      // Always recheck after a rejection: another node could return the same wrong result. Also
+      // recheck engine-dependent outcomes, which spot checks cannot deter as they carry no penalty.
+      return !all_viable || (task.plan && has_suspect_node(task)) ||
+             (policy.recheck_probability > 0 && any_open(depends_on_engine)) ||
+             random_.uniform() < policy.recheck_probability;
+    default:
+      return false;
+  }
+}
+
+/// Returns whether any result comes from a node that was disputed and has not been confirmed since.
+/// The task's `automatic` plan may predate the dispute.
+bool Planner::has_suspect_node(const Task& task) const {
+  return std::ranges::any_of(task.node_results, [this](const NodeResult& node_result) {
+    const Node* const node = nodes_.find_record(node_result.lease.node);
+    return node != nullptr && node->disputed > 0 && node->valid_in_a_row == 0;
+  });
+}
+
+}  // namespace vcp::scheduler

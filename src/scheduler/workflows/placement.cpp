@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "placement.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <queue>
+#include <unordered_set>
+
+#include "replication/quorum.hpp"
+#include "vcp/base/check.hpp"
+
+namespace vcp::scheduler {
+namespace {
+
+/// A task class and the first of its queues that is eligible for placement.
+struct ClassHead {
+  QueueOrder at;
+  TaskClass* task_class = nullptr;
+
+  friend bool operator>(const ClassHead& a, const ClassHead& b) { return a.at > b.at; }
+};
+
+}  // namespace
+
+void Placement::place() {
+  candidates_.refresh();
+  candidates_.index_new_classes();
+  serve_reservations();
+  candidates_.refresh();
+  serve_queues();
+}
+
+void Placement::serve_reservations() {
+  std::size_t at = 0;
+  while (const Reservation* const reservation = gangs_.serve(at)) {
+    const std::vector<Handle> reserved = reservation->nodes;
+    start(*reservation->gang, reserved);  // This ends the reservation.
+    candidates_.refresh();
+  }
+}
+
+void Placement::serve_queues() {
+  std::priority_queue<ClassHead, std::vector<ClassHead>, std::greater<>> turns;
+  std::unordered_set<const Queue*> passed_over;  // Queues whose first task could not be placed.
+  const auto take_turn = [&](TaskClass& task_class) {
+    if (task_class.ready.size() == 0) return;
+    const auto next = std::ranges::find_if(task_class.heads, [&](const QueueOrder& head) {
+      return !passed_over.contains(head.queue);
+    });
+    if (next != task_class.heads.end()) turns.push({*next, &task_class});
+  };
+  for (TaskClass* const each : queues_.indexed()) take_turn(*each);
+  while (!turns.empty()) {
+    const ClassHead turn = turns.top();
+    turns.pop();
+    TaskClass& task_class = *turn.task_class;
+    // Earlier placements may have reordered the queue or used up the nodes.
+    if (task_class.ready.size() > 0 && task_class.heads.contains(turn.at) &&
+        !place_first(*turn.at.queue)) {
+      passed_over.insert(turn.at.queue);
+    }
+    candidates_.index_new_classes();
+    take_turn(task_class);
+  }
+}
+
+/// Places the first task of a queue. Returns false if too few ready nodes can run it.
+bool Placement::place_first(const Queue& queue) {
+  TaskEntry& entry = tasks_.at(queue.tasks.front());
+  if (gangs_.find(entry) != nullptr || !candidates_.may_have_nodes_for(queue)) return false;
+  const std::vector<Handle> chosen = candidates_.pick(*entry.record, queue);
+  if (!chosen.empty()) start(entry, chosen);
+  candidates_.refresh();
+  return !chosen.empty();
+}
+
+/// Leases the task to the chosen nodes: either all of its initial nodes, or one additional node.
+void Placement::start(TaskEntry& entry, const std::vector<Handle>& chosen) {
+  Task& task = tasks_.edit(entry);
+  const Replication policy = replication_of(task);
+  const auto width = static_cast<std::uint32_t>(chosen.size());
+  const std::optional<std::uint32_t> first = width == 1 ? next_rank_to_run(task) : 0;
+  // The owner is within its quota, a gang starts whole, and no replica gets a second live lease.
+  VCP_CHECK(entry.queue->listed && width == entry.queue->width);
+  VCP_CHECK(first && (width == 1 || task.leases.empty()));
+  const bool continuing = entry.queue->continuing;
+  backlog_.dequeue(entry);
+  dependencies_.forget(task.id);
+  for (std::uint32_t i = 0; i < width; ++i) {
+    const Node& node = nodes_[chosen[i]];
+    planner_.plan(task, node);
+    leases_.grant(entry, chosen[i], (*first + i) % policy.ranks, planner_.trusts(task, node));
+  }
+  tasks_.set_status(entry, TaskStatus::running);
+  if (!continuing) queues_.charge(entry.ticket.owner, inverse_priority(*task.spec), width);
+  backlog_.enqueue(entry);  // The task may need another replica.
+}
+
+WaitStatus Placement::wait_status(Time now, const TaskEntry& entry, std::uint64_t eligible,
+                                  std::uint64_t with_room) const {
+  const Task& task = *entry.record;
+  WaitStatus status;
+  if (task.status != TaskStatus::pending) {
+    status.waiting_for =
+        task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
+    for (const Lease& lease : task.leases) {
+      if (leases_.find(lease.epoch)->preparing) status.preparing.push_back(lease.epoch);
+    }
+    return status;
+  }
+  if (dependencies_.list_open(task, status)) {
+    status.waiting_for = WaitReason::other_tasks;
+    return status;
+  }
+  status.position = queues_.position(task);
+  const std::optional<Time> back_off_end = backlog_.back_off_end(task.id);
+  if (back_off_end > clock_.to_monotonic(now)) {
+    status.waiting_for = WaitReason::back_off;
+    status.until = clock_.to_wall(*back_off_end);
+  } else if (eligible < (entry.queue ? entry.queue->width : 1)) {
+    status.waiting_for = WaitReason::eligible_nodes;
+  } else if (entry.queue && !entry.queue->listed) {
+    status.waiting_for = WaitReason::quota;
+  } else if (const Reservation* const reservation = gangs_.find(entry)) {
+    status.waiting_for = WaitReason::reservation;
+    status.nodes_reserved = reservation->nodes.size();
+  } else if (with_room == 0) {
+    status.waiting_for = WaitReason::free_slots;
+  } else {
+    status.waiting_for = gangs_.has_reservations() ? WaitReason::reservation : WaitReason::turn;
+  }
+  return status;
+}
+
+}  // namespace vcp::scheduler

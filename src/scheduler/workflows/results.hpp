@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "lifecycle.hpp"
+#include "placement/backlog.hpp"
+#include "placement/refusals.hpp"
+#include "records/leases.hpp"
+#include "records/nodes.hpp"
+#include "records/tasks.hpp"
+#include "replication/judge.hpp"
+#include "replication/planner.hpp"
+#include "segments.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/scheduler/changes.hpp"
+#include "vcp/scheduler/reports.hpp"
+
+namespace vcp::scheduler {
+
+/// Takes a task from its nodes' reports, through verification, to its end. No result is accepted
+/// without the verification that the task requires.
+class Results {
+ public:
+  Results(Nodes& nodes, Tasks& tasks, Leases& leases, Planner& planner, Judge& judge,
+          Backlog& backlog, Refusals& refusals, Lifecycle& lifecycle, Segments& segments)
+      : nodes_(nodes),
+        tasks_(tasks),
+        leases_(leases),
+        planner_(planner),
+        judge_(judge),
+        backlog_(backlog),
+        refusals_(refusals),
+        lifecycle_(lifecycle),
+        segments_(segments) {}
+
+  /// Applies a node's report. See Scheduler::report.
+  [[nodiscard]] Result<TaskPtr> report(const Report& report);
+
+  /// Asks the coordinator to verify a task whose status is `verifying`.
+  void request_verification(const TaskId& id) { to_verify_.push_back(id); }
+
+  /// Applies the verdict to a task in verification. Does nothing if the task has already ended.
+  void verified(const TaskId& id, const Verdict& verdict);
+
+  void publish(Changes& changes);
+
+ private:
+  void end_lease(TaskEntry& entry, Lease lease, const Report& report);
+  void settle(TaskEntry& entry, std::uint32_t rank);
+  void conclude(TaskEntry& entry);
+  void retry_elsewhere(TaskEntry& entry, const std::vector<Attempt>& rejected);
+  void finish(TaskEntry& entry);
+  [[nodiscard]] TaskEntry* find_verifying(const TaskId& id);
+
+  Nodes& nodes_;
+  Tasks& tasks_;
+  Leases& leases_;
+  Planner& planner_;
+  Judge& judge_;
+  Backlog& backlog_;
+  Refusals& refusals_;
+  Lifecycle& lifecycle_;
+  Segments& segments_;
+  std::vector<TaskId> to_verify_;
+};
+
+}  // namespace vcp::scheduler
