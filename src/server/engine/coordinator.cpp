@@ -80,7 +80,8 @@ void Coordinator::close() {
 // --- Writing
 
 void Coordinator::enqueue(std::unique_ptr<Envelope> envelope) {
-  writer_->queue().push([envelope = std::move(envelope)](Result<CommitCycle*> cycle) mutable {
+  const bool is_internal = envelope->is_internal;
+  Step step = [envelope = std::move(envelope)](Result<CommitCycle*> cycle) mutable {
     if (!cycle) {
       envelope->refuse(cycle.error());
       return envelope->resume();
@@ -95,7 +96,9 @@ void Coordinator::enqueue(std::unique_ptr<Envelope> envelope) {
       if (!durable) envelope->refuse(durable.error());
       envelope->resume();
     });
-  });
+  };
+  if (is_internal) return writer_->queue().push_internal(std::move(step));
+  writer_->queue().push(std::move(step));
 }
 
 struct Coordinator::Creations {

@@ -159,7 +159,7 @@ struct FlJobs::AdvanceJobs {
 
 Async<void> FlJobs::tick() {
   const AdvanceJobs command;
-  const auto advanced = co_await coordinator_.send(command);
+  const auto advanced = co_await coordinator_.send_internal(command);
   if (!advanced) spdlog::error("cannot close FL rounds: {}", advanced.error().message);
 }
 
@@ -246,7 +246,7 @@ Async<void> FlJobs::close(Closing closing) {
   };
   Result<Aggregated> aggregated = co_await coordinator_.pools().slow.run(std::move(work));
   FinishRound finish{.closing = std::move(closing), .aggregated = std::move(aggregated)};
-  const auto finished = co_await coordinator_.send(std::move(finish));
+  const auto finished = co_await coordinator_.send_internal(std::move(finish));
   if (!finished) spdlog::error("cannot close an FL round: {}", finished.error().message);
 }
 

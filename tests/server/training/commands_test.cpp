@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "training/commands.hpp"
+
+#include "server/fixture.hpp"
+
+namespace vcp::server {
+namespace {
+
+constexpr Duration kRoundTimeout{60'000};
+
+/// A running job that wants two updates per round and needs one. Its files do not exist, so a round
+/// that closes fails to aggregate.
+class FlCommands : public CoordinatorTest {
+ protected:
+  void SetUp() override {
+    jobs_ = FlJobs::open(*coordinator_, backend_, *io_, {}).value();
+    const FlTerms terms{.strategy = {.name = "fedavg"},
+                        .min_clients = 1,
+                        .target_clients = 2,
+                        .round_timeout_ms = kRoundTimeout.count()};
+    id_ = await(coordinator_->send(CreateFlJob{"ann", terms})).value().job->id;
+    ASSERT_TRUE(await(coordinator_->send(SetFlModel{id_, {sha256("model"), 5}})).has_value());
+  }
+
+  Result<Stored<FlUpdate>> send_update(std::string_view bytes) {
+    const FlUpdate update{.client = "client", .round = 1, .file = {sha256(bytes), bytes.size()}};
+    return await(coordinator_->send(AcceptFlUpdate{id_, update}));
+  }
+
+  /// Restarts after the round's deadline, with a command queue that is always full.
+  void time_out_with_full_queue() {
+    jobs_.reset();
+    clock_.pass(kRoundTimeout);
+    options_.max_queued_commands = 0;
+    open();
+    jobs_ = FlJobs::open(*coordinator_, backend_, *io_, {}).value();
+  }
+
+  [[nodiscard]] FlJob job() const { return *jobs_->find(id_)->job; }
+
+  std::unique_ptr<FlJobs> jobs_;
+  FlJobId id_;
+};
+
+TEST_F(FlCommands, ARoundTimesOutEvenIfTheQueueIsFull) {
+  time_out_with_full_queue();
+  run_until([this] { return job().extended; });
+}
+
+TEST_F(FlCommands, AnAggregationIsRecordedEvenIfTheQueueIsFull) {
+  ASSERT_TRUE(send_update("update").has_value());
+  time_out_with_full_queue();
+  run_until([this] { return job().state == FlState::paused; });
+  EXPECT_TRUE(job().reason.starts_with("round 1 could not be closed"));
+}
+
+TEST_F(FlCommands, AClientCanRepeatItsUpdateButNotChangeIt) {
+  EXPECT_TRUE(send_update("update").value().is_new);
+  EXPECT_FALSE(send_update("update").value().is_new);
+  EXPECT_EQ(send_update("another").error().code, Code::conflict);
+  EXPECT_EQ(jobs_->find(id_)->accepted, 1U);
+}
+
+}  // namespace
+}  // namespace vcp::server
