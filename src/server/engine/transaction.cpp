@@ -213,7 +213,7 @@ void Transaction::refer_to_results(const model::Task& task) {
 
 Result<TaskPtr> Transaction::report(const scheduler::Report& report) {
   if (const TaskPtr active = scheduler.find_task(report.task)) {
-    // A training succeeds through its update (FlJobs::accept). A report can only confirm that.
+    // A training succeeds through its update (AcceptFlUpdate). A report can only confirm that.
     if (active->spec->training && report.outcome == RunStatus::ok) {
       const auto live = std::ranges::find(active->leases, report.epoch, &model::Lease::epoch);
       if (live != active->leases.end()) {

@@ -1,14 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands.hpp"
 
+#include "editor.hpp"
 #include "engine/transaction.hpp"
+#include "nodes.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
 Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
-  return transaction.fl_jobs->create(transaction, std::move(owner), std::move(terms),
-                                     std::move(plan));
+  const std::uint64_t there = transaction.fl_jobs->list(owner, {}, {}, SIZE_MAX).size();
+  const std::uint64_t most = transaction.views.policy(owner).max_fl_jobs;
+  if (there >= most) {
+    return fail(Code::no_space, "owner " + owner + " has " + std::to_string(there) +
+                                    " federated learning jobs; the limit is " +
+                                    std::to_string(most));
+  }
+  FlJob job{.id = {},
+            .owner = std::move(owner),
+            .terms = std::move(terms),
+            .created_at = transaction.now,
+            .updated_at = transaction.now,
+            .clip = plan ? plan->first_clip() : 0,
+            .models = {}};
+  return FlJobEditor::create(transaction, std::move(job), std::move(plan));
 }
 
 bool CreateFlJob::still_exists(Transaction& transaction, const std::string& /*owner*/,
@@ -18,12 +33,34 @@ bool CreateFlJob::still_exists(Transaction& transaction, const std::string& /*ow
 }
 
 Result<FlJobView> SetFlModel::run(Transaction& transaction) const {
-  return transaction.fl_jobs->set_model(transaction, id, model);
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  if (editor.entry().job->state != FlState::waiting) {
+    return fail(Code::conflict, "the job already has its first model");
+  }
+  editor.start(model);
+  return editor.entry().view();
 }
 
 Result<Stored<FlUpdate>> AcceptFlUpdate::run(Transaction& transaction) const {
-  VCP_TRY_ASSIGN(const bool repeated, transaction.fl_jobs->accept(transaction, id, update));
-  return Stored<FlUpdate>{.record = update, .is_new = !repeated};
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  const FlJobEntry& entry = editor.entry();
+  const std::string round = "round " + std::to_string(update.round);
+  if (const auto known = entry.updates.find({update.round, update.client});
+      known != entry.updates.end()) {
+    const FlUpdate& first = known->second;
+    if (first.file == update.file && first.num_samples == update.num_samples &&
+        first.kind == update.kind) {
+      return Stored<FlUpdate>{.record = update, .is_new = false};
+    }
+    return fail(Code::conflict, "this client has already sent a different update for " + round);
+  }
+  VCP_TRY(entry.check_accepts(update.round));
+  const auto node = node_of(update.client);
+  if (node && !end_training(transaction, *entry.job, *node, update.round)) {
+    return fail(Code::conflict, "this node has no active training lease for " + round);
+  }
+  editor.add_update(update);
+  return Stored<FlUpdate>{.record = update, .is_new = true};
 }
 
 bool AcceptFlUpdate::replay(Transaction& transaction, const OriginalResponse& original) const {
@@ -31,15 +68,39 @@ bool AcceptFlUpdate::replay(Transaction& transaction, const OriginalResponse& or
 }
 
 Result<FlJobView> PauseFlJob::run(Transaction& transaction) const {
-  return transaction.fl_jobs->pause(transaction, id);
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  VCP_TRY(editor.entry().check_under_way());
+  if (editor.entry().job->state == FlState::running) editor.pause("paused on request");
+  return editor.entry().view();
 }
 
 Result<FlJobView> ResumeFlJob::run(Transaction& transaction) const {
-  return transaction.fl_jobs->resume(transaction, id);
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  VCP_TRY(editor.entry().check_under_way());
+  if (editor.entry().job->state == FlState::paused) editor.resume();
+  return editor.entry().view();
 }
 
 Result<> DeleteFlJob::run(Transaction& transaction) const {
-  return transaction.fl_jobs->erase(transaction, id);
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  editor.erase();
+  for (const auto& token : transaction.views.tokens.all()) {
+    if (token->fl && token->fl->job == id) transaction.erase_token(token->id);
+  }
+  return {};
+}
+
+Result<> AdvanceFlJobs::run(Transaction& transaction) {
+  FlJobs& jobs = *transaction.fl_jobs;
+  for (const FlJobId& id : jobs.open_jobs()) FlJobEditor::open(transaction, id)->advance();
+  jobs.arm_timer(transaction.now);
+  return {};
+}
+
+Result<> FinishFlRound::run(Transaction& transaction) const {
+  auto editor = FlJobEditor::open(transaction, aggregation.job);
+  if (editor) editor->finish_round(aggregation, aggregated);
+  return {};
 }
 
 }  // namespace vcp::server

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "aggregation.hpp"
 #include "engine/command.hpp"
 #include "jobs.hpp"
 #include "records.hpp"
@@ -57,6 +58,19 @@ struct ResumeFlJob {
 /// Deletes a job with its models, updates, rounds and tokens.
 struct DeleteFlJob {
   FlJobId id;
+
+  [[nodiscard]] Result<> run(Transaction& transaction) const;
+};
+
+/// Closes, extends or pauses each round that is due. Sent at startup and at each deadline.
+struct AdvanceFlJobs {
+  [[nodiscard]] static Result<> run(Transaction& transaction);
+};
+
+/// Records the outcome of a round's aggregation, unless the job has been deleted meanwhile.
+struct FinishFlRound {
+  FlAggregation aggregation;
+  Result<FlAggregated> aggregated;
 
   [[nodiscard]] Result<> run(Transaction& transaction) const;
 };

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Mesh nodes as FL clients. A training task requests one node for each update that a round lacks.
+#include "nodes.hpp"
+
 #include <algorithm>
-#include <mutex>
 
 #include "engine/transaction.hpp"
-#include "jobs.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 
@@ -44,8 +43,7 @@ std::uint64_t outstanding(const model::Task& task) {
 
 }  // namespace
 
-/// Submits a training task for the updates that the open round lacks and has not yet requested.
-void FlJobs::request_training(Transaction& transaction, const Entry& entry, FlJob& job) {
+void request_training(Transaction& transaction, const FlJobEntry& entry, FlJob& job) {
   if (!job.terms.trainer) return;
   std::uint64_t expected = entry.accepted;
   std::erase_if(job.trainings, [&](const TaskId& id) {
@@ -78,8 +76,7 @@ void FlJobs::request_training(Transaction& transaction, const Entry& entry, FlJo
   }
 }
 
-/// Cancels the training tasks of rounds earlier than `before`.
-void FlJobs::release_nodes(Transaction& transaction, FlJob& job, std::uint64_t before) {
+void release_nodes(Transaction& transaction, FlJob& job, std::uint64_t before) {
   std::erase_if(job.trainings, [&](const TaskId& id) {
     const model::TaskPtr task = transaction.scheduler.find_task(id);
     if (task && task->spec->training->round >= before) return false;
@@ -90,10 +87,8 @@ void FlJobs::release_nodes(Transaction& transaction, FlJob& job, std::uint64_t b
   });
 }
 
-/// Completes the node's training lease, whose result is the update. Returns false if the node holds
-/// no lease for that round.
-bool FlJobs::end_training(Transaction& transaction, const FlJob& job, const NodeId& node,
-                          std::uint64_t round) {
+bool end_training(Transaction& transaction, const FlJob& job, const NodeId& node,
+                  std::uint64_t round) {
   for (const TaskId& id : job.trainings) {
     const model::TaskPtr task = transaction.scheduler.find_task(id);
     if (!task || task->spec->training->round != round) continue;
@@ -108,15 +103,6 @@ bool FlJobs::end_training(Transaction& transaction, const FlJob& job, const Node
     return reported.has_value();
   }
   return false;
-}
-
-bool FlJobs::uses_module(const std::string& owner, const Digest& module) const {
-  const std::shared_lock lock(mutex_);
-  return std::ranges::any_of(entries_, [&](const auto& each) {
-    const FlJob& job = *each.second.job;
-    return job.owner == owner && job.state != FlState::completed && job.terms.trainer &&
-           job.terms.trainer->module == module;
-  });
 }
 
 }  // namespace vcp::server

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "aggregation.hpp"
+
+#include <filesystem>
+
+#include "vcp/base/try.hpp"
+
+namespace vcp::server {
+
+FlAggregation plan_aggregation(const FlJobEntry& entry, Contents& contents) {
+  const FlJob& job = *entry.job;
+  std::vector<Digest> files;
+  const auto path = [&contents, &files](const StoredFile& file) {
+    files.push_back(file.digest);
+    return contents.files().path(file.digest);
+  };
+  FlAggregation aggregation{.job = job.id,
+                            .round = {.strategy = job.terms.strategy,
+                                      .model = path(job.models.back().file),
+                                      .updates = {},
+                                      .state = job.optimizer.transform(path),
+                                      .privacy = {},
+                                      .next_model = contents.new_path(),
+                                      .next_state = contents.new_path()},
+                            .updates = {},
+                            .files = {}};
+  if (entry.plan) aggregation.round.privacy = entry.plan->round(job.clip, job.terms.target_clients);
+  for (const auto& [key, update] : entry.updates) {
+    if (update.counted_in != 0) continue;
+    aggregation.updates.push_back(key);
+    aggregation.round.updates.push_back({.client_id = update.client,
+                                         .file = path(update.file),
+                                         .num_samples = update.num_samples,
+                                         .kind = update.kind,
+                                         .staleness = job.round - update.round,
+                                         .base = path(job.model(update.round)->file)});
+  }
+  aggregation.files = std::move(files);
+  return aggregation;
+}
+
+Result<FlAggregated> aggregate(const FlAggregation& aggregation, Contents& contents, Random& random,
+                               std::size_t threads) {
+  // Fetch the files. If the database cannot deliver one now, closing is retried later.
+  for (const Digest& file : aggregation.files) VCP_TRY(contents.files().size(file));
+  const fl::Round& round = aggregation.round;
+  VCP_TRY_ASSIGN(const auto outcome, fl::close_round(round, random, fl::on_threads(threads)));
+  const auto take = [&contents](const std::filesystem::path& path) -> Result<FlAggregated::File> {
+    std::error_code error;
+    const std::uint64_t size = std::filesystem::file_size(path, error);
+    if (error) return fail(Code::io, "cannot read " + path.string() + ": " + error.message());
+    VCP_TRY_ASSIGN(auto pin, contents.adopt(path));
+    return FlAggregated::File{.pin = std::move(pin), .size = size};
+  };
+  VCP_TRY_ASSIGN(auto model, take(round.next_model));
+  FlAggregated aggregated{
+      .model = std::move(model), .optimizer = {}, .next_clip = outcome.next_clip};
+  if (!outcome.has_state) return aggregated;
+  VCP_TRY_ASSIGN(auto optimizer, take(round.next_state));
+  aggregated.optimizer.emplace(std::move(optimizer));
+  return aggregated;
+}
+
+}  // namespace vcp::server

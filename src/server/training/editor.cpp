@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "editor.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "engine/transaction.hpp"
+#include "nodes.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::server {
+
+using store::Table;
+
+namespace {
+
+constexpr Duration kRetryAfter{1'000};  ///< delay before retrying, e.g. if the pool was full
+
+std::string render_metrics(const FlRound& round, const std::optional<double>& epsilon) {
+  std::string text;
+  json::Writer writer(text);
+  writer.begin_object().member("clients", round.count);
+  for (const auto& [name, value] : round.metrics) writer.member(name, value);
+  if (epsilon) writer.member("epsilon_spent", *epsilon);
+  writer.end_object();
+  return text;
+}
+
+}  // namespace
+
+FlJobEditor::FlJobEditor(Transaction& transaction, FlJobEntry& entry)
+    : transaction_(transaction),
+      jobs_(*transaction.fl_jobs),
+      lock_(jobs_.mutex_),
+      entry_(entry),
+      job_(*entry.job) {}
+
+Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& id) {
+  auto& entries = transaction.fl_jobs->entries_;
+  const auto found = entries.find(id);
+  if (found == entries.end()) return no_such("FL job");
+  return FlJobEditor(transaction, found->second);
+}
+
+FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
+                              std::optional<fl::PrivacyPlan> plan) {
+  FlJobs& jobs = *transaction.fl_jobs;
+  job.id = jobs.ids_.next<FlJobId>(transaction.now);
+  FlJobEntry entry;
+  entry.job = std::make_shared<const FlJob>(std::move(job));
+  if (plan) entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
+  FlJobEditor editor(transaction, entry);
+  editor.save();
+  jobs.entries_.emplace(entry.job->id, entry);
+  return entry.view();
+}
+
+// --- The life of a job
+
+void FlJobEditor::start(const StoredFile& model) {
+  transaction_.refer(job_.owner, model.digest, model.size);
+  job_.models.push_back({.round = 1, .file = model});
+  job_.state = FlState::running;
+  open_next_round();
+  save();
+  jobs_.arm_timer(transaction_.now);
+}
+
+void FlJobEditor::pause(std::string reason) {
+  release_nodes(transaction_, job_);
+  job_.state = FlState::paused;
+  job_.reason = std::move(reason);
+  announce(job_.round, "paused");
+  save();
+}
+
+void FlJobEditor::resume() {
+  job_.state = FlState::running;
+  job_.reason.clear();
+  job_.extended = false;
+  restart_timeout();
+  entry_.retry_at.reset();
+  request_training(transaction_, entry_, job_);
+  announce(job_.round, "resumed");
+  save();
+  advance();
+  jobs_.arm_timer(transaction_.now);
+}
+
+void FlJobEditor::erase() {
+  release_nodes(transaction_, job_);
+  for (const FlModel& model : job_.models) transaction_.release(job_.owner, model.file.digest);
+  if (job_.optimizer) transaction_.release(job_.owner, job_.optimizer->digest);
+  for (const auto& [key, update] : entry_.updates) {
+    if (update.counted_in == 0) transaction_.release(job_.owner, update.file.digest);
+    transaction_.batch.erase(Table::fl_updates, fl_update_key(job_.id, update));
+  }
+  for (std::uint64_t round = 1; round <= job_.rounds_done(); ++round) {
+    transaction_.batch.erase(Table::fl_rounds, fl_round_key(job_.id, round));
+  }
+  transaction_.batch.erase(Table::fl_jobs, job_.id.view());
+  announce(job_.round, "deleted");
+  jobs_.entries_.erase(job_.id);
+}
+
+// --- The open round
+
+/// Opens the round that trains from the newest model, or completes the job.
+void FlJobEditor::open_next_round() {
+  job_.round = job_.models.back().round;
+  job_.opened_at = transaction_.now;
+  restart_timeout();
+  job_.extended = false;
+  const Result<> admitted = entry_.plan ? entry_.plan->admit(job_.rounds_done()) : Result<>();
+  // Cancel training tasks whose updates would arrive too late.
+  release_nodes(transaction_, job_,
+                job_.terms.accepts_stale_updates() ? job_.models.front().round : job_.round);
+  if (job_.round <= job_.terms.rounds && admitted) {
+    if (job_.state == FlState::running) request_training(transaction_, entry_, job_);
+    return announce(job_.round, "open");
+  }
+  release_nodes(transaction_, job_);
+  job_.state = FlState::completed;
+  job_.reason = job_.round > job_.terms.rounds ? "" : admitted.error().message;
+  announce(job_.rounds_done(), "completed");
+}
+
+void FlJobEditor::restart_timeout() {
+  job_.closes_at = transaction_.now + Duration(job_.terms.round_timeout_ms);
+}
+
+void FlJobEditor::follow_clock(Duration by) {
+  if (entry_.retry_at) *entry_.retry_at += by;
+  if (job_.state != FlState::running) return;
+  job_.closes_at += by;
+  save();
+}
+
+void FlJobEditor::add_update(FlUpdate update) {
+  transaction_.refer(job_.owner, update.file.digest, update.file.size);
+  save(std::move(update));
+  ++entry_.accepted;
+  ++jobs_.updates_accepted_;
+  advance();
+}
+
+void FlJobEditor::advance() {
+  if (job_.state != FlState::running || entry_.closing) return;
+  if (entry_.retry_at && *entry_.retry_at > transaction_.now) return;
+  if (entry_.accepted >= job_.terms.target()) {
+    start_closing();
+  } else if (job_.closes_at <= transaction_.now) {
+    time_out();
+  }
+}
+
+/// Closes the round if it has enough updates. Otherwise extends it once, and then pauses the job.
+void FlJobEditor::time_out() {
+  if (entry_.accepted >= job_.terms.least()) return start_closing();
+  if (job_.extended) {
+    return pause("round " + std::to_string(job_.round) + " had " + std::to_string(entry_.accepted) +
+                 " of at least " + std::to_string(job_.terms.least()) +
+                 " updates when it timed out for the second time");
+  }
+  job_.extended = true;
+  restart_timeout();
+  announce(job_.round, "extended");
+  request_training(transaction_, entry_, job_);
+  save();
+}
+
+// --- Closing a round
+
+void FlJobEditor::start_closing() {
+  entry_.closing = true;
+  entry_.retry_at.reset();
+  announce(job_.round, "aggregating");
+  jobs_.start_aggregation(entry_);
+}
+
+void FlJobEditor::finish_round(const FlAggregation& aggregation,
+                               const Result<FlAggregated>& aggregated) {
+  entry_.closing = false;
+  if (aggregated) {
+    publish(aggregation, *aggregated);
+  } else if (aggregated.error().code == Code::unavailable) {
+    entry_.retry_at = transaction_.now + kRetryAfter;
+  } else {
+    pause("round " + std::to_string(job_.round) +
+          " could not be closed: " + aggregated.error().message);
+    spdlog::warn("FL job {}: {}", job_.id.to_string(), job_.reason);
+  }
+  advance();
+  jobs_.arm_timer(transaction_.now);
+}
+
+/// Closes the round and opens the next one, in a single commit.
+void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& aggregated) {
+  std::vector<const FlUpdate*> counted;
+  for (const FlJobEntry::UpdateKey& key : aggregation.updates)
+    counted.push_back(&entry_.updates.at(key));
+  FlRound round = summarize(job_, counted);
+  round.closed_at = transaction_.now;
+  transaction_.batch.put(Table::fl_rounds, fl_round_key(job_.id, round.round), encode(round));
+  announce(round.round, "closed", render_metrics(round, entry_.view().epsilon_after(round.round)));
+  spend_updates(aggregation);
+
+  const StoredFile model = aggregated.model.record();
+  transaction_.refer(job_.owner, model.digest, model.size);
+  job_.models.push_back({.round = job_.round + 1, .file = model});
+  const std::optional<StoredFile> before = std::exchange(job_.optimizer, std::nullopt);
+  if (aggregated.optimizer) {
+    job_.optimizer = aggregated.optimizer->record();
+    transaction_.refer(job_.owner, job_.optimizer->digest, job_.optimizer->size);
+  }
+  if (before) transaction_.release(job_.owner, before->digest);
+  job_.clip = aggregated.next_clip.value_or(job_.clip);
+  drop_old_models();
+  open_next_round();
+  save();
+  ++jobs_.rounds_closed_;
+}
+
+/// Releases the updates that were aggregated into the model. If the job accepts stale updates,
+/// their records are kept so that duplicates can be detected.
+void FlJobEditor::spend_updates(const FlAggregation& aggregation) {
+  for (const FlJobEntry::UpdateKey& key : aggregation.updates) {
+    FlUpdate update = entry_.updates.at(key);
+    transaction_.release(job_.owner, update.file.digest);
+    --entry_.accepted;
+    if (job_.terms.accepts_stale_updates()) {
+      update.counted_in = job_.round;
+      save(std::move(update));
+    } else {
+      transaction_.batch.erase(Table::fl_updates, fl_update_key(job_.id, update));
+      entry_.updates.erase(key);
+    }
+  }
+}
+
+/// Drops models beyond the retention limits, except those that pending updates were trained from.
+void FlJobEditor::drop_old_models() {
+  std::uint64_t needed = job_.models.back().round;
+  for (const auto& [key, update] : entry_.updates) {
+    if (update.counted_in == 0) needed = std::min(needed, key.first);
+  }
+  std::size_t kept = 0;
+  std::uint64_t bytes = 0;
+  auto first = job_.models.end();
+  while (first != job_.models.begin()) {
+    const FlModel& model = *std::prev(first);
+    bytes += model.file.size;
+    const bool fits = kept < jobs_.options_.keep_models && bytes <= jobs_.options_.keep_model_bytes;
+    if (!fits && model.round < needed) break;
+    --first;
+    ++kept;
+  }
+  for (auto model = job_.models.begin(); model != first; ++model) {
+    transaction_.release(job_.owner, model->file.digest);
+  }
+  job_.models.erase(job_.models.begin(), first);
+  // Updates trained from a dropped model are rejected anyway, so their records are not needed.
+  while (!entry_.updates.empty() &&
+         entry_.updates.begin()->first.first < job_.models.front().round) {
+    transaction_.batch.erase(Table::fl_updates,
+                             fl_update_key(job_.id, entry_.updates.begin()->second));
+    entry_.updates.erase(entry_.updates.begin());
+  }
+}
+
+// --- Records
+
+void FlJobEditor::save() {
+  job_.updated_at = transaction_.now;
+  transaction_.batch.put(Table::fl_jobs, job_.id.view(), encode(job_));
+  entry_.job = std::make_shared<const FlJob>(job_);
+  entry_.commit = transaction_.commit;
+}
+
+void FlJobEditor::save(FlUpdate update) {
+  transaction_.batch.put(Table::fl_updates, fl_update_key(job_.id, update), encode(update));
+  FlJobEntry::UpdateKey key{update.round, update.client};
+  entry_.updates.insert_or_assign(std::move(key), std::move(update));
+  entry_.commit = transaction_.commit;
+}
+
+void FlJobEditor::announce(std::uint64_t round, std::string_view state, std::string metrics) {
+  transaction_.announce({.job = job_.id.to_string(),
+                         .round = round,
+                         .state = std::string(state),
+                         .owner = job_.owner,
+                         .metrics = std::move(metrics)});
+}
+
+}  // namespace vcp::server

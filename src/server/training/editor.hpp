@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+#include <string_view>
+
+#include "aggregation.hpp"
+#include "engine/command.hpp"
+#include "entry.hpp"
+#include "jobs.hpp"
+
+namespace vcp::server {
+
+/// Gives a command exclusive access to one job, and takes the job through its rounds. Readers of
+/// any job wait until the editor is destroyed, so a command must not read through FlJobs meanwhile.
+class FlJobEditor {
+ public:
+  /// Fails with `not_found` if there is no such job.
+  [[nodiscard]] static Result<FlJobEditor> open(Transaction& transaction, const FlJobId& id);
+
+  /// Adds a job under a new id.
+  [[nodiscard]] static FlJobView create(Transaction& transaction, FlJob job,
+                                        std::optional<fl::PrivacyPlan> plan);
+
+  [[nodiscard]] const FlJobEntry& entry() const { return entry_; }
+
+  /// Opens round 1, which trains from `model`.
+  void start(const StoredFile& model);
+
+  /// Adds an update to the open round, which closes if that was the last one it wanted.
+  void add_update(FlUpdate update);
+
+  /// Closes the round if it has all its updates, or handles its timeout if that has passed.
+  void advance();
+
+  /// Records the next model and opens the next round. If aggregation failed, retries later or
+  /// pauses the job.
+  void finish_round(const FlAggregation& aggregation, const Result<FlAggregated>& aggregated);
+
+  void pause(std::string reason);
+  void resume();
+
+  /// Shifts the deadline after a clock adjustment, so that the round keeps its duration.
+  void follow_clock(Duration by);
+
+  /// Deletes the job with its models, updates and rounds. The editor must not be used afterwards.
+  void erase();
+
+ private:
+  FlJobEditor(Transaction& transaction, FlJobEntry& entry);
+
+  void open_next_round();
+  void restart_timeout();
+  void time_out();
+  void start_closing();
+  void publish(const FlAggregation& aggregation, const FlAggregated& aggregated);
+  void spend_updates(const FlAggregation& aggregation);
+  void drop_old_models();
+
+  void save();
+  void save(FlUpdate update);
+  void announce(std::uint64_t round, std::string_view state, std::string metrics = {});
+
+  Transaction& transaction_;
+  FlJobs& jobs_;
+  std::unique_lock<std::shared_mutex> lock_;
+  FlJobEntry& entry_;
+  FlJob job_;  // a working copy, which `save` stores and publishes
+};
+
+}  // namespace vcp::server

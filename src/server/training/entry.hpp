@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "records.hpp"
+#include "vcp/fl/privacy.hpp"
+
+namespace vcp::server {
+
+/// A snapshot of a job.
+struct FlJobView {
+  std::shared_ptr<const FlJob> job;
+  std::shared_ptr<const fl::PrivacyPlan> plan;  ///< null unless the job is private
+  std::uint64_t accepted = 0;                   ///< updates in the open round
+  bool closing = false;                         ///< whether the updates are being aggregated
+  std::uint64_t commit = 0;                     ///< must be durable before this is shown
+
+  /// Returns the ε spent by the end of `round`, or nothing if the job is not private.
+  [[nodiscard]] std::optional<double> epsilon_after(std::uint64_t round) const;
+};
+
+/// Everything that the server holds in memory about one job.
+struct FlJobEntry {
+  using UpdateKey = std::pair<std::uint64_t, std::string>;  ///< the round and the client
+
+  std::shared_ptr<const FlJob> job;
+  std::shared_ptr<const fl::PrivacyPlan> plan;  ///< null unless the job is private
+  std::map<UpdateKey, FlUpdate> updates;        ///< pending, or kept to detect duplicates
+  std::uint64_t accepted = 0;                   ///< the number of pending updates
+  bool closing = false;                         ///< whether the updates are being aggregated
+  std::optional<Time> retry_at;                 ///< when to retry a round that failed to close
+  std::uint64_t commit = 0;                     ///< the commit of the last change
+
+  [[nodiscard]] FlJobView view() const;
+
+  /// Returns the updates that have not been aggregated yet.
+  [[nodiscard]] std::vector<const FlUpdate*> pending() const;
+
+  /// Returns when the open round next needs attention, or nothing if no round is taking updates.
+  [[nodiscard]] std::optional<Time> deadline() const;
+
+  /// Fails with `conflict` unless the job has started and has not completed.
+  [[nodiscard]] Result<> check_under_way() const;
+
+  /// Checks whether a new update that was trained in `round` can be accepted.
+  [[nodiscard]] Result<> check_accepts(std::uint64_t round) const;
+};
+
+/// Returns the record of a round made up of these updates. For a private job, it omits individual
+/// clients and their metrics.
+[[nodiscard]] FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates);
+
+}  // namespace vcp::server
