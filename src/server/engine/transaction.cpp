@@ -211,37 +211,4 @@ void Transaction::refer_to_results(const model::Task& task) {
   }
 }
 
-Result<TaskPtr> Transaction::report(const scheduler::Report& report) {
-  if (const TaskPtr active = scheduler.find_task(report.task)) {
-    // A training succeeds through its update (AcceptFlUpdate). A report can only confirm that.
-    if (active->spec->training && report.outcome == RunStatus::ok) {
-      const auto live = std::ranges::find(active->leases, report.epoch, &model::Lease::epoch);
-      if (live != active->leases.end()) {
-        return fail(Code::conflict,
-                    "a training task ends with its update, and none has been accepted");
-      }
-      return handle_late_report(active, report);
-    }
-    const std::size_t answers = active->node_results.size();
-    auto task = scheduler.report(now, report);
-    if (!task || (*task)->node_results.size() == answers) return task;
-    for (const model::Payload* payload : report.result.payloads()) {
-      refer((*task)->spec->owner, *payload->content, payload->size);
-    }
-    return task;
-  }
-  scheduler.note_late(now, report);
-  VCP_TRY_ASSIGN(const TaskPtr ended, views.tasks.find(report.task));
-  if (!ended) return fail(Code::not_found, "no such task");
-  return handle_late_report(ended, report);
-}
-
-Result<TaskPtr> Transaction::cancel(const TaskId& id) {
-  if (scheduler.find_task(id)) return scheduler.cancel(now, id);
-  VCP_TRY_ASSIGN(const TaskPtr ended, views.tasks.find(id));
-  if (!ended) return fail(Code::not_found, "no such task");
-  return fail(Code::conflict,
-              "the task has already ended with status " + std::string(to_string(ended->status)));
-}
-
 }  // namespace vcp::server

@@ -22,8 +22,8 @@
 
 namespace vcp::server {
 
-/// The context in which commands run during one commit cycle. Commands use it to call the core and
-/// to read and change records. The writer commits the changes.
+/// The context in which commands run during one commit cycle. Commands use it to call the scheduler
+/// and to read and change records. The writer commits the changes.
 class Transaction {
  public:
   Transaction(scheduler::Scheduler& mesh_scheduler, Time at, std::uint64_t number,
@@ -63,12 +63,8 @@ class Transaction {
   void put_circuit(Circuit circuit);  ///< adds a circuit or replaces its files
   [[nodiscard]] TokenId next_token_id() { return ids_.next<TokenId>(now); }
 
-  /// Like Core::report and Core::cancel, but these also handle tasks that have left the core.
-  [[nodiscard]] Result<model::TaskPtr> report(const scheduler::Report& report);
-  [[nodiscard]] Result<model::TaskPtr> cancel(const TaskId& id);
-
-  /// Calls Core::submit and adds references to the task's content. Fails with `invalid` if a task
-  /// or set that it depends on does not exist or ended without completing.
+  /// Calls Scheduler::submit and adds references to the task's content. Fails with `invalid` if a
+  /// task or set that it depends on does not exist or ended without completing.
   [[nodiscard]] Result<model::TaskPtr> submit(
       model::TaskSpec&& spec, std::optional<model::TaskStatus> again = std::nullopt);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands.hpp"
 
+#include <algorithm>
+
 #include "engine/transaction.hpp"
 #include "vcp/base/try.hpp"
 
@@ -85,7 +87,29 @@ Result<> TakeBackLeases::run(Transaction& transaction) const {
 }
 
 Result<TaskPtr> ReportResult::run(Transaction& transaction) const {
-  return transaction.report(report);
+  scheduler::Scheduler& scheduler = transaction.scheduler;
+  if (const TaskPtr active = scheduler.find_task(report.task)) {
+    // A training succeeds through its update (AcceptFlUpdate). A report can only confirm that.
+    if (active->spec->training && report.outcome == RunStatus::ok) {
+      const auto live = std::ranges::find(active->leases, report.epoch, &model::Lease::epoch);
+      if (live != active->leases.end()) {
+        return fail(Code::conflict,
+                    "a training task ends with its update, and none has been accepted");
+      }
+      return handle_late_report(active, report);
+    }
+    const std::size_t before = active->node_results.size();
+    auto task = scheduler.report(transaction.now, report);
+    if (!task || (*task)->node_results.size() == before) return task;
+    for (const model::Payload* payload : report.result.payloads()) {
+      transaction.refer((*task)->spec->owner, *payload->content, payload->size);
+    }
+    return task;
+  }
+  scheduler.note_late(transaction.now, report);
+  VCP_TRY_ASSIGN(const TaskPtr ended, transaction.views.tasks.find(report.task));
+  if (!ended) return fail(Code::not_found, "no such task");
+  return handle_late_report(ended, report);
 }
 
 Result<std::vector<Result<TaskPtr>>> ReportResults::run(Transaction& transaction) const {

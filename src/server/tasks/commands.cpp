@@ -43,7 +43,13 @@ Result<TaskPtr> SubmitTask::run(Transaction& transaction) {
   return transaction.submit(std::move(spec), replaced_status);
 }
 
-Result<TaskPtr> CancelTask::run(Transaction& transaction) const { return transaction.cancel(id); }
+Result<TaskPtr> CancelTask::run(Transaction& transaction) const {
+  if (transaction.scheduler.find_task(id)) return transaction.scheduler.cancel(transaction.now, id);
+  VCP_TRY_ASSIGN(const TaskPtr ended, transaction.views.tasks.find(id));
+  if (!ended) return fail(Code::not_found, "no such task");
+  return fail(Code::conflict,
+              "the task has already ended with status " + std::string(to_string(ended->status)));
+}
 
 Result<std::vector<TaskId>> CancelTasks::run(Transaction& transaction) {
   std::erase_if(ids, [&](const TaskId& id) { return !CancelTask{id}.run(transaction); });

@@ -108,7 +108,7 @@ class Deletion : public CoordinatorTest {
   }
 
   static TaskPtr cancelled(Transaction& transaction, model::TaskSpec wanted) {
-    return transaction.cancel(transaction.submit(std::move(wanted)).value()->id).value();
+    return CancelTask{transaction.submit(std::move(wanted)).value()->id}.run(transaction).value();
   }
 
   static model::TaskSpec reading(const std::string& owner, const model::Payload& input) {
@@ -262,7 +262,7 @@ TEST_F(Deletion, TasksThatWereReplacedBeforeTheUpgradeGoWithTheirSet) {
     model::TaskSpec again = spec("ann");
     again.set = model::SetPosition{.set = id, .index = 0};
     const TaskPtr task = transaction.submit(std::move(again), model::TaskStatus::cancelled).value();
-    EXPECT_TRUE(transaction.cancel(task->id).has_value());
+    EXPECT_TRUE(CancelTask{task->id}.run(transaction).has_value());
   });
   store::Batch old;
   upgrade_with(old);
@@ -302,7 +302,7 @@ TEST_F(Deletion, AFailureStaysUntilAllOfItsSuccessorsAreCancelled) {
     EXPECT_TRUE(transaction.submit(std::move(later)).has_value());
   });
   write([&](Transaction& transaction) {
-    EXPECT_TRUE(transaction.cancel(first).has_value());
+    EXPECT_TRUE(CancelTask{first}.run(transaction).has_value());
     EXPECT_TRUE(transaction.scheduler.is_awaited({first.bytes}));
   });
   write([&](Transaction& transaction) {
@@ -426,8 +426,9 @@ void Deletion::change_at_random(std::mt19937& random) {
         report.node = offer.lease.node;
         report.epoch = offer.lease.epoch;
         report.result.output = file;
-        write(
-            [&](Transaction& transaction) { EXPECT_TRUE(transaction.report(report).has_value()); });
+        write([&](Transaction& transaction) {
+          EXPECT_TRUE(ReportResult{report}.run(transaction).has_value());
+        });
       }
       return;
     case 4:

@@ -121,7 +121,7 @@ TEST_F(Retention, TakesMoreThanOneSweepForMany) {
   const auto submit_many = [](Transaction& transaction) {
     for (std::size_t i = 0; i < kMany; ++i) {
       const TaskPtr task = transaction.submit(spec("ann")).value();
-      EXPECT_TRUE(transaction.cancel(task->id).has_value());
+      EXPECT_TRUE(CancelTask{task->id}.run(transaction).has_value());
     }
   };
   ASSERT_TRUE(await(run(submit_many)).has_value());
