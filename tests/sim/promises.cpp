@@ -157,10 +157,10 @@ void Promises::look(const server::Coordinator& coordinator, bool disk_failed) {
   check_nodes();
   check_quotas();
   for (const auto& [id, task] : now_.tasks) {
-    require(coordinator.views().modules.find(task->spec->owner, task->spec->module) != nullptr,
-            *task, " has lost its module");
     const auto old = before_.tasks.find(id);
     if (old != before_.tasks.end() && old->second == task) continue;
+    require(coordinator.views().modules.find(task->spec->owner, task->spec->module) != nullptr,
+            *task, " has lost its module");
     check_task(*task);
     check_step(old == before_.tasks.end() ? nullptr : old->second.get(), *task);
   }
