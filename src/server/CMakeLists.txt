@@ -29,6 +29,7 @@ vcp_module(
   rest
   INCLUDES "${routes}"
   LINKS server wasm circom http
+  PUBLIC nlohmann_json::nlohmann_json
   PRIVATE vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
 
 vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11)

@@ -49,7 +49,7 @@ using Reply = std::function<Result<Response>(Request&)>;
 using Call = std::function<Async<Result<Response>>(Request&)>;
 using Stream = std::function<Async<void>(Exchange&)>;
 
-/// A route: its pattern, allowed roles, accepted bodies, handler and documentation.
+/// A route: its pattern, allowed roles, accepted bodies and handler.
 struct Route {
   Method method;
   std::string_view pattern;  ///< "/api/v1/tasks/{id}"; a final "{path...}" matches the rest
@@ -60,15 +60,6 @@ struct Route {
   bool etag = false;                               ///< supports ETag and If-None-Match
   bool for_browsers = false;                       ///< 404 for clients that do not accept text/html
   std::variant<Reply, Call, Stream> handler;
-
-  // For the OpenAPI document.
-  std::string_view tag = {};  ///< empty if the route is not part of the API
-  std::string_view summary = {};
-  std::string_view detail = {};
-  std::vector<std::string_view> query = {};  ///< names of its query parameters
-  std::string_view request_schema = {};      ///< the request's schema
-  std::string_view response_schema = {};     ///< the response's schema
-  unsigned success_status = 200;
 };
 
 }  // namespace vcp::http

@@ -44,6 +44,8 @@ struct Services {
   std::string own_node = {};
 };
 
+struct State;
+
 /// The REST API: parses requests, calls the coordinator and renders responses. Must outlive the
 /// HTTP server.
 class Api {
@@ -51,18 +53,14 @@ class Api {
   explicit Api(Services services);
   ~Api();
 
-  /// Returns all routes. Call it only once.
-  [[nodiscard]] std::vector<http::Route> routes();
+  /// Returns the routes of all endpoints and of the web page.
+  [[nodiscard]] const std::vector<http::Route>& routes() const { return routes_; }
 
   [[nodiscard]] http::Authenticator authenticator() const;
 
-  /// Returns the OpenAPI 3.1 document, which is generated from the routes.
-  [[nodiscard]] const std::string& openapi() const;
-
-  struct State;
-
  private:
   std::unique_ptr<State> state_;
+  std::vector<http::Route> routes_;
 };
 
 /// Creates the secret of a new token: 256 random bits as text.

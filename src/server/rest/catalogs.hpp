@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// Code shared by the endpoints of catalogs, whose entries have an owner and are identified by
+// digest.
 #pragma once
 
 #include <algorithm>
@@ -8,12 +10,15 @@
 #include <string_view>
 #include <utility>
 
-#include "handlers.hpp"
+#include "authorization.hpp"
+#include "endpoint.hpp"
+#include "pagination.hpp"
 #include "records/catalog.hpp"
 #include "responses.hpp"
+#include "state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
-/// Code shared by the routes of catalogs, whose entries have an owner and are identified by digest.
 namespace vcp::rest {
 
 /// Returns the entry with this digest, or null if there is none that the caller may see.
@@ -24,6 +29,11 @@ template <class T>
   auto entry = catalog.find(who.owner, digest);
   if (!entry && who.role == http::Role::admin) entry = catalog.find(digest);
   return entry;
+}
+
+/// Declares the path parameter that `find_in_path` reads, for a catalog without names.
+[[nodiscard]] constexpr Parameter<param::Id<Digest>> entry_id(std::string_view help) {
+  return {"id", {.named_schema = "Digest"}, help};
 }
 
 /// Returns the entry whose digest or name is in the request path, if the caller may see it. `what`
@@ -41,18 +51,22 @@ template <class T>
   return entry;
 }
 
-/// Decodes a cursor into the owner and digest of the last entry on the previous page.
-[[nodiscard]] Result<std::optional<std::pair<std::string, Digest>>> parse_catalog_cursor(
-    const std::optional<std::string>& cursor);
-
 /// Returns a page of the entries that the caller may see, each rendered by `render`.
 template <class T>
-[[nodiscard]] Async<Handled> list_catalog(State& api, const http::Request& request,
+[[nodiscard]] Async<Handled> list_catalog(State& api, const http::Request& request, Query query,
                                           const server::Catalog<T>& catalog,
                                           std::function<Result<std::string>(const T&)> render) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  VCP_CO_TRY_ASSIGN(const auto after, parse_catalog_cursor(asked.cursor));
+  // A cursor is the owner and then the digest of the last entry on the previous page.
+  std::optional<std::pair<std::string, Digest>> after;
+  if (asked.cursor) {
+    const std::string_view cursor = *asked.cursor;
+    auto& [owner, digest] = after.emplace();
+    if (cursor.size() < digest.bytes.size())
+      co_return fail_field("?cursor", "is not a valid cursor");
+    owner = cursor.substr(0, cursor.size() - digest.bytes.size());
+    std::ranges::copy(cursor.substr(owner.size()), digest.bytes.begin());
+  }
 
   auto entries = catalog.list(visible_owner(request.principal), after, asked.limit + 1);
   VCP_CO_TRY(co_await api.coordinator().durable_now());

@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "spool.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/base/try.hpp"
@@ -303,6 +304,20 @@ Async<void> serve_lines(Exchange& exchange, ProcessGroup process, std::size_t ma
   co_await pipeline.written.wait();
   // An incomplete response must not look complete. Throwing aborts the connection.
   if (!pipeline.outcome) throw std::runtime_error(pipeline.outcome.error().message);
+}
+
+std::unexpected<Error> line_too_long() {
+  return fail(Code::too_large, "the line exceeds the size limit of a request body");
+}
+
+void append_problem(std::string& out, std::uint64_t index, const Error& error) {
+  json::Writer writer(out);
+  writer.begin_object()
+      .member("index", index)
+      .key("problem")
+      .raw(http::problem_json(error))
+      .end_object();
+  out.push_back('\n');
 }
 
 }  // namespace vcp::rest

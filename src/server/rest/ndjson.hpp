@@ -67,4 +67,10 @@ using ProcessGroup = std::function<Async<std::string>(const LineGroup&)>;
                                       std::size_t max_line_bytes,
                                       std::filesystem::path spool_directory);
 
+/// Returns the error for a line that exceeded `max_line_bytes`.
+[[nodiscard]] std::unexpected<Error> line_too_long();
+
+/// Appends the response line that reports `error` for the line with this index.
+void append_problem(std::string& out, std::uint64_t index, const Error& error);
+
 }  // namespace vcp::rest

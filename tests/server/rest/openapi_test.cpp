@@ -1,26 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rest/openapi.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <filesystem>
+#include <nlohmann/json.hpp>
 #include <set>
 
 #include "nodes/routes/results.hpp"
-#include "rest/api.hpp"
-#include "rest/openapi_schemas.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/openapi/document.hpp"
 #include "tasks/routes/submission.hpp"
 #include "vcp/base/json.hpp"
-#include "vcp/store/memory.hpp"
 
 namespace vcp::rest {
 namespace {
 
-using http::Method;
-using http::Role;
-using http::Route;
 using json::Kind;
 using json::Value;
 using testing::Contains;
@@ -31,74 +25,15 @@ using testing::UnorderedElementsAre;
 
 // --- Set-up
 
-class TemporaryDirectory {
- public:
-  TemporaryDirectory() {
-    std::string name = (std::filesystem::temp_directory_path() / "vcp-openapi-XXXXXX").string();
-    path_ = mkdtemp(name.data());
-  }
-  ~TemporaryDirectory() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-  TemporaryDirectory(const TemporaryDirectory&) = delete;
-  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
-
-  [[nodiscard]] const std::filesystem::path& path() const { return path_; }
-
- private:
-  std::filesystem::path path_;
-};
-
-/// The API as the server makes it, on a store in memory.
-class ServedApi {
- public:
-  [[nodiscard]] Api& api() { return api_; }
-
- private:
-  [[nodiscard]] server::Options options() {
-    server::Options options;
-    options.receipts.keys = {log::SignerKey::generate("log.example", random_).value()};
-    return options;
-  }
-
-  TemporaryDirectory directory_;
-  asio::io_context io_;
-  SystemClock clock_;
-  SystemRandom random_;
-  store::MemoryBackend backend_;
-  store::ContentStore files_ = store::ContentStore::open(directory_.path(), random_).value();
-  std::unique_ptr<server::Coordinator> coordinator_ =
-      server::Coordinator::open(io_, backend_, files_, clock_, random_, options(), {}).value();
-  wasm::Compiler compiler_{wasm::CompilerProgram::at("/nonexistent")};
-  std::unique_ptr<server::FlJobs> fl_jobs_ =
-      server::FlJobs::open(*coordinator_, backend_, io_, {}).value();
-  std::unique_ptr<server::Backups> backups_ =
-      server::Backups::open(*coordinator_, backend_, io_, options().receipts,
-                            directory_.path() / "backup")
-          .value();
-  Api api_{{.coordinator = *coordinator_,
-            .fl_jobs = *fl_jobs_,
-            .backups = *backups_,
-            .compiler = compiler_,
-            .spool_directory = directory_.path(),
-            .limits = {},
-            .metrics = [] { return std::string(); },
-            .draining = [] { return false; },
-            .witnessing = {}}};
-};
-
-/// All but the files of the page.
-std::vector<Route> documented_routes(ServedApi& served) {
-  std::vector<Route> routes = served.api().routes();
-  std::erase_if(routes, [](const Route& route) { return route.tag.empty(); });
-  return routes;
+const Endpoints& whole_api() {
+  static const Endpoints endpoints = all_endpoints({});
+  return endpoints;
 }
 
 /// A parsed document with what it was parsed from.
-class Parsed {
+class ParsedJson {
  public:
-  explicit Parsed(std::string text) : text_(std::move(text)), root_(document_.parse(text_)) {}
+  explicit ParsedJson(std::string text) : text_(std::move(text)), root_(document_.parse(text_)) {}
 
   [[nodiscard]] bool is_json() const { return root_.has_value(); }
   [[nodiscard]] Value root() const { return *root_; }
@@ -160,7 +95,7 @@ bool resolves(Value root, std::string_view reference) {
 
 std::set<std::string_view> schema_names() {
   std::set<std::string_view> names;
-  for (const Schema& schema : schemas()) names.insert(schema.name);
+  for (const auto& [name, schema] : whole_api().schemas()) names.insert(name);
   return names;
 }
 
@@ -177,21 +112,27 @@ std::string_view name_of(Method method) {
   }
 }
 
-/// A route to try one property of.
-Route plain_route() {
+Handled do_nothing(State&, http::Request&) { return {}; }
+
+/// Returns an endpoint to try one property of.
+Endpoint plain_endpoint() {
   return {.method = Method::get,
-          .pattern = "/things",
+          .path = "/things",
           .roles = {Role::admin},
-          .handler = http::Reply(),
-          .tag = "Tasks",
-          .summary = "Things"};
+          .summary = "Things",
+          .handler = do_nothing};
 }
 
-Parsed render_one(const Route& route) { return Parsed(render_openapi(std::span(&route, 1))); }
+ParsedJson render_one(const Endpoint& endpoint) {
+  Endpoints endpoints({});
+  endpoints.add(endpoint);
+  return ParsedJson(render_openapi(endpoints));
+}
 
-Parsed schema_named(std::string_view name) {
-  const auto all = schemas();
-  return Parsed(std::string(std::ranges::find(all, name, &Schema::name)->json));
+ParsedJson schema_named(std::string_view name) {
+  const auto all = whole_api().schemas();
+  return ParsedJson(
+      std::ranges::find(all, name, &Endpoints::NamedSchema::first)->second.json().dump());
 }
 
 /// `{"a":null,"b":null}` for the members of an object schema.
@@ -236,23 +177,29 @@ Result<Submission> parse_submission_text(const std::string& text) {
 // --- Schemas
 
 TEST(Schemas, EachIsAnObjectOfJson) {
-  for (const Schema& schema : schemas()) {
-    const Parsed parsed{std::string(schema.json)};
-    ASSERT_TRUE(parsed.is_json()) << schema.name;
-    EXPECT_TRUE(parsed.root().is(Kind::object)) << schema.name;
+  for (const auto& [name, schema] : whole_api().schemas()) {
+    const ParsedJson parsed{schema.json().dump()};
+    ASSERT_TRUE(parsed.is_json()) << name;
+    EXPECT_TRUE(parsed.root().is(Kind::object)) << name;
   }
 }
 
-TEST(Schemas, NamesAreUnique) { EXPECT_EQ(schema_names().size(), schemas().size()); }
+TEST(Schemas, WholeBoundsAreIntegers) {
+  EXPECT_EQ(Schema::integer().at_least(1e15).at_most(0x1p53).json().dump(),
+            R"({"type":"integer","minimum":1000000000000000,"maximum":9007199254740992})");
+  EXPECT_EQ(Schema::number().at_most(0.5).json().dump(), R"({"type":"number","maximum":0.5})");
+}
+
+TEST(Schemas, NamesAreUnique) { EXPECT_EQ(schema_names().size(), whole_api().schemas().size()); }
 
 TEST(Schemas, RequiredMembersAreDescribed) {
-  for (const Schema& schema : schemas()) {
-    const Parsed parsed{std::string(schema.json)};
+  for (const auto& [name, schema] : whole_api().schemas()) {
+    const ParsedJson parsed{schema.json().dump()};
     const auto required = parsed.at({"required"});
     if (!required || !parsed.at({"properties"})) continue;
     for (const json::Item& item : *required) {
       EXPECT_TRUE(parsed.at({"properties", *item.value.as_string()}))
-          << schema.name << " " << item.value.source();
+          << name << " " << item.value.source();
     }
   }
 }
@@ -272,14 +219,14 @@ TEST(Schemas, SubmissionParserKnowsEveryLimit) {
 }
 
 TEST(Schemas, SubmissionRequiresWhatItsParserMisses) {
-  const Parsed schema = schema_named("TaskSubmission");
+  const ParsedJson schema = schema_named("TaskSubmission");
   EXPECT_EQ(schema.at({"required"})->source(), R"(["task_type","requirements"])");
   EXPECT_THAT(missing_members(parse_submission_text("{}")),
               UnorderedElementsAre("/task_type", "/requirements", "/module_id"));
 }
 
 TEST(Schemas, RequirementsRequireWhatTheirParserMisses) {
-  const Parsed schema = schema_named("Requirements");
+  const ParsedJson schema = schema_named("Requirements");
   EXPECT_EQ(schema.at({"required"})->source(), R"(["min_nodes","max_execution_time_sec"])");
   EXPECT_THAT(
       missing_members(parse_submission_text(
@@ -294,65 +241,56 @@ TEST(Schemas, ReportParserKnowsEveryMember) {
   EXPECT_THAT(unknown_members(parse_report(*body, {})), IsEmpty());
 }
 
-// --- The route table
+// --- The endpoints
 
-TEST(RouteTable, HasNoMethodAndPatternTwice) {
-  ServedApi served;
+TEST(AllEndpoints, HasNoMethodAndPatternTwice) {
   std::set<std::pair<Method, std::string_view>> seen;
-  for (const Route& route : served.api().routes()) {
-    EXPECT_TRUE(seen.emplace(route.method, route.pattern).second) << route.pattern;
+  for (const Endpoint& endpoint : whole_api().all()) {
+    EXPECT_TRUE(seen.emplace(endpoint.method, endpoint.path).second) << endpoint.path;
   }
 }
 
-TEST(RouteTable, SaysOfEveryRouteWhatItIs) {
-  ServedApi served;
-  for (const Route& route : served.api().routes()) {
-    const bool is_page = route.pattern == "/" || route.pattern.starts_with("/web/");
-    EXPECT_EQ(route.tag.empty(), is_page) << route.pattern;
-    EXPECT_EQ(route.summary.empty(), is_page) << route.pattern;
-  }
+TEST(AllEndpoints, SaysOfEveryEndpointWhatItIs) {
+  for (const Endpoint& endpoint : whole_api().all())
+    EXPECT_NE(endpoint.summary, "") << endpoint.path;
 }
 
-TEST(RouteTable, NamesSchemasThatExist) {
-  ServedApi served;
+TEST(AllEndpoints, NamesSchemasThatExist) {
   const auto names = schema_names();
-  for (const Route& route : served.api().routes()) {
-    for (const std::string_view name : {route.request_schema, route.response_schema}) {
-      EXPECT_TRUE(name.empty() || names.contains(name)) << route.pattern << " " << name;
+  for (const Endpoint& endpoint : whole_api().all()) {
+    for (const std::string_view name : {endpoint.body.schema, endpoint.success.schema}) {
+      EXPECT_TRUE(name.empty() || names.contains(name)) << endpoint.path << " " << name;
     }
   }
 }
 
-TEST(RouteTable, EveryJsonBodyHasASchema) {
-  ServedApi served;
-  for (const Route& route : served.api().routes()) {
-    const bool takes_json =
-        std::ranges::find(route.media_types, "application/json") != route.media_types.end();
-    EXPECT_TRUE(!takes_json || !route.request_schema.empty()) << route.pattern;
+TEST(AllEndpoints, EveryJsonBodyHasASchema) {
+  for (const Endpoint& endpoint : whole_api().all()) {
+    const bool takes_json = std::ranges::find(endpoint.body.media_types, "application/json") !=
+                            endpoint.body.media_types.end();
+    EXPECT_TRUE(!takes_json || !endpoint.body.schema.empty()) << endpoint.path;
   }
 }
 
 // --- The document of the whole API
 
 TEST(OpenApi, HasEveryRouteAsAnOperation) {
-  ServedApi served;
-  const Parsed document(served.api().openapi());
+  const ParsedJson document(render_openapi(whole_api()));
   ASSERT_TRUE(document.is_json());
   std::size_t operations = 0;
   const Value paths = document.at({"paths"}).value();
   for (const json::Item& path : paths) operations += path.value.size();
-  const auto routes = documented_routes(served);
-  EXPECT_EQ(operations, routes.size());
-  for (const Route& route : routes) {
-    std::string path(route.pattern);
+  const auto endpoints = whole_api().all();
+  EXPECT_EQ(operations, endpoints.size());
+  for (const Endpoint& endpoint : endpoints) {
+    std::string path(endpoint.path);
     if (const std::size_t rest = path.find("...}"); rest != path.npos) path.erase(rest, 3);
-    EXPECT_TRUE(document.at({"paths", path, name_of(route.method)})) << route.pattern;
+    EXPECT_TRUE(document.at({"paths", path, name_of(endpoint.method)})) << endpoint.path;
   }
 }
 
 TEST(OpenApi, EveryReferenceResolves) {
-  ServedApi served;
-  const Parsed document(served.api().openapi());
+  const ParsedJson document(render_openapi(whole_api()));
   std::vector<std::string> references;
   collect_references(document.root(), references);
   EXPECT_THAT(references, Not(IsEmpty()));
@@ -362,8 +300,7 @@ TEST(OpenApi, EveryReferenceResolves) {
 }
 
 TEST(OpenApi, OperationIdsAreUnique) {
-  ServedApi served;
-  const Parsed document(served.api().openapi());
+  const ParsedJson document(render_openapi(whole_api()));
   std::set<std::string> ids;
   const Value paths = document.at({"paths"}).value();
   for (const json::Item& path : paths) {
@@ -375,17 +312,20 @@ TEST(OpenApi, OperationIdsAreUnique) {
 }
 
 TEST(OpenApi, EveryTagIsDescribed) {
-  ServedApi served;
-  const Parsed document(served.api().openapi());
+  const ParsedJson document(render_openapi(whole_api()));
   const auto described = texts_of(document.at({"tags"}), "name");
-  for (const Route& route : documented_routes(served)) {
-    EXPECT_THAT(described, Contains(route.tag)) << route.pattern;
+  const Value paths = document.at({"paths"}).value();
+  for (const json::Item& path : paths) {
+    for (const json::Item& operation : path.value) {
+      const Value tags = operation.value.find("tags").value();
+      ASSERT_EQ(tags.size(), 1) << path.name;
+      EXPECT_THAT(described, Contains(*(*tags.begin()).value.as_string())) << path.name;
+    }
   }
 }
 
 TEST(OpenApi, EveryParameterIsDescribed) {
-  ServedApi served;
-  const Parsed document(served.api().openapi());
+  const ParsedJson document(render_openapi(whole_api()));
   const Value paths = document.at({"paths"}).value();
   for (const json::Item& path : paths) {
     for (const json::Item& operation : path.value) {
@@ -398,51 +338,54 @@ TEST(OpenApi, EveryParameterIsDescribed) {
   }
 }
 
-// --- What one route's properties say
+// --- The operation of one endpoint
 
 TEST(Operation, OfAPublicRouteNeedsNoToken) {
-  Route route = plain_route();
-  route.roles = {Role::none, Role::admin};
-  const Parsed document = render_one(route);
+  Endpoint endpoint = plain_endpoint();
+  endpoint.roles = {Role::none, Role::admin};
+  const ParsedJson document = render_one(endpoint);
   EXPECT_EQ(document.at({"paths", "/things", "get", "security"})->size(), 0);
   EXPECT_FALSE(document.at({"paths", "/things", "get", "responses", "401"}));
 }
 
 TEST(Operation, ListsEachRoleThatMayCallIt) {
-  Route route = plain_route();
-  route.roles = {Role::admin, Role::node};
-  const Parsed document = render_one(route);
+  Endpoint endpoint = plain_endpoint();
+  endpoint.roles = {Role::admin, Role::node};
+  const ParsedJson document = render_one(endpoint);
   EXPECT_EQ(document.at({"paths", "/things", "get", "security"})->source(),
             R"([{"bearer":["admin"]},{"bearer":["node"]}])");
 }
 
 TEST(Operation, ThatCreatesTakesAnIdempotencyKey) {
-  Route route = plain_route();
-  route.method = Method::post;
-  route.success_status = 201;
-  const Parsed document = render_one(route);
+  const Endpoint endpoint{.method = Method::post,
+                          .path = "/things",
+                          .roles = kAdmin,
+                          .summary = "Create a thing",
+                          .success = {.status = 201},
+                          .handler = do_nothing};
+  const ParsedJson document = render_one(endpoint);
   EXPECT_THAT(texts_of(document.at({"paths", "/things", "post", "parameters"}), "name"),
               Contains("Idempotency-Key"));
 }
 
 TEST(Operation, ThatOnlyReadsTakesNoIdempotencyKey) {
-  const Parsed document = render_one(plain_route());
+  const ParsedJson document = render_one(plain_endpoint());
   EXPECT_EQ(document.at({"paths", "/things", "get", "parameters"})->size(), 0);
 }
 
 TEST(Operation, WithAnETagMayAnswerThatNothingHasChanged) {
-  Route route = plain_route();
-  route.etag = true;
-  const Parsed document = render_one(route);
+  Endpoint endpoint = plain_endpoint();
+  endpoint.success.etag = true;
+  const ParsedJson document = render_one(endpoint);
   EXPECT_THAT(texts_of(document.at({"paths", "/things", "get", "parameters"}), "name"),
               Contains("If-None-Match"));
   EXPECT_TRUE(document.at({"paths", "/things", "get", "responses", "304"}));
 }
 
 TEST(Operation, ThatStreamsContentServesRanges) {
-  Route route = plain_route();
-  route.handler = http::Stream();
-  const Parsed document = render_one(route);
+  Endpoint endpoint = plain_endpoint();
+  endpoint.success = {.media_type = kBytes, .ranges = true};
+  const ParsedJson document = render_one(endpoint);
   const auto responses = names_of(document.at({"paths", "/things", "get", "responses"}));
   EXPECT_THAT(responses, testing::IsSupersetOf({"200", "206", "304", "416"}));
   EXPECT_TRUE(document.at(
@@ -450,41 +393,45 @@ TEST(Operation, ThatStreamsContentServesRanges) {
 }
 
 TEST(Operation, WithPathParameterMayFindNothing) {
-  Route route = plain_route();
-  route.pattern = "/api/v1/tasks/{id}/output";
-  const Parsed document = render_one(route);
-  const auto operation = document.at({"paths", route.pattern, "get"});
+  Endpoint endpoint = plain_endpoint();
+  endpoint.path = "/api/v1/tasks/{id}/output";
+  endpoint.parameters = {Parameter{"id", param::String{}, "The id."}};
+  const ParsedJson document = render_one(endpoint);
+  const auto operation = document.at({"paths", endpoint.path, "get"});
   EXPECT_EQ(operation->find("operationId")->as_string(), "get_tasks_id_output");
   EXPECT_THAT(texts_of(operation->find("parameters"), "in"), UnorderedElementsAre("path"));
   EXPECT_TRUE(operation->find("responses")->find("404"));
 }
 
-TEST(Operation, WithoutMediaTypesHasNoBodyToSpeakOf) {
-  Route route = plain_route();
-  route.method = Method::post;
-  route.body_limit = 1024;
-  const Parsed document = render_one(route);
+TEST(Operation, ThatIgnoresItsBodyDocumentsNone) {
+  Endpoint endpoint = plain_endpoint();
+  endpoint.method = Method::post;
+  endpoint.body = Body::ignored();
+  const ParsedJson document = render_one(endpoint);
   EXPECT_FALSE(document.at({"paths", "/things", "post", "requestBody"}));
 }
 
 TEST(Operation, OfLinesDescribesOneLine) {
-  Route route = plain_route();
-  route.method = Method::post;
-  route.body_limit = 1024;
-  route.media_types = {"application/x-ndjson"};
-  route.request_schema = "TaskSubmission";
-  const Parsed document = render_one(route);
+  Endpoint endpoint = plain_endpoint();
+  endpoint.method = Method::post;
+  endpoint.body = Body::json_lines("TaskSubmission", 1024);
+  const ParsedJson document = render_one(endpoint);
   const auto schema = document.at(
       {"paths", "/things", "post", "requestBody", "content", "application/x-ndjson", "schema"});
   EXPECT_THAT(std::string(schema->source()), HasSubstr("One such object per line."));
   EXPECT_THAT(std::string(schema->source()), HasSubstr("#/components/schemas/TaskSubmission"));
 }
 
-TEST(Operation, MayAnswerTheStatusThatItsSummaryPromises) {
-  Route route = plain_route();
-  route.summary = "A thing; 409 while it is in use";
-  const Parsed document = render_one(route);
-  EXPECT_TRUE(document.at({"paths", "/things", "get", "responses", "409"}));
+TEST(Operation, MayReturnTheErrorsThatItDeclares) {
+  Endpoint endpoint = plain_endpoint();
+  endpoint.errors = {409};
+  EXPECT_TRUE(render_one(endpoint).at({"paths", "/things", "get", "responses", "409"}));
+}
+
+TEST(Operation, GainsNoStatusFromItsWording) {
+  Endpoint endpoint = plain_endpoint();
+  endpoint.summary = "One of 409 things";
+  EXPECT_FALSE(render_one(endpoint).at({"paths", "/things", "get", "responses", "409"}));
 }
 
 }  // namespace

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <chrono>
 
-#include "content/routes/content.hpp"
-#include "rest/change_log.hpp"
-#include "rest/handlers.hpp"
-#include "rest/responses.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/state.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -31,27 +30,40 @@ Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
   }
 }
 
-}  // namespace
-
-Async<void> get_backup(State& api, Exchange& exchange) {
-  http::Response head{.status = 200, .content_type = "application/x-tar", .body = {}};
+Async<Result<>> get_backup(State& api, Exchange& exchange) {
+  http::Response head{.status = 200, .content_type = kTar, .body = {}};
   if (exchange.request().method == http::Method::head) {
     const Result<> sent = co_await exchange.start(std::move(head), std::nullopt);
     static_cast<void>(sent);
-    co_return;
+    co_return Result<>();
   }
   const auto backup = co_await api.services.backups.make();
-  if (!backup) {
-    spdlog::warn("cannot make a backup: {}", backup.error().message);
-    Error error = backup.error();
-    co_await send_problem(exchange, std::move(error));
-    co_return;
-  }
+  if (!backup) spdlog::warn("cannot make a backup: {}", backup.error().message);
+  VCP_CO_TRY(backup);
   Result<> sent = co_await exchange.start(std::move(head), std::nullopt);
   if (sent) sent = co_await send_parts(api, exchange, **backup);
   // The client detects an incomplete backup by its missing checksum file.
   if (!sent) spdlog::warn("a backup was aborted: {}", sent.error().message);
   if (sent) log_change(exchange.request(), "a backup was sent");
+  co_return Result<>();
+}
+
+}  // namespace
+
+void add_backup_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::system);
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/backup",
+       .roles = kAdmin,
+       .summary = "A backup of the server, as a tar archive",
+       .detail = "A consistent copy from a moment after the request, made while the server keeps "
+                 "running. The response starts once the whole copy has been read, which can take "
+                 "minutes. The last file, `backup.sha256`, has the SHA-256 of all bytes before it; "
+                 "an archive without it is incomplete. 409 while another backup is being made.",
+       .success = {.media_type = kTar},
+       .errors = {409},
+       .handler = get_backup});
 }
 
 }  // namespace vcp::rest

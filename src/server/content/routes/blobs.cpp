@@ -1,23 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <array>
+
 #include "content.hpp"
 #include "content/commands.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
-#include "rest/handlers.hpp"
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
-#include "rest/routes.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "retention/deletion.hpp"
+#include "retention/routes/bulk.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 
-using http::Role;
 using server::Blob;
-using server::Created;
 using server::StoredResponse;
 
 namespace {
+
+constexpr Parameter kBlobId = entry_id("The blob's id.");
+constexpr Parameter kRenewBlob{
+    "renew", param::Flag{},
+    "Whether to find only the caller's own blob and mark it as just uploaded, so that it is kept "
+    "for an upcoming submission. Not allowed for readers."};
 
 std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }
 
@@ -65,7 +75,7 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
     co_return Readable{
         .digest = blob->digest, .size = blob->size, .headers = {last_modified(blob->created_at)}};
   }
-  const auto digest = Digest::parse(request.param("id"));
+  const auto digest = kBlobId.in_path(request);
   if (!digest) co_return not_found("blob");
   VCP_CO_TRY_ASSIGN(const auto held,
                     co_await holds_lease_for(api, request.principal.subject, *digest));
@@ -75,7 +85,7 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
   co_return Readable{.digest = *digest, .size = *size};
 }
 
-Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
+Async<Handled> post_blob(State& api, http::Exchange& exchange) {
   CheckPart anything = [](std::string_view) { return Result<>(); };
   VCP_CO_TRY_ASSIGN(auto received,
                     co_await receive_content(api, exchange, exchange.request().principal.owner,
@@ -88,8 +98,10 @@ Async<Result<Created>> create_blob(State& api, http::Exchange& exchange) {
             .created_at = api.now()};
   Result<server::PutBlob> command =
       server::PutBlob{.blob = std::move(blob), .pin = std::move(received.pin)};
-  co_return co_await api.coordinator().create(
-      command, render_stored_blob, token_of(exchange.request().principal), idempotency_key);
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(
+                                      command, render_stored_blob,
+                                      token_of(exchange.request().principal), idempotency_key));
+  co_return created_response(std::move(created), "/api/v1/blobs/");
 }
 
 using BlobPtr = server::Catalog<Blob>::Ptr;
@@ -97,7 +109,7 @@ using BlobPtr = server::Catalog<Blob>::Ptr;
 /// Finds `owner`'s blob named in the path. Never falls back to another owner's, even for an
 /// administrator.
 Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::string_view owner) {
-  const auto digest = Digest::parse(request.param("id"));
+  const auto digest = kBlobId.in_path(request);
   if (!digest || !can_see(request.principal, owner)) return not_found("blob");
   BlobPtr blob = api.views().blobs.find(std::string(owner), *digest);
   if (!blob) return not_found("blob");
@@ -115,35 +127,16 @@ Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) 
   co_return found;
 }
 
-}  // namespace
-
-std::vector<Schema> blob_schemas() {
-  return {{"ListedBlob", response_schema("", ListedBlob{})},
-          {"BlobList", list_schema("ListedBlob", "By owner and hash.")}};
-}
-
-Async<Handled> list_blobs(State& api, http::Request& request) {
+Async<Handled> list_blobs(State& api, http::Request& request, Query query) {
   std::function<Result<std::string>(const Blob&)> shown = [&api](const Blob& blob) {
     const ListedBlob listed{blob, api.views().usage.holding(blob.owner, blob.digest)};
     return protocol::to_json(listed, Empty::written);
   };
-  return list_catalog(api, request, api.views().blobs, std::move(shown));
+  return list_catalog(api, request, std::move(query), api.views().blobs, std::move(shown));
 }
 
-Async<void> post_blob(State& api, http::Exchange& exchange) {
-  const auto created = co_await create_blob(api, exchange);
-  if (!created) {
-    co_await send_problem(exchange, created.error());
-    co_return;
-  }
-  http::Response response = created_response(*created, "/api/v1/blobs/");
-  const Result<> sent = co_await exchange.respond(std::move(response));
-  static_cast<void>(sent);
-}
-
-Async<Handled> get_blob(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "renew"));
-  VCP_CO_TRY_ASSIGN(const auto renew, query.flag("renew"));
+Async<Handled> get_blob(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto renew, query.get(kRenewBlob));
   auto blob = find_in_path(api.views().blobs, request, "blob");
   if (renew) blob = co_await renew_own_blob(api, request);
   VCP_CO_TRY(blob);
@@ -153,25 +146,124 @@ Async<Handled> get_blob(State& api, http::Request& request) {
   co_return response;
 }
 
-Async<void> get_blob_content(State& api, http::Exchange& exchange) {
-  const auto content = co_await find_readable_blob(api, exchange.request());
-  if (!content) {
-    co_await send_problem(exchange, content.error());
-    co_return;
-  }
-  ContentHead head{.media_type = kBytes, .headers = content->headers};
-  co_await send_content(api, exchange, content->digest, content->size, std::move(head));
+Async<Result<>> get_blob_content(State& api, http::Exchange& exchange) {
+  VCP_CO_TRY_ASSIGN(const auto content, co_await find_readable_blob(api, exchange.request()));
+  ContentHead head{.media_type = kBytes, .headers = content.headers};
+  co_return co_await send_content(api, exchange, content.digest, content.size, std::move(head));
 }
 
-Async<Handled> delete_blob(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "owner"));
-  const auto owner = query.find("owner");
+Async<Handled> delete_blob(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto owner, query.get(kDeletionOwner));
   const auto blob =
       owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
   VCP_CO_TRY(blob);
   const server::DeleteBlob command{.owner = (*blob)->owner, .digest = (*blob)->digest};
   VCP_CO_TRY(co_await api.coordinator().send(command));
   co_return no_content();
+}
+
+// --- Deleting in bulk
+
+enum class WhichBlobs : std::uint8_t { orphaned, unused };
+
+std::span<const std::string_view> names_of(WhichBlobs) {
+  static constexpr std::array<std::string_view, 2> kNames{"orphaned", "unused"};
+  return kNames;
+}
+
+constexpr Parameter kWhichBlobs{
+    "which", param::Choice<WhichBlobs>{.complaint = "must be orphaned or unused"},
+    "Required. `orphaned`: the blobs whose tasks have all been deleted. `unused`: also those that "
+    "no task has used since their upload, which a submission may be about to use."};
+constexpr Parameter kUsedBefore{"used_before", param::Timestamp{},
+                                "Only blobs that were last uploaded or used before this time."};
+constexpr Parameter kDryRun{"dry_run", param::Flag{},
+                            "Whether to count the blobs without deleting them."};
+
+struct BlobsOutcome {
+  std::uint64_t deleted = 0;
+  std::uint64_t bytes = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const BlobsOutcome& r) {
+  visit(r.deleted, {.name = "deleted"});
+  visit(r.bytes, {.name = "bytes", .help = "Their total size."});
+}
+
+Async<Handled> delete_blobs(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY(check_no_body(request));
+  VCP_CO_TRY_ASSIGN(const WhichBlobs which, query.require(kWhichBlobs));
+  VCP_CO_TRY_ASSIGN(auto owner, owner_to_free(request.principal, query));
+  VCP_CO_TRY_ASSIGN(const auto used_before, query.get(kUsedBefore));
+  VCP_CO_TRY_ASSIGN(const bool dry_run, query.get(kDryRun));
+  server::BlobDeletion deletion({.owner = std::move(owner),
+                                 .used_before = used_before.value_or(Time::max()),
+                                 .only_orphaned = which == WhichBlobs::orphaned,
+                                 .dry_run = dry_run});
+  VCP_CO_TRY_ASSIGN(const auto done,
+                    co_await run_steps(api, request.principal, std::move(deletion)));
+  const BlobsOutcome outcome{.deleted = done.blobs(), .bytes = done.bytes()};
+  co_return json_response(protocol::to_json(outcome, Empty::written));
+}
+
+}  // namespace
+
+void add_blob_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::blobs);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/blobs",
+                 .roles = kSubmitters,
+                 .summary = "Upload an input or a file for tasks",
+                 .body = Body::bytes(endpoints.limits().blob_bytes),
+                 .success = {.status = 201, .schema = "Blob", .or_existing = true},
+                 .handler = post_blob});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/blobs",
+                 .roles = kReaders,
+                 .summary = "List blobs",
+                 .parameters = {kLimit, kCursor},
+                 .success = {.schema = "BlobList", .paged = true},
+                 .handler = list_blobs});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/blobs/delete",
+                 .roles = kSubmitters,
+                 .summary = "Delete an owner's blobs that are not in use",
+                 .parameters = {kWhichBlobs, kUsedBefore, kDryRun, kDeletionOwner},
+                 .body = Body::ignored(),
+                 .success = {.schema = "DeletedBlobs"},
+                 .handler = delete_blobs});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/blobs/{id}",
+                 .roles = kReaders,
+                 .summary = "A blob",
+                 .parameters = {kBlobId, kRenewBlob},
+                 .lenient_query = true,
+                 .success = {.schema = "Blob", .etag = true},
+                 .handler = get_blob});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/blobs/{id}/content",
+                 .roles = kReadersAndNodes,
+                 .summary = "A blob's content",
+                 .parameters = {kBlobId},
+                 .success = {.media_type = kBytes, .ranges = true},
+                 .handler = get_blob_content});
+  endpoints.add(
+      {.method = Method::del,
+       .path = "/api/v1/blobs/{id}",
+       .roles = kSubmitters,
+       .summary = "Delete a blob; 409 while unfinished tasks need it",
+       .detail = "Without `owner`, an administrator who has no such blob deletes another owner's.",
+       .parameters = {kBlobId, kDeletionOwner},
+       .lenient_query = true,
+       .success = {.status = 204},
+       .errors = {409},
+       .handler = delete_blob});
+
+  endpoints.define("Blob", response_schema("", Blob{}));
+  endpoints.define("ListedBlob", response_schema("", ListedBlob{}));
+  endpoints.define("BlobList", list_schema("ListedBlob", "By owner and hash."));
+  endpoints.define("DeletedBlobs", response_schema("", BlobsOutcome{}));
 }
 
 }  // namespace vcp::rest

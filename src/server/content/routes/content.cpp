@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "nodes/commands.hpp"
+#include "rest/authorization.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "vcp/base/http_date.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -84,10 +86,42 @@ Result<http::ByteRange> choose_range(const http::Request& request, std::uint64_t
   return *range;
 }
 
-Async<void> refuse_range(Exchange& exchange, std::uint64_t size) {
-  Response response = http::range_not_satisfiable(size);
-  const Result<> sent = co_await exchange.respond(std::move(response));
-  static_cast<void>(sent);  // a failure only means that the client has disconnected
+/// Returns the response for bytes in memory, after applying the request's conditions and range.
+Response bytes_response(const http::Request& request, std::string_view bytes, const Digest& digest,
+                        const ContentHead& content) {
+  Response response = whole_head(content, digest);
+  if (auto instead = http::check_preconditions(request, response)) return std::move(*instead);
+  const auto range = choose_range(request, bytes.size(), response);
+  if (!range) return http::range_not_satisfiable(bytes.size());
+  response.body = bytes.substr(range->offset, range->length);
+  return response;
+}
+
+/// Streams `range` of large content. The header has been sent, so an error can only be signalled by
+/// stopping early: the client notices that the body is shorter than its Content-Length.
+Async<void> stream_range(State& api, Exchange& exchange, StoredBytes wanted,
+                         http::ByteRange range) {
+  std::uint64_t offset = wanted.offset + range.offset;
+  std::uint64_t left = range.length;
+  const bool whole = left == wanted.size;
+  Sha256 sent_so_far;
+  while (left > 0 && check_token(api, exchange.request().principal)) {
+    std::move_only_function<Result<std::string>()> read = [&api, &wanted, offset, left] {
+      const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
+      return api.coordinator().contents().files().read(wanted.content, offset, length);
+    };
+    const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
+    if (!part || part->empty()) co_return;
+    offset += part->size();
+    left -= part->size();
+    if (whole) sent_so_far.update(*part);
+    if (whole && left == 0 && sent_so_far.finish() != wanted.sha256) {
+      spdlog::error("{}: withholding its last part", damaged(wanted.content).error().message);
+      co_return;
+    }
+    const Result<> written = co_await exchange.write(*part);
+    if (!written) co_return;
+  }
 }
 
 }  // namespace
@@ -105,82 +139,41 @@ Error unreadable(Error error) {
   return error;
 }
 
-Async<void> send_content(State& api, Exchange& exchange, Digest digest, std::uint64_t size,
-                         ContentHead content) {
+Async<Result<>> send_content(State& api, Exchange& exchange, Digest digest, std::uint64_t size,
+                             ContentHead content) {
   const StoredBytes whole{.content = digest, .size = size, .sha256 = digest};
-  co_await send_content(api, exchange, whole, std::move(content));
+  return send_content(api, exchange, whole, std::move(content));
 }
 
-Async<void> send_content(State& api, Exchange& exchange, StoredBytes wanted, ContentHead content) {
-  const auto [digest, start, size, hash] = wanted;
-  server::Pool& pool = api.coordinator().pools().quick;
+Async<Result<>> send_content(State& api, Exchange& exchange, StoredBytes wanted,
+                             ContentHead content) {
   std::move_only_function<Result<std::string>()> open = [&api, &wanted] {
     return open_content(api.coordinator().contents().files(), wanted);
   };
-  auto bytes = co_await pool.run(std::move(open));
-  if (!bytes) {
-    Error error = deleted_or_unreadable(api, wanted.content, bytes.error());
-    co_await send_problem(exchange, std::move(error));
-    co_return;
-  }
-  if (size <= kCheckedBytes) {
-    co_await send_bytes(exchange, std::move(*bytes), hash, std::move(content));
-    co_return;
+  auto bytes = co_await api.coordinator().pools().quick.run(std::move(open));
+  if (!bytes) co_return std::unexpected(deleted_or_unreadable(api, wanted.content, bytes.error()));
+  if (wanted.size <= kCheckedBytes) {
+    co_return co_await send_bytes(exchange, std::move(*bytes), wanted.sha256, std::move(content));
   }
 
-  Response head = whole_head(content, hash);
-  if (auto instead = http::check_preconditions(exchange.request(), head)) {
-    const Result<> sent = co_await exchange.respond(std::move(*instead));
-    static_cast<void>(sent);
-    co_return;
+  Response head = whole_head(content, wanted.sha256);
+  std::optional<Response> instead = http::check_preconditions(exchange.request(), head);
+  const auto range = choose_range(exchange.request(), wanted.size, head);
+  if (!instead && !range) instead = http::range_not_satisfiable(wanted.size);
+  if (instead) {
+    co_await send_response(exchange, std::move(*instead));
+    co_return Result<>();
   }
-  const auto range = choose_range(exchange.request(), size, head);
-  if (!range) {
-    co_await refuse_range(exchange, size);
-    co_return;
-  }
-  std::uint64_t offset = start + range->offset;
-  std::uint64_t left = range->length;
-  const bool whole = left == size;
-  Sha256 sent_so_far;
-  const Result<> started = co_await exchange.start(std::move(head), left);
-  if (!started) co_return;
-  // If we stop early, the client notices that the body is shorter than its Content-Length.
-  while (left > 0 && check_token(api, exchange.request().principal)) {
-    std::move_only_function<Result<std::string>()> read = [&api, digest, offset, left] {
-      const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
-      return api.coordinator().contents().files().read(digest, offset, length);
-    };
-    const auto part = co_await pool.run(std::move(read));
-    // The header has been sent, so an error can only be signalled by truncating the body.
-    if (!part || part->empty()) co_return;
-    offset += part->size();
-    left -= part->size();
-    if (whole) sent_so_far.update(*part);
-    if (whole && left == 0 && sent_so_far.finish() != hash) {
-      spdlog::error("{}: withholding its last part", damaged(digest).error().message);
-      co_return;
-    }
-    const Result<> written = co_await exchange.write(*part);
-    if (!written) co_return;
-  }
+  const Result<> started = co_await exchange.start(std::move(head), range->length);
+  if (started) co_await stream_range(api, exchange, wanted, *range);
+  co_return Result<>();
 }
 
-Async<void> send_bytes(Exchange& exchange, std::string bytes, Digest digest, ContentHead content) {
-  Response response = whole_head(content, digest);
-  if (auto instead = http::check_preconditions(exchange.request(), response)) {
-    const Result<> sent = co_await exchange.respond(std::move(*instead));
-    static_cast<void>(sent);
-    co_return;
-  }
-  const auto range = choose_range(exchange.request(), bytes.size(), response);
-  if (!range) {
-    co_await refuse_range(exchange, bytes.size());
-    co_return;
-  }
-  response.body = bytes.substr(range->offset, range->length);
-  const Result<> sent = co_await exchange.respond(std::move(response));
-  static_cast<void>(sent);
+Async<Result<>> send_bytes(Exchange& exchange, std::string bytes, Digest digest,
+                           ContentHead content) {
+  Response response = bytes_response(exchange.request(), bytes, digest, content);
+  co_await send_response(exchange, std::move(response));
+  co_return Result<>();
 }
 
 Result<> check_storage(State& api, const std::string& owner, std::string_view bytes) {
@@ -217,12 +210,6 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
   VCP_CO_TRY_ASSIGN(auto pin, co_await pool.run(std::move(finish)));
   VCP_CO_TRY(api.views().may_store(owner, server::StoredFile{pin.digest(), size}));
   co_return ReceivedContent{.pin = std::move(pin), .size = size};
-}
-
-Async<void> send_problem(Exchange& exchange, Error error) {
-  Response response = http::problem(error);
-  const Result<> sent = co_await exchange.respond(std::move(response));
-  static_cast<void>(sent);
 }
 
 Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest) {

@@ -32,17 +32,17 @@ struct StoredBytes {
 
 /// Sends bytes from the content store, or the range of them that the request asks for. Damaged
 /// content is never sent in full: the client gets 500 or, for large content, a truncated response.
-[[nodiscard]] Async<void> send_content(State& api, http::Exchange& exchange, StoredBytes bytes,
-                                       ContentHead head);
+[[nodiscard]] Async<Result<>> send_content(State& api, http::Exchange& exchange, StoredBytes bytes,
+                                           ContentHead head);
 
 /// Sends a whole file from the content store, as above.
-[[nodiscard]] Async<void> send_content(State& api, http::Exchange& exchange, Digest digest,
-                                       std::uint64_t size, ContentHead head);
+[[nodiscard]] Async<Result<>> send_content(State& api, http::Exchange& exchange, Digest digest,
+                                           std::uint64_t size, ContentHead head);
 
 /// Sends bytes from memory, with the same handling of ranges and conditions. `digest` is their
 /// hash.
-[[nodiscard]] Async<void> send_bytes(http::Exchange& exchange, std::string bytes, Digest digest,
-                                     ContentHead head);
+[[nodiscard]] Async<Result<>> send_bytes(http::Exchange& exchange, std::string bytes, Digest digest,
+                                         ContentHead head);
 
 /// A request body that has been written to the content store.
 struct ReceivedContent {
@@ -60,9 +60,6 @@ using CheckPart = std::function<Result<>(std::string_view)>;
 
 /// Checks that `bytes` fit on the disk and within the quota of `owner`.
 [[nodiscard]] Result<> check_storage(State& api, const std::string& owner, std::string_view bytes);
-
-/// Sends `error` as a problem response.
-[[nodiscard]] Async<void> send_problem(http::Exchange& exchange, Error error);
 
 /// Returns whether `node` holds a lease that refers to the content. Fails with `unavailable` if the
 /// coordinator cannot be queried right now.

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reports storage usage to owners and administrators.
-#include "rest/handlers.hpp"
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
-#include "rest/responses.hpp"
+#include "usage.hpp"
+
+#include "rest/all_endpoints.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 
-namespace {
-
 using server::Usage;
+
+namespace {
 
 /// Returns the usage of each owner that the caller may see, always including the caller's own.
 Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
@@ -40,14 +43,7 @@ void describe(Visitor& visit, const UsageResponse& r) {
   visit(r.most, {.name = "max_stored_bytes", .help = "null if there is no limit."});
 }
 
-}  // namespace
-
-std::vector<Schema> usage_schemas() {
-  return {{"Usage", response_schema("", UsageResponse{})}, {"UsageList", list_schema("Usage")}};
-}
-
-Async<Handled> list_usage(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+Async<Handled> list_usage(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   const Usage::ByOwner all = visible_usage(api, request.principal);
   VCP_CO_TRY(co_await api.coordinator().durable_now());
@@ -75,11 +71,28 @@ Async<Handled> list_usage(State& api, http::Request& request) {
   co_return list_response(request, std::move(items), next);
 }
 
+}  // namespace
+
 void append_usage_metrics(State& api, const http::Principal& who, std::string& text) {
   text += "# HELP vcp_stored_bytes Content on disk, by owner\n# TYPE vcp_stored_bytes gauge\n";
   for (const auto& [owner, bytes] : visible_usage(api, who)) {
     text += "vcp_stored_bytes{owner=\"" + owner + "\"} " + std::to_string(bytes) + "\n";
   }
+}
+
+void add_usage_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::system);
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/usage",
+                 .roles = kReaders,
+                 .summary = "How much each owner stores, and its limit",
+                 .detail = "Administrators see all owners, everyone else their own.",
+                 .parameters = {kLimit, kCursor},
+                 .success = {.schema = "UsageList", .paged = true},
+                 .handler = list_usage});
+
+  endpoints.define("Usage", response_schema("", UsageResponse{}));
+  endpoints.define("UsageList", list_schema("Usage"));
 }
 
 }  // namespace vcp::rest

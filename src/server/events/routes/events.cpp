@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The live stream of task, node and round events.
+#include <algorithm>
 #include <memory>
 
-#include "content/routes/content.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/event_stream.hpp"
-#include "rest/handlers.hpp"
-#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -28,25 +30,34 @@ struct EventQuery {
   std::uint64_t after = 0;
 };
 
-Result<> choose_types(std::string_view types, EventFilter& filter) {
-  filter.tasks = filter.nodes = filter.rounds = false;
-  while (true) {
-    const std::size_t comma = types.find(',');
-    const std::string_view type = types.substr(0, comma);
-    if (type == "task") {
-      filter.tasks = true;
-    } else if (type == "node") {
-      filter.nodes = true;
-    } else if (type == "round") {
-      filter.rounds = true;
-    } else {
-      return fail_field("?types",
-                        "must be one or more of task, node and round, separated by commas");
+/// A list of event types, separated by commas.
+struct EventTypes {
+  static Parsed<EventFilter> parse(std::string_view types) {
+    EventFilter filter;
+    filter.tasks = filter.nodes = filter.rounds = false;
+    while (true) {
+      const std::size_t comma = types.find(',');
+      const std::string_view type = types.substr(0, comma);
+      if (type == "task") {
+        filter.tasks = true;
+      } else if (type == "node") {
+        filter.nodes = true;
+      } else if (type == "round") {
+        filter.rounds = true;
+      } else {
+        return std::unexpected("must be one or more of task, node and round, separated by commas");
+      }
+      if (comma == std::string_view::npos) return filter;
+      types.remove_prefix(comma + 1);
     }
-    if (comma == std::string_view::npos) return {};
-    types.remove_prefix(comma + 1);
   }
-}
+
+  static Schema schema() { return Schema::string().example(R"("task,node")"); }
+};
+
+constexpr Parameter kEventTypes{
+    "types", EventTypes{},
+    "Only events of these types, separated by commas: `task`, `node`, `round`."};
 
 Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
   const std::uint64_t newest = log.newest();
@@ -56,17 +67,6 @@ Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
                       "is in the future: the newest event is " + std::to_string(newest));
   }
   return id.value_or(newest);
-}
-
-Result<EventQuery> parse(const Request& request, const EventLog& log) {
-  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"types"}));
-  EventQuery asked{.filter = {.owner = visible_owner(request.principal)}};
-  if (const auto types = query.find("types")) {
-    VCP_TRY(choose_types(*types, asked.filter));
-  }
-  VCP_TRY_ASSIGN(const auto after, start_of(request, log));
-  asked.after = after;
-  return asked;
 }
 
 // --- Rendering events
@@ -219,17 +219,34 @@ class EventStream {
   std::chrono::steady_clock::time_point last_sent_ = std::chrono::steady_clock::now();
 };
 
+Async<Result<>> get_events(State& api, Exchange& exchange, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto types, query.get(kEventTypes));
+  EventQuery asked{.filter = types.value_or(EventFilter())};
+  asked.filter.owner = visible_owner(exchange.request().principal);
+  VCP_CO_TRY_ASSIGN(asked.after, start_of(exchange.request(), api.views().events));
+  EventStream stream(api, exchange, asked);
+  co_await stream.run();
+  co_return Result<>();
+}
+
 }  // namespace
 
-Async<void> get_events(State& api, Exchange& exchange) {
-  const auto asked = parse(exchange.request(), api.views().events);
-  if (!asked) {
-    Error error = asked.error();
-    co_await send_problem(exchange, std::move(error));
-    co_return;
-  }
-  EventStream stream(api, exchange, *asked);
-  co_await stream.run();
+void add_event_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::system);
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/events",
+       .roles = kReaders,
+       .summary = "Follow changes as server-sent events",
+       .detail =
+           "Sends a `task`, `node` or `round` event for each change of state, once it is on disk. "
+           "Submitters and readers see the tasks and rounds of their own owner, and all nodes. The "
+           "stream starts with the next event or after `Last-Event-ID`, even across a restart. "
+           "`gap` comes first if events after that id are no longer stored. `dropped` comes last "
+           "if the client was too slow or its token is no longer valid.",
+       .parameters = {kEventTypes},
+       .success = {.media_type = kEventStream},
+       .handler = get_events});
 }
 
 }  // namespace vcp::rest

@@ -2,22 +2,59 @@
 #include "modules.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "content/routes/content.hpp"
 #include "modules/commands.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
-#include "rest/handlers.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/pagination.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
-using http::Role;
 using server::Contents;
 using server::Module;
 using server::PutModule;
 using server::StoredResponse;
 
 namespace {
+
+constexpr std::string_view kWasmText = "text/wat";
+
+/// The name of a module. Names never look like ids and need no URL escaping.
+struct ModuleName {
+  static Parsed<std::string_view> parse(std::string_view text) {
+    const auto is_alphanumeric = [](char c) {
+      return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
+    };
+    const auto is_allowed = [&](char c) {
+      return is_alphanumeric(c) || c == '.' || c == '_' || c == '-';
+    };
+    if (!text.empty() && text.size() <= kMaxModuleName && is_alphanumeric(text.front()) &&
+        std::ranges::all_of(text, is_allowed)) {
+      return text;
+    }
+    return std::unexpected(
+        "must consist of up to 64 letters, digits, '.', '_' and '-', and begin with a letter or "
+        "digit");
+  }
+
+  static Schema schema() { return Schema::string().pattern("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"); }
+};
+
+constexpr Parameter kModuleId{"id", param::String{}, "The module's id or name."};
+constexpr Parameter kModuleName{"name", ModuleName{},
+                                "A name to submit tasks with, in place of the id."};
+constexpr Parameter kReplaceName{"replace", param::Flag{.complaint = param::kNotAValue},
+                                 "Whether the module gets the name even if another one has it."};
+constexpr Parameter kOwnModules{
+    "own", param::Flag{}, "For administrators: whether to ignore the modules of other owners."};
 
 using ModulePtr = server::Catalog<Module>::Ptr;
 
@@ -42,9 +79,8 @@ Result<std::string> show(State& api, const Module& module) {
 
 /// Returns whether the Content-Type denotes WebAssembly text. All other accepted types are binary.
 bool is_text(std::string_view content_type) {
-  constexpr std::string_view kText = "text/wat";
   const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-  return std::ranges::equal(content_type.substr(0, kText.size()), kText, {}, lower);
+  return std::ranges::equal(content_type.substr(0, kWasmText.size()), kWasmText, {}, lower);
 }
 
 /// Returns the module in the request body as a binary, translating it from text if necessary.
@@ -54,32 +90,6 @@ Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
     return api.services.compiler.wat_to_wasm(request.body);
   };
   co_return co_await api.coordinator().pools().quick.run(std::move(translate));
-}
-
-/// Returns whether `text` is a valid module name. Names never look like ids and need no URL
-/// escaping.
-bool is_name(std::string_view text) {
-  const auto is_alphanumeric = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
-  };
-  return !text.empty() && text.size() <= kMaxModuleName && is_alphanumeric(text.front()) &&
-         std::ranges::all_of(
-             text, [&](char c) { return is_alphanumeric(c) || c == '.' || c == '_' || c == '-'; });
-}
-
-Result<PutModule::Naming> naming_of(const http::Request& request) {
-  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"name", "replace"}));
-  VCP_TRY_ASSIGN(const auto replaces, query.choice("replace", [](std::string_view text) {
-    return text == "true" || text == "false" ? std::optional(text == "true") : std::nullopt;
-  }));
-  const auto name = query.find("name");
-  if (name && !is_name(*name)) {
-    return fail_field("?name",
-                      "must consist of up to 64 letters, digits, '.', '_' and '-', and begin with "
-                      "a letter or digit");
-  }
-  return PutModule::Naming{.name = std::string(name.value_or("")),
-                           .replaces = replaces.value_or(false)};
 }
 
 /// Validates and stores the module in the request body.
@@ -106,13 +116,73 @@ Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& r
   if (request.principal.role != Role::node) {
     co_return find_in_path(api.views().modules, request, "module");
   }
-  const auto digest = Digest::parse(request.param("id"));
+  const auto digest = Digest::parse(request.param(kModuleId.name));
   if (!digest) co_return not_found("module");
   VCP_CO_TRY_ASSIGN(const auto held,
                     co_await holds_lease_for(api, request.principal.subject, *digest));
   ModulePtr module = held ? api.views().modules.find(*digest) : nullptr;
   if (!module) co_return not_found("module");
   co_return module;
+}
+
+Async<Handled> post_module(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+  VCP_CO_TRY_ASSIGN(const bool replaces, query.get(kReplaceName));
+  VCP_CO_TRY_ASSIGN(const auto name, query.get(kModuleName));
+  PutModule::Naming naming{.name = std::string(name.value_or("")), .replaces = replaces};
+  auto command = co_await receive_module(api, request, std::move(naming));
+  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
+                                            command, render_stored_module,
+                                            token_of(request.principal), idempotency_key));
+  co_return created_response(created, "/api/v1/modules/");
+}
+
+Async<Handled> list_modules(State& api, http::Request& request, Query query) {
+  std::function<Result<std::string>(const Module&)> shown = [&api](const Module& module) {
+    return show(api, module);
+  };
+  return list_catalog(api, request, std::move(query), api.views().modules, std::move(shown));
+}
+
+Async<Handled> get_module(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto own, query.get(kOwnModules));
+  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
+  if (own && module->owner != request.principal.owner) co_return not_found("module");
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY_ASSIGN(auto body, show(api, *module));
+  http::Response response = json_response(std::move(body));
+  response.headers.push_back(last_modified(module->created_at));
+  co_return response;
+}
+
+Async<Result<>> get_module_content(State& api, http::Exchange& exchange) {
+  VCP_CO_TRY_ASSIGN(const auto module, co_await find_readable_module(api, exchange.request()));
+  ContentHead head{.media_type = kWasm, .headers = {last_modified(module->created_at)}};
+  co_return co_await send_content(api, exchange, module->digest, module->size, std::move(head));
+}
+
+Async<Handled> delete_module(State& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
+  const server::DeleteModule command{.owner = module->owner, .digest = module->digest};
+  VCP_CO_TRY(co_await api.coordinator().send(command));
+  co_return no_content();
+}
+
+Schema module_schema() {
+  constexpr std::array<std::string_view, 3> kAbis{"wasi-command", "reactor", "scalar"};
+  return Schema::object()
+      .required("module_id", Schema::named("Digest"))
+      .required("size", Schema::integer().at_least(1).help("The size of the binary in bytes."))
+      .required("created_at", Schema::named("Time"))
+      .optional("name", Schema::string().help("The name it was given, if any."))
+      .required("abi", Schema::choice(kAbis).help("How tasks call the module."))
+      .required("exports", Schema::array(Schema::string()))
+      .required("functions", Schema::object()
+                                 .help("The signatures of the exported functions.")
+                                 .with("additionalProperties", Schema::string())
+                                 .example(R"({"add": "(i32, i32) -> i32"})"))
+      .required("imports",
+                Schema::array(Schema::string()).example(R"(["wasi_snapshot_preview1.fd_write"])"));
 }
 
 }  // namespace
@@ -170,51 +240,54 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
   co_return stored;
 }
 
-Async<Handled> post_module(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  VCP_CO_TRY_ASSIGN(auto naming, naming_of(request));
-  auto command = co_await receive_module(api, request, std::move(naming));
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
-                                            command, render_stored_module,
-                                            token_of(request.principal), idempotency_key));
-  co_return created_response(created, "/api/v1/modules/");
-}
+void add_module_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::modules);
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/modules",
+       .roles = kSubmitters,
+       .summary = "Upload a WebAssembly module, binary or text",
+       .detail =
+           "Text is compiled and stored as a binary. Returns 200 if the module already exists. 422 "
+           "explains why a module cannot run here; 409 means that the name is taken.",
+       .parameters = {kModuleName, kReplaceName},
+       .body = Body::bytes(endpoints.limits().module_bytes, {kWasm, kWasmText, kBytes}),
+       .success = {.status = 201, .schema = "Module", .or_existing = true},
+       .errors = {409},
+       .handler = post_module});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/modules",
+                 .roles = kReaders,
+                 .summary = "List modules",
+                 .parameters = {kLimit, kCursor},
+                 .success = {.schema = "ModuleList", .paged = true},
+                 .handler = list_modules});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/modules/{id}",
+                 .roles = kReaders,
+                 .summary = "A module",
+                 .parameters = {kModuleId, kOwnModules},
+                 .lenient_query = true,
+                 .success = {.schema = "Module", .etag = true},
+                 .handler = get_module});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/modules/{id}/content",
+                 .roles = kReadersAndNodes,
+                 .summary = "A module's binary",
+                 .parameters = {kModuleId},
+                 .success = {.media_type = kWasm, .ranges = true},
+                 .handler = get_module_content});
+  endpoints.add({.method = Method::del,
+                 .path = "/api/v1/modules/{id}",
+                 .roles = kSubmitters,
+                 .summary = "Delete a module; 409 while unfinished tasks need it",
+                 .parameters = {kModuleId},
+                 .success = {.status = 204},
+                 .errors = {409},
+                 .handler = delete_module});
 
-Async<Handled> list_modules(State& api, http::Request& request) {
-  std::function<Result<std::string>(const Module&)> shown = [&api](const Module& module) {
-    return show(api, module);
-  };
-  return list_catalog(api, request, api.views().modules, std::move(shown));
-}
-
-Async<Handled> get_module(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse_if_named(request, "own"));
-  VCP_CO_TRY_ASSIGN(const auto own, query.flag("own"));
-  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
-  if (own && module->owner != request.principal.owner) co_return not_found("module");
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
-  VCP_CO_TRY_ASSIGN(auto body, show(api, *module));
-  http::Response response = json_response(std::move(body));
-  response.headers.push_back(last_modified(module->created_at));
-  co_return response;
-}
-
-Async<void> get_module_content(State& api, http::Exchange& exchange) {
-  const auto module = co_await find_readable_module(api, exchange.request());
-  if (!module) {
-    co_await send_problem(exchange, module.error());
-    co_return;
-  }
-  ContentHead head{.media_type = "application/wasm",
-                   .headers = {last_modified((*module)->created_at)}};
-  co_await send_content(api, exchange, (*module)->digest, (*module)->size, std::move(head));
-}
-
-Async<Handled> delete_module(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
-  const server::DeleteModule command{.owner = module->owner, .digest = module->digest};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
-  co_return no_content();
+  endpoints.define("Module", module_schema());
+  endpoints.define("ModuleList", list_schema("Module", "By owner and hash."));
 }
 
 }  // namespace vcp::rest

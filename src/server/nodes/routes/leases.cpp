@@ -1,25 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
+// The two long polls of a node: for leases, and for logs that are being followed.
+
+#include "nodes.hpp"
 #include "nodes/node_protocol.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 
 namespace {
 
-constexpr std::uint64_t kMaxLeases = 4'096;
-constexpr Duration kMaxWait{60'000};
+constexpr Parameter kMaxLeases{"max", param::Integer{.least = 1, .greatest = 4'096, .fallback = 1},
+                               "The maximum number of leases to return."};
+constexpr Parameter kPollWait{"wait", param::Seconds{.greatest = 60},
+                              "How many seconds to wait if there is nothing yet."};
 
-}  // namespace
-
-Async<Handled> post_leases(State& api, http::Request& request) {
-  NodeId id{std::string(request.param("id"))};
+Async<Handled> post_leases(State& api, http::Request& request, Query query) {
+  NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"max", "wait"}));
-  VCP_CO_TRY_ASSIGN(const auto max, query.integer("max", 1, kMaxLeases, 1));
-  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxWait));
+  VCP_CO_TRY_ASSIGN(const auto max, query.get(kMaxLeases));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.get(kPollWait));
 
   VCP_CO_TRY_ASSIGN(const auto offers, co_await api.coordinator().lease(
                                            std::move(id), static_cast<std::uint32_t>(max), wait));
@@ -40,6 +47,79 @@ Async<Handled> post_leases(State& api, http::Request& request) {
     given.leases.back().deadline = to_rfc3339(offer.deadline);
   }
   co_return json_response(protocol::to_json(given));
+}
+
+Async<Handled> post_logs(State& api, http::Request& request, Query query) {
+  NodeId id = node_in_path(request);
+  VCP_CO_TRY(check_acts_for(request.principal, id.value));
+  VCP_CO_TRY_ASSIGN(const auto wait, query.get(kPollWait));
+  json::Document document;
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_CO_TRY_ASSIGN(auto sent, protocol::read_message<protocol::LogParts>(body));
+  if (!api.views().nodes.find(id)) co_return not_found("node");
+
+  protocol::FollowedLogs response;
+  response.followed =
+      co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent.parts), wait);
+  VCP_CO_TRY(check_token(api, request.principal));
+  co_return json_response(protocol::to_json(response));
+}
+
+constexpr std::string_view kLease =
+    "The right to run one task until the deadline. An input above 64 KiB comes as `input_blob` "
+    "instead of `input`. For a `zk_proof` task, `module_id` is the witness generator.";
+
+constexpr std::string_view kProofOrder =
+    "The circuit to prove. Includes both files if the node must generate the proof.";
+
+constexpr std::string_view kTrainingOrder =
+    "The round to train for. `input_blob` is its model. The node sends the module's output to the "
+    "round as an update, which ends the lease; a result of `ok` without an update is 409.";
+
+/// Returns the schema of a message from the server to a node. These messages omit empty members.
+template <class Message>
+Schema message_schema(std::string_view description, const Message& default_value) {
+  return response_schema(description, default_value, Empty::left_out);
+}
+
+}  // namespace
+
+void add_lease_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::nodes);
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/nodes/{id}/leases",
+       .roles = kNodes,
+       .summary = "Take leases, and wait for them if there is no work yet",
+       .detail = "Returns as soon as there is any work, and never more leases than the node has "
+                 "free slots and memory for. While a node holds a lease, it can download "
+                 "everything that the lease names by hash from /api/v1/blobs/{hash}/content.",
+       .parameters = {kNodeId, kMaxLeases, kPollWait},
+       .body = Body::ignored(),
+       .success = {.schema = "Leases"},
+       .long_poll = true,
+       .handler = post_leases});
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/nodes/{id}/logs",
+       .roles = kNodes,
+       .summary = "Send the logs that are being followed, and learn which those are",
+       .detail = "Optional for nodes. Parts that were not requested are ignored. If none of the "
+                 "node's tasks is being followed, the response waits until one is.",
+       .parameters = {kNodeId, kPollWait},
+       .body = Body::json("LogParts"),
+       .success = {.schema = "FollowedLogs"},
+       .long_poll = true,
+       .handler = post_logs});
+
+  endpoints.define("Leases", message_schema("", protocol::Leases{}));
+  endpoints.define("Lease", message_schema(kLease, protocol::Lease{.input_blob = Digest{}}));
+  endpoints.define("ProofOrder", message_schema(kProofOrder, protocol::ProofOrder{}));
+  endpoints.define("TrainingOrder", message_schema(kTrainingOrder, protocol::TrainingOrder{}));
+  endpoints.define("LogParts", request_schema("", protocol::LogParts{}));
+  endpoints.define(
+      "FollowedLogs",
+      message_schema("The node's leases whose logs are being followed.", protocol::FollowedLogs{}));
 }
 
 }  // namespace vcp::rest

@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nodes.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "nodes/node_protocol.hpp"
-#include "rest/change_log.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "tasks/routes/render.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -17,7 +24,6 @@ namespace vcp::rest {
 
 using http::Principal;
 using http::Request;
-using http::Role;
 using model::NodePtr;
 using protocol::consists_of_name_characters;
 using protocol::Fields;
@@ -25,6 +31,8 @@ using server::RegisterNode;
 using server::StoredResponse;
 
 namespace {
+
+constexpr Roles kJoining{Role::admin, Role::join, Role::node};
 
 /// Parses a registration. A node that authenticates with its own token may omit `node_id`.
 RegisterNode read_registration(Fields& fields, const Principal& who) {
@@ -57,25 +65,12 @@ void add_token(StoredResponse& answer, const std::string& secret) {
   answer.body += ",\"node_token\":" + json::quote(secret) + "}";
 }
 
-NodePtr find_node(State& api, const Request& request) {
-  return api.views().nodes.find(NodeId{std::string(request.param("id"))});
-}
-
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
-  const NodeId id{std::string(request.param("id"))};
+  const NodeId id = node_in_path(request);
   const server::DrainNode command{.node = id, .draining = draining};
   VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator().send(command));
   log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
   co_return json_response(render_node(*node));
-}
-
-}  // namespace
-
-Result<> check_acts_for(const Principal& who, std::string_view node) {
-  if (who.role == Role::node && who.subject != node) {
-    return fail(Code::forbidden, "this token is for the node " + who.subject + " only");
-  }
-  return {};
 }
 
 Async<Handled> post_node(State& api, Request& request) {
@@ -114,17 +109,21 @@ Async<Handled> post_node(State& api, Request& request) {
   co_return response;
 }
 
-namespace {
-
 /// The sort order of a node list.
 enum class NodeOrder : std::uint8_t { id, least_healthy, busiest };
 
-std::optional<NodeOrder> parse_node_order(std::string_view name) {
-  if (name == "node_id") return NodeOrder::id;
-  if (name == "health") return NodeOrder::least_healthy;
-  if (name == "load") return NodeOrder::busiest;
-  return std::nullopt;
+std::span<const std::string_view> names_of(NodeOrder) {
+  static constexpr std::array<std::string_view, 3> kNames{"node_id", "health", "load"};
+  return kNames;
 }
+
+constexpr Parameter kNodeStatus{"status", param::Choice<model::NodeStatus>{"NodeStatus"},
+                                "Only nodes in this state."};
+constexpr Parameter kNodeRegion{"region", param::String{}, "Only nodes in this region."};
+constexpr Parameter kNodeType{"type", param::Choice<model::NodeType>{"NodeType"},
+                              "Only nodes of this type."};
+constexpr Parameter kNodeOrder{"sort", param::ChoiceOr<NodeOrder>{NodeOrder::id},
+                               "By id, or with the least healthy or the busiest nodes first."};
 
 /// A node's sort key. The id breaks ties.
 using Position = std::pair<double, std::string_view>;
@@ -153,17 +152,12 @@ std::optional<Position> read_position(std::string_view cursor, NodeOrder order) 
   return position;
 }
 
-}  // namespace
-
-Async<Handled> list_nodes(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "status",
-                                                             "region", "type", "sort"}));
+Async<Handled> list_nodes(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  VCP_CO_TRY_ASSIGN(const auto status, query.choice("status", model::parse_node_status));
-  VCP_CO_TRY_ASSIGN(const auto type, query.choice("type", model::parse_node_type));
-  const auto region = query.find("region");
-  VCP_CO_TRY_ASSIGN(const auto sort, query.choice("sort", parse_node_order));
-  const NodeOrder order = sort.value_or(NodeOrder::id);
+  VCP_CO_TRY_ASSIGN(const auto status, query.get(kNodeStatus));
+  VCP_CO_TRY_ASSIGN(const auto type, query.get(kNodeType));
+  VCP_CO_TRY_ASSIGN(const auto region, query.get(kNodeRegion));
+  VCP_CO_TRY_ASSIGN(const NodeOrder order, query.get(kNodeOrder));
   std::optional<Position> after;
   if (asked.cursor) {
     after = read_position(*asked.cursor, order);
@@ -204,14 +198,14 @@ Async<Handled> list_nodes(State& api, Request& request) {
 }
 
 Async<Handled> get_node(State& api, Request& request) {
-  const NodePtr node = find_node(api, request);
+  const NodePtr node = api.views().nodes.find(node_in_path(request));
   if (!node) co_return not_found("node");
   VCP_CO_TRY(co_await api.coordinator().durable(node->commit));
   co_return json_response(render_node(*node));
 }
 
 Async<Handled> delete_node(State& api, Request& request) {
-  const NodeId id{std::string(request.param("id"))};
+  const NodeId id = node_in_path(request);
   const server::RemoveNode command{id};
   VCP_CO_TRY(co_await api.coordinator().send(command));
   log_change(request, "node " + id.value + " was removed");
@@ -225,7 +219,7 @@ Async<Handled> undrain_node(State& api, Request& request) {
 }
 
 Async<Handled> put_heartbeat(State& api, Request& request) {
-  const NodeId id{std::string(request.param("id"))};
+  const NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
@@ -234,6 +228,97 @@ Async<Handled> put_heartbeat(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto reply,
                     co_await server::handle_heartbeat(api.coordinator(), id, beat));
   co_return json_response(protocol::to_json(reply));
+}
+
+constexpr std::string_view kSafetyPolicy =
+    "The node enters safe mode when it exceeds either of the first two limits or reaches the "
+    "third.";
+
+}  // namespace
+
+void add_node_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::nodes);
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/nodes",
+       .roles = kJoining,
+       .summary = "Register a node",
+       .detail = "The first registration returns `node_token`, the node's own token. A node that "
+                 "registers again, for example after a restart, sends that token. It then gets "
+                 "200, and the tasks it held go back in the queue. Without the token, an id that "
+                 "is taken is 409, and so is `local` while the server runs tasks itself. A node "
+                 "that shuts down registers a last time, with `leaving`, and is then `offline`.",
+       .body = Body::json("NodeRegistration"),
+       .success = {.status = 201, .schema = "Node", .or_existing = true},
+       .errors = {409},
+       .handler = post_node});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/nodes",
+                 .roles = kReaders,
+                 .summary = "List nodes",
+                 .parameters = {kNodeStatus, kNodeRegion, kNodeType, kNodeOrder, kLimit, kCursor},
+                 .success = {.schema = "NodeList", .paged = true},
+                 .handler = list_nodes});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/nodes/{id}",
+                 .roles = kReaders,
+                 .summary = "A node",
+                 .parameters = {kNodeId},
+                 .success = {.schema = "Node", .etag = true},
+                 .handler = get_node});
+  endpoints.add(
+      {.method = Method::del,
+       .path = "/api/v1/nodes/{id}",
+       .roles = kAdmin,
+       .summary = "Remove a node: its token is revoked, and its tasks go back in the queue",
+       .parameters = {kNodeId},
+       .success = {.status = 204},
+       .handler = delete_node});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/nodes/{id}/drain",
+                 .roles = kAdmin,
+                 .summary = "Stop giving a node new work",
+                 .parameters = {kNodeId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "Node"},
+                 .handler = drain_node});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/nodes/{id}/undrain",
+                 .roles = kAdmin,
+                 .summary = "Give a node work again",
+                 .parameters = {kNodeId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "Node"},
+                 .handler = undrain_node});
+  endpoints.add(
+      {.method = Method::put,
+       .path = "/api/v1/nodes/{id}/heartbeat",
+       .roles = kNodes,
+       .summary = "Report that a node is alive, and renew its leases",
+       .detail = "Renews each listed lease, up to one lease term past its task's time limit. That "
+                 "limit starts when the lease stops `preparing`, or after an hour at most. A node "
+                 "that misses three heartbeats in a row, or one right after the server has "
+                 "restarted, is `offline`. It keeps its leases until they expire.",
+       .parameters = {kNodeId},
+       .body = Body::json("Heartbeat"),
+       .success = {.schema = "HeartbeatReply"},
+       .handler = put_heartbeat});
+
+  endpoints.define("NodeRegistration",
+                   request_schema("", protocol::Registration{.slots = 0, .threads = 0}));
+  endpoints.define("Capabilities", request_schema("", protocol::Capabilities{}));
+  endpoints.define("SafetyPolicy", request_schema(kSafetyPolicy, protocol::SafetyPolicy{}));
+  endpoints.define("Node", node_schema());
+  endpoints.define("NodeList", list_schema("Node", "Sorted by id, unless `sort` says otherwise."));
+  endpoints.define("NodeType", Schema::choice(names_of(model::NodeType{})));
+  endpoints.define("NodeStatus", Schema::choice(names_of(model::NodeStatus{})));
+  endpoints.define("Heartbeat", request_schema("", protocol::Heartbeat{}));
+  endpoints.define(
+      "Telemetry",
+      response_schema("What the node measured on its machine; null for values it does not have.",
+                      protocol::Telemetry{}));
+  endpoints.define("HeartbeatReply",
+                   response_schema("", protocol::HeartbeatReply{}, Empty::left_out));
 }
 
 }  // namespace vcp::rest

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The responses that describe nodes, and the schemas of the node protocol.
-#include "tasks/routes/render.hpp"
 
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
-#include "results.hpp"
+#include "nodes.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 
@@ -56,88 +54,12 @@ void describe(Visitor& visit, const NodeResponse& r) {
          .empty = Empty::left_out});
 }
 
-constexpr std::string_view kSafetyPolicy =
-    "The node enters safe mode when it exceeds either of the first two limits or reaches the "
-    "third.";
-
-constexpr std::string_view kLease =
-    "The right to run one task until the deadline. An input above 64 KiB comes as `input_blob` "
-    "instead of `input`. For a `zk_proof` task, `module_id` is the witness generator.";
-
-constexpr std::string_view kProofOrder =
-    "The circuit to prove. Includes both files if the node must generate the proof.";
-
-constexpr std::string_view kTrainingOrder =
-    "The round to train for. `input_blob` is its model. The node sends the module's output to the "
-    "round as an update, which ends the lease; a result of `ok` without an update is 409.";
-
-constexpr std::string_view kReport =
-    "How a lease ended. Needs a `node_id` when sent to a task's route, and a `task_id` when sent "
-    "to a node's.";
-
-constexpr const char* kTaskResultResponse = R"({
-  "type": "object",
-  "description": "Always `completed`, or `pending` after `handed_back`.",
-  "required": ["task_id", "status"],
-  "properties": {
-    "task_id": {"$ref": "#/components/schemas/TaskId"},
-    "status": {"$ref": "#/components/schemas/TaskStatus"}
-  }
-})";
-
-constexpr const char* kResultOutcome = R"({
-  "description": "The outcome of one line.",
-  "oneOf": [
-    {
-      "type": "object",
-      "required": ["index", "task_id", "status"],
-      "properties": {
-        "index": {"type": "integer", "minimum": 0},
-        "task_id": {"$ref": "#/components/schemas/TaskId"},
-        "status": {"$ref": "#/components/schemas/TaskStatus"}
-      }
-    },
-    {"$ref": "#/components/schemas/LineProblem"}
-  ]
-})";
-
-/// Returns the schema of a message from the server to a node. These messages omit empty members.
-template <class Message>
-std::string message_schema(std::string_view description, const Message& default_value) {
-  return response_schema(description, default_value, Empty::left_out);
-}
-
 }  // namespace
-
-std::vector<Schema> node_schemas() {
-  return {
-      {"NodeRegistration", request_schema("", protocol::Registration{.slots = 0, .threads = 0})},
-      {"Capabilities", request_schema("", protocol::Capabilities{})},
-      {"SafetyPolicy", request_schema(kSafetyPolicy, protocol::SafetyPolicy{})},
-      {"Node", response_schema("", NodeResponse{.node = {}})},
-      {"NodeList", list_schema("Node", "Sorted by id, unless `sort` says otherwise.")},
-      {"Heartbeat", request_schema("", protocol::Heartbeat{})},
-      {"Telemetry",
-       response_schema("What the node measured on its machine; null for values it does not have.",
-                       protocol::Telemetry{})},
-      {"HeartbeatReply", message_schema("", protocol::HeartbeatReply{})},
-      {"Leases", message_schema("", protocol::Leases{})},
-      {"Lease", message_schema(kLease, protocol::Lease{.input_blob = Digest{}})},
-      {"ProofOrder", message_schema(kProofOrder, protocol::ProofOrder{})},
-      {"TrainingOrder", message_schema(kTrainingOrder, protocol::TrainingOrder{})},
-      {"LogParts", request_schema("", protocol::LogParts{})},
-      {"FollowedLogs", message_schema("The node's leases whose logs are being followed.",
-                                      protocol::FollowedLogs{})},
-      {"TaskResultReport", request_schema(kReport, ResultNames{}, protocol::Report{})},
-      {"TaskResultAnswer", kTaskResultResponse},
-      {"ResultOutcome", kResultOutcome},
-      {"NodeType", names_schema(names_of(model::NodeType{}))},
-      {"NodeStatus", names_schema(names_of(model::NodeStatus{}))},
-  };
-}
 
 std::string render_node(const model::Node& node) {
   return protocol::to_json(NodeResponse{.node = node}, Empty::written);
 }
+
+Schema node_schema() { return response_schema("", NodeResponse{.node = {}}); }
 
 }  // namespace vcp::rest

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "results.hpp"
 
-#include "content/routes/content.hpp"
 #include "nodes/node_protocol.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "tasks/routes/tasks.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 
@@ -38,45 +42,9 @@ void check_names(Fields& fields, ResultNames names, const ReportContext& known, 
   }
 }
 
-}  // namespace
-
-Result<SentReport> parse_report(json::Value body, const ReportContext& known) {
-  const auto read = [&known](Fields& fields) {
-    SentReport sent;
-    ResultNames names;
-    protocol::read_members(fields, names, sent.report);
-    check_names(fields, std::move(names), known, sent);
-    // For a zk_proof task, the public signals serve as the output.
-    if (sent.report.status == RunStatus::ok && !fields.has("output") &&
-        !fields.has("public_signals")) {
-      fields.fail("output", "missing");
-    }
-    return sent;
-  };
-  return protocol::read_object(body, read, protocol::Strictness::nullable);
-}
-
-std::string render_report_response(const http::Principal& who, RunStatus reported,
-                                   const model::Task& task) {
-  model::TaskStatus told = task.status;
-  if (who.role == http::Role::node) {
-    told = reported == RunStatus::handed_back ? model::TaskStatus::pending
-                                              : model::TaskStatus::completed;
-  }
-  std::string body;
-  json::Writer writer(body);
-  writer.begin_object()
-      .member("task_id", task.id.text())
-      .member("status", to_string(told))
-      .end_object();
-  return body;
-}
-
-namespace {
-
 /// Parses a result for the task in the path, and checks that the caller may act for its node.
 Result<SentReport> read_report(const http::Request& request, std::string_view text) {
-  const auto id = TaskId::parse(request.param("id"));
+  const auto id = kTaskId.in_path(request);
   if (!id) return not_found("task");
   json::Document document;
   VCP_TRY_ASSIGN(const auto body, document.parse(text));
@@ -132,7 +100,7 @@ class RemainingBody final : public server::IncomingBytes {
   std::string_view read_;  // bytes that were read together with the first line
 };
 
-Async<Handled> accept_report_with_files(State& api, http::Exchange& exchange) {
+Async<Handled> post_result_files(State& api, http::Exchange& exchange) {
   std::string_view behind;
   VCP_CO_TRY_ASSIGN(const auto line, co_await read_line(exchange, behind));
   VCP_CO_TRY_ASSIGN(auto sent, read_report(exchange.request(), line));
@@ -144,21 +112,82 @@ Async<Handled> accept_report_with_files(State& api, http::Exchange& exchange) {
                                    std::move(files));
 }
 
-}  // namespace
-
 Async<Handled> post_result(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(auto sent, read_report(request, request.body));
   co_return co_await accept_report(api, request.principal, std::move(sent), std::nullopt);
 }
 
-Async<void> post_result_files(State& api, http::Exchange& exchange) {
-  auto taken = co_await accept_report_with_files(api, exchange);
-  if (!taken) {
-    co_await send_problem(exchange, taken.error());
-    co_return;
+constexpr std::string_view kReport =
+    "How a lease ended. Needs a `node_id` when sent to a task's route, and a `task_id` when sent "
+    "to a node's.";
+
+}  // namespace
+
+Result<SentReport> parse_report(json::Value body, const ReportContext& known) {
+  const auto read = [&known](Fields& fields) {
+    SentReport sent;
+    ResultNames names;
+    protocol::read_members(fields, names, sent.report);
+    check_names(fields, std::move(names), known, sent);
+    // For a zk_proof task, the public signals serve as the output.
+    if (sent.report.status == RunStatus::ok && !fields.has("output") &&
+        !fields.has("public_signals")) {
+      fields.fail("output", "missing");
+    }
+    return sent;
+  };
+  return protocol::read_object(body, read, protocol::Strictness::nullable);
+}
+
+std::string render_report_response(const http::Principal& who, RunStatus reported,
+                                   const model::Task& task) {
+  model::TaskStatus told = task.status;
+  if (who.role == http::Role::node) {
+    told = reported == RunStatus::handed_back ? model::TaskStatus::pending
+                                              : model::TaskStatus::completed;
   }
-  const Result<> sent = co_await exchange.respond(std::move(*taken));
-  static_cast<void>(sent);  // a node that has disconnected will resend the result
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object()
+      .member("task_id", task.id.text())
+      .member("status", to_string(told))
+      .end_object();
+  return body;
+}
+
+void add_result_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::nodes);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/tasks/{id}/result",
+                 .roles = kNodes,
+                 .summary = "Report the result of a lease; 409 if the lease is no longer live",
+                 .detail = "Sending the same result twice is fine. Whatever happens to the task, "
+                           "the node is told `completed`, or `pending` after `handed_back`, so "
+                           "that it cannot learn which results are verified.",
+                 .parameters = {kTaskId},
+                 .body = Body::json("TaskResultReport", kMaxResultBytes),
+                 .success = {.schema = "TaskResultAnswer"},
+                 .errors = {409},
+                 .handler = post_result});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/tasks/{id}/result/files",
+                 .roles = kNodes,
+                 .summary = "Report a result with the files that the program left in `/out`",
+                 .detail = "The body is the result as a line of JSON (`TaskResultReport`), "
+                           "followed by the bytes of its `files`, one after another. 409 if the "
+                           "lease is no longer live; sending the same result twice is fine.",
+                 .parameters = {kTaskId},
+                 .body = Body::bytes(endpoints.limits().blob_bytes + kMaxResultBytes, {kBytes}),
+                 .success = {.schema = "TaskResultAnswer"},
+                 .errors = {409},
+                 .handler = post_result_files});
+
+  endpoints.define("TaskResultReport", request_schema(kReport, ResultNames{}, protocol::Report{}));
+  endpoints.define("TaskResultAnswer",
+                   Schema::object()
+                       .help("Always `completed`, or `pending` after `handed_back`.")
+                       .required("task_id", Schema::named("TaskId"))
+                       .required("status", Schema::named("TaskStatus")));
 }
 
 }  // namespace vcp::rest

@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files that nodes need to prove a circuit: the snarkjs proving key and the circom witness
-// generator.
+// The files of a circuit: the snarkjs proving key and the circom witness generator, which nodes
+// need to prove it, and the manifest.
+
 #include "circuits.hpp"
 #include "content/routes/content.hpp"
 #include "proofs/commands.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
-#include "rest/handlers.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/circom/witness.hpp"
+#include "vcp/wasm2r1cs/call.hpp"
 #include "vcp/zk/prover.hpp"
 
 namespace vcp::rest {
 
 using http::Exchange;
-using http::Role;
 using server::Circuit;
 using server::StoredFile;
+using wasm2r1cs::ProvedFunction;
 
 namespace {
 
@@ -88,31 +92,29 @@ Result<> check_witness_generator(State& api, const Digest& content, Circuit& cir
 }
 
 constexpr FileKind kProvingKey{.name = "proving key",
-                               .media_type = "application/octet-stream",
+                               .media_type = kBytes,
                                .file = &Circuit::proving_key,
                                .check = check_proving_key};
+
 constexpr FileKind kWitnessGenerator{.name = "witness generator",
-                                     .media_type = "application/wasm",
+                                     .media_type = kWasm,
                                      .file = &Circuit::witness_generator,
                                      .check = check_witness_generator};
 
-/// Parses `?replace=`. A query without it is ignored, for backward compatibility.
-Result<bool> replaces_manifest(const http::Request& request, const FileKind& kind) {
-  if (kind.file != &Circuit::witness_generator || !request.query.contains("replace")) return false;
-  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"replace"}));
-  const std::string_view value = query.find("replace").value_or("false");
-  if (value != "true" && value != "false") return fail_field("?replace", "must be true or false");
-  return value == "true";
-}
+constexpr Parameter kReplaceGenerator{
+    "replace", param::Flag{},
+    "Whether to accept the file even though the circuit's manifest names a different one. Upload "
+    "the matching manifest next."};
 
-Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const FileKind& kind) {
+Async<Handled> receive_file(State& api, Exchange& exchange, const FileKind& kind,
+                            Result<bool> replaces) {
   VCP_CO_TRY_ASSIGN(const auto found,
                     find_in_path(api.views().circuits, exchange.request(), "circuit"));
   if (found->format != zk::Format::snarkjs) {
     co_return fail(Code::conflict, "nodes can only prove snarkjs circuits, and this one is for " +
                                        std::string(to_string(found->format)));
   }
-  VCP_CO_TRY_ASSIGN(const auto replaces, replaces_manifest(exchange.request(), kind));
+  VCP_CO_TRY(replaces);
   CheckPart anything = [](std::string_view) { return Result<>(); };
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_content(api, exchange, found->owner, std::move(anything)));
@@ -120,7 +122,7 @@ Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const
   Circuit circuit = *found;
   // A manifest and its generator refer to each other, so one of them must be replaced first. Only
   // the check ignores the manifest: the stored one remains until a new one is uploaded.
-  if (replaces) circuit.function.reset();
+  if (*replaces) circuit.function.reset();
   circuit.*kind.file = {.digest = received.pin.digest(), .size = received.size};
   std::move_only_function<Result<bool>()> check = [&]() -> Result<bool> {
     VCP_TRY(kind.check(api, received.pin.digest(), circuit));
@@ -138,20 +140,13 @@ Async<Result<http::Response>> receive_file(State& api, Exchange& exchange, const
   co_return json_response(render_circuit(now ? *now : circuit), fresh ? 201 : 200);
 }
 
-Async<void> put_file(State& api, Exchange& exchange, const FileKind& kind) {
-  auto answer = co_await receive_file(api, exchange, kind);
-  http::Response response = answer ? std::move(*answer) : http::problem(answer.error());
-  const Result<> sent = co_await exchange.respond(std::move(response));
-  static_cast<void>(sent);
-}
-
 /// Finds the circuit if the caller may see it. A node must hold a lease that needs the file.
 Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request,
                                         const FileKind& kind) {
   if (request.principal.role != Role::node) {
     co_return find_in_path(api.views().circuits, request, "circuit");
   }
-  const auto digest = Digest::parse(request.param("id"));
+  const auto digest = kCircuitId.in_path(request);
   if (!digest) co_return not_found("circuit");
   for (CircuitPtr& circuit : api.views().circuits.find_all(*digest)) {
     const auto& file = *circuit.*kind.file;
@@ -163,36 +158,119 @@ Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request
   co_return not_found("circuit");
 }
 
-Async<void> get_file(State& api, Exchange& exchange, const FileKind& kind) {
-  const auto circuit = co_await find_readable(api, exchange.request(), kind);
-  if (!circuit) {
-    co_await send_problem(exchange, circuit.error());
-    co_return;
-  }
-  const auto file = **circuit.*kind.file;
-  if (!file) {
-    Error missing{.code = Code::not_found,
-                  .message = "the circuit has no " + std::string(kind.name)};
-    co_await send_problem(exchange, std::move(missing));
-    co_return;
-  }
+Async<Result<>> send_file(State& api, Exchange& exchange, const FileKind& kind) {
+  VCP_CO_TRY_ASSIGN(const auto circuit, co_await find_readable(api, exchange.request(), kind));
+  const auto file = *circuit.*kind.file;
+  if (!file) co_return fail(Code::not_found, "the circuit has no " + std::string(kind.name));
   ContentHead head{.media_type = kind.media_type};
-  co_await send_content(api, exchange, file->digest, file->size, std::move(head));
+  co_return co_await send_content(api, exchange, file->digest, file->size, std::move(head));
+}
+
+Async<Handled> put_proving_key(State& api, Exchange& exchange) {
+  return receive_file(api, exchange, kProvingKey, false);
+}
+
+Async<Result<>> get_proving_key(State& api, Exchange& exchange) {
+  return send_file(api, exchange, kProvingKey);
+}
+
+Async<Handled> put_witness_generator(State& api, Exchange& exchange, Query query) {
+  return receive_file(api, exchange, kWitnessGenerator, query.get(kReplaceGenerator));
+}
+
+Async<Result<>> get_witness_generator(State& api, Exchange& exchange) {
+  return send_file(api, exchange, kWitnessGenerator);
+}
+
+Async<Handled> put_manifest(State& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto found, find_in_path(api.views().circuits, request, "circuit"));
+  if (found->format != zk::Format::snarkjs) {
+    co_return fail(Code::conflict, "only snarkjs circuits can have a manifest");
+  }
+  std::move_only_function<Result<ProvedFunction>()> read = [&request] {
+    return wasm2r1cs::read_manifest(request.body);
+  };
+  VCP_CO_TRY_ASSIGN(auto function, co_await api.coordinator().pools().quick.run(std::move(read)));
+  Circuit circuit = *found;
+  circuit.function = std::move(function);
+  server::PutManifest command{
+      .owner = circuit.owner, .circuit = circuit.digest, .function = *circuit.function};
+  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().send(std::move(command),
+                                                                      token_of(request.principal)));
+  co_return json_response(render_circuit(circuit), fresh ? 201 : 200);
+}
+
+Schema manifest_schema() {
+  return Schema::object()
+      .help("The .json file that `vcp circuits compile` writes, unchanged.")
+      .other_members(true)
+      .required("module", Schema::named("Digest"))
+      .required("function", Schema::string().at_least(1))
+      .required("options", Schema::object())
+      .required("r1cs", Schema::named("Digest"))
+      .required("witness_generator", Schema::named("Digest"))
+      .required("public_signals", Schema::array(Schema::object()));
 }
 
 }  // namespace
 
-Async<void> put_proving_key(State& api, Exchange& exchange) {
-  return put_file(api, exchange, kProvingKey);
-}
-Async<void> get_proving_key(State& api, Exchange& exchange) {
-  return get_file(api, exchange, kProvingKey);
-}
-Async<void> put_witness_generator(State& api, Exchange& exchange) {
-  return put_file(api, exchange, kWitnessGenerator);
-}
-Async<void> get_witness_generator(State& api, Exchange& exchange) {
-  return get_file(api, exchange, kWitnessGenerator);
+void add_circuit_file_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::proofs);
+  endpoints.add(
+      {.method = Method::put,
+       .path = "/api/v1/circuits/{id}/proving-key",
+       .roles = kSubmitters,
+       .summary = "Upload a snarkjs circuit's .zkey, so that nodes can prove it",
+       .detail =
+           "The server checks every index and point, and that the file contains the circuit's "
+           "verification key. Returns 200 if the file already exists; 409 while unfinished tasks "
+           "need a different one. An interrupted upload leaves nothing behind and must start over.",
+       .parameters = {kCircuitId},
+       .body = Body::bytes(endpoints.limits().proving_key_bytes),
+       .success = {.status = 201, .schema = "Circuit", .or_existing = true},
+       .errors = {409},
+       .handler = put_proving_key});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/circuits/{id}/proving-key",
+                 .roles = kReadersAndNodes,
+                 .summary = "A circuit's .zkey",
+                 .parameters = {kCircuitId},
+                 .success = {.media_type = kBytes, .ranges = true},
+                 .handler = get_proving_key});
+  endpoints.add(
+      {.method = Method::put,
+       .path = "/api/v1/circuits/{id}/witness-generator",
+       .roles = kSubmitters,
+       .summary = "Upload a circuit's witness generator, the .wasm from circom",
+       .detail = "Its witnesses must have the size that the proving key expects. Returns 200 if "
+                 "the file already exists; 409 while unfinished tasks need a different one.",
+       .parameters = {kCircuitId, kReplaceGenerator},
+       .lenient_query = true,
+       .body = Body::bytes(endpoints.limits().module_bytes),
+       .success = {.status = 201, .schema = "Circuit", .or_existing = true},
+       .errors = {409},
+       .handler = put_witness_generator});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/circuits/{id}/witness-generator",
+                 .roles = kReadersAndNodes,
+                 .summary = "A circuit's witness generator",
+                 .parameters = {kCircuitId},
+                 .success = {.media_type = kWasm, .ranges = true},
+                 .handler = get_witness_generator});
+  endpoints.add({.method = Method::put,
+                 .path = "/api/v1/circuits/{id}/manifest",
+                 .roles = kSubmitters,
+                 .summary = "Declare which WebAssembly function a circuit was compiled from",
+                 .detail = "The body is the .json from `vcp circuits compile`. Proofs of calls "
+                           "then need no `bind`. Returns 200 if the manifest already exists; 409 "
+                           "while unfinished tasks need a different one.",
+                 .parameters = {kCircuitId},
+                 .body = Body::json("CircuitManifest", endpoints.limits().body_bytes),
+                 .success = {.status = 201, .schema = "Circuit", .or_existing = true},
+                 .errors = {409},
+                 .handler = put_manifest});
+
+  endpoints.define("CircuitManifest", manifest_schema());
 }
 
 }  // namespace vcp::rest

@@ -8,8 +8,12 @@
 #include <vector>
 
 #include "content/routes/content.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
-#include "rest/handlers.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/fields.hpp"
 
@@ -25,6 +29,8 @@ namespace {
 constexpr std::size_t kMaxTaskId = 128;
 constexpr std::size_t kMaxProofs = 10'000;
 constexpr std::size_t kProofsPerJob = 500;
+
+constexpr Parameter kProofId{"id", param::Id<Digest>{"Digest"}, "The proof's id."};
 
 /// Loads the circuit named in the request, ready for verification.
 Result<zk::Circuit> load_circuit(State& api, const http::Principal& who, Fields& fields) {
@@ -167,8 +173,6 @@ std::string render(const Batch& batch) {
   return response;
 }
 
-}  // namespace
-
 Async<Handled> post_proof(State& api, http::Request& request) {
   std::move_only_function<Result<std::string>()> verify = [&api, &request] {
     return verify_one(api, request);
@@ -194,7 +198,7 @@ Async<Handled> post_proofs(State& api, http::Request& request) {
 
 /// Returns the proof that a task was accepted with, and the statement that it proves.
 Async<Handled> get_proof(State& api, http::Request& request) {
-  const auto id = Digest::parse(request.param("id"));
+  const auto id = kProofId.in_path(request);
   if (!id) co_return not_found("proof");
   VCP_CO_TRY_ASSIGN(const auto task,
                     api.views().tasks.find_proven(*id, visible_owner(request.principal)));
@@ -206,6 +210,110 @@ Async<Handled> get_proof(State& api, http::Request& request) {
   writer.begin_object().member("proof_id", id->to_string()).member("task_id", task->id.to_string());
   // The document is a JSON object too, so splice its members into this one.
   co_return json_response(body + "," + document.substr(1));
+}
+
+// --- Schemas. Proofs have no record descriptions, because zk parses each format itself.
+
+/// Adds the members that hold a proof and what it proves.
+Schema with_statement(Schema object) {
+  return object.required("proof", Schema::named("ProofData"))
+      .optional("public_signals", Schema::named("PublicSignals"))
+      .optional("journal", Schema::named("PublicBytes"))
+      .optional("public_values", Schema::named("PublicBytes"));
+}
+
+void define_proof_requests(Endpoints& endpoints) {
+  const Schema for_circuit =
+      Schema::object().other_members(false).required("circuit_id", Schema::named("Digest"));
+  endpoints.define(
+      "ProofVerification",
+      with_statement(for_circuit)
+          .help("A proof, what it proves, and the circuit to verify it against.")
+          .optional("task_id",
+                    Schema::string().at_most(kMaxTaskId).help("Any text, returned unchanged.")));
+  endpoints.define(
+      "ProofBatch",
+      Schema(for_circuit)
+          .required("proofs", Schema::array(Schema::named("ProofStatement")).at_most(kMaxProofs)));
+  endpoints.define("ProofStatement",
+                   with_statement(Schema::object())
+                       .help("A proof and what it proves: `public_signals` for a key, `journal` "
+                             "for RISC Zero, `public_values` for SP1."));
+  endpoints.define(
+      "ProofData",
+      Schema::any().help(
+          "For snarkjs, the object in proof.json. For gnark, arkworks and SP1, the proof's bytes; "
+          "for RISC Zero, those of the seal. Bytes are base64, or hexadecimal digits after `0x`."));
+  endpoints.define("PublicSignals",
+                   Schema::array(Schema::string().pattern("^(0|[1-9][0-9]*)$")).at_most(4'096));
+  endpoints.define(
+      "PublicBytes",
+      Schema::string().help("Base64, or hexadecimal digits after `0x`. If a receipt would be valid "
+                            "only with that `0x`, the response is 422 and says so."));
+}
+
+void define_proof_responses(Endpoints& endpoints) {
+  const Schema reason = Schema::string().help("Why the proof is not valid.");
+  endpoints.define("ProofVerdict",
+                   Schema::object()
+                       .required("valid", Schema::boolean())
+                       .required("circuit_id", Schema::named("Digest"))
+                       .optional("task_id", Schema::string().help("As sent."))
+                       .required("verified_at", Schema::named("Time"))
+                       .required("verification_time_ms", Schema::number().at_least(0))
+                       .optional("reason", reason));
+  const Schema verdict = Schema::object()
+                             .required("index", Schema::integer().at_least(0))
+                             .required("valid", Schema::boolean())
+                             .optional("reason", reason);
+  endpoints.define("ProofVerdicts", Schema::object().required("results", Schema::array(verdict)));
+  endpoints.define(
+      "Proof",
+      Schema::object()
+          .required("proof_id", Schema::named("Digest").help(
+                                    "The SHA-256 of the members `circuit_id`, `proof` and "
+                                    "`public_signals` in canonical JSON (RFC 8785)."))
+          .required("task_id", Schema::named("TaskId"))
+          .required("circuit_id", Schema::named("Digest"))
+          .required("proof", Schema::named("ProofData"))
+          .optional("public_signals",
+                    Schema::array(Schema::string())
+                        .help("Left out for zkVM proofs, which prove the task's output.")));
+}
+
+}  // namespace
+
+void add_proof_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::proofs);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/proofs/verify",
+                 .roles = kSubmitters,
+                 .summary = "Verify a proof",
+                 .detail = "A proof that is wrong in any way gives `valid: false` and the reason. "
+                           "Only JSON of the wrong shape and undecodable bytes are 422.",
+                 .body = Body::json("ProofVerification", endpoints.limits().body_bytes),
+                 .success = {.schema = "ProofVerdict"},
+                 .handler = post_proof});
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/proofs/verify/batch",
+       .roles = kSubmitters,
+       .summary = "Verify many proofs under one circuit, much faster than one by one",
+       .detail =
+           "At most 10,000. An unreadable proof counts as invalid and does not affect the others.",
+       .body = Body::json("ProofBatch", endpoints.limits().body_bytes),
+       .success = {.schema = "ProofVerdicts"},
+       .handler = post_proofs});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/proofs/{id}",
+                 .roles = kReaders,
+                 .summary = "The proof with which a task was accepted",
+                 .parameters = {kProofId},
+                 .success = {.schema = "Proof", .etag = true},
+                 .handler = get_proof});
+
+  define_proof_requests(endpoints);
+  define_proof_responses(endpoints);
 }
 
 }  // namespace vcp::rest

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "proved_calls.hpp"
 
-#include "circuits.hpp"
-#include "proofs/commands.hpp"
 #include "proofs/requirement.hpp"
 #include "records/payload.hpp"
-#include "rest/catalogs.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "tasks/routes/tasks.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
 namespace vcp::rest {
 
 using model::TaskSpec;
-using server::Circuit;
 using wasm2r1cs::ProvedFunction;
 
 namespace {
@@ -44,6 +43,30 @@ void write_types(json::Writer& writer, std::string_view name,
   writer.key(name).begin_array();
   for (const std::uint32_t bits : types) writer.string(bits == 32 ? "i32" : "i64");
   writer.end_array();
+}
+
+Async<Handled> get_opening(State& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  const TaskSpec& spec = *task->spec;
+  if (!spec.is_private()) co_return fail(Code::conflict, "the task has no private arguments");
+  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  const model::ProvedCall& call = *spec.verification.proof->call;
+  const auto salt = salt_of(call);
+  if (!salt) co_return fail(Code::corrupt, "the task's signals have no salt");
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object().member("commitment", call.commitment).member("salt", salt->to_decimal());
+  writer.key("args").raw(call.private_args.empty() ? "[]" : call.private_args).end_object();
+  co_return json_response(std::move(body));
+}
+
+Schema opening_schema() {
+  const Schema decimal = Schema::string().pattern("^(0|[1-9][0-9]*)$");
+  return Schema::object()
+      .required("commitment", decimal)
+      .required("salt", decimal)
+      .required("args", Schema::array(Schema::any())
+                            .help("All arguments; empty if the private value is the input."));
 }
 
 }  // namespace
@@ -121,37 +144,19 @@ void write_function(json::Writer& writer, const ProvedFunction& function) {
   writer.end_array().member("constraints_sha256", function.r1cs.to_string()).end_object();
 }
 
-Async<Handled> put_manifest(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto found, find_in_path(api.views().circuits, request, "circuit"));
-  if (found->format != zk::Format::snarkjs) {
-    co_return fail(Code::conflict, "only snarkjs circuits can have a manifest");
-  }
-  std::move_only_function<Result<ProvedFunction>()> read = [&request] {
-    return wasm2r1cs::read_manifest(request.body);
-  };
-  VCP_CO_TRY_ASSIGN(auto function, co_await api.coordinator().pools().quick.run(std::move(read)));
-  Circuit circuit = *found;
-  circuit.function = std::move(function);
-  server::PutManifest command{
-      .owner = circuit.owner, .circuit = circuit.digest, .function = *circuit.function};
-  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().send(std::move(command),
-                                                                      token_of(request.principal)));
-  co_return json_response(render_circuit(circuit), fresh ? 201 : 200);
-}
+void add_opening_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/tasks/{id}/opening",
+       .roles = kSubmitters,
+       .summary = "The opening of the commitment to a task's private arguments; 409 if it has none",
+       .parameters = {kTaskId},
+       .success = {.schema = "Opening"},
+       .errors = {409},
+       .handler = get_opening});
 
-Async<Handled> get_opening(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
-  const TaskSpec& spec = *task->spec;
-  if (!spec.is_private()) co_return fail(Code::conflict, "the task has no private arguments");
-  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
-  const model::ProvedCall& call = *spec.verification.proof->call;
-  const auto salt = salt_of(call);
-  if (!salt) co_return fail(Code::corrupt, "the task's signals have no salt");
-  std::string body;
-  json::Writer writer(body);
-  writer.begin_object().member("commitment", call.commitment).member("salt", salt->to_decimal());
-  writer.key("args").raw(call.private_args.empty() ? "[]" : call.private_args).end_object();
-  co_return json_response(std::move(body));
+  endpoints.define("Opening", opening_schema());
 }
 
 }  // namespace vcp::rest

@@ -33,6 +33,13 @@ struct Witnessing {
 
   /// Returns the state of each witness.
   std::function<std::vector<WitnessStatus>()> status;
+
+  /// Returns the most cosigned checkpoint with at least `leaves` leaves, or `newest` if there is
+  /// none.
+  [[nodiscard]] Checkpoint cosigned_or(std::uint64_t leaves, const Checkpoint& newest) const {
+    const Checkpoint cosigned = most_cosigned(leaves);
+    return cosigned ? cosigned : newest;
+  }
 };
 
 }  // namespace vcp::rest

@@ -1,15 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
+#include "sets.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <vector>
 
-#include "rest/handlers.hpp"
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "sets/commands.hpp"
+#include "tasks/routes/filter.hpp"
 #include "tasks/routes/submission.hpp"
+#include "tasks/routes/tasks.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -27,9 +35,11 @@ using server::StoredResponse;
 
 namespace {
 
-constexpr Duration kMaxSetWait{3'600'000};
 constexpr std::string_view kSets = "/api/v1/sets/";
 constexpr std::size_t kRetriedTogether = 500;
+
+constexpr Parameter kSetWait{"wait", param::Seconds{.greatest = 3'600},
+                             "How many seconds to wait for the set to end."};
 
 /// A set as it appears in responses.
 struct SetResponse {
@@ -153,25 +163,6 @@ Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
   return index;
 }
 
-}  // namespace
-
-std::vector<Schema> set_schemas() {
-  return {{"SetRequest", request_schema("", model::SetSpec{})},
-          {"Set", response_schema("", SetResponse{.set = {}, .now = {}})},
-          {"SetList", list_schema("Set", "Newest first.")}};
-}
-
-Result<SetPtr> find_set(State& api, const Request& request) {
-  const auto id = SetId::parse(request.param("id"));
-  SetPtr set = id ? api.views().sets.find(*id) : nullptr;
-  if (!set || !can_see(request.principal, set->spec.owner)) return not_found("set");
-  return set;
-}
-
-Result<InFlightKeys::Hold> hold_set(State& api, const SetId& id) {
-  return api.keys.hold("set " + id.to_string(), "the set is already being retried or deleted");
-}
-
 Async<Handled> post_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
@@ -186,8 +177,7 @@ Async<Handled> post_set(State& api, Request& request) {
   co_return created_response(created, kSets);
 }
 
-Async<Handled> list_sets(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+Async<Handled> list_sets(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<SetId> before;
   if (asked.cursor) {
@@ -214,9 +204,8 @@ Async<Handled> list_sets(State& api, Request& request) {
   co_return list_response(request, std::move(items), next);
 }
 
-Async<Handled> get_set(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"wait"}));
-  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxSetWait));
+Async<Handled> get_set(State& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto wait, query.get(kSetWait));
   auto set = find_set(api, request);
   VCP_CO_TRY(set);
   if (wait > Duration::zero() && !(*set)->has_ended()) {
@@ -226,11 +215,10 @@ Async<Handled> get_set(State& api, Request& request) {
   co_return co_await show(api, std::move(set));
 }
 
-Async<Handled> list_set_tasks(State& api, Request& request) {
+Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "status"}));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  VCP_CO_TRY_ASSIGN(const auto status, query.choice("status", model::parse_task_status));
+  VCP_CO_TRY_ASSIGN(const auto status, query.get(kTaskStatus));
   VCP_CO_TRY_ASSIGN(const auto first, first_index(asked.cursor));
   VCP_CO_TRY_ASSIGN(const auto page,
                     api.views().tasks.list_set(set->id, first, status, asked.limit));
@@ -278,6 +266,80 @@ Async<Handled> retry_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, id));
   VCP_CO_TRY(co_await retry_members(api, request.principal, id));
   co_return co_await respond_once(api, request.principal, idempotency_key, id);
+}
+
+}  // namespace
+
+Result<SetPtr> find_set(State& api, const Request& request) {
+  const auto id = kSetId.in_path(request);
+  SetPtr set = id ? api.views().sets.find(*id) : nullptr;
+  if (!set || !can_see(request.principal, set->spec.owner)) return not_found("set");
+  return set;
+}
+
+Result<InFlightKeys::Hold> hold_set(State& api, const SetId& id) {
+  return api.keys.hold("set " + id.to_string(), "the set is already being retried or deleted");
+}
+
+void add_set_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::sets);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/sets",
+                 .roles = kSubmitters,
+                 .summary = "Create a set",
+                 .detail = "Then submit its tasks like any others, with its id as `set_id`.",
+                 .body = Body::json("SetRequest"),
+                 .success = {.status = 201, .schema = "Set"},
+                 .handler = post_set});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/sets",
+                 .roles = kReaders,
+                 .summary = "List sets, newest first",
+                 .parameters = {kLimit, kCursor},
+                 .success = {.schema = "SetList", .paged = true},
+                 .handler = list_sets});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/sets/{id}",
+                 .roles = kReaders,
+                 .summary = "A set",
+                 .parameters = {kSetId, kSetWait},
+                 .success = {.schema = "Set"},
+                 .long_poll = true,
+                 .handler = get_set});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/sets/{id}/tasks",
+                 .roles = kReaders,
+                 .summary = "The tasks of a set with their outputs, in order",
+                 .parameters = {kSetId, kTaskStatus, kLimit, kCursor},
+                 .success = {.schema = "TaskList", .paged = true},
+                 .handler = list_set_tasks});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/sets/{id}/cancel",
+                 .roles = kSubmitters,
+                 .summary = "Cancel all tasks of a set; 409 if it has already ended",
+                 .detail = "The first 1,000 are cancelled immediately, the rest shortly after.",
+                 .parameters = {kSetId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "Set"},
+                 .errors = {409},
+                 .handler = cancel_set});
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/sets/{id}/retry",
+       .roles = kSubmitters,
+       .summary = "Submit the failed and cancelled tasks of a set again",
+       .detail = "The new tasks replace the old ones. 409 while the set is being cancelled. 422 if "
+                 "something that a task needs has been deleted, or a predecessor did not complete. "
+                 "With an `Idempotency-Key`, a repeated request returns the original response.",
+       .parameters = {kSetId},
+       .body = Body::ignored(),
+       .success = {.schema = "Set"},
+       .errors = {409, 422},
+       .handler = retry_set});
+
+  endpoints.define("SetRequest", request_schema("", model::SetSpec{}));
+  endpoints.define("Set", response_schema("", SetResponse{.set = {}, .now = {}}));
+  endpoints.define("SetList", list_schema("Set", "Newest first."));
 }
 
 }  // namespace vcp::rest

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "rest/handlers.hpp"
-#include "rest/routes.hpp"
 #include "web_files.hpp"
 
 namespace vcp::rest {
@@ -40,7 +38,7 @@ Response file_response(std::string_view media_type, std::string content) {
                       {"X-Content-Type-Options", "nosniff"}}};
 }
 
-Route file_route(std::string_view pattern, const WebFile& file) {
+http::Route file_route(std::string_view pattern, const WebFile& file) {
   return {.method = Method::get,
           .pattern = pattern,
           .roles = kPublic,
@@ -56,19 +54,19 @@ const WebFile& find_file(std::string_view path) {
 
 }  // namespace
 
-std::vector<Route> page_routes() {
-  std::vector<Route> routes;
+std::vector<http::Route> page_routes() {
+  std::vector<http::Route> routes;
   for (const WebFile& file : web_files()) routes.push_back(file_route(file.path, file));
-  Route& front = routes.emplace_back(file_route("/", find_file("/web/index.html")));
+  http::Route& front = routes.emplace_back(file_route("/", find_file("/web/index.html")));
   front.for_browsers = true;
   return routes;
 }
 
-std::string render_docs(std::span<const Route> routes) {
+std::string render_docs(const Endpoints& endpoints) {
   std::string list = "<noscript><ul>\n";
-  for (const Route& route : routes) {
-    list.append("<li><code>").append(route.pattern).append("</code> ");
-    list.append(route.summary).append("</li>\n");
+  for (const Endpoint& endpoint : endpoints.all()) {
+    list.append("<li><code>").append(endpoint.path).append("</code> ");
+    list.append(endpoint.summary).append("</li>\n");
   }
   list += "</ul></noscript>\n";
   std::string page(find_file("/web/docs.html").content);
@@ -76,6 +74,6 @@ std::string render_docs(std::span<const Route> routes) {
   return page;
 }
 
-Handled get_docs(State& api, Request&) { return file_response(kHtml, api.docs); }
+Response html_response(std::string page) { return file_response(kHtml, std::move(page)); }
 
 }  // namespace vcp::rest

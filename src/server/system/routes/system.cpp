@@ -2,10 +2,12 @@
 #include <array>
 #include <vector>
 
-#include "rest/handlers.hpp"
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
+#include "content/routes/usage.hpp"
+#include "page.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -28,6 +30,9 @@ void describe(Visitor& visit, const WitnessStatus& r) {
 }
 
 namespace {
+
+constexpr Roles kAllRoles{Role::admin, Role::submitter, Role::reader,
+                          Role::join,  Role::node,      Role::fl_client};
 
 /// The response to a liveness or readiness probe.
 struct ProbeResponse {
@@ -88,19 +93,9 @@ void describe(Visitor& visit, const StatisticsResponse& r) {
         {.name = "total_compute_capacity", .help = "Cores of all nodes that are not offline."});
 }
 
-template <class Body>
-Handled respond(const Body& body) {
+template <class Record>
+Handled respond(const Record& body) {
   return json_response(protocol::to_json(body, Empty::written));
-}
-
-}  // namespace
-
-std::vector<Schema> system_schemas() {
-  return {{"Status", response_schema("", ProbeResponse{})},
-          {"Health", response_schema("", HealthResponse{})},
-          {"WhoAmI", response_schema("", WhoAmIResponse{.who = {}})},
-          {"Statistics", response_schema("", StatisticsResponse{.now = {}})},
-          {"History", response_schema("", History::Series{})}};
 }
 
 Handled get_liveness(State&, Request&) { return respond(ProbeResponse{.status = "ok"}); }
@@ -127,6 +122,8 @@ Handled get_metrics(State& api, Request& request) {
 
 Handled get_openapi(State& api, Request&) { return json_response(api.openapi); }
 
+Handled get_docs(State& api, Request&) { return html_response(api.docs); }
+
 Handled get_whoami(State&, Request& request) {
   return respond(WhoAmIResponse{.who = request.principal});
 }
@@ -141,6 +138,74 @@ Async<Handled> get_history(State& api, Request&) {
   const History::Series series = api.views().history.read(api.now());
   VCP_CO_TRY(co_await api.coordinator().durable_now());
   co_return respond(series);
+}
+
+}  // namespace
+
+void add_system_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::system);
+  endpoints.add({.method = Method::get,
+                 .path = "/healthz",
+                 .roles = kPublic,
+                 .summary = "Whether the process is alive",
+                 .success = {.schema = "Status"},
+                 .handler = get_liveness});
+  endpoints.add({.method = Method::get,
+                 .path = "/readyz",
+                 .roles = kPublic,
+                 .summary = "Whether the server accepts work; if not, 503 says why",
+                 .success = {.schema = "Status"},
+                 .handler = get_readiness});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/health",
+                 .roles = kPublic,
+                 .summary = "Status, version, time, and the state of the log's witnesses",
+                 .success = {.schema = "Health"},
+                 .handler = get_health});
+  endpoints.add({.method = Method::get,
+                 .path = "/metrics",
+                 .roles = kReaders,
+                 .summary = "Metrics in Prometheus text format",
+                 .success = {.media_type = kPlainText},
+                 .handler = get_metrics});
+  endpoints.add({.method = Method::get,
+                 .path = "/openapi.json",
+                 .roles = kPublic,
+                 .summary = "This document",
+                 .success = {.etag = true},
+                 .handler = get_openapi});
+  endpoints.add({.method = Method::get,
+                 .path = "/docs",
+                 .roles = kPublic,
+                 .summary = "This reference as a web page",
+                 .success = {.media_type = "text/html", .etag = true},
+                 .handler = get_docs});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/cluster/stats",
+                 .roles = kReaders,
+                 .summary = "Numbers of nodes and tasks",
+                 .success = {.schema = "Statistics"},
+                 .handler = get_statistics});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/cluster/history",
+                 .roles = kReaders,
+                 .summary = "Task activity over the last hour",
+                 .detail = "Covers all owners, and starts over when the server restarts. The last "
+                           "interval is still in progress.",
+                 .success = {.schema = "History"},
+                 .handler = get_history});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/whoami",
+                 .roles = kAllRoles,
+                 .summary = "The role and owner of your token",
+                 .success = {.schema = "WhoAmI"},
+                 .handler = get_whoami});
+
+  endpoints.define("Status", response_schema("", ProbeResponse{}));
+  endpoints.define("Health", response_schema("", HealthResponse{}));
+  endpoints.define("WhoAmI", response_schema("", WhoAmIResponse{.who = {}}));
+  endpoints.define("Statistics", response_schema("", StatisticsResponse{.now = {}}));
+  endpoints.define("History", response_schema("", History::Series{}));
 }
 
 }  // namespace vcp::rest

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The two routes that accept newline-delimited JSON.
+// Submits many tasks in one request, as newline-delimited JSON.
 #include <algorithm>
 #include <map>
 #include <memory>
 #include <mutex>
 
-#include "content/routes/content.hpp"
-#include "nodes/node_protocol.hpp"
-#include "nodes/routes/results.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
 #include "rest/ndjson.hpp"
-#include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "submission.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/base/text/append.hpp"
 #include "vcp/base/try.hpp"
@@ -24,22 +24,6 @@ using server::IdempotencyKey;
 using server::StoredResponse;
 
 namespace {
-
-std::unexpected<Error> line_too_long() {
-  return fail(Code::too_large, "the line exceeds the size limit of a request body");
-}
-
-void append_problem(std::string& out, std::uint64_t index, const Error& error) {
-  json::Writer writer(out);
-  writer.begin_object()
-      .member("index", index)
-      .key("problem")
-      .raw(http::problem_json(error))
-      .end_object();
-  out.push_back('\n');
-}
-
-// --- Submissions
 
 /// Lets groups through in line order, however long each one takes to prepare.
 class Sequencer {
@@ -186,75 +170,44 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
   co_return text;
 }
 
-// --- Results
-
-Async<Result<server::ReportResult>> prepare_result_line(State& api, const ReportContext& known,
-                                                        LineGroup::Line line) {
-  if (line.too_long) co_return line_too_long();
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(line.text));
-  VCP_CO_TRY_ASSIGN(auto sent, parse_report(body, known));
-  co_return co_await server::prepare_report(api.coordinator(), std::move(sent.node),
-                                            std::move(sent.report));
-}
-
-Async<std::string> settle_group(State& api, const http::Principal& who, const ReportContext& known,
-                                const LineGroup& group) {
-  std::vector<Result<server::ReportResult>> prepared;
-  prepared.reserve(group.size());
-  for (std::size_t i = 0; i < group.size(); ++i) {
-    auto line = co_await prepare_result_line(api, known, group[i]);
-    prepared.push_back(std::move(line));
-  }
-  const server::ReportResults command{prepared};
-  const auto settled = co_await api.coordinator().send(command, token_of(who));
-
-  std::string text;
-  for (std::size_t i = 0; i < group.size(); ++i) {
-    const std::uint64_t index = group[i].index;
-    if (!prepared[i]) {
-      append_problem(text, index, prepared[i].error());
-    } else if (!settled) {
-      append_problem(text, index, settled.error());
-    } else if (const Result<TaskPtr>& task = (*settled)[i]; !task) {
-      append_problem(text, index, task.error());
-    } else {
-      const std::string answer = render_report_response(who, prepared[i]->report.outcome, **task);
-      append(text, R"({"index":)", Numeral(index), ',', std::string_view(answer).substr(1), '\n');
-    }
-  }
-  co_return text;
-}
-
-}  // namespace
-
-Async<void> post_batch(State& api, http::Exchange& exchange) {
+Async<Result<>> post_batch(State& api, http::Exchange& exchange) {
   BatchContext context{.api = api, .who = exchange.request().principal, .idempotency_key = {}};
-  auto idempotency_key = idempotency_key_of(exchange.request(), Digest{});
-  if (!idempotency_key) {
-    co_await send_problem(exchange, idempotency_key.error());
-    co_return;
-  }
-  context.idempotency_key = std::move(*idempotency_key);
+  VCP_CO_TRY_ASSIGN(context.idempotency_key, idempotency_key_of(exchange.request(), Digest{}));
   ProcessGroup process = [&context](const LineGroup& group) {
     return submit_group(context, group);
   };
   co_await serve_lines(exchange, std::move(process), api.services.limits.body_bytes,
                        api.services.spool_directory);
+  co_return Result<>();
 }
 
-Async<void> post_results(State& api, http::Exchange& exchange) {
-  const http::Request& request = exchange.request();
-  if (const Result<> own = check_acts_for(request.principal, request.param("id")); !own) {
-    co_await send_problem(exchange, own.error());
-    co_return;
-  }
-  ReportContext known;
-  known.node = NodeId{std::string(request.param("id"))};
-  ProcessGroup process = [&api, &who = request.principal, &known](const LineGroup& group) {
-    return settle_group(api, who, known, group);
-  };
-  co_await serve_lines(exchange, std::move(process), kMaxResultBytes, api.services.spool_directory);
+Schema submission_outcome_schema() {
+  return Schema::any()
+      .help("The outcome of one line.")
+      .one_of(Schema::object()
+                  .required("index", Schema::integer().at_least(0))
+                  .required("task_id", Schema::named("TaskId")))
+      .one_of(Schema::named("LineProblem"));
+}
+
+}  // namespace
+
+void add_batch_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/tasks/batch",
+                 .roles = kSubmitters,
+                 .summary = "Submit many tasks, one per line",
+                 .detail =
+                     "Returns a line for each task in the same order, once it is on disk: `index`, "
+                     "which numbers the non-blank lines from 0, with `task_id` or `problem`. An "
+                     "invalid line does not affect the others. Line endings may be LF or CRLF.",
+                 .body = Body::json_lines("TaskSubmission", endpoints.limits().batch_bytes),
+                 .success = {.schema = "SubmissionOutcome", .media_type = kJsonLines},
+                 .idempotency_key = true,
+                 .handler = post_batch});
+
+  endpoints.define("SubmissionOutcome", submission_outcome_schema());
 }
 
 }  // namespace vcp::rest

@@ -3,10 +3,11 @@
 
 #include "explanation.hpp"
 #include "render.hpp"
-#include "rest/handlers.hpp"
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "tasks.hpp"
 #include "tasks/commands.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -131,15 +132,6 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
                           .schema = "TaskAttempt"});
 }
 
-}  // namespace
-
-Schema explanation_schema() {
-  Task task;
-  task.spec = std::make_shared<const model::TaskSpec>();
-  const ExplanationResponse response{.task = task, .wait_status = {}, .nodes = {}};
-  return {"Explanation", response_schema("", response)};
-}
-
 Async<Handled> explain_task(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto found, find_task(api, request));
   const Task task = visible(*found);
@@ -154,6 +146,28 @@ Async<Handled> explain_task(State& api, http::Request& request) {
   const ExplanationResponse response{
       .task = task, .wait_status = wait_status, .nodes = nodes, .eligible = counted.nodes};
   co_return json_response(protocol::to_json(response, Empty::written));
+}
+
+Schema explanation_schema() {
+  Task task;
+  task.spec = std::make_shared<const model::TaskSpec>();
+  const ExplanationResponse response{.task = task, .wait_status = {}, .nodes = {}};
+  return response_schema("", response);
+}
+
+}  // namespace
+
+void add_explain_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks/{id}/explain",
+                 .roles = kReaders,
+                 .summary = "Why a task is not running yet",
+                 .parameters = {kTaskId},
+                 .success = {.schema = "Explanation"},
+                 .handler = explain_task});
+
+  endpoints.define("Explanation", explanation_schema());
 }
 
 }  // namespace vcp::rest

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Resolves, validates and stores the parts of a submission before it reaches the core.
-#include <algorithm>
 
 #include "content/routes/content.hpp"
 #include "input_files.hpp"
@@ -8,7 +7,7 @@
 #include "nodes/node_protocol.hpp"
 #include "proofs/requirement.hpp"
 #include "proofs/routes/proved_calls.hpp"
-#include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "submission.hpp"
 #include "vcp/base/try.hpp"
 
@@ -49,40 +48,7 @@ bool is_large(const model::Payload& payload) {
   return payload.bytes.size() > server::kMaxRecordBytes;
 }
 
-/// Returns the approximate memory usage of `info`.
-std::size_t bytes_of(const wasm::ModuleInfo& info) {
-  std::size_t bytes = sizeof info;
-  for (const wasm::Import& each : info.imports) {
-    bytes += sizeof each + each.module.size() + each.name.size();
-  }
-  for (const wasm::Export& each : info.exports) bytes += sizeof each + each.name.size();
-  return bytes;
-}
-
 }  // namespace
-
-ModuleInfoCache::Ptr ModuleInfoCache::find(const Digest& digest) const {
-  const std::lock_guard lock(mutex_);
-  const auto found = infos_.find(digest);
-  return found == infos_.end() ? nullptr : found->second;
-}
-
-ModuleInfoCache::Ptr ModuleInfoCache::put(const Digest& digest, wasm::ModuleInfo info) {
-  auto record = std::make_shared<const wasm::ModuleInfo>(std::move(info));
-  const std::lock_guard lock(mutex_);
-  const auto [entry, fresh] = infos_.try_emplace(digest, std::move(record));
-  Ptr kept = entry->second;
-  if (fresh) {
-    oldest_.push_back(digest);
-    bytes_ += bytes_of(*kept);
-  }
-  while (infos_.size() > kMaxEntries || (bytes_ > kMaxBytes && infos_.size() > 1)) {
-    const auto oldest = infos_.extract(oldest_.front());
-    bytes_ -= bytes_of(*oldest.mapped());
-    oldest_.pop_front();
-  }
-  return kept;
-}
 
 Result<> QuickPreparer::find_module(const Digest& module) {
   if (module == module_) return {};

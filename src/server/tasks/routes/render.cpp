@@ -4,8 +4,7 @@
 
 #include <ranges>
 
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -238,24 +237,28 @@ void describe(Visitor& visit, const TaskResponse& r) {
 
 }  // namespace
 
-std::vector<Schema> task_response_schemas() {
+void define_task_schemas(Endpoints& endpoints) {
   model::NodeResult answer;
   answer.result = std::make_shared<const model::TaskResult>();
   Task task;
   task.spec = std::make_shared<const TaskSpec>();
   task.reason = RunStatus::trap;
   const RunResponse run{.result = answer.result.get()};
-  return {{"TaskInfo", response_schema("", TaskResponse{.task = task})},
-          {"TaskResult",
-           response_schema("Lists omit `output`, `output_text`, `log`, `log_cut` and `files`. A "
-                           "failed task can have a "
-                           "result too, for its `log`; only `exit_code` failures keep the output.",
-                           ResultResponse{.whole = run})},
-          {"TaskFile", response_schema("", model::TaskFile{})},
-          {"TaskPart", response_schema("", PartResponse{.run = run})},
-          {"TaskAnswer", response_schema("", NodeResultResponse{&answer})},
-          {"TaskAttempt", response_schema("", model::Attempt{})},
-          {"TaskFailure", response_schema("", FailureResponse{&task})}};
+  endpoints.define("TaskInfo", response_schema("", TaskResponse{.task = task}));
+  endpoints.define(
+      "TaskResult",
+      response_schema("Lists omit `output`, `output_text`, `log`, `log_cut` and `files`. A "
+                      "failed task can have a "
+                      "result too, for its `log`; only `exit_code` failures keep the output.",
+                      ResultResponse{.whole = run}));
+  endpoints.define("TaskFile", response_schema("", model::TaskFile{}));
+  endpoints.define("TaskPart", response_schema("", PartResponse{.run = run}));
+  endpoints.define("TaskAnswer", response_schema("", NodeResultResponse{&answer}));
+  endpoints.define("TaskAttempt", response_schema("", model::Attempt{}));
+  endpoints.define("TaskFailure", response_schema("", FailureResponse{&task}));
+  endpoints.define("TaskType", Schema::choice(names_of(model::TaskType{})));
+  endpoints.define("TaskStatus", Schema::choice(names_of(model::TaskStatus{})));
+  endpoints.define("FailureReason", Schema::choice(names_of(RunStatus{}).subspan(1)));
 }
 
 Task visible(Task task) {
@@ -273,6 +276,11 @@ std::string render_task(const Task& task, const Outputs* outputs) {
   };
   const bool anonymous = task.spec->training && task.spec->training->anonymous;
   return anonymous ? to_text(visible(task)) : to_text(task);
+}
+
+server::StoredResponse render_new_task(const model::TaskPtr& task) {
+  const Outputs no_output;
+  return {.status = 201, .body = render_task(*task, &no_output), .subject = task->id.to_string()};
 }
 
 bool has_output(const Task& task) {

@@ -4,11 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "rest/endpoint.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::rest {
 
-[[nodiscard]] std::string render_node(const model::Node& node);
+/// Defines `TaskInfo`, the schema of a rendered task, and those that it refers to.
+void define_task_schemas(Endpoints& endpoints);
 
 /// The output bytes of a task.
 struct Outputs {
@@ -18,6 +20,10 @@ struct Outputs {
 
 /// Renders a task. If `outputs` is null, as it is for lists, the output and the log are omitted.
 [[nodiscard]] std::string render_task(const model::Task& task, const Outputs* outputs);
+
+/// Renders the response to a submission. It is replayed even after the task has been deleted, so
+/// that a repeated request never runs twice.
+[[nodiscard]] server::StoredResponse render_new_task(const model::TaskPtr& task);
 
 /// Returns the task as its owner may see it: anonymous training does not reveal which nodes ran it.
 [[nodiscard]] model::Task visible(model::Task task);

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <memory>
 
-#include "content/routes/content.hpp"
 #include "render.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/event_stream.hpp"
-#include "rest/handlers.hpp"
-#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "tasks.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 
@@ -20,9 +20,13 @@ using server::LiveLogs;
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
-
-constexpr Duration kMaxLogsWait{60'000};
 constexpr std::uint64_t kMaxFollowSeconds = 30ULL * 24 * 3'600;
+
+constexpr Parameter kFollowFrom{"from", param::Integer{.greatest = LiveLogs::kMaxBytes},
+                                "The byte offset in the log to start from."};
+constexpr Parameter kFollowFor{
+    "for", param::Integer{.greatest = kMaxFollowSeconds, .fallback = kMaxFollowSeconds},
+    "Seconds after which the stream ends even if the task has not."};
 
 /// The starting byte offset and maximum duration of a stream.
 struct Extent {
@@ -30,10 +34,9 @@ struct Extent {
   std::chrono::seconds lasts{0};
 };
 
-Result<Extent> extent_of(const http::Request& request) {
-  VCP_TRY_ASSIGN(const auto query, Query::parse(request, {"for", "from"}));
-  VCP_TRY_ASSIGN(const auto lasts, query.integer("for", 0, kMaxFollowSeconds, kMaxFollowSeconds));
-  VCP_TRY_ASSIGN(const auto from, query.integer("from", 0, LiveLogs::kMaxBytes, 0));
+Result<Extent> extent_of(const http::Request& request, const Query& query) {
+  VCP_TRY_ASSIGN(const auto lasts, query.get(kFollowFor));
+  VCP_TRY_ASSIGN(const auto from, query.get(kFollowFrom));
   VCP_TRY_ASSIGN(const auto last_id, last_event_id(request));
   return Extent{.from = last_id.value_or(from), .lasts = std::chrono::seconds(lasts)};
 }
@@ -181,40 +184,30 @@ class TaskStream {
   SteadyClock::time_point last_sent_ = SteadyClock::now();
 };
 
-}  // namespace
-
-Async<void> get_task_events(State& api, http::Exchange& exchange) {
-  const auto task = find_task(api, exchange.request());
-  const auto extent = task ? extent_of(exchange.request()) : std::unexpected(task.error());
-  if (!extent) {
-    Error error = extent.error();
-    co_await send_problem(exchange, std::move(error));
-    co_return;
-  }
-  TaskStream stream(api, exchange, (*task)->id, *extent);
-  if (const Result<> begun = stream.begin(**task); !begun) {
-    Error error = begun.error();
-    co_await send_problem(exchange, std::move(error));
-    co_return;
-  }
+Async<Result<>> get_task_events(State& api, http::Exchange& exchange, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, exchange.request()));
+  VCP_CO_TRY_ASSIGN(const Extent extent, extent_of(exchange.request(), query));
+  TaskStream stream(api, exchange, task->id, extent);
+  VCP_CO_TRY(stream.begin(*task));
   co_await stream.run();
+  co_return Result<>();
 }
 
-Async<Handled> post_logs(State& api, http::Request& request) {
-  NodeId id{std::string(request.param("id"))};
-  VCP_CO_TRY(check_acts_for(request.principal, id.value));
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"wait"}));
-  VCP_CO_TRY_ASSIGN(const auto wait, query.wait(kMaxLogsWait));
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(auto sent, protocol::read_message<protocol::LogParts>(body));
-  if (!api.views().nodes.find(id)) co_return not_found("node");
+}  // namespace
 
-  protocol::FollowedLogs response;
-  response.followed =
-      co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent.parts), wait);
-  VCP_CO_TRY(check_token(api, request.principal));
-  co_return json_response(protocol::to_json(response));
+void add_task_event_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks/{id}/events",
+                 .roles = kReaders,
+                 .summary = "Follow a task's standard error as it is written",
+                 .detail = "Server-sent events: `log` with `{from, text}` for each part, where "
+                           "`from` is its byte offset, and finally `end` with `{status}`. If the "
+                           "log was truncated, the part after the cut has `omitted_bytes`, and "
+                           "`end` has `log_truncated`. 429 if too many logs are being followed.",
+                 .parameters = {kTaskId, kFollowFrom, kFollowFor},
+                 .success = {.media_type = kEventStream},
+                 .handler = get_task_events});
 }
 
 }  // namespace vcp::rest

@@ -5,8 +5,13 @@
 #include "content/routes/content.hpp"
 #include "records/payload.hpp"
 #include "render.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/pagination.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "tasks.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/base/try.hpp"
@@ -20,6 +25,12 @@ using model::TaskPtr;
 namespace {
 
 constexpr std::uint32_t kMode = 0644;
+
+constexpr Parameter kFilePath{"path", param::String{}, "The file's path, relative to `/out`."};
+constexpr Parameter kGiven{
+    "given", param::Flag{},
+    "Whether to use the task's input files instead of its output files. A segment's input files "
+    "include the state that it started from; 409 if that has been deleted."};
 
 /// Returns the task named in the path. Fails with `conflict` if it has no output files.
 Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
@@ -57,14 +68,9 @@ Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
 }
 
 /// Finds the task's input files if `?given=true`, and otherwise its output files.
-Result<ChosenFiles> choose_files(State& api, const http::Request& request) {
-  // A query without `given` is ignored here, since it may only hold cache-busting parameters.
-  if (request.query.contains("given")) {
-    VCP_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "given"}));
-    const std::string_view given = query.find("given").value_or("false");
-    if (given == "true") return find_given_files(api, request);
-    if (given != "false") return fail_field("?given", "must be true or false");
-  }
+Result<ChosenFiles> choose_files(State& api, const http::Request& request, const Query& query) {
+  VCP_TRY_ASSIGN(const bool given, query.get(kGiven));
+  if (given) return find_given_files(api, request);
   VCP_TRY_ASSIGN(const auto task, find_task_with_files(api, request));
   return ChosenFiles{.task = task, .files = &files_of(*task)};
 }
@@ -135,12 +141,9 @@ class Archive {
   bool ended_ = false;
 };
 
-}  // namespace
-
-Async<Handled> list_files(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName, "given"}));
+Async<Handled> list_files(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  VCP_CO_TRY_ASSIGN(const auto chosen, choose_files(api, request));
+  VCP_CO_TRY_ASSIGN(const auto chosen, choose_files(api, request, query));
   VCP_CO_TRY(co_await api.coordinator().durable(chosen.task->commit));
 
   const std::vector<TaskFile>& all = chosen.files->list;
@@ -158,60 +161,77 @@ Async<Handled> list_files(State& api, http::Request& request) {
   co_return list_response(request, std::move(items), next);
 }
 
-Async<void> get_file(State& api, http::Exchange& exchange) {
-  const auto chosen = choose_files(api, exchange.request());
-  if (!chosen) {
-    co_await send_problem(exchange, chosen.error());
-    co_return;
-  }
-  const model::TaskFiles& files = *chosen->files;
-  const TaskFile* const file = files.find(exchange.request().param("path"));
-  if (file == nullptr) {
-    co_await send_problem(exchange, not_found("file").error());
-    co_return;
-  }
-  if (const Result<> durable = co_await api.coordinator().durable(chosen->task->commit); !durable) {
-    co_await send_problem(exchange, durable.error());
-    co_return;
-  }
-  ContentHead head{.media_type = "application/octet-stream"};
+Async<Result<>> get_file(State& api, http::Exchange& exchange, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto chosen, choose_files(api, exchange.request(), query));
+  const model::TaskFiles& files = *chosen.files;
+  const TaskFile* const file = files.find(exchange.request().param(kFilePath.name));
+  if (file == nullptr) co_return not_found("file");
+  VCP_CO_TRY(co_await api.coordinator().durable(chosen.task->commit));
+  ContentHead head{.media_type = kBytes};
   const model::Payload& content = files.contents[file->content];
   if (content.content) {
     const StoredBytes bytes{.content = *content.content,
                             .offset = file->offset,
                             .size = file->size,
                             .sha256 = file->sha256};
-    co_await send_content(api, exchange, bytes, std::move(head));
-  } else {
-    co_await send_bytes(exchange, content.bytes.substr(file->offset, file->size), file->sha256,
-                        std::move(head));
+    co_return co_await send_content(api, exchange, bytes, std::move(head));
   }
+  co_return co_await send_bytes(exchange, content.bytes.substr(file->offset, file->size),
+                                file->sha256, std::move(head));
 }
 
-Async<void> get_files_archive(State& api, http::Exchange& exchange) {
-  const auto task = find_task_with_files(api, exchange.request());
-  if (!task) {
-    co_await send_problem(exchange, task.error());
-    co_return;
-  }
-  if (const Result<> durable = co_await api.coordinator().durable((*task)->commit); !durable) {
-    co_await send_problem(exchange, durable.error());
-    co_return;
-  }
-  http::Response head{.status = 200, .content_type = "application/x-tar", .body = {}};
-  Archive archive(api.coordinator().contents().files(), *task);
+Async<Result<>> get_files_archive(State& api, http::Exchange& exchange) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task_with_files(api, exchange.request()));
+  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  http::Response head{.status = 200, .content_type = kTar, .body = {}};
+  Archive archive(api.coordinator().contents().files(), task);
   const Result<> started = co_await exchange.start(std::move(head), archive.size());
-  if (!started) co_return;
   // If we stop early, the client notices that the body is shorter than its Content-Length.
-  while (check_token(api, exchange.request().principal)) {
+  while (started && check_token(api, exchange.request().principal)) {
     std::move_only_function<Result<std::string>()> read = [&archive] { return archive.next(); };
     const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
     if (!part)
       spdlog::error("cannot send the files of a task: {}", unreadable(part.error()).message);
-    if (!part || part->empty()) co_return;
+    if (!part || part->empty()) break;
     const Result<> written = co_await exchange.write(*part);
-    if (!written) co_return;
+    if (!written) break;
   }
+  co_return Result<>();
+}
+
+}  // namespace
+
+void add_task_file_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks/{id}/files",
+                 .roles = kReaders,
+                 .summary = "The files that a task left in `/out`; 409 if they are not available",
+                 .parameters = {kTaskId, kLimit, kCursor, kGiven},
+                 .success = {.schema = "TaskFileList", .paged = true},
+                 .errors = {409},
+                 .handler = list_files});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks/{id}/files.tar",
+                 .roles = kReaders,
+                 .summary = "All of a task's files as a tar archive; 409 if they are not available",
+                 .parameters = {kTaskId},
+                 .success = {.media_type = kTar},
+                 .errors = {409},
+                 .handler = get_files_archive});
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/tasks/{id}/files/{path...}",
+       .roles = kReaders,
+       .summary = "One of a task's files, or a range of it; 409 if they are not available",
+       .parameters = {kTaskId, kFilePath, kGiven},
+       .lenient_query = true,
+       .ignored_parameters = {kLimit.name, kCursor.name},
+       .success = {.media_type = kBytes, .ranges = true},
+       .errors = {409},
+       .handler = get_file});
+
+  endpoints.define("TaskFileList", list_schema("TaskFile", "Sorted by path."));
 }
 
 }  // namespace vcp::rest

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
-#include "rest/change_log.hpp"
-#include "rest/handlers.hpp"
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "tokens/commands.hpp"
 #include "training/routes/terms.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
@@ -15,7 +18,6 @@
 
 namespace vcp::rest {
 
-using http::Role;
 using protocol::consists_of_name_characters;
 using protocol::Fields;
 using server::Coordinator;
@@ -25,6 +27,8 @@ using server::Token;
 namespace {
 
 using TokenPtr = server::TokenRegistry::Ptr;
+
+constexpr Parameter kTokenId{"id", param::Id<TokenId>{}, "The token's id."};
 
 /// A token as it appears in responses.
 struct TokenResponse {
@@ -105,31 +109,6 @@ bool may_make(Role maker, json::Value body) {
   return role && role->as_plain_string() == to_string(Role::fl_client);
 }
 
-}  // namespace
-
-std::vector<Schema> token_schemas() {
-  return {{"TokenRequest", request_schema("", Token{})},
-          {"Token", response_schema("", TokenResponse{.token = {}})},
-          {"TokenList", list_schema("Token", "Oldest first.")}};
-}
-
-std::string make_secret(Random& random) {
-  std::string bytes(32, '\0');
-  random.fill(std::as_writable_bytes(std::span(bytes)));
-  return "vcp_" + to_hex(bytes);
-}
-
-Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
-  const std::string secret = make_secret(coordinator.random());
-  server::CreateToken command{{.secret = sha256(secret),
-                               .role = std::string(to_string(Role::admin)),
-                               .owner = "default",
-                               .name = "made at the first start",
-                               .created_at = coordinator.clock().now()}};
-  VCP_CO_TRY(co_await coordinator.send(std::move(command)));
-  co_return secret;
-}
-
 Async<Handled> post_token(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
@@ -158,8 +137,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
   co_return response;
 }
 
-Async<Handled> list_tokens(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {kLimitName, kCursorName}));
+Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
 
   std::vector<TokenPtr> tokens = api.views().tokens.all();
@@ -185,7 +163,7 @@ Async<Handled> list_tokens(State& api, http::Request& request) {
 }
 
 Async<Handled> delete_token(State& api, http::Request& request) {
-  const auto id = TokenId::parse(request.param("id"));
+  const auto id = kTokenId.in_path(request);
   if (!id) co_return not_found("token");
   const server::RevokeToken command{*id};
   VCP_CO_TRY(co_await api.coordinator().send(command));
@@ -193,20 +171,55 @@ Async<Handled> delete_token(State& api, http::Request& request) {
   co_return no_content();
 }
 
-http::Authenticator Api::authenticator() const {
-  return [&coordinator = state_->services.coordinator](
-             const std::optional<Digest>& secret) -> std::optional<http::Principal> {
-    if (!secret) return std::nullopt;
-    const auto token = coordinator.views().tokens.authenticate(*secret, coordinator.clock().now());
-    if (!token) return std::nullopt;
-    const auto role = http::parse_role(token->role);
-    if (!role) return std::nullopt;
-    return http::Principal{.role = *role,
-                           .owner = token->owner,
-                           .token_id = token->id,
-                           .subject = token->fl ? token->fl->client : token->node,
-                           .job = token->fl ? token->fl->job.to_string() : std::string()};
-  };
+}  // namespace
+
+std::string make_secret(Random& random) {
+  std::string bytes(32, '\0');
+  random.fill(std::as_writable_bytes(std::span(bytes)));
+  return "vcp_" + to_hex(bytes);
+}
+
+Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
+  const std::string secret = make_secret(coordinator.random());
+  server::CreateToken command{{.secret = sha256(secret),
+                               .role = std::string(to_string(Role::admin)),
+                               .owner = "default",
+                               .name = "made at the first start",
+                               .created_at = coordinator.clock().now()}};
+  VCP_CO_TRY(co_await coordinator.send(std::move(command)));
+  co_return secret;
+}
+
+void add_token_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tokens);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/tokens",
+                 .roles = kSubmitters,
+                 .summary = "Create a token; only this response has its secret",
+                 .detail = "Administrators can create any token, submitters only `fl_client` "
+                           "tokens for their own jobs.",
+                 .body = Body::json("TokenRequest"),
+                 .success = {.status = 201, .schema = "Token"},
+                 .handler = post_token});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tokens",
+                 .roles = kAdmin,
+                 .summary = "List tokens, without their secrets",
+                 .parameters = {kLimit, kCursor},
+                 .success = {.schema = "TokenList", .paged = true},
+                 .handler = list_tokens});
+  endpoints.add({.method = Method::del,
+                 .path = "/api/v1/tokens/{id}",
+                 .roles = kAdmin,
+                 .summary = "Revoke a token immediately, even for requests in progress",
+                 .parameters = {kTokenId},
+                 .success = {.status = 204},
+                 .handler = delete_token});
+
+  endpoints.define("TokenRequest", request_schema("", Token{}));
+  endpoints.define("FlClient", request_schema("", server::FlClient{}));
+  endpoints.define("Token", response_schema("", TokenResponse{.token = {}}));
+  endpoints.define("TokenList", list_schema("Token", "Oldest first."));
 }
 
 }  // namespace vcp::rest

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "rest/state.hpp"
+#include "rest/endpoint.hpp"
 #include "training/jobs.hpp"
-#include "vcp/http/message.hpp"
 
 namespace vcp::rest {
+
+inline constexpr Roles kFlReaders{Role::admin, Role::submitter, Role::reader, Role::fl_client};
+
+inline constexpr Parameter kFlJobId{"id", param::Id<FlJobId>{}, "The job's id."};
 
 /// Returns the job named in the path, if the caller may see it. An `fl_client` sees only the job of
 /// its token, and a node only the jobs that it trains for.
 [[nodiscard]] Result<server::FlJobView> find_fl_job(State& api, const http::Request& request);
-
-/// Parses the round number in the path. Fails with `not_found` if it is not a positive integer.
-[[nodiscard]] Result<std::uint64_t> fl_round_of(const http::Request& request);
 
 }  // namespace vcp::rest

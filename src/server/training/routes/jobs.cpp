@@ -1,35 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
 #include "access.hpp"
 #include "modules/routes/modules.hpp"
 #include "render.hpp"
-#include "rest/handlers.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
 #include "rest/responses.hpp"
+#include "rest/state.hpp"
 #include "terms.hpp"
 #include "training/commands.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
 
 using http::Request;
-using http::Role;
 using server::FlJobView;
-using server::FlRound;
 using server::FlState;
 using server::FlTerms;
 using server::StoredResponse;
 
 namespace {
 
-std::optional<FlState> parse_state(std::string_view name) {
-  for (const FlState state :
-       {FlState::waiting, FlState::running, FlState::paused, FlState::completed}) {
-    if (to_string(state) == name) return state;
-  }
-  return std::nullopt;
-}
+constexpr Parameter kFlState{"state", param::Choice<FlState>{"FlState"},
+                             "Only jobs in this state."};
 
 /// Sends a command for the job named in the path, and responds with the updated job.
 template <server::Command Change>
@@ -81,38 +79,6 @@ StoredResponse render_new_job(const FlJobView& job) {
   return {.status = 201, .body = render_fl_job(job), .subject = job.job->id.to_string()};
 }
 
-/// Returns `open` if round `number` is still open, and otherwise reads the closed round from the
-/// store. `view` must already be durable.
-Result<FlRound> find_round(State& api, const FlJobView& view, std::optional<FlRound> open,
-                           std::uint64_t number) {
-  const server::FlJob& job = *view.job;
-  const bool is_open = job.state == FlState::running || job.state == FlState::paused;
-  if (is_open && number == job.round && open && open->round == number) return std::move(*open);
-  VCP_TRY_ASSIGN(auto closed, api.services.fl_jobs.closed_round(job.id, number));
-  if (!closed) return not_found("round");
-  return std::move(*closed);
-}
-
-}  // namespace
-
-Result<FlJobView> find_fl_job(State& api, const Request& request) {
-  const auto id = FlJobId::parse(request.param("id"));
-  if (!id) return not_found("FL job");
-  auto job = api.services.fl_jobs.find(*id);
-  if (!job || !may_see(api, request.principal, *job->job)) return not_found("FL job");
-  return std::move(*job);
-}
-
-Result<std::uint64_t> fl_round_of(const Request& request) {
-  const std::string_view text = request.param("n");
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size() || number == 0) {
-    return not_found("round");
-  }
-  return number;
-}
-
 Async<Handled> post_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
@@ -124,9 +90,8 @@ Async<Handled> post_fl_job(State& api, Request& request) {
   co_return created_response(created, "/api/v1/fl/jobs/");
 }
 
-Async<Handled> list_fl_jobs(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto query, Query::parse(request, {"state", kLimitName, kCursorName}));
-  VCP_CO_TRY_ASSIGN(const auto state, query.choice("state", parse_state));
+Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto state, query.get(kFlState));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<FlJobId> before;
   if (asked.cursor) {
@@ -170,24 +135,87 @@ Async<Handled> delete_fl_job(State& api, Request& request) {
   co_return no_content();
 }
 
-Async<Handled> pause_fl_job(State& api, Request& request) {
-  return change_job<server::PauseFlJob>(api, request);
+constexpr std::string_view kTrainer =
+    "Lets nodes of the mesh take part. In each round, as many of them as are still needed run this "
+    "module, a `wasi-command`. It reads the global model from standard input and the node's data "
+    "from /data. Its output is the update, with `num_samples` in the metadata.";
+
+constexpr std::string_view kPrivacy =
+    "Central differential privacy for clients. With `noise_multiplier` alone there is no budget. "
+    "With `epsilon` alone, the noise is chosen so that all rounds fit. With both, `epsilon` is the "
+    "budget.";
+
+}  // namespace
+
+Result<FlJobView> find_fl_job(State& api, const Request& request) {
+  const auto id = kFlJobId.in_path(request);
+  if (!id) return not_found("FL job");
+  auto job = api.services.fl_jobs.find(*id);
+  if (!job || !may_see(api, request.principal, *job->job)) return not_found("FL job");
+  return std::move(*job);
 }
 
-Async<Handled> resume_fl_job(State& api, Request& request) {
-  return change_job<server::ResumeFlJob>(api, request);
-}
+void add_fl_job_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::training);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/fl/jobs",
+                 .roles = kSubmitters,
+                 .summary = "Create a job, which then waits for its first model",
+                 .body = Body::json("FlJobRequest"),
+                 .success = {.status = 201, .schema = "FlJob"},
+                 .handler = post_fl_job});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/fl/jobs",
+                 .roles = kReaders,
+                 .summary = "List jobs, newest first",
+                 .parameters = {kFlState, kLimit, kCursor},
+                 .success = {.schema = "FlJobList", .paged = true},
+                 .handler = list_fl_jobs});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/fl/jobs/{id}",
+                 .roles = kFlReaders,
+                 .summary = "A job",
+                 .parameters = {kFlJobId},
+                 .success = {.schema = "FlJob", .etag = true},
+                 .handler = get_fl_job});
+  endpoints.add(
+      {.method = Method::del,
+       .path = "/api/v1/fl/jobs/{id}",
+       .roles = kSubmitters,
+       .summary = "Delete a job with its models and updates, and revoke its clients' tokens",
+       .parameters = {kFlJobId},
+       .success = {.status = 204},
+       .handler = delete_fl_job});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/fl/jobs/{id}/pause",
+                 .roles = kSubmitters,
+                 .summary = "Pause a job; 409 before its first model and after it has ended",
+                 .detail = "Updates that were accepted are kept.",
+                 .parameters = {kFlJobId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "FlJob"},
+                 .errors = {409},
+                 .handler = change_job<server::PauseFlJob>});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/fl/jobs/{id}/resume",
+                 .roles = kSubmitters,
+                 .summary = "Resume a job; 409 before its first model and after it has ended",
+                 .detail = "The open round's timeout starts again.",
+                 .parameters = {kFlJobId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "FlJob"},
+                 .errors = {409},
+                 .handler = change_job<server::ResumeFlJob>});
 
-Async<Handled> get_fl_round(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto number, fl_round_of(request));
-  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
-  auto open = api.services.fl_jobs.open_round(job.job->id);
-  // Fetch the job again after the open round, so that its commit covers that round too.
-  const auto view = api.services.fl_jobs.find(job.job->id);
-  if (!view) co_return not_found("FL job");
-  VCP_CO_TRY(co_await api.coordinator().durable(view->commit));
-  VCP_CO_TRY_ASSIGN(const auto round, find_round(api, *view, std::move(open), number));
-  co_return json_response(render_fl_round(*view, round));
+  endpoints.define("FlJobRequest", request_schema("", FlRequest{}));
+  endpoints.define("FlTrainer", request_schema(kTrainer, server::FlTrainer{}));
+  endpoints.define("FlStrategy", request_schema("The name of an aggregation rule, together with "
+                                                "its parameters. Responses include the defaults.",
+                                                fl::Strategy{}));
+  endpoints.define("FlPrivacy", request_schema(kPrivacy, fl::Privacy{}));
+  endpoints.define("FlJobList", list_schema("FlJob"));
+  endpoints.define("FlState", Schema::choice(names_of(FlState{})));
+  define_fl_response_schemas(endpoints);
 }
 
 }  // namespace vcp::rest

@@ -5,9 +5,7 @@
 #include <array>
 #include <cmath>
 
-#include "rest/member_schemas.hpp"
-#include "rest/openapi_schemas.hpp"
-#include "terms.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -173,34 +171,7 @@ void describe(Visitor& visit, const FlUpdateResponse& r) {
   visit(r.update.kind, {.name = "kind"});
 }
 
-constexpr std::string_view kTrainer =
-    "Lets nodes of the mesh take part. In each round, as many of them as are still needed run this "
-    "module, a `wasi-command`. It reads the global model from standard input and the node's data "
-    "from /data. Its output is the update, with `num_samples` in the metadata.";
-
-constexpr std::string_view kPrivacy =
-    "Central differential privacy for clients. With `noise_multiplier` alone there is no budget. "
-    "With `epsilon` alone, the noise is chosen so that all rounds fit. With both, `epsilon` is the "
-    "budget.";
-
 }  // namespace
-
-std::vector<Schema> fl_schemas() {
-  const FlJobView job{.job = std::make_shared<FlJob>(), .plan = {}};
-  return {{"FlJobRequest", request_schema("", FlRequest{})},
-          {"FlTrainer", request_schema(kTrainer, server::FlTrainer{})},
-          {"FlStrategy", request_schema("The name of an aggregation rule, together with its "
-                                        "parameters. Responses include the defaults.",
-                                        fl::Strategy{})},
-          {"FlPrivacy", request_schema(kPrivacy, fl::Privacy{})},
-          {"FlJob", response_schema("", FlJobResponse{.view = job})},
-          {"FlJobList", list_schema("FlJob")},
-          {"FlRound", response_schema("Private jobs show neither `clients` nor `metrics`.",
-                                      FlRoundResponse{.view = job, .round = {}})},
-          {"FlUpdate", response_schema("", FlUpdateResponse{.job = *job.job, .update = {}})},
-          {"FlState", names_schema(names_of(FlState{}))},
-          {"FlClient", request_schema("", server::FlClient{})}};
-}
 
 std::string render_fl_job(const FlJobView& view) {
   FlJobResponse response{.view = view};
@@ -218,6 +189,15 @@ std::string render_fl_round(const FlJobView& view, const FlRound& round) {
 
 std::string render_fl_update(const FlJob& job, const FlUpdate& update) {
   return protocol::to_json(FlUpdateResponse{.job = job, .update = update}, Empty::written);
+}
+
+void define_fl_response_schemas(Endpoints& endpoints) {
+  const FlJobView job{.job = std::make_shared<FlJob>(), .plan = {}};
+  endpoints.define("FlJob", response_schema("", FlJobResponse{.view = job}));
+  endpoints.define("FlRound", response_schema("Private jobs show neither `clients` nor `metrics`.",
+                                              FlRoundResponse{.view = job, .round = {}}));
+  endpoints.define("FlUpdate",
+                   response_schema("", FlUpdateResponse{.job = *job.job, .update = {}}));
 }
 
 }  // namespace vcp::rest

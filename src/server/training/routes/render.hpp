@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "rest/endpoint.hpp"
 #include "training/jobs.hpp"
 
 namespace vcp::rest {
@@ -15,5 +16,8 @@ namespace vcp::rest {
 
 [[nodiscard]] std::string render_fl_update(const server::FlJob& job,
                                            const server::FlUpdate& update);
+
+/// Defines the schemas of these three responses.
+void define_fl_response_schemas(Endpoints& endpoints);
 
 }  // namespace vcp::rest

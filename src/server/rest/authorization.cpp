@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "authorization.hpp"
+
+#include "state.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::rest {
+
+http::Authenticator Api::authenticator() const {
+  return [&coordinator = state_->coordinator()](
+             const std::optional<Digest>& secret) -> std::optional<http::Principal> {
+    if (!secret) return std::nullopt;
+    const auto token = coordinator.views().tokens.authenticate(*secret, coordinator.clock().now());
+    if (!token) return std::nullopt;
+    const auto role = http::parse_role(token->role);
+    if (!role) return std::nullopt;
+    return http::Principal{.role = *role,
+                           .owner = token->owner,
+                           .token_id = token->id,
+                           .subject = token->fl ? token->fl->client : token->node,
+                           .job = token->fl ? token->fl->job.to_string() : std::string()};
+  };
+}
+
+bool can_see(const http::Principal& principal, std::string_view owner) {
+  return principal.role == http::Role::admin || principal.owner == owner;
+}
+
+std::optional<std::string> visible_owner(const http::Principal& principal) {
+  if (principal.role == http::Role::admin) return std::nullopt;
+  return principal.owner;
+}
+
+std::optional<TokenId> token_of(const http::Principal& who) { return who.token_id; }
+
+Result<> check_token(State& api, const http::Principal& who) {
+  const auto token = token_of(who);
+  if (!token) return {};
+  return api.views().tokens.check(*token, api.now());
+}
+
+Result<> check_acts_for(const http::Principal& who, std::string_view node) {
+  if (who.role == http::Role::node && who.subject != node) {
+    return fail(Code::forbidden, "this token is for the node " + who.subject + " only");
+  }
+  return {};
+}
+
+void log_change(const http::Request& request, std::string_view what) {
+  const http::Principal& who = request.principal;
+  spdlog::info("{} by={} owner={} token_id={} peer={} request_id={}", what, to_string(who.role),
+               who.owner, who.token_id ? who.token_id->to_string() : "none", request.peer,
+               request.request_id);
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "rest/endpoint.hpp"
+
+namespace vcp::rest {
+
+/// Defines the schemas that belong to no single feature, such as those of problems and digests.
+void add_common_schemas(Endpoints& endpoints);
+
+/// Renders the OpenAPI 3.1 document of the endpoints as JSON.
+[[nodiscard]] std::string render_openapi(const Endpoints& endpoints);
+
+}  // namespace vcp::rest

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "parameter.hpp"
+
+#include <array>
+#include <charconv>
+
+namespace vcp::rest {
+
+namespace param {
+
+Parsed<bool> Flag::parse(std::string_view text) const {
+  if (text != "true" && text != "false") return std::unexpected(std::string(complaint));
+  return text == "true";
+}
+
+Schema Flag::schema() const {
+  constexpr std::array<std::string_view, 2> kValues{"true", "false"};
+  return Schema::choice(kValues).with("default", fallback ? "true" : "false");
+}
+
+Parsed<std::uint64_t> Integer::parse(std::string_view text) const {
+  std::uint64_t value = 0;
+  const char* const last = text.data() + text.size();
+  const auto [end, error] = std::from_chars(text.data(), last, value);
+  if (error != std::errc{} || end != last || value < least || value > greatest) {
+    return std::unexpected("must be an integer from " + std::to_string(least) + " to " +
+                           std::to_string(greatest));
+  }
+  return value;
+}
+
+Schema Integer::schema() const {
+  Schema integer = Schema::integer().at_least(static_cast<double>(least));
+  if (greatest != UINT64_MAX) integer.at_most(static_cast<double>(greatest));
+  if (has_default) integer.with("default", static_cast<double>(fallback));
+  return integer;
+}
+
+Parsed<Duration> Seconds::parse(std::string_view text) const {
+  double seconds = 0;
+  const char* const last = text.data() + text.size();
+  const auto [end, error] = std::from_chars(text.data(), last, seconds, std::chars_format::fixed);
+  if (error != std::errc{} || end != last || !(seconds >= 0 && seconds <= greatest)) {
+    return std::unexpected("must be a number of seconds from 0 to " + std::to_string(greatest));
+  }
+  return std::chrono::round<Duration>(std::chrono::duration<double>(seconds));
+}
+
+Schema Seconds::schema() const {
+  return Schema::number().at_least(0).at_most(greatest).with("default", 0.0);
+}
+
+Parsed<Time> Timestamp::parse(std::string_view text) {
+  if (const std::optional<Time> time = parse_rfc3339(text)) return *time;
+  return std::unexpected("must be a time such as 2026-01-31T09:30:00Z");
+}
+
+Schema Timestamp::schema() { return Schema::string().format("date-time"); }
+
+Parsed<std::string_view> String::parse(std::string_view text) const {
+  if (text.empty() && !may_be_empty) return std::unexpected("must not be empty");
+  return text;
+}
+
+Schema String::schema() const {
+  if (!named_schema.empty()) return Schema::named(named_schema);
+  if (may_be_empty) return Schema::string();
+  return Schema::string().at_least(1);
+}
+
+}  // namespace param
+
+Query::Query(const http::Request& request, const QueryRules& rules) {
+  if (request.query.empty() || !request.query.contains(rules.only_with)) return;
+  given_ = request.query_params(rules.known, rules.repeatable);
+}
+
+Result<> Query::check() const {
+  VCP_TRY(given_);
+  return {};
+}
+
+std::optional<std::string_view> Query::find(std::string_view name) const {
+  if (!given_) return std::nullopt;
+  const auto found = std::ranges::find(*given_, name, &http::Request::QueryParam::name);
+  if (found == given_->end()) return std::nullopt;
+  return found->value;
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "rest/parameter.hpp"
+#include "rest/state.hpp"
+
+namespace vcp::rest {
+
+inline constexpr Parameter kSetId{"id", param::Id<model::SetId>{}, "The set's id."};
+
+/// Returns the set named in the path, if the caller may see it.
+[[nodiscard]] Result<model::SetPtr> find_set(State& api, const http::Request& request);
+
+/// Prevents other requests from retrying or deleting the set. Fails with `conflict` if another
+/// request is already doing so.
+[[nodiscard]] Result<InFlightKeys::Hold> hold_set(State& api, const model::SetId& id);
+
+}  // namespace vcp::rest

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+#include "filter.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "tasks.hpp"
+#include "tasks/commands.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::rest {
+
+using http::Request;
+
+namespace {
+
+Async<Handled> cancel_task(State& api, Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  const server::CancelTask command{task->id};
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(auto shown, co_await render_with_output(api, cancelled));
+  co_return json_response(std::move(shown));
+}
+
+Async<Handled> cancel_tasks(State& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto ids, query.require(kTaskIds));
+  server::CancelTasks command;
+  for (const TaskId& id : ids) {
+    VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(id));
+    const bool seen = task && can_see(request.principal, task->spec->owner);
+    if (seen && !is_final(task->status)) command.ids.push_back(id);
+  }
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().send(std::move(command)));
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object().key("cancelled").begin_array();
+  for (const TaskId& id : cancelled) writer.value(id.to_string());
+  writer.end_array().end_object();
+  co_return json_response(std::move(body));
+}
+
+}  // namespace
+
+void add_cancel_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/tasks/{id}/cancel",
+                 .roles = kSubmitters,
+                 .summary = "Cancel a task; 409 if it has already ended",
+                 .detail = "A node that is running it is notified at its next heartbeat.",
+                 .parameters = {kTaskId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "TaskInfo"},
+                 .errors = {409},
+                 .handler = cancel_task});
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/tasks/cancel",
+       .roles = kSubmitters,
+       .summary = "Cancel many tasks at once",
+       .detail = "Tasks in `ids` that have ended or do not exist are left out of the response.",
+       .parameters = {kTaskIds},
+       .body = Body::ignored(),
+       .success = {.schema = "CancelledTasks"},
+       .handler = cancel_tasks});
+
+  endpoints.define(
+      "CancelledTasks",
+      Schema::object().required("cancelled", Schema::array(Schema::string().format("uuid"))));
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "filter.hpp"
+
+#include "vcp/base/try.hpp"
+
+namespace vcp::rest {
+
+Parsed<std::vector<TaskId>> TaskIdList::parse(std::string_view text) {
+  constexpr std::size_t kMaxIds = 200;  // about as many as fit in a request line
+  std::vector<TaskId> ids;
+  while (true) {
+    const std::size_t comma = text.find(',');
+    const auto id = TaskId::parse(text.substr(0, comma));
+    if (!id) return std::unexpected("must be task ids, separated by commas");
+    if (ids.size() == kMaxIds) {
+      return std::unexpected("must not have more than " + std::to_string(kMaxIds) + " ids");
+    }
+    ids.push_back(*id);
+    if (comma == std::string_view::npos) return ids;
+    text.remove_prefix(comma + 1);
+  }
+}
+
+Parsed<server::Tag> TagFilter::parse(std::string_view text) {
+  const std::size_t equals = text.find('=');
+  if (equals == 0 || equals == std::string_view::npos) return std::unexpected("must be KEY=VALUE");
+  return server::Tag(text.substr(0, equals), text.substr(equals + 1));
+}
+
+Result<server::TaskFilter> task_filter_of(const Query& query) {
+  server::TaskFilter filter;
+  VCP_TRY_ASSIGN(filter.status, query.get(kTaskStatus));
+  VCP_TRY_ASSIGN(filter.type, query.get(kTaskType));
+  VCP_TRY_ASSIGN(filter.module, query.get(kTaskModule));
+  VCP_TRY_ASSIGN(filter.created_after, query.get(kCreatedAfter));
+  VCP_TRY_ASSIGN(filter.created_before, query.get(kCreatedBefore));
+  VCP_TRY_ASSIGN(const auto name, query.get(kTaskName));
+  VCP_TRY_ASSIGN(filter.tags, query.all(kTaskTag));
+  // The name is a tag without a key. It comes first because it is the most selective.
+  if (name) filter.tags.emplace(filter.tags.begin(), "", *name);
+  return filter;
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <unordered_set>
+
+#include "content/routes/content.hpp"
+#include "proofs/routes/proved_calls.hpp"
+#include "render.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "submission.hpp"
+#include "tasks.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/scheduler/predecessors.hpp"
+
+namespace vcp::rest {
+
+using http::Request;
+using model::Task;
+
+namespace {
+
+/// Removes deleted tasks and sets from `after`. Those whose files are still needed are kept, so
+/// that the submission is rejected.
+void drop_deleted_predecessors(const server::Views& views, model::TaskSpec& spec) {
+  if (spec.after.is_default()) return;
+  std::unordered_set<model::WorkId> lenders;
+  if (spec.borrowed) {
+    for (const model::BorrowedFiles& files : *spec.borrowed) lenders.insert(files.from);
+  }
+  model::After after = *spec.after;
+  std::erase_if(after.work, [&](const model::WorkId& id) {
+    if (lenders.contains(id) || views.sets.find({id.bytes})) return false;
+    const auto task = views.tasks.find({id.bytes});
+    return task && !*task;
+  });
+  if (after.work.empty()) after = {};
+  spec.after = std::move(after);
+}
+
+Async<Result<server::SubmitTask>> prepare_retry(State& api, const Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
+  if (task->spec->training) {
+    co_return fail(Code::conflict, "only its job can repeat a training task");
+  }
+  if (task->next) {
+    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
+  }
+  VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
+  submission.spec.set.reset();  // the original task keeps its place in the set
+  http::Principal owner = request.principal;
+  owner.owner = task->spec->owner;
+  co_return co_await prepare(api, owner, std::move(submission));
+}
+
+Async<Handled> retry_task(State& api, Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+  auto prepared = co_await prepare_retry(api, request);
+  VCP_CO_TRY_ASSIGN(auto created,
+                    co_await api.coordinator().create(
+                        prepared, render_new_task, token_of(request.principal), idempotency_key));
+  co_return created_response(std::move(created), kTaskLocation);
+}
+
+}  // namespace
+
+Async<Result<Submission>> submission_of(State& api, const Task& task) {
+  Submission again{.spec = without_call(*task.spec),
+                   .wasm_module = {},
+                   .input_blob = {},
+                   .keeps_private = task.spec->is_private(),
+                   .salt = given_salt(*task.spec)};
+  // Otherwise, deleting the predecessor that failed would let the task run without it.
+  if (!scheduler::was_stopped_by_predecessor(task))
+    drop_deleted_predecessors(api.views(), again.spec);
+  const model::Payload& input = task.spec->input;
+  if (input.content && api.views().blobs.find(task.spec->owner, *input.content)) {
+    again.input_blob = *input.content;
+    co_return again;
+  }
+  VCP_CO_TRY_ASSIGN(auto bytes, co_await read_payload(api, input));
+  again.spec.input = {.bytes = std::move(bytes), .content = {}, .size = input.size};
+  co_return again;
+}
+
+void add_retry_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::tasks);
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/tasks/{id}/retry",
+       .roles = kSubmitters,
+       .summary = "Submit an ended task again; 409 if it has not ended",
+       .detail = "Creates a new task with the same owner, outside any set. 409 also for a "
+                 "federated learning task, which only its job can repeat. 422 if something that it "
+                 "needs has been deleted, or a predecessor did not complete.",
+       .parameters = {kTaskId},
+       .body = Body::ignored(),
+       .success = {.status = 201, .schema = "TaskInfo"},
+       .errors = {409, 422},
+       .handler = retry_task});
+}
+
+}  // namespace vcp::rest

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+// Receives the updates of clients, and shows rounds.
+#include <array>
+#include <charconv>
+#include <cmath>
+
+#include "access.hpp"
+#include "models.hpp"
+#include "render.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "terms.hpp"
+#include "training/commands.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/fl/round.hpp"
+
+namespace vcp::rest {
+
+using http::Exchange;
+using http::Request;
+using server::Contents;
+using server::Created;
+using server::FlJob;
+using server::FlJobView;
+using server::FlMetrics;
+using server::FlModel;
+using server::FlRound;
+using server::FlState;
+using server::FlUpdate;
+using server::StoredFile;
+using server::StoredResponse;
+using store::ContentStore;
+
+namespace {
+
+constexpr Roles kFlClients{Role::admin, Role::submitter, Role::fl_client, Role::node};
+constexpr std::array<std::string_view, 2> kMetricNames{"loss", "accuracy"};
+
+/// The id that a client chooses for itself.
+struct ClientId {
+  static Parsed<std::string> parse(std::string_view text) {
+    if (is_client_id(text)) return std::string(text);
+    return std::unexpected("must be 1 to 64 letters, digits, '_', '-' and '.'");
+  }
+
+  static Schema schema() {
+    return Schema::string().at_least(1).at_most(64).pattern("^[A-Za-z0-9_.-]+$");
+  }
+};
+
+constexpr Parameter kRoundNumber{"n", param::Integer{.least = 1}, "The round's number."};
+constexpr Parameter kClientId{
+    "client_id", ClientId{},
+    "The client that sends the update. Not needed with the token of an FL client or a node."};
+constexpr Parameter kNumSamples{
+    "num_samples", param::Integer{.least = 1, .greatest = fl::kMaxSamples},
+    "How many samples the client trained on. Required here or in the file's metadata."};
+constexpr Parameter kUpdateKind{
+    "kind",
+    param::ChoiceOr<fl::Kind>{.fallback = fl::Kind::weights,
+                              .complaint = "must be weights or delta"},
+    "Whether the file has the client's model, or its difference from the round's."};
+
+Result<fl::Layout> read_layout(const ContentStore& files, const StoredFile& model) {
+  VCP_TRY_ASSIGN(const auto prefix, files.read(model.digest, 0, fl::kLengthBytes));
+  VCP_TRY_ASSIGN(const auto length, fl::parse_header_length(prefix));
+  VCP_TRY_ASSIGN(const auto header, files.read(model.digest, fl::kLengthBytes, length));
+  return fl::parse_header(header);
+}
+
+/// Returns the id under which the sender of an update is recorded.
+Result<std::string> sender_of(const Request& request, const Query& query) {
+  VCP_TRY(query.check());
+  const http::Principal& who = request.principal;
+  const bool bound = who.role == Role::fl_client || who.role == Role::node;
+  const std::string_view client =
+      query.find(kClientId.name)
+          .value_or(bound ? std::string_view(who.subject) : std::string_view());
+  if (bound && client != who.subject) {
+    return fail(Code::forbidden, "this token is for another client");
+  }
+  if (who.role == Role::node) return server::client_of(NodeId{who.subject});
+  return kClientId.parse(client);
+}
+
+/// Reads `num_samples` and `kind` from the query, falling back to the file's metadata. `metadata`
+/// is empty until the file has arrived. `num_samples` stays 0 if neither has it.
+Result<> read_terms(const Query& query, const std::map<std::string, std::string>& metadata,
+                    const FlJob& job, FlUpdate& update) {
+  const auto find = [&](std::string_view name) -> std::optional<std::string_view> {
+    if (const auto told = query.find(name)) return told;
+    const auto found = metadata.find(std::string(name));
+    if (found == metadata.end()) return std::nullopt;
+    return found->second;
+  };
+  if (const auto samples = find(kNumSamples.name)) {
+    auto for_this_job = kNumSamples;
+    for_this_job.type.greatest = job.terms.max_samples.value_or(fl::kMaxSamples);
+    VCP_TRY_ASSIGN(update.num_samples, for_this_job.parse(*samples));
+  }
+  if (const auto kind = find(kUpdateKind.name)) {
+    VCP_TRY_ASSIGN(update.kind, kUpdateKind.parse(*kind));
+  }
+  return {};
+}
+
+/// Parses the properties of an update that are known before its file arrives.
+Result<FlUpdate> parse_update(const Request& request, const Query& query, const FlJob& job,
+                              std::uint64_t round) {
+  VCP_TRY_ASSIGN(auto client, sender_of(request, query));
+  FlUpdate update{.client = std::move(client),
+                  .round = round,
+                  .file = {},
+                  .num_samples = 0,
+                  .kind = kUpdateKind.type.fallback};
+  VCP_TRY(read_terms(query, {}, job, update));
+  return update;
+}
+
+/// Reads the metrics that the client reports in its file's metadata.
+Result<FlMetrics> read_metrics(const fl::Layout& layout) {
+  FlMetrics metrics;
+  for (const std::string_view name : kMetricNames) {
+    const auto found = layout.metadata.find(std::string(name));
+    if (found == layout.metadata.end()) continue;
+    const std::string& text = found->second;
+    double value = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+    if (error != std::errc{} || end != text.data() + text.size() || !std::isfinite(value)) {
+      return fail(Code::invalid, "the metadata's " + std::string(name) + " is not a finite number");
+    }
+    metrics.emplace(name, value);
+  }
+  return metrics;
+}
+
+/// Returns the L2 norm of the update's difference from the model. Private jobs set
+/// `must_be_finite`.
+Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile& model,
+                            bool must_be_finite) {
+  const ContentStore& files = api.coordinator().contents().files();
+  const fl::Update measured{.client_id = update.client,
+                            .file = files.path(update.file.digest),
+                            .num_samples = update.num_samples,
+                            .kind = update.kind};
+  VCP_TRY_ASSIGN(const auto norms,
+                 fl::update_norms(files.path(model.digest), measured, fl::serial()));
+  if (must_be_finite && !(std::isfinite(norms.l1) && std::isfinite(norms.l2))) {
+    return fail(Code::invalid, "the norm of the update is not finite");
+  }
+  return norms.l2;
+}
+
+/// Receives the update's file, and completes `update` with its metadata and norm.
+Async<Result<Contents::Pin>> receive_update(State& api, Exchange& exchange, const Query& query,
+                                            const FlJob& job, FlUpdate& update) {
+  const FlModel* const model = job.model(update.round);
+  if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not stored");
+  server::Pool& pool = api.coordinator().pools().quick;
+  std::move_only_function<Result<fl::Layout>()> read = [&api, &file = model->file] {
+    return read_layout(api.coordinator().contents().files(), file);
+  };
+  VCP_CO_TRY_ASSIGN(auto expected, co_await pool.run(std::move(read)));
+  fl::IncomingModel incoming(std::move(expected));
+  VCP_CO_TRY_ASSIGN(auto received,
+                    co_await receive_model(api, exchange, job.owner, std::move(incoming),
+                                           job.terms.max_update_bytes));
+  update.file = received.file();
+  VCP_CO_TRY(read_terms(query, received.layout.metadata, job, update));
+  if (update.num_samples == 0) {
+    co_return fail_field("?num_samples", "missing: set it in the query or in the file's metadata");
+  }
+  VCP_CO_TRY_ASSIGN(auto metrics, read_metrics(received.layout));
+  const bool is_private = job.terms.privacy.has_value();
+  if (!is_private) update.metrics = std::move(metrics);
+  std::move_only_function<Result<double>()> measure = [&api, &update, &file = model->file,
+                                                       is_private] {
+    return measure_norm(api, update, file, is_private);
+  };
+  VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run(std::move(measure)));
+  update.norm = norm;
+  co_return std::move(received.pin);
+}
+
+/// Returns the digest that identifies an update for idempotency. It covers the file and the query.
+Digest fingerprint(const Request& request, const Digest& content) {
+  Sha256 hash;
+  hash.update(content.view());
+  hash.update(request.query);
+  return hash.finish();
+}
+
+Async<Result<Created>> accept_update(State& api, Exchange& exchange, const Query& query,
+                                     const FlJobView& view, std::uint64_t round) {
+  const Request& request = exchange.request();
+  auto update = parse_update(request, query, *view.job, round);
+  VCP_CO_TRY(update);
+  if (!request.has_header("Idempotency-Key")) {
+    // Fail early. A request with a key may be a repeat, which is only known once the body is read.
+    VCP_CO_TRY(api.services.fl_jobs.may_send(view.job->id, round, update->client));
+  }
+  VCP_CO_TRY_ASSIGN(const auto pin,
+                    co_await receive_update(api, exchange, query, *view.job, *update));
+  VCP_CO_TRY_ASSIGN(
+      const auto idempotency_key,
+      idempotency_key_of(request, fingerprint(request, pin.digest()), update->client));
+  Result<server::AcceptFlUpdate> command =
+      server::AcceptFlUpdate{.id = view.job->id, .update = std::move(*update)};
+  const auto render = [&job = *view.job](const server::Stored<FlUpdate>& stored) {
+    return StoredResponse{.status = stored.is_new ? 202U : 200U,
+                          .body = render_fl_update(job, stored.record),
+                          .subject = stored.record.client};
+  };
+  co_return co_await api.coordinator().create(command, render, token_of(request.principal),
+                                              idempotency_key);
+}
+
+/// Returns the problem response for an update. A conflict also reports which round is open.
+http::Response refuse_update(const Error& error, const std::optional<FlJobView>& view) {
+  http::Response response = http::problem(error);
+  if (error.code != Code::conflict || !view) return response;
+  const FlState state = view->job->state;
+  const bool open = state == FlState::running || state == FlState::paused;
+  response.body.pop_back();
+  response.body += ",\"open_round\":" + (open ? std::to_string(view->job->round) : "null") + "}";
+  return response;
+}
+
+Async<Handled> post_fl_update(State& api, Exchange& exchange, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, exchange.request()));
+  const auto round = kRoundNumber.in_path(exchange.request());
+  if (!round) co_return not_found("round");
+  const auto created = co_await accept_update(api, exchange, query, view, *round);
+  if (created) co_return created_response(*created, "");
+  co_return refuse_update(created.error(), api.services.fl_jobs.find(view.job->id));
+}
+
+/// Returns `open` if round `number` is still open, and otherwise reads the closed round from the
+/// store. `view` must already be durable.
+Result<FlRound> find_round(State& api, const FlJobView& view, std::optional<FlRound> open,
+                           std::uint64_t number) {
+  const server::FlJob& job = *view.job;
+  const bool is_open = job.state == FlState::running || job.state == FlState::paused;
+  if (is_open && number == job.round && open && open->round == number) return std::move(*open);
+  VCP_TRY_ASSIGN(auto closed, api.services.fl_jobs.closed_round(job.id, number));
+  if (!closed) return not_found("round");
+  return std::move(*closed);
+}
+
+Async<Handled> get_fl_round(State& api, Request& request) {
+  const auto number = kRoundNumber.in_path(request);
+  if (!number) co_return not_found("round");
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
+  auto open = api.services.fl_jobs.open_round(job.job->id);
+  // Fetch the job again after the open round, so that its commit covers that round too.
+  const auto view = api.services.fl_jobs.find(job.job->id);
+  if (!view) co_return not_found("FL job");
+  VCP_CO_TRY(co_await api.coordinator().durable(view->commit));
+  VCP_CO_TRY_ASSIGN(const auto round, find_round(api, *view, std::move(open), *number));
+  co_return json_response(render_fl_round(*view, round));
+}
+
+}  // namespace
+
+void add_fl_round_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::training);
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/fl/jobs/{id}/rounds/{n}/updates",
+       .roles = kFlClients,
+       .summary = "Send a client's update for a round",
+       .detail = "The file must have the same tensors as the round's model, with only finite "
+                 "values; those that are not averaged may be left out. `num_samples` and `kind` "
+                 "can be in its metadata instead. `loss` and `accuracy` there, as decimal numbers, "
+                 "are averaged over samples and kept for the round, unless the job is private. "
+                 "Returns 200 if the same update was already accepted. 409, with `open_round`, if "
+                 "the round is closed, full or not open yet, the job is paused or completed, or "
+                 "the client already sent a different update.",
+       .parameters = {kFlJobId, kRoundNumber, kClientId, kNumSamples, kUpdateKind},
+       .body = Body::bytes(endpoints.limits().fl_model_bytes, {kSafetensors, kBytes}),
+       .success = {.status = 202, .schema = "FlUpdate", .or_existing = true},
+       .errors = {409},
+       .handler = post_fl_update});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/fl/jobs/{id}/rounds/{n}",
+                 .roles = kFlReaders,
+                 .summary = "A round: who took part, and what they reported",
+                 .parameters = {kFlJobId, kRoundNumber},
+                 .success = {.schema = "FlRound", .etag = true},
+                 .handler = get_fl_round});
+}
+
+}  // namespace vcp::rest
