@@ -137,7 +137,7 @@ Async<Handled> explain_task(State& api, http::Request& request) {
   const Task task = visible(*found);
   const std::vector<NodePtr> nodes = api.views().nodes.all();
 
-  const Suitable counted = suitable(nodes, task);
+  const Suitable counted = suitable(nodes, *found);
   const server::ExplainTask command{
       .id = task.id, .eligible = counted.nodes, .with_room = counted.with_room};
   VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator().send(command));

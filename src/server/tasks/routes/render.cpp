@@ -266,6 +266,7 @@ Task visible(Task task) {
   task.leases.clear();
   task.node_results.clear();
   task.failures.clear();
+  task.refusals.reset();
   task.aborted_run.reset();
   return task;
 }
