@@ -53,6 +53,19 @@ TEST_F(RefusalTest, WhatNoNodeCanRunEndsWithWhatTheySaid) {
   EXPECT_EQ(ended->detail, "no node can run it; small said: it has 12 MB");
 }
 
+TEST(Refusal, OfAnAnonymousTrainingDoesNotNameTheNode) {
+  Mesh mesh;
+  mesh.add_node("small");
+  Training training;
+  training.anonymous = true;
+  TaskSpec spec;
+  spec.training = std::move(training);
+  const TaskPtr task = mesh.submit(std::move(spec));
+  mesh.refuse(mesh.lease("small").at(0), "it has 12 MB");
+  mesh.pass(Duration(60'000));
+  EXPECT_EQ(mesh.task(task)->detail, "no node can run it; a node said: it has 12 MB");
+}
+
 TEST_F(RefusalTest, ItWaitsForANodeThatCouldAndIsAway) {
   mesh_.add_node("large");
   for (int i = 0; i < 5; ++i) mesh_.pass(Duration(60'000));

@@ -2,10 +2,12 @@
 #include "refusals.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "replication/quorum.hpp"
+#include "vcp/model/replication.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -27,7 +29,8 @@ Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
   }
   if (is_stalled(task)) return {entry, task.failures.back().outcome, task.failures.back().detail};
   const Attempt& last = task.refusals->back();
-  return {entry, last.outcome, "no node can run it; " + last.node.value + " said: " + last.detail};
+  const std::string node = replication_of(task).anonymous ? "a node" : last.node.value;
+  return {entry, last.outcome, "no node can run it; " + node + " said: " + last.detail};
 }
 
 }  // namespace
