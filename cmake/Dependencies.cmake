@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Every library from outside. docs/dependencies.md says why each is here.
+# Every library from outside. docs/internals/dependencies.md says why each is here.
 
 set(Boost_USE_STATIC_LIBS OFF)
 find_package(Threads REQUIRED)

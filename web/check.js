@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks a receipt by the rules of docs/transparency-log.md. This module does not use the DOM.
+// Checks a receipt by the rules of docs/reference/receipts.md. This module does not use the DOM.
 
 import { followChain, weaken } from "./chain.js";
 import { kExpectedNames, kRequestRules, kResultRules } from "./comparisons.js";

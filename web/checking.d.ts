@@ -20,7 +20,7 @@ declare namespace Check {
     maxLinks: number;
   }
 
-  /** The values to compare a receipt with, named as in docs/transparency-log.md. */
+  /** The values to compare a receipt with, named as in docs/reference/receipts.md. */
   interface Known {
     asked: Json;
     reported: Json;

@@ -358,7 +358,7 @@ const kOfSnarkjs = "Needs these files of a circom circuit:";
 const kKeyNote = `${kOfSnarkjs} \`verification_key.json\`, \`circuit.zkey\`. ${kAsNewOwner}`;
 const kGeneratorNote = `${kOfSnarkjs} \`verification_key.json\`, \`circuit.wasm\`. ${kAsNewOwner}`;
 const kProofNote = `${kOfSnarkjs} \`verification_key.json\`, \`proof.json\`, \`public.json\`.`;
-const kOfScore = "Needs these files of the example in docs/circuits.md:";
+const kOfScore = "Needs these files of the example in docs/guides/circuits.md:";
 const kTakesLease =
   "On a mesh where tasks of priority 9 and at most 64 MiB are waiting, this node may be given one of them instead of its own.";
 const kRestored = "Needs a server that was restored from a backup; any other responds with 404.";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What it costs to copy records out under a lock, for the reader and for the writer beside it:
-// docs/clone-profiling.md.
+// docs/internals/performance.md#copying-records.
 #include <benchmark/benchmark.h>
 
 #include <atomic>

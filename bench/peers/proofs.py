@@ -6,7 +6,8 @@
                         [--threads N] [--rounds N]
 
 Everything that a command does counts: ours hashes the key and verifies its proof as well. A key of
-any circuit is made with BUILD/bin/trapdoor_ptau; see docs/proving.md. A ratio below 1 means that ours
+any circuit is made with BUILD/bin/trapdoor_ptau; see docs/internals/performance.md.
+A ratio below 1 means that ours
 takes less. On a machine with other work, processor time says more than the clock.
 """
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Computes the percentage of its rent that a household is refunded. The result can be proved to the
-// payer without revealing the household's income and savings. See docs/circuits.md for the steps to
+// payer without revealing the household's income and savings. docs/guides/circuits.md shows how to
 // compile and prove it.
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A project that uses the libraries, as docs/library.md shows it: from where they are installed, or with
+# A project that uses the libraries, as docs/reference/libraries.md shows it: from where they are installed, or with
 # FETCH=DIRECTORY from their sources.
 cmake_minimum_required(VERSION 3.25)
 project(consumer LANGUAGES CXX)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Plays faults against the coordinator and checks its promises; docs/simulation.md has more.
+// Plays faults against the coordinator and checks its promises; docs/internals/simulation.md has
+// more.
 #include <signal.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>

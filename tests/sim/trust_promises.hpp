@@ -9,8 +9,8 @@
 
 namespace vcp::sim {
 
-/// Returns which promise of docs/trust.md an ended task breaks, if any. Compares the results with
-/// the ground truth, without using the coordinator's comparison functions.
+/// Returns which promise of docs/internals/verification.md an ended task breaks, if any. Compares
+/// the results with the ground truth, without using the coordinator's comparison functions.
 [[nodiscard]] std::optional<std::string> broken_trust(const model::Task& task,
                                                       const std::set<NodeId>& liars);
 

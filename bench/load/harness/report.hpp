@@ -20,7 +20,7 @@ struct Run {
 /// For people: a paragraph a kind of request.
 [[nodiscard]] std::string to_text(const Run& run, std::span<const Recorder> recorders);
 
-/// For programs: docs/performance.md names the members.
+/// For programs: docs/internals/performance.md names the members.
 [[nodiscard]] std::string to_json(const Run& run, std::span<const Recorder> recorders);
 
 }  // namespace vcp::load

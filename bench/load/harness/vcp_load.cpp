@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// vcp-load: puts a running coordinator under load and tells how it bore it. docs/performance.md.
+// vcp-load: puts a running coordinator under load and tells how it bore it.
+// docs/internals/performance.md.
 #include <sys/resource.h>
 
 #include <CLI/CLI.hpp>

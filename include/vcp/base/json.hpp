@@ -16,7 +16,8 @@
 /// A strict RFC 8259 parser and a small writer.
 ///
 /// We use our own because no packaged library combines access to the original bytes, exact
-/// integers, rejection of duplicate members, and no allocation per value. See docs/json.md.
+/// integers, rejection of duplicate members, and no allocation per value. See
+/// docs/internals/json.md.
 namespace vcp::json {
 
 enum class Kind : std::uint8_t { null, boolean, number, string, array, object };

@@ -10,7 +10,7 @@
 namespace vcp::client {
 
 /// A blocking client for a coordinator. The server describes its
-/// routes at /docs and docs/rest.md explains them. Not thread-safe.
+/// routes at /docs and docs/guides/rest.md explains them. Not thread-safe.
 class Client {
  public:
   struct Options {

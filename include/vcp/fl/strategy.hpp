@@ -15,8 +15,8 @@
 
 namespace vcp::fl {
 
-/// The name of an aggregation rule and its named parameters. See docs/federated-learning.md for the
-/// formulas.
+/// The name of an aggregation rule and its named parameters. See docs/internals/aggregation.md for
+/// the formulas.
 struct Strategy {
   std::string name;
   std::map<std::string, double, std::less<>> parameters = {};

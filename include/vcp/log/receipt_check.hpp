@@ -15,7 +15,7 @@
 #include "vcp/log/receipt.hpp"
 
 /// The full check of a receipt: against the log, its witnesses, the request, the result and the
-/// receipts it depends on. The rules are in docs/transparency-log.md, "Checking a receipt".
+/// receipts it depends on. The rules are in docs/reference/receipts.md, "Checking a receipt".
 namespace vcp::log {
 
 /// How a result was verified, from the weakest level to the strongest.

@@ -85,7 +85,7 @@ class Batch {
   /// Returns the size of the writes in bytes.
   [[nodiscard]] std::size_t bytes() const { return arena_.size(); }
 
-  /// Returns the serialized batch, in the format described in docs/storage.md.
+  /// Returns the serialized batch, in the format described in docs/internals/storage.md.
   [[nodiscard]] std::string_view encoded() const { return arena_; }
 
   /// Parses the output of `encoded`. Fails with `corrupt` if the bytes are not a valid batch.

@@ -23,8 +23,8 @@ struct RocksOptions {
 ///
 /// Fails with `conflict` if another process has the store open or its format is unsupported, and
 /// with `corrupt` if it is damaged or acknowledged commits are missing. In these cases, the store
-/// is left unchanged and the message is meant for the operator. docs/storage.md explains how damage
-/// is detected.
+/// is left unchanged and the message is meant for the operator. docs/internals/storage.md explains
+/// how damage is detected.
 [[nodiscard]] Result<std::unique_ptr<Backend>> open_rocksdb(const std::filesystem::path& directory,
                                                             const RocksOptions& options = {});
 

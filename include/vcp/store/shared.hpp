@@ -25,8 +25,8 @@ class Replica;
 struct Leader;
 
 /// Stores a mesh's records and content in a PostgreSQL database shared by several coordinators.
-/// Only the leader serves reads and writes, and the others replicate its commits. docs/storage.md
-/// describes the protocol.
+/// Only the leader serves reads and writes, and the others replicate its commits.
+/// docs/internals/storage.md describes the protocol.
 class SharedStore {
  public:
   struct Options {

@@ -26,7 +26,8 @@ struct CacheOptions {
 };
 
 /// A cache of compiled modules, in memory and on disk, keyed by the digest of their binaries.
-/// Thread-safe, and several processes can share the directory. docs/wasm.md describes the files.
+/// Thread-safe, and several processes can share the directory. docs/internals/sandbox.md describes
+/// the files.
 ///
 /// Each machine code file carries a MAC under a key that only this user can read. A modified file
 /// is never run: a warning is logged and the module is recompiled.

@@ -26,7 +26,7 @@ struct FunctionType {
 /// Returns the signature as text, such as "(i32, i64) -> f64".
 [[nodiscard]] std::string to_string(const FunctionType& type);
 
-/// How a task calls the module. docs/wasm.md describes each ABI.
+/// How a task calls the module. docs/reference/sandbox.md describes each ABI.
 enum class Abi : std::uint8_t {
   wasi_command,  ///< `_start`, WASI preview 1: standard input, argv, standard output
   reactor,       ///< exports `memory`, `alloc(u32) -> u32`, `run(ptr, len) -> u64`; no imports

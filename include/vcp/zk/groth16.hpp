@@ -14,7 +14,8 @@
 #include "vcp/zk/curve.hpp"
 
 // Groth16 over BN254 (eprint 2016/260): e(A, B) = e(α, β) · e(IC₀ + Σ sᵢ·ICᵢ₊₁, γ) · e(C, δ).
-// Nothing is constant time, because all inputs are public. docs/groth16.md has the formulas.
+// Nothing is constant time, because all inputs are public. docs/internals/groth16.md has the
+// formulas.
 
 namespace vcp::zk {
 

@@ -10,7 +10,7 @@
 namespace vcp::zk {
 
 /// The published verifiers for Groth16 receipts from RISC Zero
-/// and SP1, with their keys, as listed in docs/proof-formats.md.
+/// and SP1, with their keys, as listed in docs/reference/proof-formats.md.
 /// Each key is prepared when it is first used. Thread-safe.
 ///
 /// Withdrawn releases, which accepted false proofs, are refused unless

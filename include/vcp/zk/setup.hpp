@@ -10,7 +10,7 @@
 
 // Creates a circuit's Groth16 keys in the file formats of circom and snarkjs. An initial `.zkey` is
 // derived from powers of tau, and then receives contributions; one honest contribution makes it
-// safe. docs/proving.md explains what is checked and what is assumed.
+// safe. docs/internals/groth16.md explains what is checked and what is assumed.
 
 namespace vcp::zk {
 

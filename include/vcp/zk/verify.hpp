@@ -15,7 +15,7 @@ struct Finding {
 };
 
 /// Verifies a proof, given the contents of three files from the tools in
-/// docs/proof-formats.md: the verification key or zkVM program; the proof
+/// docs/reference/proof-formats.md: the verification key or zkVM program; the proof
 /// or seal; and the public signals or the program's output. Fails if one
 /// of them cannot be parsed, or if proofs under the key could be forged.
 [[nodiscard]] Result<Finding> verify_proof(std::string_view key, std::string_view proof,

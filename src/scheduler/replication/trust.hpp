@@ -9,7 +9,8 @@
 #include "vcp/scheduler/model.hpp"
 
 /// The mathematics of the `auto` mode: how likely a result is to be wrong, and what it costs to
-/// lower that probability. docs/trust.md describes the model and the simulation results.
+/// lower that probability. docs/internals/verification.md describes the model and the simulation
+/// results.
 namespace vcp::scheduler {
 
 /// A node's history of results that were compared or checked.

@@ -7,7 +7,7 @@
 
 #include "usage.hpp"
 
-/// The records of Usage in Table::meta. docs/storage.md has their format.
+/// The records of Usage in Table::meta. docs/internals/storage.md has their format.
 namespace vcp::server {
 
 /// The key prefix of an owner's total. The prefix alone is the key that marks the store as counted.

@@ -24,7 +24,7 @@
 namespace vcp::server {
 
 /// Returns the receipt of a completed task as canonical JSON: the request, the result, and how it
-/// was verified. docs/transparency-log.md lists the members. `engine` names the sandbox needed to
+/// was verified. docs/reference/receipts.md lists the members. `engine` names the sandbox needed to
 /// rerun the task. `salt` is 128 random bits, so that the receipt's digest reveals nothing.
 [[nodiscard]] std::string render_receipt(const model::Task& task, std::string_view engine,
                                          std::string_view salt);

@@ -19,7 +19,7 @@
 // The write-ahead log for commits that are not yet in RocksDB's table files. Records are numbered,
 // and each is synced before the next is written. A record overwrites preallocated zeros, so its
 // sync needs no metadata update. It starts on a sector boundary, so a synced sector is never
-// rewritten. docs/storage.md describes the format.
+// rewritten. docs/internals/storage.md describes the format.
 namespace vcp::store {
 
 /// A checksum key known only to the store, so that user data cannot be mistaken for a log record.

@@ -16,8 +16,8 @@ namespace vcp::store {
 ///
 /// The file is overwritten in place after the store has synced, but is not synced itself. It is
 /// exact after `kill -9`, may lag behind the store after a power failure, and is never ahead of it.
-/// A store that ends before the marker has therefore lost acknowledged commits. docs/storage.md
-/// describes the format.
+/// A store that ends before the marker has therefore lost acknowledged commits.
+/// docs/internals/storage.md describes the format.
 ///
 /// One thread may call `write_commit` while another calls `write_manifest`.
 class CommitMarker {

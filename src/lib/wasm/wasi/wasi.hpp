@@ -7,7 +7,7 @@
 namespace vcp::wasm {
 
 /// Defines all 46 functions of WASI preview 1 for stores whose data is a Call. We implement them
-/// ourselves to make them deterministic; docs/wasm.md describes their behaviour.
+/// ourselves to make them deterministic; docs/reference/sandbox.md describes their behaviour.
 void define_wasi(wasmtime_linker_t& linker);
 
 /// Preopens the invocation's host directories, starting at descriptor 3, followed by its file tree

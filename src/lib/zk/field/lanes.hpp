@@ -39,7 +39,7 @@ constexpr Limbs52 multiple_of_p(std::uint64_t k) {
 /// the ring Fp⁸, which the tower, the groups and the Miller loop use as if it were a field.
 ///
 /// Each element is five 52-bit limbs in Montgomery form with R = 2^260 > 84p. Values are at most
-/// marginally above 6p; docs/groth16.md derives the bounds.
+/// marginally above 6p; docs/internals/groth16.md derives the bounds.
 class Lanes {
  public:
   using Modulus = BasePrime;

@@ -186,7 +186,7 @@ class MillerLoop {
   /// computed [6x₀+2]Q + ψ(Q) − ψ²(Q), so one comparison decides whether W(ψ)Q = 0 for
   /// W = 6x₀+2 + X − X² + X³. If so, the order of Q divides the resultant of W and the
   /// characteristic polynomial of ψ, whose greatest common divisor with the twist's order r·(2p −
-  /// r) is r. See docs/groth16.md.
+  /// r) is r. See docs/internals/groth16.md.
   [[nodiscard]] bool in_subgroup(std::size_t index) const {
     return variable_[index].t.is(variable_[index].end.minus_psi3);
   }

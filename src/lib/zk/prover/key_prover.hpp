@@ -33,7 +33,7 @@ class KeyProver {
 
   /// Checks that every point in the key's arrays is reduced, on its curve and of order r. Fails
   /// with `invalid` and names the section. If `random` is unpredictable, a G2 point outside the
-  /// subgroup is missed with probability 2^-130 (docs/proving.md).
+  /// subgroup is missed with probability 2^-130 (docs/internals/groth16.md).
   [[nodiscard]] virtual Result<> check(unsigned threads, Random& random) const = 0;
 
   /// Creates a proof from `witness`, which has one number below r per wire, not in Montgomery form.

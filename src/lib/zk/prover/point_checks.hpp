@@ -42,7 +42,7 @@ bool all_on_curve(std::string_view points, unsigned threads) {
 
 /// Returns true if all the points, which must be on the twist, have order r. Tests ten random
 /// linear combinations of them. If `random` is unpredictable, a point outside the subgroup is
-/// missed with probability 2^-130 (docs/proving.md).
+/// missed with probability 2^-130 (docs/internals/groth16.md).
 template <class E>
 bool all_in_subgroup(std::string_view points, unsigned threads, Random& random) {
   static constexpr unsigned kScalarBits = 139;

@@ -25,7 +25,7 @@ class SetupArithmetic {
   virtual ~SetupArithmetic() = default;
 
   /// Checks that all points needed for a domain of size n derive from the same τ, α and β. Fails
-  /// with `invalid` and names the bad section. See docs/proving.md for the equations.
+  /// with `invalid` and names the bad section. See docs/internals/groth16.md for the equations.
   [[nodiscard]] virtual Result<> check(const Ptau& tau, std::size_t n, unsigned threads,
                                        Random& random) const = 0;
 

@@ -17,7 +17,8 @@
 
 namespace vcp::zk {
 
-/// Implements SetupArithmetic for the instruction set `Isa`. The notation follows docs/proving.md.
+/// Implements SetupArithmetic for the instruction set `Isa`. The notation follows
+/// docs/internals/groth16.md.
 template <class Isa>
 class SetupArithmeticOn final : public SetupArithmetic {
  public:

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks receipts by the rules of docs/transparency-log.md. Nothing here uses the network."""
+"""Checks receipts by the rules of docs/reference/receipts.md. Nothing here uses the network."""
