@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "receipts/receipt_log.hpp"
+#include "records/keys.hpp"
 #include "records/records.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/store/memory.hpp"

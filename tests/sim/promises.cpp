@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "records/keys.hpp"
 #include "records/records.hpp"
 #include "trust_promises.hpp"
 #include "vcp/log/tree.hpp"

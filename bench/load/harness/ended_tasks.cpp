@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "engine/recovery.hpp"
+#include "records/keys.hpp"
 #include "records/records.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/store/committer.hpp"

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "records/keys.hpp"
 #include "records/records.hpp"
 #include "retention/deletion.hpp"
 #include "tasks/reuse.hpp"

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "records/keys.hpp"
 #include "records/records.hpp"
 #include "usage_records.hpp"
 #include "vcp/base/big_endian.hpp"

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "records/keys.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

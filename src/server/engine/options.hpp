@@ -11,7 +11,7 @@
 
 #include "proofs/proofs.hpp"
 #include "receipts/receipt_log.hpp"
-#include "records/views.hpp"
+#include "records/copy_out.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/scheduler/scheduler.hpp"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "records/records.hpp"
-#include "records/views.hpp"
+#include "tasks/task_store.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 #include "vcp/store/backend.hpp"
 

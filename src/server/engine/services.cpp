@@ -3,6 +3,7 @@
 
 #include <unordered_set>
 
+#include "records/keys.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {

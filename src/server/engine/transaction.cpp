@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "records/keys.hpp"
 #include "recovery.hpp"
 #include "tasks/reuse.hpp"
 #include "vcp/base/try.hpp"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/recovery.hpp"
+#include "keys.hpp"
 #include "tasks/reuse.hpp"
 
 namespace vcp::server {

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <variant>
 #include <vector>
 
@@ -264,25 +263,5 @@ void append_task(std::string& out, const model::Task& task);
 [[nodiscard]] Result<ContentRecord> decode_content(std::string_view bytes);
 [[nodiscard]] Result<EndedCounts> decode_counts(std::string_view bytes);
 [[nodiscard]] Result<Events> decode_events(std::string_view bytes);
-
-/// Returns a key that sorts by `owner`, then by `rest`.
-[[nodiscard]] std::string owned_key(std::string_view owner, std::string_view rest);
-
-/// A key and value by which task lists can be filtered. An empty key stands for the task's name.
-using Tag = std::pair<std::string, std::string>;
-[[nodiscard]] bool has_tag(const model::TaskSpec& spec, const Tag& tag);
-
-/// Returns the prefix in Table::by_tag of the owner's tasks with this tag. If `owner` is empty,
-/// the prefix covers the tasks of all owners.
-[[nodiscard]] std::string tag_prefix(std::string_view owner, const Tag& tag);
-
-/// Returns all of a task's keys in Table::by_tag.
-[[nodiscard]] std::vector<std::string> tag_keys(const model::Task& task);
-
-/// Returns the key in Table::set_tasks for a position in a set.
-[[nodiscard]] std::string place_key(const model::SetPosition& place);
-
-/// Returns the key in Table::proofs for a task completed by `proof`. `owned` is its `owned_key`.
-[[nodiscard]] std::string proof_key(const Digest& proof, std::string_view owned);
 
 }  // namespace vcp::server

@@ -7,6 +7,7 @@
 
 #include "engine/transaction.hpp"
 #include "receipts/receipt_log.hpp"
+#include "records/keys.hpp"
 #include "records/records.hpp"
 #include "tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"

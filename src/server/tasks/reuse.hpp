@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "records/views.hpp"
+#include "records/records.hpp"
+#include "task_store.hpp"
 #include "vcp/model/task.hpp"
 #include "vcp/store/backend.hpp"
 

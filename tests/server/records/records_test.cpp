@@ -10,6 +10,7 @@
 
 #include "record_kinds.hpp"
 #include "records/codec.hpp"
+#include "records/keys.hpp"
 
 namespace vcp::server {
 namespace {

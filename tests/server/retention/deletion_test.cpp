@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "content/recount.hpp"
+#include "records/keys.hpp"
 #include "server/fixture.hpp"
 #include "tasks/reuse.hpp"
 

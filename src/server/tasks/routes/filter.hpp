@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "records/views.hpp"
 #include "rest/parameter.hpp"
+#include "tasks/task_store.hpp"
 
 namespace vcp::rest {
 

@@ -6,15 +6,14 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <shared_mutex>
 #include <span>
 #include <string>
-#include <string_view>
 #include <unordered_map>
 #include <vector>
 
-#include "records.hpp"
+#include "records/copy_out.hpp"
+#include "records/keys.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/base/ids.hpp"
@@ -22,45 +21,7 @@
 #include "vcp/scheduler/scheduler.hpp"
 #include "vcp/store/backend.hpp"
 
-/// The views that readers see. The writer changes a view in batches, under its exclusive lock.
-/// Readers hold the shared lock only while they copy pointers to immutable records.
 namespace vcp::server {
-
-/// The cost of copying records for one reader.
-struct CopyOut {
-  std::string_view kind;  ///< "nodes" or "tasks"
-  std::size_t records = 0;
-  std::size_t bytes = 0;  ///< the size of the copied pointers
-  double seconds = 0;     ///< including the wait for the lock
-};
-using ObserveCopy = std::function<void(const CopyOut&)>;
-
-class NodeRegistry {
- public:
-  explicit NodeRegistry(ObserveCopy observe) : observe_(std::move(observe)) {}
-
-  [[nodiscard]] model::NodePtr find(const NodeId& id) const;
-
-  /// Returns the sandbox that a node declared, or an empty string if it declared none or is
-  /// unknown.
-  [[nodiscard]] std::string engine_of(const NodeId& id) const;
-
-  /// Returns all nodes, in no particular order.
-  [[nodiscard]] std::vector<model::NodePtr> all() const;
-
-  /// Applies a cycle's changes. Only the writer may call this.
-  void apply(std::span<const scheduler::Change<model::NodePtr>> changes,
-             std::span<const NodeId> removed);
-
-  /// Replaces all nodes. Only the writer may call this.
-  void assign(std::vector<model::NodePtr> nodes);
-
- private:
-  ObserveCopy observe_;
-  mutable std::shared_mutex mutex_;
-  std::vector<model::NodePtr> nodes_;  // dense, so that copying is quick
-  std::unordered_map<NodeId, std::size_t> index_;
-};
 
 struct TaskFilter {
   std::optional<std::string> owner = {};  ///< unset for all owners
@@ -87,7 +48,8 @@ struct SetPage {
   std::optional<std::uint32_t> next;  ///< continue at this index
 };
 
-/// All tasks: active and recently ended ones in memory, all ended ones in the store.
+/// All tasks: active and recently ended ones in memory, all ended ones in the store. Readers hold
+/// the lock only while they copy pointers to immutable records.
 class TaskStore {
  public:
   TaskStore(const store::Backend& backend, std::size_t keep_ended, ObserveCopy observe)

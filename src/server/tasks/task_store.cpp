@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "views.hpp"
+#include "task_store.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <mutex>
 #include <unordered_set>
 
-#include "records.hpp"
+#include "records/records.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
 namespace {
 
-using model::NodePtr;
 using model::Task;
 using model::TaskPtr;
 
@@ -37,24 +35,6 @@ std::size_t record_bytes(const Task& task) {
   return bytes;
 }
 
-class Stopwatch {
- public:
-  [[nodiscard]] double seconds() const {
-    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
-  }
-
- private:
-  std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
-};
-
-template <class Ptr>
-CopyOut copy_out(std::string_view kind, const std::vector<Ptr>& copied, double seconds) {
-  return {.kind = kind,
-          .records = copied.size(),
-          .bytes = copied.size() * sizeof(Ptr),
-          .seconds = seconds};
-}
-
 /// A key that sorts after every id.
 const std::string kAfterIds(17, '\xff');
 
@@ -75,66 +55,6 @@ Source source_of(const TaskFilter& filter) {
 }
 
 }  // namespace
-
-// --- NodeRegistry
-
-NodePtr NodeRegistry::find(const NodeId& id) const {
-  const std::shared_lock lock(mutex_);
-  const auto found = index_.find(id);
-  return found == index_.end() ? nullptr : nodes_[found->second];
-}
-
-std::string NodeRegistry::engine_of(const NodeId& id) const {
-  const NodePtr node = find(id);
-  return node ? node->registration.engine : std::string();
-}
-
-std::vector<NodePtr> NodeRegistry::all() const {
-  const Stopwatch stopwatch;
-  std::vector<NodePtr> copy;
-  {
-    const std::shared_lock lock(mutex_);
-    copy = nodes_;
-  }
-  observe_(copy_out("nodes", copy, stopwatch.seconds()));
-  return copy;
-}
-
-void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
-                         std::span<const NodeId> removed) {
-  if (changes.empty() && removed.empty()) return;
-  const std::unique_lock lock(mutex_);
-  // A node that was removed and registered again in one batch appears in both lists.
-  for (const NodeId& id : removed) {
-    const auto found = index_.find(id);
-    if (found == index_.end()) continue;
-    const std::size_t hole = found->second;
-    index_.erase(found);
-    if (hole + 1 != nodes_.size()) {
-      nodes_[hole] = std::move(nodes_.back());
-      index_[nodes_[hole]->id()] = hole;
-    }
-    nodes_.pop_back();
-  }
-  for (const auto& change : changes) {
-    const auto [at, fresh] = index_.try_emplace(change.record->id(), nodes_.size());
-    if (fresh) {
-      nodes_.push_back(change.record);
-    } else {
-      nodes_[at->second] = change.record;
-    }
-  }
-}
-
-void NodeRegistry::assign(std::vector<NodePtr> nodes) {
-  std::unordered_map<NodeId, std::size_t> index;
-  for (std::size_t i = 0; i < nodes.size(); ++i) index.emplace(nodes[i]->id(), i);
-  const std::unique_lock lock(mutex_);
-  nodes_.swap(nodes);
-  index_.swap(index);
-}
-
-// --- TaskStore
 
 bool TaskFilter::admits(const Task& task) const {
   return (!owner || task.spec->owner == *owner) && (!status || task.status == *status) &&
@@ -231,7 +151,7 @@ Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first
 TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
                                        const std::optional<TaskId>& before,
                                        std::size_t limit) const {
-  const Stopwatch stopwatch;
+  const CopyTimer timer;
   Walk all;
   {
     const std::shared_lock lock(mutex_);
@@ -245,7 +165,7 @@ TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
       std::ranges::move(walk.tasks, std::back_inserter(all.tasks));
     }
   }
-  observe_(copy_out("tasks", all.tasks, stopwatch.seconds()));
+  observe_(timer.finish("tasks", all.tasks));
   return all;
 }
 

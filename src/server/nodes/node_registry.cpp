@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node_registry.hpp"
+
+#include <mutex>
+
+namespace vcp::server {
+
+using model::NodePtr;
+
+NodePtr NodeRegistry::find(const NodeId& id) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = index_.find(id);
+  return found == index_.end() ? nullptr : nodes_[found->second];
+}
+
+std::string NodeRegistry::engine_of(const NodeId& id) const {
+  const NodePtr node = find(id);
+  return node ? node->registration.engine : std::string();
+}
+
+std::vector<NodePtr> NodeRegistry::all() const {
+  const CopyTimer timer;
+  std::vector<NodePtr> copy;
+  {
+    const std::shared_lock lock(mutex_);
+    copy = nodes_;
+  }
+  observe_(timer.finish("nodes", copy));
+  return copy;
+}
+
+void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
+                         std::span<const NodeId> removed) {
+  if (changes.empty() && removed.empty()) return;
+  const std::unique_lock lock(mutex_);
+  // A node that was removed and registered again in one batch appears in both lists.
+  for (const NodeId& id : removed) {
+    const auto found = index_.find(id);
+    if (found == index_.end()) continue;
+    const std::size_t hole = found->second;
+    index_.erase(found);
+    if (hole + 1 != nodes_.size()) {
+      nodes_[hole] = std::move(nodes_.back());
+      index_[nodes_[hole]->id()] = hole;
+    }
+    nodes_.pop_back();
+  }
+  for (const auto& change : changes) {
+    const auto [at, fresh] = index_.try_emplace(change.record->id(), nodes_.size());
+    if (fresh) {
+      nodes_.push_back(change.record);
+    } else {
+      nodes_[at->second] = change.record;
+    }
+  }
+}
+
+void NodeRegistry::assign(std::vector<NodePtr> nodes) {
+  std::unordered_map<NodeId, std::size_t> index;
+  for (std::size_t i = 0; i < nodes.size(); ++i) index.emplace(nodes[i]->id(), i);
+  const std::unique_lock lock(mutex_);
+  nodes_.swap(nodes);
+  index_.swap(index);
+}
+
+}  // namespace vcp::server
