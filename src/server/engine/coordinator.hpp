@@ -26,8 +26,8 @@ class SingleWriter;
 struct Consumers;
 struct CommitCycle;
 
-/// Runs the core. Owns the command queue, the single writer and the views that readers copy from,
-/// and ensures that no response is sent before the state it shows is on disk.
+/// Runs the scheduler. Owns the command queue, the single writer and the views that readers copy
+/// from, and ensures that no response is sent before the state it shows is on disk.
 class Coordinator {
  public:
   /// Creates a coordinator and loads its state from the store. `clock`, `random`, `backend` and

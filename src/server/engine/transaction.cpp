@@ -126,8 +126,8 @@ void Transaction::forget_tasks(std::span<const TaskId> ids) {
 
 namespace {
 
-/// Checks the predecessors that have left the core. Each must exist, and must have completed if its
-/// failure would cancel the new task.
+/// Checks the predecessors that have left the scheduler. Each must exist, and must have completed
+/// if its failure would cancel the new task.
 Result<> check_ended(const TaskStore& tasks, const scheduler::Scheduler& scheduler,
                      const model::TaskSpec& spec) {
   const model::After& after = *spec.after;

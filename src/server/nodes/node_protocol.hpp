@@ -26,7 +26,7 @@ inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 [[nodiscard]] Async<std::vector<LeasedInput>> read_inputs(
     Coordinator& coordinator, const std::vector<scheduler::Offer>& offers);
 
-/// Converts a node's registration message to the form that the core uses.
+/// Converts a node's registration message to the form that the scheduler uses.
 [[nodiscard]] model::Registration to_registration(protocol::Registration given, std::string owner);
 
 /// Returns the node with its track record cleared, for showing to the node itself. The counters

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Resolves, validates and stores the parts of a submission before it reaches the core.
+// Resolves, validates and stores the parts of a submission before it reaches the scheduler.
 
 #include "content/routes/content.hpp"
 #include "input_files.hpp"
