@@ -113,7 +113,9 @@ void add_lease_endpoints(Endpoints& endpoints) {
        .handler = post_logs});
 
   endpoints.define("Leases", message_schema("", protocol::Leases{}));
-  endpoints.define("Lease", message_schema(kLease, protocol::Lease{.input_blob = Digest{}}));
+  protocol::Lease lease{};
+  lease.input_blob = Digest{};
+  endpoints.define("Lease", message_schema(kLease, lease));
   endpoints.define("ProofOrder", message_schema(kProofOrder, protocol::ProofOrder{}));
   endpoints.define("TrainingOrder", message_schema(kTrainingOrder, protocol::TrainingOrder{}));
   endpoints.define("LogParts", request_schema("", protocol::LogParts{}));
