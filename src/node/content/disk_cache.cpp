@@ -2,7 +2,9 @@
 #include "disk_cache.hpp"
 
 #include <fcntl.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <ranges>
 #include <system_error>
 #include <vector>
@@ -13,6 +15,22 @@
 namespace vcp::node {
 
 namespace fs = std::filesystem;
+
+namespace {
+
+/// Reports every file error as `io`, except a full disk. A missing cache directory must not look
+/// like content that the coordinator lacks. Nor must `ulimit -f` look like a lack of space, which
+/// may pass: the node would hand the lease back for ever.
+template <class T>
+Result<T> with_cache_error(Result<T> result) {
+  if (result) return result;
+  Error& error = result.error();
+  const bool is_over_limit = error.message.ends_with(std::generic_category().message(EFBIG));
+  if (error.code != Code::no_space || is_over_limit) error.code = Code::io;
+  return result;
+}
+
+}  // namespace
 
 Result<std::unique_ptr<DiskCache>> DiskCache::open(fs::path directory, std::uint64_t max_bytes) {
   std::error_code ec;
@@ -52,15 +70,13 @@ std::shared_ptr<const MappedFile> DiskCache::find(const Digest& id) {
 
 Result<DiskCache::Incoming> DiskCache::begin() const {
   SystemRandom random;
-  auto file = TemporaryFile::create(files_.temporary_path(random));
-  // A missing cache directory must not look like content that the coordinator lacks.
-  if (!file && file.error().code == Code::not_found) file.error().code = Code::io;
-  VCP_TRY(file);
-  return Incoming(*std::move(file), max_bytes_);
+  VCP_TRY_ASSIGN(TemporaryFile file,
+                 with_cache_error(TemporaryFile::create(files_.temporary_path(random))));
+  return Incoming(std::move(file), max_bytes_);
 }
 
 Result<> DiskCache::Incoming::append(std::string_view bytes) {
-  if (file_.size() + bytes.size() <= max_bytes_) return file_.append(bytes);
+  if (file_.size() + bytes.size() <= max_bytes_) return with_cache_error(file_.append(bytes));
   return fail(Code::too_large,
               "it is larger than this node's cache of " + std::to_string(max_bytes_ >> 20) + " MB");
 }
@@ -70,11 +86,11 @@ Result<> DiskCache::admit(const Digest& id, Incoming& incoming) {
   if (file.finish() != id) {
     return fail(Code::corrupt, "the download of " + id.to_string() + " has the wrong hash");
   }
-  VCP_TRY_ASSIGN(MappedFile mapped, MappedFile::open(file.path(), O_NOFOLLOW));
+  VCP_TRY_ASSIGN(MappedFile mapped, with_cache_error(MappedFile::open(file.path(), O_NOFOLLOW)));
   const std::scoped_lock lock(mutex_);
   if (index_.contains(id)) return {};
   while (!entries_.empty() && bytes_ + file.size() > max_bytes_) drop(std::prev(entries_.end()));
-  VCP_TRY(files_.publish(file.path(), id));
+  VCP_TRY(with_cache_error(files_.publish(file.path(), id)));
   insert({id, file.size(), std::make_shared<const MappedFile>(std::move(mapped))});
   return {};
 }
@@ -86,7 +102,7 @@ void DiskCache::insert(Entry entry) {
 }
 
 void DiskCache::drop(Entries::iterator entry) {
-  (void)files_.remove(entry->id);
+  ::unlink(files_.path(entry->id).c_str());  // works even if the process is out of descriptors
   forget(entry);
 }
 

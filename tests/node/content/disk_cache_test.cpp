@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include <csignal>
+
 #include "node/temporary_directory.hpp"
 
 namespace vcp::node {
@@ -61,6 +63,30 @@ TEST_F(DiskCacheTest, KeepsAFileThatItCannotOpenAtTheMoment) {
   EXPECT_FALSE(found);
   open(1000);
   EXPECT_TRUE(has("content"));
+}
+
+TEST_F(DiskCacheTest, ALimitOnFileSizeIsNotALackOfSpace) {
+  open(1000);
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &usual), 0);
+  const rlimit small{.rlim_cur = 4, .rlim_max = usual.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &small), 0);
+  const Result<> stored = put("content");
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &usual), 0);
+  std::signal(SIGXFSZ, handler);
+  ASSERT_FALSE(stored);
+  EXPECT_EQ(stored.error().code, Code::io);
+}
+
+TEST_F(DiskCacheTest, AMissingDirectoryIsNotMissingContent) {
+  open(1000);
+  auto incoming = cache_->begin();
+  ASSERT_TRUE(incoming);
+  ASSERT_TRUE(incoming->append("content"));
+  std::filesystem::remove_all(directory_.path() / "cache");
+  EXPECT_EQ(cache_->admit(sha256("content"), *incoming).error().code, Code::io);
+  EXPECT_EQ(cache_->begin().error().code, Code::io);
 }
 
 TEST_F(DiskCacheTest, RefusesWhatHasAnotherHash) {
