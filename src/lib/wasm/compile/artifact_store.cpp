@@ -148,9 +148,8 @@ void ArtifactStore::save(const Digest& name, std::string_view binary,
   const Result<> saved = file ? files_.publish(file->path(), name) : std::unexpected(file.error());
   if (!saved) {
     spdlog::warn("compiled module {} cannot be saved: {}", name.hex(), saved.error().message);
-    return;
   }
-  (void)files_.evict(budget_bytes_);
+  if (file) (void)files_.evict(budget_bytes_);
 }
 
 /// Covers the name as well as the content, so that one file cannot be substituted for another.
