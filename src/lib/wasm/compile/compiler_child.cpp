@@ -108,7 +108,8 @@ void compile(wasm_engine_t* engine, std::string_view binary) {
   const auto joined = join_data_segments(binary);
   if (joined) binary = *joined;
   const auto charged = charge_for_throws(binary);
-  if (charged) binary = *charged;
+  if (!charged) exit_with(kRefusedExitCode, charged.error().message);
+  if (*charged) binary = **charged;
   wasmtime_module_t* module = nullptr;
   check_compiled(wasmtime_module_new(engine, as_bytes(binary), binary.size(), &module), engine,
                  binary);

@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/decoder.hpp"
 #include "vcp/wasm/sections.hpp"
 
@@ -47,11 +48,11 @@ std::string charge_bodies(const DecodedModule& module) {
 
 }  // namespace
 
-std::optional<std::string> charge_for_throws(std::string_view binary) {
+Result<std::optional<std::string>> charge_for_throws(std::string_view binary) {
   if (!find_section(binary, Section::tags)) return std::nullopt;
-  const auto module = decode(binary, {.module_bytes = binary.size()});
-  if (!module || module->throws.empty()) return std::nullopt;
-  return replace_section(binary, Section::code, charge_bodies(*module));
+  VCP_TRY_ASSIGN(const DecodedModule module, decode(binary, {.module_bytes = binary.size()}));
+  if (module.throws.empty()) return std::nullopt;
+  return replace_section(binary, Section::code, charge_bodies(module));
 }
 
 }  // namespace vcp::wasm
