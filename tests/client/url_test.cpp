@@ -24,6 +24,14 @@ TEST(Url, Ipv6StandsInBrackets) {
   EXPECT_EQ(url->authority(), "[::1]");
 }
 
+TEST(Url, AShortIpv4AddressIsExpanded) {
+  EXPECT_EQ(parse_url("http://127.1").value().host, "127.0.0.1");
+}
+
+TEST(Url, ALongIpv6AddressIsShortened) {
+  EXPECT_EQ(parse_url("http://[0:0:0:0:0:0:0:1]:81").value().authority(), "[::1]:81");
+}
+
 TEST(Url, AuthorityNamesAPortThatIsNotTheSchemesOwn) {
   EXPECT_EQ(parse_url("https://a:8443")->authority(), "a:8443");
   EXPECT_EQ(parse_url("https://a:443")->authority(), "a");
@@ -43,7 +51,8 @@ INSTANTIATE_TEST_SUITE_P(All, BadUrl,
                                            "http://a:", "http://a:0", "http://a:65536",
                                            "http://a:8x", "http://user@a", "http://a?q",
                                            "http://a/#f", "http://a/b c", "http://[::1",
-                                           "http://[zz]", "http://a\r\nHost: b"));
+                                           "http://[zz]", "http://[127.0.0.1]", "http://a:80:90",
+                                           "http://[::1]x", "http://a\r\nHost: b"));
 
 TEST(PercentEncode, KeepsUnreservedCharactersOnly) {
   EXPECT_EQ(percent_encode("aZ09-._~"), "aZ09-._~");
