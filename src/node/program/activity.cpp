@@ -6,6 +6,9 @@
 #include <optional>
 #include <utility>
 
+#include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
+
 namespace vcp::node {
 namespace {
 
@@ -31,23 +34,36 @@ ordered_json write_run(const Run& run) {
   return with_cost(std::move(object), run.cost);
 }
 
-Time read_time(const nlohmann::json& object, const char* name) {
-  return parse_rfc3339(object.value(name, "")).value_or(Time{});
+// A member that is absent or has the wrong type reads as empty, so that it does not cost the node
+// its whole history.
+
+std::string text_member(const json::Value& object, std::string_view name) {
+  const auto member = object.find(name);
+  return member ? member->as_string().value_or("") : "";
 }
 
-Cost read_cost(const nlohmann::json& object) {
-  return {.tasks = object.value("tasks", std::uint64_t{0}),
-          .time = std::chrono::milliseconds(object.value("time_ms", std::int64_t{0})),
-          .gas = object.value("gas", std::uint64_t{0}),
-          .last = read_time(object, "last_at")};
+std::uint64_t number_member(const json::Value& object, std::string_view name) {
+  const auto member = object.find(name);
+  return member ? member->as_uint64().value_or(0) : 0;
 }
 
-Run read_run(const nlohmann::json& object) {
-  return {.task_id = object.value("task_id", ""),
-          .owner = object.value("owner", ""),
-          .module_id = object.value("module_id", ""),
-          .began = read_time(object, "began_at"),
-          .status = object.value("status", ""),
+Time time_member(const json::Value& object, std::string_view name) {
+  return parse_rfc3339(text_member(object, name)).value_or(Time{});
+}
+
+Cost read_cost(const json::Value& object) {
+  return {.tasks = number_member(object, "tasks"),
+          .time = std::chrono::milliseconds(number_member(object, "time_ms")),
+          .gas = number_member(object, "gas"),
+          .last = time_member(object, "last_at")};
+}
+
+Run read_run(const json::Value& object) {
+  return {.task_id = text_member(object, "task_id"),
+          .owner = text_member(object, "owner"),
+          .module_id = text_member(object, "module_id"),
+          .began = time_member(object, "began_at"),
+          .status = text_member(object, "status"),
           .cost = read_cost(object)};
 }
 
@@ -91,24 +107,26 @@ std::string Activity::to_json() const {
   return object.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
 
-Result<Activity> Activity::parse(std::string_view json) try {
-  // Unlike ordered_json, this type parses without recursion, however deep a damaged file is.
-  const auto object = nlohmann::json::parse(json);
-  Activity activity{.node_id = object.value("node_id", ""),
-                    .coordinator = object.value("coordinator", ""),
-                    .state = object.value("state", ""),
-                    .failure = object.value("failure", ""),
-                    .since = read_time(object, "since")};
-  for (const auto& owner : object.at("owners"))
-    activity.owners.emplace(owner.value("owner", ""), read_cost(owner));
-  for (const auto& run : object.at("running"))
-    activity.running.emplace(activity.running.size(), read_run(run));
-  for (const auto& run : object.at("latest")) activity.latest.push_back(read_run(run));
+Result<Activity> Activity::parse(std::string_view json) {
+  json::Document document;
+  VCP_TRY_ASSIGN(const auto object, document.parse(json));
+  const auto owners = object.find("owners");
+  const auto running = object.find("running");
+  const auto latest = object.find("latest");
+  if (!owners || !running || !latest) return fail(Code::malformed, "not a node activity record");
+  Activity activity{.node_id = text_member(object, "node_id"),
+                    .coordinator = text_member(object, "coordinator"),
+                    .state = text_member(object, "state"),
+                    .failure = text_member(object, "failure"),
+                    .since = time_member(object, "since")};
+  for (const json::Item& item : *owners) {
+    activity.owners.emplace(text_member(item.value, "owner"), read_cost(item.value));
+  }
+  for (const json::Item& item : *running) {
+    activity.running.emplace(activity.running.size(), read_run(item.value));
+  }
+  for (const json::Item& item : *latest) activity.latest.push_back(read_run(item.value));
   return activity;
-} catch (const nlohmann::json::parse_error& error) {
-  return fail(Code::malformed, "malformed JSON at byte " + std::to_string(error.byte - 1));
-} catch (const nlohmann::json::exception&) {
-  return fail(Code::malformed, "not a node activity record");
 }
 
 }  // namespace vcp::node

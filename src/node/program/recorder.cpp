@@ -153,13 +153,13 @@ void Recorder::write(const std::stop_token& stop) {
 }
 
 void Recorder::save() {
-  std::string json;
+  Activity snapshot;
   {
     const std::lock_guard lock(mutex_);
     if (!std::exchange(changed_, false)) return;
-    json = activity_.to_json();
+    snapshot = activity_;
   }
-  const Result<> saved = replace_file(file_, json);
+  const Result<> saved = replace_file(file_, snapshot.to_json());
   if (!saved) spdlog::warn("the record of tasks was not saved: {}", saved.error().message);
 }
 

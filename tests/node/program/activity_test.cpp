@@ -62,6 +62,18 @@ TEST(Activity, ReadsWhatItWrites) {
   EXPECT_EQ(read->owners.at("alice").gas, 10U);
 }
 
+TEST(Activity, KeepsTheRestIfAMemberHasTheWrongType) {
+  const auto read = Activity::parse(R"({"node_id": null, "running": [7], "latest": [],
+      "owners": [{"owner": "alice", "tasks": 2, "gas": "much"}]})");
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->owners.at("alice").tasks, 2U);
+  EXPECT_EQ(read->owners.at("alice").gas, 0U);
+}
+
+TEST(Activity, SaysWhyJsonIsMalformed) {
+  EXPECT_EQ(Activity::parse("[1 2]").error().message, "malformed JSON at byte 3: expected , or ]");
+}
+
 TEST(Activity, RefusesOtherFiles) {
   for (const char* text : {"", "{}", "[1]", R"({"owners": 1})"}) {
     EXPECT_FALSE(Activity::parse(text)) << text;
