@@ -12,6 +12,7 @@ set(tested signal_callback.cpp
            json/text.cpp
            output/columns.cpp
            files/output_file.cpp
+           files/result_record.cpp
            output/progress.cpp
            submit/submission.cpp
            sweep/sweep.cpp)

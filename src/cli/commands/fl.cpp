@@ -96,9 +96,13 @@ void add_round(const RoundInfo& round, TrainingView& training) {
   std::string line;
   append(line, "round ", Numeral(round.round), ": ", Numeral(round.client_count), " clients");
   for (const auto& [name, value] : round.metrics) {
-    append(line, "  ", name, ' ', Numeral(value));
+    if (value) {
+      append(line, "  ", name, ' ', Numeral(*value));
+    } else {
+      append(line, "  ", name, " null");
+    }
     if (training.metric.empty()) training.metric = name;
-    if (training.metric == name) training.values.push_back(value);
+    if (training.metric == name) training.values.push_back(value.value_or(0));
   }
   if (round.epsilon_spent) append(line, "  epsilon ", Numeral(*round.epsilon_spent));
   training.news.push_back(std::move(line));

@@ -6,20 +6,21 @@
 
 #include "json/text.hpp"
 #include "vcp/base/file_list.hpp"
+#include "vcp/base/json.hpp"
 
 namespace vcp::cli {
 
 ResultRecord parse_result_record(std::string_view text) {
   constexpr std::size_t kMaxLineBytes = 16 << 10;
   ResultRecord record;
-
+  json::Document document;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
-    const Result<Json> entry = parse_json(line.substr(0, kMaxLineBytes));
-    const auto member = [&entry](const std::string& name) {
-      const bool has_string = entry && entry->contains(name) && entry->at(name).is_string();
-      return has_string ? entry->at(name).get<std::string>() : std::string();
+    const auto entry = document.parse(line.substr(0, kMaxLineBytes));
+    const auto member = [&entry](std::string_view name) {
+      const auto value = entry ? entry->find(name) : std::nullopt;
+      return value ? value->as_string().value_or("") : "";
     };
     const std::string path = member("path");
     const auto content = Digest::parse(member("sha256"));

@@ -34,6 +34,14 @@ void read_value(const Json& object, Members<T>& out) {
   }
 }
 
+template <class T>
+void read_value(const Json& object, Members<std::optional<T>>& out) {
+  for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {
+    out.emplace_back(name, std::nullopt);
+    if (!value.is_null()) read_value(value, out.back().second);
+  }
+}
+
 /// Reads members, given as pairs of a name and a variable. Throws if one has the wrong type.
 template <class T, class... Rest>
 void read_members(const Json& object, std::string_view name, T& out, Rest&... rest) {

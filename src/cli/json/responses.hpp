@@ -160,7 +160,7 @@ struct JobInfo {
 struct RoundInfo {
   std::uint64_t round = 0;
   std::uint64_t client_count = 0;
-  Members<double> metrics;
+  Members<std::optional<double>> metrics;  ///< a metric is null if it was not finite
   std::optional<double> epsilon_spent;
 };
 

@@ -12,6 +12,8 @@
 
 namespace vcp::cli {
 
+static_assert(kMaxJsonDepth == 2 * json::Document::kMaxDepth);
+
 namespace {
 
 /// Builds a value from the parser's events. Json::parse() would accept any depth, although copying

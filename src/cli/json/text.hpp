@@ -17,7 +17,8 @@ using Json = nlohmann::ordered_json;
 inline constexpr int kMaxJsonDepth = 64;
 
 /// Parses untrusted text in linear time. A number beyond the range of a double becomes null. Fails
-/// with `malformed` and the byte offset.
+/// with `malformed` and the byte offset. Accepts a byte-order mark, duplicate names and a NUL after
+/// the value, so use json::Document to tell whether a file is damaged.
 [[nodiscard]] Result<Json> parse_json(std::string_view text);
 
 /// Returns a value that to_text() writes as exactly `text`, which must be valid JSON.

@@ -4,11 +4,10 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <nlohmann/json.hpp>
 #include <system_error>
 #include <utility>
 
-#include "json/text.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
@@ -56,12 +55,12 @@ bool is_missing_argument(const std::string& path) {
   return !path.empty() && path != "-" && !fs::exists(path, error) && !error;
 }
 
-FileKind kind_of_json(const Json& value) {
-  if (value.is_array()) {
-    const bool has_objects = !value.empty() && value.front().is_object();
+FileKind kind_of_json(const json::Value& value) {
+  if (value.is(json::Kind::array)) {
+    const bool has_objects = value.size() > 0 && (*value.begin()).value.is(json::Kind::object);
     return has_objects ? FileKind::batch : FileKind::public_signals;
   }
-  const auto has = [&value](const std::string& name) { return value.contains(name); };
+  const auto has = [&value](std::string_view name) { return value.find(name).has_value(); };
   if (has("IC") || has("image_id") || has("program_vkey") || (has("format") && has("key"))) {
     return FileKind::verification_key;
   }
@@ -70,7 +69,7 @@ FileKind kind_of_json(const Json& value) {
   if (has("proofs")) return FileKind::batch;
   if (has("r1cs") && has("module")) return FileKind::manifest;
   if (has("salt")) return FileKind::salt;
-  return value.is_object() ? FileKind::inputs : FileKind::unknown;
+  return value.is(json::Kind::object) ? FileKind::inputs : FileKind::unknown;
 }
 
 FileKind kind_of_file(const std::string& path) {
@@ -85,7 +84,8 @@ FileKind kind_of_file(const std::string& path) {
   std::string converted;
   const std::string_view text = as_utf8(bytes, converted);
   if (is_bare_salt(text)) return FileKind::salt;
-  if (const auto value = parse_json(text)) return kind_of_json(*value);
+  json::Document document;
+  if (const auto value = document.parse(text)) return kind_of_json(*value);
   // The keys of gnark and arkworks have no magic number.
   const auto verifiers = zk::ReceiptVerifiers::make();
   const bool is_key = verifiers && zk::circuit_body(bytes, *verifiers);

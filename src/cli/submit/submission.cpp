@@ -11,6 +11,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/utf8_text.hpp"
 
 namespace vcp::cli {
 
@@ -55,6 +56,32 @@ void add_if_set(Json::object_t& object, const char* name, T&& value) {
   } else if (!value.empty()) {
     object.emplace_back(name, std::forward<T>(value));
   }
+}
+
+/// Adds a number in its shortest form, unless it is absent. nlohmann/json would write 50 as 50.0.
+void add_shortest(Json::object_t& object, const char* name, std::optional<double> value) {
+  if (!value) return;
+  std::string text;
+  json::Writer(text).number(*value);
+  object.emplace_back(name, raw_json(text));
+}
+
+/// Replaces each malformed byte in names and strings with U+FFFD. nlohmann/json would replace a
+/// truncated sequence as a whole, which changes the task's arguments and so its reuse key.
+Json with_valid_utf8(Json value) {
+  if (auto* const text = value.get_ptr<std::string*>()) {
+    if (!is_utf8(*text)) *text = valid_utf8(*text);
+  } else if (auto* const members = value.get_ptr<Json::object_t*>()) {
+    Json::object_t valid;
+    valid.reserve(members->size());
+    for (auto& [name, member] : *members) {
+      valid.emplace_back(valid_utf8(name), with_valid_utf8(std::move(member)));
+    }
+    return valid;
+  } else if (value.is_array()) {
+    for (Json& element : value) element = with_valid_utf8(std::move(element));
+  }
+  return value;
 }
 
 void add_call(Json::object_t& body, const Submission& submission, const Input& input) {
@@ -114,10 +141,10 @@ Json::object_t requirements_of(const Submission& submission) {
   add_if_set(requirements, "regions", submission.regions);
   add_if_set(requirements, "node_type", submission.node_type);
   add_if_set(requirements, "labels", to_object(submission.labels));
-  add_if_set(requirements, "min_health_score", submission.min_health);
-  add_if_set(requirements, "min_bandwidth_mbps", submission.min_bandwidth_mbps);
-  add_if_set(requirements, "max_latency_ms", submission.max_latency_ms);
-  add_if_set(requirements, "min_memory_gb", submission.min_memory_gb);
+  add_shortest(requirements, "min_health_score", submission.min_health);
+  add_shortest(requirements, "min_bandwidth_mbps", submission.min_bandwidth_mbps);
+  add_shortest(requirements, "max_latency_ms", submission.max_latency_ms);
+  add_shortest(requirements, "min_memory_gb", submission.min_memory_gb);
   return requirements;
 }
 
@@ -268,7 +295,7 @@ std::string submission_body(const Submission& submission, const std::string& mod
   add_if_set(body, "parameters",
              Json::object_t(submission.parameters.begin(), submission.parameters.end()));
   add_if_set(body, "salt", submission.salt);
-  return to_text(std::move(body));
+  return to_text(with_valid_utf8(std::move(body)));
 }
 
 }  // namespace vcp::cli

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "files/result_record.hpp"
 #include "json/responses.hpp"
 #include "json/text.hpp"
 #include "output/columns.hpp"
@@ -57,6 +58,34 @@ TEST(Submission, KeepsTheBytesOfArgumentsAndInputs) {
 
 TEST(Submission, LeavesARepeatedNameForTheServerToRefuse) {
   EXPECT_THAT(submission_body({.env = {"K=1", "K=2"}}, "m", {}), HasSubstr(R"({"K":"1","K":"2"})"));
+}
+
+TEST(Submission, WritesNumbersInTheirShortestForm) {
+  EXPECT_THAT(
+      submission_body(
+          {.min_health = 50, .min_bandwidth_mbps = 10, .max_latency_ms = 0.5, .min_memory_gb = 2},
+          "m", {}),
+      HasSubstr(R"("min_health_score":50,"min_bandwidth_mbps":10,)"
+                R"("max_latency_ms":0.5,"min_memory_gb":2})"));
+}
+
+TEST(Submission, ReplacesEachByteOfATruncatedUtf8Sequence) {
+  EXPECT_THAT(submission_body({.argv = {"é\xe2\x82"}, .env = {"K\xe2\x82=\xe2\x82"}}, "m", {}),
+              HasSubstr("[\"é\uFFFD\uFFFD\"],\"env\":{\"K\uFFFD\uFFFD\":\"\uFFFD\uFFFD\"}"));
+}
+
+TEST(ResultRecord, ALineThatIsNotStrictJsonIsDamaged) {
+  std::string line = result_record_line("a", Digest{});
+  line.pop_back();
+  EXPECT_FALSE(parse_result_record(line).is_damaged);
+  EXPECT_TRUE(parse_result_record(line + '\0').is_damaged);
+  EXPECT_TRUE(parse_result_record("\uFEFF" + line).is_damaged);
+  EXPECT_TRUE(parse_result_record(R"({"path":"b",)" + line.substr(1)).is_damaged);
+}
+
+TEST(Responses, ANullMetricIsKept) {
+  EXPECT_EQ(parse_response<RoundInfo>(R"({"metrics":{"loss":null,"auc":0.5}})").value().metrics,
+            (Members<std::optional<double>>{{"loss", std::nullopt}, {"auc", 0.5}}));
 }
 
 TEST(Responses, AbsentAndNullMembersKeepTheirDefaults) {
