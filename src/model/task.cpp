@@ -13,6 +13,17 @@ void add_if_file(std::vector<const Payload*>& files, const Payload& payload) {
   if (payload.content) files.push_back(&payload);
 }
 
+/// Returns the run's result, given the total size of the files that it wrote.
+RunResult to_run_result(const TaskResult& run, std::uint64_t written_bytes) {
+  std::optional<HashedContent> output_files;
+  if (run.written) output_files = {run.written->sha256, written_bytes};
+  return {.output = {run.output_sha256, run.output.size},
+          .output_files = output_files,
+          .exit_code = run.exit_code,
+          .gas_used = run.gas_used,
+          .clock_ns = run.segment ? run.segment->clock_ns : 0};
+}
+
 }  // namespace
 
 std::uint64_t TaskSpec::memory_mb() const {
@@ -74,13 +85,12 @@ const CoordinatorRun* Task::coordinator_run(std::uint32_t rank) const {
 }
 
 RunResult TaskResult::run_result() const {
-  std::optional<HashedContent> output_files;
-  if (written) output_files = {written->sha256, written->files.size()};
-  return {.output = {output_sha256, output.size},
-          .output_files = output_files,
-          .exit_code = exit_code,
-          .gas_used = gas_used,
-          .clock_ns = segment ? segment->clock_ns : 0};
+  return to_run_result(*this, written ? written->files.size() : 0);
+}
+
+bool TaskResult::matches(const TaskResult& other) const {
+  // The digest of the files covers their sizes, so there is no need to add those up.
+  return agree(to_run_result(*this, 0), to_run_result(other, 0));
 }
 
 std::vector<const Payload*> TaskResult::payloads() const {

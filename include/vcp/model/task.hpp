@@ -99,9 +99,7 @@ struct TaskResult {
   [[nodiscard]] RunResult run_result() const;
 
   /// Returns whether both runs agree; see RunResult.
-  [[nodiscard]] bool matches(const TaskResult& other) const {
-    return agree(run_result(), other.run_result());
-  }
+  [[nodiscard]] bool matches(const TaskResult& other) const;
 
   /// Returns the result's payloads that are held in the content store.
   [[nodiscard]] std::vector<const Payload*> payloads() const;
