@@ -133,14 +133,14 @@ const TaskResult* Task::last_run() const {
 void require_features(TaskSpec& spec) {
   std::vector<std::string> features;
   // Borrowed files and a segment's state arrive after the task is submitted.
-  if (!spec.files && (spec.borrowed || spec.segments)) features.emplace_back("files");
+  if (!spec.files && (spec.borrowed || spec.segments)) features.emplace_back(kFilesFeature);
   const auto require = [&features](const RunField& field, const auto& input) {
     if (!field.feature.empty() && protocol::has_content(input))
       features.emplace_back(field.feature);
   };
   for_each_leaf(require, spec.run_inputs());
   const auto& proof = spec.verification.proof;
-  if (proof && proof->call) features.emplace_back("proved_calls");
+  if (proof && proof->call) features.emplace_back(kProvedCallsFeature);
   if (features.empty()) return;
   Constraints wanted = *spec.requirements.constraints;
   wanted.features = std::move(features);

@@ -28,9 +28,12 @@
 /// `version`, list the feature in kFeatures, and set it in TaskSpec::run_inputs.
 namespace vcp::model {
 
+inline constexpr std::string_view kFilesFeature = "files";
+inline constexpr std::string_view kProvedCallsFeature = "proved_calls";
+
 /// The features that nodes of this release declare. Nodes of release 0.1.0 declare none.
-inline constexpr auto kFeatures =
-    std::to_array<std::string_view>({"files", "output_files", "seed", "proved_calls", "segments"});
+inline constexpr auto kFeatures = std::to_array<std::string_view>(
+    {kFilesFeature, "output_files", "seed", kProvedCallsFeature, "segments"});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {
@@ -156,7 +159,8 @@ struct BasicRunInputs : Parameters {
 
   static constexpr void for_each_member(auto&& visit, auto&... r) {
     visit({.name = "input", .is_secret = true, .key = InKey::record}, r.input...);
-    visit({.name = "files", .version = 2, .feature = "files", .key = InKey::record}, r.files...);
+    visit({.name = "files", .version = 2, .feature = kFilesFeature, .key = InKey::record},
+          r.files...);
     Parameters::for_each_member(visit, r...);
   }
 };

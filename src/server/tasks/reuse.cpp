@@ -18,7 +18,7 @@ using store::Table;
 namespace {
 
 bool can_be_shared(const TaskSpec& spec) {
-  bool is_allowed = !spec.training && spec.type != model::TaskType::zk_proof &&
+  bool is_allowed = !spec.training && !spec.segments && spec.type != model::TaskType::zk_proof &&
                     spec.verification.mode != VerificationMode::proof;
   const auto check = [&is_allowed](const model::RunField& field, const auto& input) {
     if (field.key == model::InKey::prevents_reuse && protocol::has_content(input))
