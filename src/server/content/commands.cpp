@@ -24,14 +24,14 @@ bool PutBlob::still_exists(Transaction& transaction, const std::string& owner,
 
 Result<> RenewBlob::run(Transaction& transaction) const {
   const auto blob = transaction.views.blobs.find(owner, digest);
-  if (!blob) return no_such("blob");
+  if (!blob) return not_found("blob");
   transaction.renew_blob(*blob);
   return {};
 }
 
 Result<> DeleteBlob::run(Transaction& transaction) const {
   const auto blob = transaction.views.blobs.find(owner, digest);
-  if (!blob) return no_such("blob");
+  if (!blob) return not_found("blob");
   if (transaction.scheduler.uses_content(owner, digest)) {
     return fail(Code::conflict, "unfinished tasks need this blob");
   }

@@ -37,7 +37,7 @@ struct Stored {
 };
 
 /// Returns the error for a missing record.
-[[nodiscard]] inline std::unexpected<Error> no_such(std::string_view what) {
+[[nodiscard]] inline std::unexpected<Error> not_found(std::string_view what) {
   return fail(Code::not_found, "there is no such " + std::string(what));
 }
 

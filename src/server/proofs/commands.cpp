@@ -37,7 +37,7 @@ Result<Stored<Circuit>> PutCircuit::run(Transaction& transaction) const {
 
 Result<bool> PutCircuitFile::run(Transaction& transaction) const {
   const auto known = transaction.views.circuits.find(owner, circuit);
-  if (!known) return no_such("circuit");
+  if (!known) return not_found("circuit");
   const std::optional<StoredFile>& current = *known.*member;
   if (current == file) return false;
   const bool is_key = member == &Circuit::proving_key;
@@ -55,7 +55,7 @@ Result<bool> PutCircuitFile::run(Transaction& transaction) const {
 
 Result<bool> PutManifest::run(Transaction& transaction) const {
   const auto known = transaction.views.circuits.find(owner, circuit);
-  if (!known) return no_such("circuit");
+  if (!known) return not_found("circuit");
   if (known->function == function) return false;
   VCP_TRY(check_manifest(*known, function));
   if (known->function && known->proving_key &&

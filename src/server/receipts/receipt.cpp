@@ -11,6 +11,7 @@
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/log/canonical_json.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
+#include "vcp/model/replication.hpp"
 
 namespace vcp::server {
 
@@ -81,7 +82,7 @@ std::uint8_t version_of(const Receipt& receipt) {
 void write_part(json::Writer& writer, const Answers& answers) {
   const Task& task = answers.task;
   writer.begin_array();
-  const bool anonymous = task.spec->training && task.spec->training->anonymous;
+  const bool anonymous = model::replication_of(task).anonymous;
   for (const model::NodeResult& node_result : task.node_results) {
     if (anonymous) break;
     writer.begin_object()

@@ -83,8 +83,7 @@ Result<std::vector<Digest>> StoredLog::entries(std::uint64_t first, std::uint64_
 
 log::ReadTile StoredLog::tiles() const {
   return [&backend = backend_](const log::TilePath& path) -> Result<log::Tile> {
-    VCP_TRY_ASSIGN(const auto stored, backend.get(Table::log_tiles, tile_key(path.id())));
-    const std::optional<std::string>& bytes = stored;
+    VCP_TRY_ASSIGN(const auto bytes, backend.get(Table::log_tiles, tile_key(path.id())));
     if (!bytes) return damaged_log(to_string(path) + " is missing");
     return log::Tile::parse(*bytes);
   };

@@ -23,10 +23,6 @@ Response created_response(Created created, std::string_view location_prefix) {
   return response;
 }
 
-std::unexpected<Error> not_found(std::string_view what) {
-  return fail(Code::not_found, "there is no such " + std::string(what));
-}
-
 Async<void> send_response(http::Exchange& exchange, Response response) {
   const Result<> sent = co_await exchange.respond(std::move(response));
   static_cast<void>(sent);

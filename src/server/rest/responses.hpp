@@ -20,8 +20,8 @@ namespace vcp::rest {
 [[nodiscard]] http::Response created_response(server::Created created,
                                               std::string_view location_prefix);
 
-/// Returns the error for a missing resource. Also used for resources that the caller may not see.
-[[nodiscard]] std::unexpected<Error> not_found(std::string_view what);
+/// Routes also report a resource as missing if the caller may not see it.
+using server::not_found;
 
 /// Sends a complete response. A failure only means that the client has disconnected, and is
 /// ignored.

@@ -57,7 +57,7 @@ Result<RetrySetTasks::Replacements> RetrySetTasks::run(Transaction& transaction)
 
 Result<SetPtr> GetSet::run(Transaction& transaction) const {
   SetPtr set = transaction.scheduler.find_set(id);
-  if (!set) return no_such("set");
+  if (!set) return not_found("set");
   return set;
 }
 

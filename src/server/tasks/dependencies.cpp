@@ -80,8 +80,7 @@ class FileCollector {
   using Wanted = std::vector<const BorrowedFiles*>;
 
   Result<> add_task(const model::WorkId& id, const Wanted& wanted) {
-    VCP_TRY_ASSIGN(const TaskPtr found, tasks_.find({id.bytes}));
-    const TaskPtr& lender = found;
+    VCP_TRY_ASSIGN(const TaskPtr lender, tasks_.find({id.bytes}));
     if (lender && lender->next && !lender->spec->keep_state) {
       return fail(Code::not_found, "task " + id.to_string() +
                                        " was continued; its files are those of the run " +

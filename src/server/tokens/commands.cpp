@@ -9,7 +9,7 @@ namespace vcp::server {
 
 Result<Token> CreateToken::run(Transaction& transaction) const {
   if (token.fl) {
-    if (!transaction.fl_jobs->find(token.fl->job)) return no_such("FL job");
+    if (!transaction.fl_jobs->find(token.fl->job)) return not_found("FL job");
     VCP_TRY(transaction.views.may_store(token.owner, 0, 1));
   }
   Token created = token;
@@ -26,7 +26,7 @@ bool CreateToken::still_exists(Transaction& transaction, const std::string& /*ow
 
 Result<> RevokeToken::run(Transaction& transaction) const {
   const auto token = transaction.views.tokens.find(id);
-  if (!token) return no_such("token");
+  if (!token) return not_found("token");
   transaction.erase_token(id);
   if (!token->node.empty()) transaction.scheduler.end_polls(NodeId{token->node});
   return {};

@@ -40,7 +40,7 @@ FlJobEditor::FlJobEditor(Transaction& transaction, FlJobEntry& entry)
 Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& id) {
   auto& entries = transaction.fl_jobs->entries_;
   const auto found = entries.find(id);
-  if (found == entries.end()) return no_such("FL job");
+  if (found == entries.end()) return not_found("FL job");
   return FlJobEditor(transaction, found->second);
 }
 

@@ -116,7 +116,7 @@ Result<std::optional<FlRound>> FlJobs::closed_round(const FlJobId& id, std::uint
 Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::string& client) const {
   const std::shared_lock lock(mutex_);
   const auto found = entries_.find(id);
-  if (found == entries_.end()) return no_such("FL job");
+  if (found == entries_.end()) return not_found("FL job");
   if (found->second.updates.contains({round, client})) return {};
   return found->second.check_accepts(round);
 }

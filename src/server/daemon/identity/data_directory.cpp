@@ -127,8 +127,7 @@ Result<> DataDirectory::label_all(const MeshId& id, StoreLocation place) {
 }
 
 Result<> DataDirectory::read_keys() {
-  VCP_TRY_ASSIGN(const auto read, read_short_file(keys()));
-  const std::optional<std::string>& text = read;
+  VCP_TRY_ASSIGN(const auto text, read_short_file(keys()));
   Result<KeyFile> file = text ? parse_key_file(*text) : KeyFile();
   if (!file) return fail(Code::malformed, keys().string() + ": " + file.error().message);
   key_file = std::move(*file);

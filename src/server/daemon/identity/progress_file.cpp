@@ -25,8 +25,7 @@ constexpr std::size_t kSectorBytes = 512;
 }  // namespace
 
 Result<> ProgressFile::load() {
-  VCP_TRY_ASSIGN(const auto read, read_short_file(path_));
-  const std::optional<std::string>& text = read;
+  VCP_TRY_ASSIGN(const auto text, read_short_file(path_));
   if (!text) return {};
   Result<Progress> progress = parse_progress(*text);
   if (!progress) {

@@ -7,6 +7,7 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
+#include "vcp/model/replication.hpp"
 
 namespace vcp::rest {
 
@@ -262,7 +263,7 @@ void define_task_schemas(Endpoints& endpoints) {
 }
 
 Task visible(Task task) {
-  if (!task.spec->training || !task.spec->training->anonymous) return task;
+  if (!model::replication_of(task).anonymous) return task;
   task.leases.clear();
   task.node_results.clear();
   task.failures.clear();
@@ -275,8 +276,7 @@ std::string render_task(const Task& task, const Outputs* outputs) {
   const auto to_text = [outputs](const Task& shown) {
     return protocol::to_json(TaskResponse{.task = shown, .outputs = outputs}, Empty::written);
   };
-  const bool anonymous = task.spec->training && task.spec->training->anonymous;
-  return anonymous ? to_text(visible(task)) : to_text(task);
+  return model::replication_of(task).anonymous ? to_text(visible(task)) : to_text(task);
 }
 
 server::StoredResponse render_new_task(const model::TaskPtr& task) {
