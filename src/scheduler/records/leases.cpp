@@ -103,10 +103,16 @@ const LiveLease* Leases::find(Epoch epoch) const {
   return found == live_.end() ? nullptr : &found->second;
 }
 
+const LiveLease& Leases::at(Epoch epoch) const {
+  const LiveLease* const lease = find(epoch);
+  VCP_CHECK(lease != nullptr);
+  return *lease;
+}
+
 bool Leases::needs_content(Handle node, const Digest& content) const {
   return std::ranges::any_of(by_node_[node], [&](Epoch epoch) {
     bool needed = false;
-    live_.at(epoch).task.record->spec->for_each_content(
+    at(epoch).task.record->spec->for_each_content(
         [&](const Digest& each) { needed = needed || each == content; });
     return needed;
   });

@@ -59,6 +59,9 @@ class Leases {
 
   /// Returns the lease, or null if it has ended.
   [[nodiscard]] const LiveLease* find(Epoch epoch) const;
+
+  /// Returns a lease that must be live.
+  [[nodiscard]] const LiveLease& at(Epoch epoch) const;
   [[nodiscard]] const std::set<Epoch>& held_by(Handle node) const { return by_node_[node]; }
 
   /// Returns whether any of the node's leases needs the content.

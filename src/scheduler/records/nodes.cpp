@@ -40,7 +40,8 @@ Nodes::Entry* Nodes::find_entry(const NodeId& id) {
   return found == entries_.end() ? nullptr : &found->second;
 }
 
-Handle Nodes::restore(std::shared_ptr<Node> node) {
+/// Gives a new or restored node an entry and a handle.
+Nodes::Entry& Nodes::insert(std::shared_ptr<Node> node) {
   const NodeId id = node->id();
   Entry& entry = entries_.try_emplace(id, std::move(node)).first->second;
   if (free_handles_.empty()) {
@@ -54,8 +55,10 @@ Handle Nodes::restore(std::shared_ptr<Node> node) {
   entry.region = regions_.intern(entry.record->registration.region);
   entry.stored_last_seen = entry.record->last_seen;
   entry.version = ++last_version_;
-  return entry.handle;
+  return entry;
 }
+
+Handle Nodes::restore(std::shared_ptr<Node> node) { return insert(std::move(node)).handle; }
 
 void Nodes::start() {
   for (auto& [id, entry] : entries_) {
@@ -71,10 +74,10 @@ Handle Nodes::add(Registration registration) {
   auto fresh = std::make_shared<Node>();
   fresh->registration = std::move(registration);
   fresh->registered_at = clock_.wall_clock();
-  const Handle node = restore(std::move(fresh));
-  by_handle_[node]->record.mark_new(changed_, node);
-  mark_seen(*by_handle_[node]);
-  return node;
+  Entry& entry = insert(std::move(fresh));
+  entry.record.mark_new(changed_, entry.handle);
+  mark_seen(entry);
+  return entry.handle;
 }
 
 void Nodes::register_again(Handle node, Registration registration) {

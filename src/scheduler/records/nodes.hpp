@@ -140,6 +140,7 @@ class Nodes {
   };
 
   [[nodiscard]] Entry* find_entry(const NodeId& id);
+  Entry& insert(std::shared_ptr<Node> node);
   Node& edit(Entry& entry, bool durable);
   Node& edit_load(Entry& entry);
   void mark_seen(Entry& entry);

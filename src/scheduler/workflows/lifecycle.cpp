@@ -123,7 +123,7 @@ void Lifecycle::revoke(Epoch epoch) {
 
 void Lifecycle::expire_leases() {
   while (const auto epoch = leases_.take_expired()) {
-    const LiveLease lease = *leases_.find(*epoch);
+    const LiveLease lease = leases_.at(*epoch);
     leases_.end(*epoch);
     const bool out_of_time = lease.deadline >= lease.limit;
     fail_attempt(lease.task, {nodes_[lease.node].id(), *epoch,

@@ -104,7 +104,7 @@ WaitStatus Placement::wait_status(Time now, const TaskEntry& entry, std::uint64_
     status.waiting_for =
         task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
     for (const Lease& lease : task.leases) {
-      if (leases_.find(lease.epoch)->preparing) status.preparing.push_back(lease.epoch);
+      if (leases_.at(lease.epoch).preparing) status.preparing.push_back(lease.epoch);
     }
     return status;
   }

@@ -99,7 +99,7 @@ Result<TaskPtr> handle_late_report(const TaskPtr& task, const Report& report) {
 
 /// Ends a live lease as a hand-back, a failed attempt or a result, according to the report.
 void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
-  const Handle node = leases_.find(lease.epoch)->node;
+  const Handle node = leases_.at(lease.epoch).node;
   const bool trial = nodes_.is_trial(node, lease.epoch);
   leases_.end(lease.epoch);
   if (report.outcome == RunStatus::handed_back) {
