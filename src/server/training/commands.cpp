@@ -9,7 +9,7 @@
 namespace vcp::server {
 
 Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
-  const std::uint64_t there = transaction.fl_jobs->list(owner, {}, {}, SIZE_MAX).size();
+  const std::uint64_t there = transaction.fl_jobs->count(owner);
   const std::uint64_t most = transaction.views.policy(owner).max_fl_jobs;
   if (there >= most) {
     return fail(Code::no_space, "owner " + owner + " has " + std::to_string(there) +
@@ -92,7 +92,9 @@ Result<> DeleteFlJob::run(Transaction& transaction) const {
 
 Result<> AdvanceFlJobs::run(Transaction& transaction) {
   FlJobs& jobs = *transaction.fl_jobs;
-  for (const FlJobId& id : jobs.open_jobs()) FlJobEditor::open(transaction, id)->advance();
+  for (const FlJobId& id : jobs.due_jobs(transaction.now)) {
+    FlJobEditor::open(transaction, id)->advance();
+  }
   jobs.arm_timer(transaction.now);
   return {};
 }

@@ -48,6 +48,12 @@ std::optional<Time> FlJobEntry::deadline() const {
   return retry_at.value_or(job->closes_at);
 }
 
+bool FlJobEntry::is_due(Time now) const {
+  if (job->state != FlState::running || closing) return false;
+  if (retry_at && *retry_at > now) return false;
+  return accepted >= job->terms.target() || job->closes_at <= now;
+}
+
 Result<> FlJobEntry::check_under_way() const {
   if (job->state == FlState::waiting) return fail(Code::conflict, "the job has no model yet");
   if (job->state == FlState::completed)

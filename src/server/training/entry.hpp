@@ -47,6 +47,9 @@ struct FlJobEntry {
   /// Returns when the open round next needs attention, or nothing if no round is taking updates.
   [[nodiscard]] std::optional<Time> deadline() const;
 
+  /// Returns whether the open round has reached its target or its deadline, and may be closed now.
+  [[nodiscard]] bool is_due(Time now) const;
+
   /// Fails with `conflict` unless the job has started and has not completed.
   [[nodiscard]] Result<> check_under_way() const;
 

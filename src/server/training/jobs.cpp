@@ -100,6 +100,12 @@ std::vector<FlJobView> FlJobs::list(const std::optional<std::string>& owner,
   return page;
 }
 
+std::uint64_t FlJobs::count(const std::string& owner) const {
+  const std::shared_lock lock(mutex_);
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      entries_, [&](const auto& each) { return each.second.job->owner == owner; }));
+}
+
 std::optional<FlRound> FlJobs::open_round(const FlJobId& id) const {
   const std::shared_lock lock(mutex_);
   const auto found = entries_.find(id);
@@ -140,10 +146,10 @@ bool FlJobs::uses_module(const std::string& owner, const Digest& module) const {
 
 // --- Deadlines and aggregation
 
-std::vector<FlJobId> FlJobs::open_jobs() const {
+std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
   std::vector<FlJobId> ids;
   for (const auto& [id, entry] : entries_) {
-    if (entry.deadline()) ids.push_back(id);
+    if (entry.is_due(now)) ids.push_back(id);
   }
   return ids;
 }

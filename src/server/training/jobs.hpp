@@ -51,6 +51,8 @@ class FlJobs {
                                             const std::optional<FlJobId>& before,
                                             std::size_t limit) const;
 
+  [[nodiscard]] std::uint64_t count(const std::string& owner) const;
+
   /// Returns the current state of the job's open round.
   [[nodiscard]] std::optional<FlRound> open_round(const FlJobId& id) const;
 
@@ -75,8 +77,8 @@ class FlJobs {
 
   // --- Only for the writer.
 
-  /// Returns the ids of the jobs with a round that is taking updates.
-  [[nodiscard]] std::vector<FlJobId> open_jobs() const;
+  /// Returns the ids of the jobs with a round that has reached its target or its deadline.
+  [[nodiscard]] std::vector<FlJobId> due_jobs(Time now) const;
 
   /// Sets the timer to wake the writer at the earliest deadline of any round.
   void arm_timer(Time now);
