@@ -18,6 +18,7 @@ struct PutBlob {
   [[nodiscard]] static bool still_exists(Transaction& transaction, const std::string& owner,
                                          const OriginalResponse& original);
 };
+static_assert(ChecksExistence<PutBlob>);
 
 /// Marks a blob as just uploaded, which postpones its expiry.
 struct RenewBlob {

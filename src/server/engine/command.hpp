@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <concepts>
 #include <functional>
 #include <optional>
 #include <string>
@@ -50,14 +51,26 @@ struct Created {
   bool replayed = false;
 };
 
+/// A command whose stored response is replayed only while the record that it created exists.
+template <class C>
+concept ChecksExistence =
+    requires(Transaction& transaction, const std::string& owner, const OriginalResponse& original) {
+      { C::still_exists(transaction, owner, original) } -> std::same_as<bool>;
+    };
+
+/// A command that takes part in the replay of its stored response, and may refuse it.
+template <class C>
+concept HandlesReplay =
+    requires(C& command, Transaction& transaction, const OriginalResponse& original) {
+      { command.replay(transaction, original) } -> std::same_as<bool>;
+    };
+
 /// A command whose response is stored in the same commit as its changes, so that a repeated
 /// request with the same idempotency key gets the original response and changes nothing.
 ///
-/// A command can have a say in that. If one of these optional members returns false, the stored
-/// response is ignored and the request is treated as new:
-///
-///     static bool still_exists(Transaction&, const std::string& owner, const OriginalResponse&);
-///     bool replay(Transaction&, const OriginalResponse&);
+/// A command can have a say in that through ChecksExistence or HandlesReplay. If its hook returns
+/// false, the stored response is ignored and the request is treated as new. Assert the concept next
+/// to the command, because a misspelt hook would never be called.
 class Creation {
  public:
   /// `command` must outlive the creation. It holds an error if the request was invalid. That error
@@ -73,9 +86,9 @@ class Creation {
           VCP_TRY_ASSIGN(auto value, command->run(transaction));
           return [value = std::move(value), render] { return render(value); };
         }) {
-    if constexpr (requires { &C::still_exists; }) {
+    if constexpr (ChecksExistence<C>) {
       replay_ = &C::still_exists;
-    } else if constexpr (requires { &C::replay; }) {
+    } else if constexpr (HandlesReplay<C>) {
       replay_ = [&command](Transaction& transaction, const std::string&,
                            const OriginalResponse& original) {
         return command && command->replay(transaction, original);

@@ -13,8 +13,8 @@
 #include "idempotency_key.hpp"
 #include "records/records.hpp"
 #include "services.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/hash.hpp"
-#include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/scheduler/scheduler.hpp"
@@ -33,8 +33,6 @@ class Transaction {
         commit(number),
         batch(changes),
         views(services.views),
-        random(services.random),
-        fl_jobs(services.fl_jobs),
         ids_(source),
         services_(services) {}
 
@@ -43,8 +41,14 @@ class Transaction {
   const std::uint64_t commit;
   store::Batch& batch;
   const Views& views;
-  Random& random;
-  FlJobs* const fl_jobs;  ///< null unless jobs are attached to the coordinator
+
+  [[nodiscard]] bool has_fl_jobs() const { return services_.fl_jobs != nullptr; }
+
+  /// Returns the FL jobs, which must have been attached to the coordinator.
+  [[nodiscard]] FlJobs& fl_jobs() const {
+    VCP_CHECK(has_fl_jobs());
+    return *services_.fl_jobs;
+  }
 
   /// These look up a token or a module in the views. The last hit is cached to avoid locking, since
   /// a cycle often handles many similar submissions.

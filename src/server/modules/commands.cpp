@@ -61,7 +61,7 @@ bool PutModule::still_exists(Transaction& transaction, const std::string& owner,
 Result<> DeleteModule::run(Transaction& transaction) const {
   const auto module = transaction.views.modules.find(owner, digest);
   if (!module) return not_found("module");
-  if (transaction.fl_jobs != nullptr && transaction.fl_jobs->uses_module(owner, digest)) {
+  if (transaction.has_fl_jobs() && transaction.fl_jobs().uses_module(owner, digest)) {
     return fail(Code::conflict, "unfinished federated learning jobs need this module");
   }
   if (transaction.scheduler.uses_content(owner, digest)) {

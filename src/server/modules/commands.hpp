@@ -24,6 +24,7 @@ struct PutModule {
   [[nodiscard]] static bool still_exists(Transaction& transaction, const std::string& owner,
                                          const OriginalResponse& original);
 };
+static_assert(ChecksExistence<PutModule>);
 
 /// Deletes a module. Fails with `conflict` while unfinished tasks or FL jobs need it.
 struct DeleteModule {

@@ -30,6 +30,7 @@ struct RegisterNode {
   /// locked out. Returns false if a different node has taken over the id since.
   [[nodiscard]] bool replay(Transaction& transaction, const OriginalResponse& original) const;
 };
+static_assert(HandlesReplay<RegisterNode>);
 
 /// Removes a node and revokes its token.
 struct RemoveNode {

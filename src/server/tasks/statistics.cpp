@@ -2,6 +2,7 @@
 #include "statistics.hpp"
 
 #include "engine/recovery.hpp"
+#include "vcp/base/check.hpp"
 
 namespace vcp::server {
 
@@ -34,13 +35,18 @@ void TaskStatistics::on_commit(scheduler::Changes& changes, CommitCycle& cycle) 
 }
 
 /// Recounts from the views, because the scheduler's counts include the changes that were lost.
+/// ViewPublisher::roll_back has run already, so the views hold every stored node and active task.
 void TaskStatistics::roll_back(RecoveredState& stored) {
   scheduler::Counts active;
   for (const auto& node : stored.nodes) {
-    active.add(scheduler::Counts::of(*views_.nodes.find(node->id())));
+    const model::NodePtr shown = views_.nodes.find(node->id());
+    VCP_CHECK(shown != nullptr);
+    active.add(scheduler::Counts::of(*shown));
   }
   for (const auto& task : stored.active) {
-    const TaskStatus status = views_.tasks.find(task->id).value_or(task)->status;
+    const model::TaskPtr shown = views_.tasks.find(task->id).value_or(task);
+    VCP_CHECK(shown != nullptr);
+    const TaskStatus status = shown->status;
     if (status == TaskStatus::pending) {
       ++active.pending;
     } else if (status == TaskStatus::verifying) {

@@ -146,7 +146,7 @@ Verdict undecided_verdict(const Task& task, const Error& failure) {
 
 }  // namespace
 
-void TaskVerifier::start(const scheduler::Changes& changes) {
+void TaskVerifier::post_all(const scheduler::Changes& changes) {
   for (const model::TaskPtr& task : changes.to_verify) post({.task = task});
 }
 

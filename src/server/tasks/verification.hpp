@@ -19,8 +19,10 @@ class TaskVerifier final : public Consumer {
   TaskVerifier(Services& services, CommandQueue& queue, RetryTimer retry, Rerun rerun)
       : services_(services), queue_(queue), retry_(retry), rerun_(std::move(rerun)) {}
 
-  void start(const scheduler::Changes& changes) override;
-  void on_commit(scheduler::Changes& changes, CommitCycle& /*cycle*/) override { start(changes); }
+  void start(const scheduler::Changes& changes) override { post_all(changes); }
+  void on_commit(scheduler::Changes& changes, CommitCycle& /*cycle*/) override {
+    post_all(changes);
+  }
 
  private:
   struct Attempt {
@@ -29,6 +31,7 @@ class TaskVerifier final : public Consumer {
     std::vector<model::CoordinatorRun> runs = {};  ///< the reruns that earlier attempts completed
   };
 
+  void post_all(const scheduler::Changes& changes);
   void post(Attempt attempt);
   void verify(Attempt attempt, std::vector<Epoch> same_engine);
   [[nodiscard]] bool retry(Attempt attempt, const Error& failure);

@@ -9,7 +9,7 @@ namespace vcp::server {
 
 Result<Token> CreateToken::run(Transaction& transaction) const {
   if (token.fl) {
-    if (!transaction.fl_jobs->find(token.fl->job)) return not_found("FL job");
+    if (!transaction.fl_jobs().find(token.fl->job)) return not_found("FL job");
     VCP_TRY(transaction.views.may_store(token.owner, 0, 1));
   }
   Token created = token;

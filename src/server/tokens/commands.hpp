@@ -16,6 +16,7 @@ struct CreateToken {
   [[nodiscard]] static bool still_exists(Transaction& transaction, const std::string& owner,
                                          const OriginalResponse& original);
 };
+static_assert(ChecksExistence<CreateToken>);
 
 /// Revokes a token. If it belongs to a node, also ends that node's polls for leases.
 struct RevokeToken {

@@ -9,7 +9,7 @@
 namespace vcp::server {
 
 Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
-  const std::uint64_t there = transaction.fl_jobs->count(owner);
+  const std::uint64_t there = transaction.fl_jobs().count(owner);
   const std::uint64_t most = transaction.views.policy(owner).max_fl_jobs;
   if (there >= most) {
     return fail(Code::no_space, "owner " + owner + " has " + std::to_string(there) +
@@ -29,7 +29,7 @@ Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
 bool CreateFlJob::still_exists(Transaction& transaction, const std::string& /*owner*/,
                                const OriginalResponse& original) {
   const auto id = FlJobId::parse(original.response.subject);
-  return id && transaction.fl_jobs->find(*id);
+  return id && transaction.fl_jobs().find(*id);
 }
 
 Result<FlJobView> SetFlModel::run(Transaction& transaction) const {
@@ -64,7 +64,7 @@ Result<Stored<FlUpdate>> AcceptFlUpdate::run(Transaction& transaction) const {
 }
 
 bool AcceptFlUpdate::replay(Transaction& transaction, const OriginalResponse& original) const {
-  return transaction.fl_jobs->find(id) && original.response.subject == update.client;
+  return transaction.fl_jobs().find(id) && original.response.subject == update.client;
 }
 
 Result<FlJobView> PauseFlJob::run(Transaction& transaction) const {
@@ -91,7 +91,7 @@ Result<> DeleteFlJob::run(Transaction& transaction) const {
 }
 
 Result<> AdvanceFlJobs::run(Transaction& transaction) {
-  FlJobs& jobs = *transaction.fl_jobs;
+  FlJobs& jobs = transaction.fl_jobs();
   for (const FlJobId& id : jobs.due_jobs(transaction.now)) {
     FlJobEditor::open(transaction, id)->advance();
   }

@@ -22,6 +22,7 @@ struct CreateFlJob {
   [[nodiscard]] static bool still_exists(Transaction& transaction, const std::string& owner,
                                          const OriginalResponse& original);
 };
+static_assert(ChecksExistence<CreateFlJob>);
 
 /// Sets the first global model and opens round 1.
 struct SetFlModel {
@@ -40,6 +41,7 @@ struct AcceptFlUpdate {
   [[nodiscard]] Result<Stored<FlUpdate>> run(Transaction& transaction) const;
   [[nodiscard]] bool replay(Transaction& transaction, const OriginalResponse& original) const;
 };
+static_assert(HandlesReplay<AcceptFlUpdate>);
 
 /// Stops accepting updates, and cancels the job's training tasks.
 struct PauseFlJob {

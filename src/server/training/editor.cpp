@@ -32,13 +32,13 @@ std::string render_metrics(const FlRound& round, const std::optional<double>& ep
 
 FlJobEditor::FlJobEditor(Transaction& transaction, FlJobEntry& entry)
     : transaction_(transaction),
-      jobs_(*transaction.fl_jobs),
+      jobs_(transaction.fl_jobs()),
       lock_(jobs_.mutex_),
       entry_(entry),
       job_(*entry.job) {}
 
 Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& id) {
-  auto& entries = transaction.fl_jobs->entries_;
+  auto& entries = transaction.fl_jobs().entries_;
   const auto found = entries.find(id);
   if (found == entries.end()) return not_found("FL job");
   return FlJobEditor(transaction, found->second);
@@ -46,7 +46,7 @@ Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& i
 
 FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
                               std::optional<fl::PrivacyPlan> plan) {
-  FlJobs& jobs = *transaction.fl_jobs;
+  FlJobs& jobs = transaction.fl_jobs();
   job.id = jobs.ids_.next<FlJobId>(transaction.now);
   FlJobEntry entry;
   entry.job = std::make_shared<const FlJob>(std::move(job));
