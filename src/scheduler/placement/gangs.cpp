@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "vcp/base/check.hpp"
 #include "vcp/scheduler/constraints.hpp"
 
 namespace vcp::scheduler {
@@ -88,6 +89,7 @@ const Reservation* Gangs::find(const TaskEntry& entry) const {
 /// Returns whether a reservation could succeed: the gang's owner may run another task, and there
 /// are enough eligible nodes.
 bool Gangs::may_reserve(const TaskEntry& gang) const {
+  VCP_CHECK(gang.queue != nullptr);  // A task that leaves its queue is forgotten here as well.
   return gang.queue->listed &&
          nodes_.count_eligible(*gang.record->spec, accepts_work) >= gang.queue->width;
 }
