@@ -19,6 +19,13 @@
 namespace vcp::server {
 
 /// All consumers of a commit's changes, and the order in which the writer calls them.
+///
+/// Some consumers move data out of what they all share, so no later consumer may read it:
+///
+/// - `events` takes the node ids in `Changes::transitions`, and `Transaction::announced`.
+/// - `views` takes the tokens, modules, blobs and circuits of the RecoveredState.
+/// - `polls` takes the offers in `Changes::polls`.
+/// - `content` takes `Transaction::unreferenced`.
 struct Consumers {
   Consumers(Services& services, asio::io_context& io, store::Backend& backend, SingleWriter& writer,
             const Options& options)
