@@ -64,7 +64,8 @@ struct Replication {
 
 /// Derives the replication of a task from its spec and, in `automatic` mode, its plan. It is inline
 /// so that each caller computes only the members that it reads.
-[[nodiscard]] inline Replication replication_of(const TaskSpec& spec, const Plan* plan = nullptr) {
+[[nodiscard, gnu::always_inline]] inline Replication replication_of(const TaskSpec& spec,
+                                                                    const Plan* plan = nullptr) {
   using Check = Replication::Check;
   const std::uint32_t ranks = spec.requirements.min_nodes;
   Replication policy{.ranks = ranks, .width = ranks, .runs = ranks};
@@ -108,7 +109,7 @@ struct Replication {
   return policy;
 }
 
-[[nodiscard]] inline Replication replication_of(const Task& task) {
+[[nodiscard, gnu::always_inline]] inline Replication replication_of(const Task& task) {
   return replication_of(*task.spec, task.plan ? &*task.plan : nullptr);
 }
 

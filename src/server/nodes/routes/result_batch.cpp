@@ -25,7 +25,7 @@ Async<Result<server::ReportResult>> prepare_result_line(State& api, const Report
   if (line.too_long) co_return line_too_long();
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(line.text));
-  VCP_CO_TRY_ASSIGN(auto sent, parse_report(body, known));
+  VCP_CO_TRY_ASSIGN(auto&& sent, parse_report(body, known));
   co_return co_await server::prepare_report(api.coordinator(), std::move(sent.node),
                                             std::move(sent.report));
 }

@@ -29,7 +29,7 @@ Async<void> await_end(State& api, Duration wait, StoredResponse& answer) {
 }
 
 Async<Handled> post_task(State& api, Request& request, Query query) {
-  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+  VCP_CO_TRY_ASSIGN(const auto& idempotency_key, idempotency_key_of(request));
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kTaskWait));
 
   std::optional<InFlightKeys::Hold> hold;
@@ -40,10 +40,10 @@ Async<Handled> post_task(State& api, Request& request, Query query) {
 
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(auto submission, parse_submission(body));
+  VCP_CO_TRY_ASSIGN(auto&& submission, parse_submission(body));
   auto prepared = prepare_now(api, request.principal, submission);
   if (!prepared) prepared = co_await prepare(api, request.principal, std::move(submission));
-  VCP_CO_TRY_ASSIGN(auto created,
+  VCP_CO_TRY_ASSIGN(auto&& created,
                     co_await api.coordinator().create(
                         *prepared, render_new_task, token_of(request.principal), idempotency_key));
   if (wait > Duration::zero()) {
