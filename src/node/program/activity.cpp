@@ -6,9 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "vcp/base/json.hpp"
-#include "vcp/base/try.hpp"
-
 namespace vcp::node {
 namespace {
 
@@ -37,28 +34,28 @@ ordered_json write_run(const Run& run) {
 // A member that is absent or has the wrong type reads as empty, so that it does not cost the node
 // its whole history.
 
-std::string text_member(const json::Value& object, std::string_view name) {
+std::string text_member(const nlohmann::json& object, std::string_view name) {
   const auto member = object.find(name);
-  return member ? member->as_string().value_or("") : "";
+  return member != object.end() && member->is_string() ? member->get<std::string>() : "";
 }
 
-std::uint64_t number_member(const json::Value& object, std::string_view name) {
+std::uint64_t number_member(const nlohmann::json& object, std::string_view name) {
   const auto member = object.find(name);
-  return member ? member->as_uint64().value_or(0) : 0;
+  return member != object.end() && member->is_number_unsigned() ? member->get<std::uint64_t>() : 0;
 }
 
-Time time_member(const json::Value& object, std::string_view name) {
+Time time_member(const nlohmann::json& object, std::string_view name) {
   return parse_rfc3339(text_member(object, name)).value_or(Time{});
 }
 
-Cost read_cost(const json::Value& object) {
+Cost read_cost(const nlohmann::json& object) {
   return {.tasks = number_member(object, "tasks"),
           .time = std::chrono::milliseconds(number_member(object, "time_ms")),
           .gas = number_member(object, "gas"),
           .last = time_member(object, "last_at")};
 }
 
-Run read_run(const json::Value& object) {
+Run read_run(const nlohmann::json& object) {
   return {.task_id = text_member(object, "task_id"),
           .owner = text_member(object, "owner"),
           .module_id = text_member(object, "module_id"),
@@ -108,24 +105,29 @@ std::string Activity::to_json() const {
 }
 
 Result<Activity> Activity::parse(std::string_view json) {
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto object, document.parse(json));
-  const auto owners = object.find("owners");
-  const auto running = object.find("running");
-  const auto latest = object.find("latest");
-  if (!owners || !running || !latest) return fail(Code::malformed, "not a node activity record");
+  nlohmann::json object;
+  try {
+    object = nlohmann::json::parse(json);
+  } catch (const nlohmann::json::exception& error) {
+    const std::string_view reason = error.what();  // begins with an id in brackets
+    return fail(Code::malformed,
+                "malformed JSON:" + std::string(reason.substr(reason.find(']') + 1)));
+  }
+  if (!object.contains("owners") || !object.contains("running") || !object.contains("latest")) {
+    return fail(Code::malformed, "not a node activity record");
+  }
   Activity activity{.node_id = text_member(object, "node_id"),
                     .coordinator = text_member(object, "coordinator"),
                     .state = text_member(object, "state"),
                     .failure = text_member(object, "failure"),
                     .since = time_member(object, "since")};
-  for (const json::Item& item : *owners) {
-    activity.owners.emplace(text_member(item.value, "owner"), read_cost(item.value));
+  for (const nlohmann::json& item : object["owners"]) {
+    activity.owners.emplace(text_member(item, "owner"), read_cost(item));
   }
-  for (const json::Item& item : *running) {
-    activity.running.emplace(activity.running.size(), read_run(item.value));
+  for (const nlohmann::json& item : object["running"]) {
+    activity.running.emplace(activity.running.size(), read_run(item));
   }
-  for (const json::Item& item : *latest) activity.latest.push_back(read_run(item.value));
+  for (const nlohmann::json& item : object["latest"]) activity.latest.push_back(read_run(item));
   return activity;
 }
 

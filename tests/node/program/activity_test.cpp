@@ -71,7 +71,9 @@ TEST(Activity, KeepsTheRestIfAMemberHasTheWrongType) {
 }
 
 TEST(Activity, SaysWhyJsonIsMalformed) {
-  EXPECT_EQ(Activity::parse("[1 2]").error().message, "malformed JSON at byte 3: expected , or ]");
+  const std::string message = Activity::parse("[1 2]").error().message;
+  EXPECT_TRUE(message.starts_with("malformed JSON: parse error at line 1, column 4")) << message;
+  EXPECT_TRUE(message.ends_with("expected ']'")) << message;
 }
 
 TEST(Activity, RefusesOtherFiles) {
