@@ -7,7 +7,7 @@
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <span>
 
-#include "proxy.hpp"
+#include "transport/proxy.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/response.hpp"

@@ -6,11 +6,11 @@
 #include <optional>
 #include <vector>
 
-#include "multi.hpp"
-#include "proxy.hpp"
 #include "takeover_probe.hpp"
-#include "transfer.hpp"
-#include "trust.hpp"
+#include "transport/multi.hpp"
+#include "transport/proxy.hpp"
+#include "transport/transfer.hpp"
+#include "transport/trust.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/response.hpp"
 

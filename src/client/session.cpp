@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "resumption.hpp"
+#include "transport/resumption.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "proxy.hpp"
+#include "transport/proxy.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <map>
 
-#include "scripted_server.hpp"
+#include "client/scripted_server.hpp"
 #include "vcp/client/blocking.hpp"
 #include "vcp/client/http.hpp"
 

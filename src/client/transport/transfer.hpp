@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "connector.hpp"
-#include "multi.hpp"
-#include "proxy.hpp"
 #include "takeover_probe.hpp"
+#include "transport/connector.hpp"
+#include "transport/multi.hpp"
+#include "transport/proxy.hpp"
 #include "trust.hpp"
 #include "vcp/client/http.hpp"
 

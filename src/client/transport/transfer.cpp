@@ -9,7 +9,7 @@
 #include <new>
 #include <utility>
 
-#include "tls_advice.hpp"
+#include "transport/tls_advice.hpp"
 #include "vcp/client/response.hpp"
 
 namespace vcp::client {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "connector.hpp"
+#include "transport/connector.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
