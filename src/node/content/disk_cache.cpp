@@ -20,7 +20,7 @@ namespace {
 
 /// Reports every file error as `io`, except a full disk. A missing cache directory must not look
 /// like content that the coordinator lacks. Nor must `ulimit -f` look like a lack of space, which
-/// may pass: the node would hand the lease back for ever.
+/// may pass: the node would hand the lease back forever.
 template <class T>
 Result<T> with_cache_error(Result<T> result) {
   if (result) return result;
