@@ -61,8 +61,12 @@ http::Route Endpoint::route(State& api) const {
 
 void Endpoints::add(Endpoint endpoint) {
   const auto in_path = [&endpoint](const AnyParameter& each) { return endpoint.is_in_path(each); };
-  VCP_CHECK(std::ranges::count_if(endpoint.parameters, in_path) ==
-            std::ranges::count(endpoint.path, '{'));
+  const auto path_parameters = std::ranges::count_if(endpoint.parameters, in_path);
+  const auto query_parameters = std::ssize(endpoint.parameters) - path_parameters;
+  VCP_CHECK(path_parameters == std::ranges::count(endpoint.path, '{'));
+  // Either mistake would make the server ignore a parameter silently.
+  VCP_CHECK(query_parameters == 0 || endpoint.handler.takes_query());
+  VCP_CHECK(query_parameters == 1 || !endpoint.lenient_query);
   endpoint.tag = tag_;
   endpoints_.push_back(std::move(endpoint));
 }

@@ -122,7 +122,10 @@ class Handler {
           return adapt<Outcome, Input>([handle, &api, rules](Input& input) {
             return handle(api, input, Query(request_of(input), rules));
           });
-        }) {}
+        }),
+        takes_query_(true) {}
+
+  [[nodiscard]] bool takes_query() const { return takes_query_; }
 
   [[nodiscard]] Bound bind(State& api, const QueryRules& rules) const { return bind_(api, rules); }
 
@@ -145,6 +148,7 @@ class Handler {
   static Async<void> finish(http::Exchange& exchange, Async<Result<>> handling);
 
   std::function<Bound(State&, const QueryRules&)> bind_;
+  bool takes_query_ = false;
 };
 
 /// One operation of the API. All strings must have static storage duration.
@@ -155,7 +159,7 @@ struct Endpoint {
   std::string_view summary;
   std::string_view detail = {};
   std::vector<AnyParameter> parameters = {};  ///< those in the path, then those in the query
-  /// Whether a query is ignored unless it mentions the last parameter. This keeps an endpoint
+  /// Whether a query is ignored unless it mentions the only query parameter. This keeps an endpoint
   /// compatible with the releases in which it had no query parameters.
   bool lenient_query = false;
   std::vector<std::string_view> ignored_parameters = {};  ///< accepted, but not documented
