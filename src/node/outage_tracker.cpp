@@ -40,7 +40,7 @@ void OutageTracker::succeeded() {
   if (!outage_) return;
   const auto silence = std::chrono::round<std::chrono::seconds>(std::chrono::steady_clock::now() -
                                                                 outage_->steady_since);
-  spdlog::info("the coordinator is answering again after {} s", silence.count());
+  spdlog::info("the coordinator is responding again after {} s", silence.count());
   outage_.reset();
 }
 

@@ -56,7 +56,7 @@ class TarExtractor {
     if (header_.size() < tar::kBlockBytes) return {};
     const auto entry = tar::read_header(std::exchange(header_, {}));
     if (!entry || (entry->is_file && entry->size != files_[next_].size)) {
-      return fail(Code::malformed, "the server's archive does not have the files of its list");
+      return fail(Code::malformed, "the server's archive does not match its list of files");
     }
     if (entry->is_file) return begin_file();
     to_skip_ = entry->size + tar::padding(entry->size);

@@ -61,7 +61,7 @@ ResultFolder::ResultFolder(std::string path, const std::set<std::string>& inputs
 Result<> ResultFolder::begin_file(const std::string& path) {
   if (const std::string_view flaw = result_path_flaw(path); !flaw.empty()) {
     return fail(Code::invalid,
-                "a file that the program wrote is left out: its path " + std::string(flaw));
+                "skipping a file that the program wrote: its path " + std::string(flaw));
   }
   VCP_TRY(open());
   if (written_.empty()) save_record();

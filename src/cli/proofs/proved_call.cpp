@@ -69,7 +69,7 @@ Result<> check_proof(const std::string& key, const json::Value& proof,
   std::vector<std::string> found;
   for (const auto& item : *signals) found.push_back(item.value.as_string().value_or(""));
   if (std::ranges::equal(found, expected, {}, {}, &Fr::to_decimal)) return {};
-  return fail(Code::invalid, "the proof is for different arguments or results");
+  return fail(Code::invalid, "the proof does not match the task's arguments or results");
 }
 
 Result<> save_files(const std::string& name, const std::string& key, const json::Value& proof,

@@ -35,7 +35,7 @@ std::optional<std::string> trimmed_json(const std::string& text) {
   return value ? std::optional(std::string(value->source())) : std::nullopt;
 }
 
-/// Returns the `verification` of a submission for the value of `--verify`.
+/// Converts a `--verify` value to the JSON of a submission's `verification` member.
 std::optional<std::string> verification_json(const std::string& value) {
   if (value == "refereed") return R"({"mode":"quorum","referee":true})";
   for (const std::string_view mode : {"none", "quorum", "recheck", "auto", "proof"}) {

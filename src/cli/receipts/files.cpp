@@ -36,7 +36,7 @@ Error explain_missing_state(Error error) {
   } else if (error.code == Code::invalid) {
     error.code = Code::conflict;
     error.message =
-        "this server's release does not hand out the state that a segment started from: give its "
+        "this server's release does not provide the state that a segment started from: give its "
         "files and its state/ with --file";
   }
   return error;
@@ -116,8 +116,9 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
     std::ranges::sort(*files, {}, &LocalFile::path);
     if (files_match_receipt(receipt, list_local_files(*files))) return files;
   }
-  return fail(Code::invalid, local.empty() ? "the task had files: name the same ones with --file"
-                                           : "these are not the files that the task had");
+  return fail(Code::invalid, local.empty()
+                                 ? "the task had input files: pass the same files with --file"
+                                 : "these files do not match the task's input files");
 }
 
 }  // namespace vcp::cli

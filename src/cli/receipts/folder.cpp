@@ -56,7 +56,7 @@ Result<std::vector<ListedFile>> list_received_files(const std::string& folder) t
       const std::string kind = entry.is_directory() ? "a link to a folder" : "not a regular file";
       return fail(Code::invalid,
                   terminal::strip_controls("--out: " + entry.path().string() + " is " + kind +
-                                           ", which no task can have written"));
+                                           ", which no task could have written"));
     }
     if (path == kResultRecordName) continue;
     if (files.size() == kMaxTaskFiles) {

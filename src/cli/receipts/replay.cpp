@@ -124,7 +124,7 @@ class Replayer {
       if (number < segments.size()) after = segments[number];
       Result<CheckedPtr> next = check_next(**own, after);
       VCP_TRY(next);
-      // Later segments have the same files with a different state, and fetch them from the server.
+      // Only the first segment uses local files; later segments' files come from the server.
       const auto files = number == 1 ? arguments_.files : std::vector<std::string>();
       const auto rerun = rerun_up_to(**own, files, after, next->get());
       const std::string name = "segment " + std::to_string(number) + ", task " + (*own)->task();

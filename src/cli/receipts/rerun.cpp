@@ -58,7 +58,7 @@ Result<Replay> read_replay(json::Value receipt) {
   }
   auto recorded = model::read_run(receipt);
   if (!recorded) {
-    return fail(Code::malformed, "the receipt lacks what is needed to run its task again: " +
+    return fail(Code::malformed, "the receipt lacks the information needed to rerun its task: " +
                                      recorded.error().message);
   }
   Replay replay;

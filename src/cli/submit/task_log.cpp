@@ -123,7 +123,7 @@ PrintedLog::PrintedLog(int descriptor) : is_terminal_(isatty(descriptor) != 0) {
 std::string PrintedLog::next(std::string_view log) {
   if (!log.starts_with(printed_)) {
     clear_line();
-    std::cerr << "vcp: the log above is from a run that does not count; this is the right one:\n";
+    std::cerr << "vcp: the log above is from a discarded run; the correct log follows:\n";
     printed_.clear();
   }
   const std::string_view more = log.substr(printed_.size());

@@ -177,7 +177,7 @@ Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
   return line_error(line,
                     "has " + std::to_string(cells.size()) + " cells, and the first row has " +
                         std::to_string(csv.names.size()) +
-                        (csv.rows.empty() ? ": it must have the names of the columns" : "") +
+                        (csv.rows.empty() ? ": it must contain the column names" : "") +
                         (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : ""));
 }
 
@@ -247,7 +247,7 @@ Result<Csv> read_csv(std::string_view bytes) {
     csv.lines.push_back(rows.line());
     csv.rows.push_back(std::move(cells));
   }
-  if (csv.rows.empty()) return fail(Code::invalid, "has no rows below the names of the columns");
+  if (csv.rows.empty()) return fail(Code::invalid, "has no rows below the header");
   return csv;
 }
 

@@ -353,7 +353,7 @@ std::vector<std::string> find_odd_rows(const Csv& csv) {
     const bool is_last = row + 1 == csv.rows.size();
     if (csv.rows[row] == csv.names) {
       warnings.push_back(line_of(csv, row) +
-                         "repeats the names of the columns, but is run like any other row");
+                         "repeats the column names, but is run like any other row");
     } else if (has_totals_label(csv, row) || (is_last && ends_with_sums(csv))) {
       const std::string& first = csv.rows[row].front();
       warnings.push_back(line_of(csv, row) + (first.empty() ? "" : "'" + first + "' ") +

@@ -92,7 +92,7 @@ class InputReader {
 
   /// Appends a single value, or all values of a possibly nested array.
   Result<> append(const json::Value& value, const std::string& pointer, std::vector<Fr>& values) {
-    if (stop_.stop_requested()) return fail(Code::unavailable, "reading the inputs was stopped");
+    if (stop_.stop_requested()) return fail(Code::unavailable, "cancelled while reading inputs");
     if (value.is(Kind::array)) {
       std::size_t index = 0;
       for (const json::Item& item : value) {

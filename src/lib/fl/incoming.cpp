@@ -85,8 +85,8 @@ Result<> IncomingModel::check_finite(const Tensor& tensor, std::string_view byte
 }
 
 Result<Layout> IncomingModel::finish() {
-  if (!layout_) return fail(Code::invalid, "the safetensors header is cut off");
-  if (position_ != layout_->data_bytes()) return fail(Code::invalid, "the data is cut off");
+  if (!layout_) return fail(Code::invalid, "the safetensors header is truncated");
+  if (position_ != layout_->data_bytes()) return fail(Code::invalid, "the data is truncated");
   return std::move(*layout_);
 }
 

@@ -55,7 +55,7 @@ class LeaseTable {
     std::uint32_t slots = 1;
     std::uint32_t threads = 1;
     std::uint64_t memory_mb = 0;            ///< limit for all running tasks together
-    std::uint64_t file_bytes = UINT64_MAX;  ///< limit for running tasks, and for unsent results
+    std::uint64_t file_bytes = UINT64_MAX;  ///< caps running and unsent output files separately
   };
 
   explicit LeaseTable(Bounds bounds) : bounds_(bounds) {}

@@ -89,7 +89,7 @@ Report Proofs::prove(const Job& job, Report report) {
       job.proving_key.bytes.size() + (*key)->memory_bytes(1) + (*key)->witness_bytes();
   if (proving_bytes >> 20 >= job.lease.needed_mb()) {
     return failed(std::move(report), RunStatus::handed_back,
-                  "the proof needs more memory than the lease states");
+                  "the proof needs more memory than the lease allows");
   }
   const auto start = SteadyClock::now();
   const Deadline deadline(start + job.lease.max_execution_time - report.execution_time, job.stop);

@@ -58,7 +58,7 @@ Result<VerifierKeys> begin_in_database(MeshGuard& guard, const std::string& data
     of_other_leader = wait_for_new_log(database, old_keys, stop);
     is_done.request_stop();
   });
-  const auto lead = shared->stand_by("nowhere: a new log is being begun", is_done.get_token());
+  const auto lead = shared->stand_by("nowhere: a new log is being started", is_done.get_token());
   watcher = {};
   VCP_TRY(lead);
   if (!*lead) return of_other_leader;

@@ -47,7 +47,7 @@ std::string lead_metrics(bool leads, std::uint64_t position) {
          "# TYPE vcp_leads gauge\n"
          "vcp_leads " +
          std::string(leads ? "1" : "0") +
-         "\n# HELP vcp_log_position The last commit of the shared log that this coordinator has.\n"
+         "\n# HELP vcp_log_position The latest shared-log commit that this coordinator holds.\n"
          "# TYPE vcp_log_position gauge\n"
          "vcp_log_position " +
          std::to_string(position) + "\n";

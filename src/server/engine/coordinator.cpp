@@ -255,7 +255,7 @@ Result<> Coordinator::has_room(std::uint64_t bytes) const {
   const std::uint64_t reserve = std::min<std::uint64_t>(disk_reserve_bytes_, disk->capacity / 20);
   const std::uint64_t room = disk->available - std::min<std::uint64_t>(disk->available, reserve);
   if (room >= kMinFreeBytes && is_disk_full_ && is_disk_full_.exchange(false)) {
-    spdlog::info("the disk has room again: {} bytes are free", disk->available);
+    spdlog::info("disk space is available again: {} bytes are free", disk->available);
   }
   if (disk->available >= reserve && room >= bytes) return {};
   std::string message = "the disk is full: " + std::to_string(disk->available) +

@@ -50,7 +50,7 @@ Result<Flaw> find_call_mismatch(const model::TaskSpec& spec, std::string_view ou
   const auto expected = call.public_signals(zk::Fr::from_decimal(demand.call->commitment), output);
   if (!expected) return Flaw(expected.error().message);
   if (!std::ranges::equal(*expected, signals)) {
-    return Flaw("the proof is for other arguments or results");
+    return Flaw("the proof does not match the task's arguments or results");
   }
   if (!record->function->takes_bytes && !is_canonical_output(output)) {
     return Flaw("the output is not formatted the way the sandbox writes the proved results");

@@ -43,7 +43,7 @@ Result<std::optional<IdempotencyKey>> idempotency_key_of(const Request& request)
 }
 
 Result<InFlightKeys::Hold> InFlightKeys::hold(const server::IdempotencyKey& idempotency_key) {
-  return hold(idempotency_key.name(), "a request with this Idempotency-Key is being answered");
+  return hold(idempotency_key.name(), "a request with this Idempotency-Key is still in progress");
 }
 
 Result<InFlightKeys::Hold> InFlightKeys::hold(std::string key, std::string message) {

@@ -93,7 +93,7 @@ TEST(FindOddRows, TakesOrdinaryRowsAsTheyAre) {
 }
 
 TEST(FindOddRows, WarnsOfHeadingsAndTextAmongNumbers) {
-  expect_table("a,b\nx,y\na,b\n", "x|a|", "line 3: repeats the names of the columns");
+  expect_table("a,b\nx,y\na,b\n", "x|a|", "line 3: repeats the column names");
   expect_table("a,b\n1,x\n#N/A,y\n5,z\n", "1|#N/A|5|", "line 3: a is passed on as '#N/A'");
 }
 

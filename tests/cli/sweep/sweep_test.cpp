@@ -50,7 +50,7 @@ TEST(ReadCsv, FindsTheTableInItsFile) {
   EXPECT_EQ(read_csv("My points,\na,b\n1,2\n")->names, (Row{"a", "b"}));
   EXPECT_EQ(read_csv("a,b\r1,2\r")->rows, rows);
   EXPECT_EQ(refusal("made,2026,x\na,b\n1,2\n"),
-            "line 2: has 2 cells, and the first row has 3: it must have the names of the columns");
+            "line 2: has 2 cells, and the first row has 3: it must contain the column names");
 }
 
 TEST(ReadCsv, NamesTheLineThatIsWrong) {
@@ -60,7 +60,7 @@ TEST(ReadCsv, NamesTheLineThatIsWrong) {
   EXPECT_EQ(refusal("a\n\"1\n"), "line 2: a quote is not closed");
   EXPECT_EQ(refusal("a\n\"1\"2\n"), "line 2: there is text after a closing quote");
   EXPECT_EQ(refusal("a\n1\nk\xfchl\n"), "line 3: is not UTF-8; save the table as \"CSV UTF-8\"");
-  EXPECT_EQ(refusal("a,b\n"), "has no rows below the names of the columns");
+  EXPECT_EQ(refusal("a,b\n"), "has no rows below the header");
 }
 
 TEST(AppendCsv, WritesWhatCanBeReadBack) {

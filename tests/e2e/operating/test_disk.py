@@ -130,7 +130,7 @@ def test_reaching_the_reserve_is_logged_once_and_so_is_its_end(disk, make_daemon
     for _ in range(3):
         status(daemon.anonymous.get("/readyz"), 200)
     assert daemon.log().count("the disk is full") == 1
-    assert daemon.log().count("the disk has room again") == 1
+    assert daemon.log().count("disk space is available again") == 1
 
 
 @pytest.mark.root

@@ -197,7 +197,7 @@ def test_a_folder_that_differs_is_described(client, vcp, verify, tmp_path):
     (out / ".vcp-results").unlink()
     fails(verify(task, "--out", out), "has 6 bytes in 2 files, and the receipt 10 bytes")
     (out / "link").symlink_to(tmp_path)
-    fails(verify(task, "--out", out), "link is a link to a folder, which no task can have written")
+    fails(verify(task, "--out", out), "link is a link to a folder, which no task could have")
 
 
 @pytest.mark.parametrize(("second", "level"), [(b"given", "refereed"), (b"a lie", "rechecked")])

@@ -57,7 +57,7 @@ void add_backup_endpoints(Endpoints& endpoints) {
        .path = "/api/v1/backup",
        .roles = kAdmin,
        .summary = "A backup of the server, as a tar archive",
-       .detail = "A consistent copy from a moment after the request, made while the server keeps "
+       .detail = "A consistent snapshot, taken shortly after the request while the server keeps "
                  "running. The response starts once the whole copy has been read, which can take "
                  "minutes. The last file, `backup.sha256`, has the SHA-256 of all bytes before it; "
                  "an archive without it is incomplete. 409 while another backup is being made.",

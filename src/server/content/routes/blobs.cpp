@@ -26,7 +26,7 @@ namespace {
 constexpr Parameter kBlobId = entry_id("The blob's id.");
 constexpr Parameter kRenewBlob{
     "renew", param::Flag{},
-    "Whether to find only the caller's own blob and mark it as just uploaded, so that it is kept "
+    "Whether to look up only the caller's own blob and refresh its upload time, so that it is kept "
     "for an upcoming submission. Not allowed for readers."};
 
 std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }

@@ -82,14 +82,15 @@ void append_usage_metrics(State& api, const http::Principal& who, std::string& t
 
 void add_usage_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::system);
-  endpoints.add({.method = Method::get,
-                 .path = "/api/v1/usage",
-                 .roles = kReaders,
-                 .summary = "How much each owner stores, and its limit",
-                 .detail = "Administrators see all owners, everyone else their own.",
-                 .parameters = {kLimit, kCursor},
-                 .success = {.schema = "UsageList", .paged = true},
-                 .handler = list_usage});
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/usage",
+       .roles = kReaders,
+       .summary = "How much each owner stores, and its limit",
+       .detail = "Administrators see all owners; everyone else sees only their own usage.",
+       .parameters = {kLimit, kCursor},
+       .success = {.schema = "UsageList", .paged = true},
+       .handler = list_usage});
 
   endpoints.define("Usage", response_schema("", UsageResponse{}));
   endpoints.define("UsageList", list_schema("Usage"));

@@ -74,7 +74,7 @@ constexpr std::string_view kProofOrder =
 
 constexpr std::string_view kTrainingOrder =
     "The round to train for. `input_blob` is its model. The node sends the module's output to the "
-    "round as an update, which ends the lease; a result of `ok` without an update is 409.";
+    "round as an update, which ends the lease; a result of `ok` without an update returns 409.";
 
 /// Returns the schema of a message from the server to a node. These messages omit empty members.
 template <class Message>
@@ -90,7 +90,7 @@ void add_lease_endpoints(Endpoints& endpoints) {
       {.method = Method::post,
        .path = "/api/v1/nodes/{id}/leases",
        .roles = kNodes,
-       .summary = "Take leases, and wait for them if there is no work yet",
+       .summary = "Acquire leases, waiting if there is no work yet",
        .detail = "Returns as soon as there is any work, and never more leases than the node has "
                  "free slots and memory for. While a node holds a lease, it can download "
                  "everything that the lease names by hash from /api/v1/blobs/{hash}/content.",
@@ -103,7 +103,7 @@ void add_lease_endpoints(Endpoints& endpoints) {
       {.method = Method::post,
        .path = "/api/v1/nodes/{id}/logs",
        .roles = kNodes,
-       .summary = "Send the logs that are being followed, and learn which those are",
+       .summary = "Send log output, and get the list of logs being followed",
        .detail = "Optional for nodes. Parts that were not requested are ignored. If none of the "
                  "node's tasks is being followed, the response waits until one is.",
        .parameters = {kNodeId, kPollWait},

@@ -243,11 +243,12 @@ void add_node_endpoints(Endpoints& endpoints) {
        .path = "/api/v1/nodes",
        .roles = kJoining,
        .summary = "Register a node",
-       .detail = "The first registration returns `node_token`, the node's own token. A node that "
-                 "registers again, for example after a restart, sends that token. It then gets "
-                 "200, and the tasks it held go back in the queue. Without the token, an id that "
-                 "is taken is 409, and so is `local` while the server runs tasks itself. A node "
-                 "that shuts down registers a last time, with `leaving`, and is then `offline`.",
+       .detail =
+           "The first registration returns `node_token`, the node's own token. A node that "
+           "registers again, for example after a restart, sends that token. It then gets "
+           "200, and the tasks it held go back in the queue. Without the token, an id that is "
+           "already taken returns 409, as does `local` while the server runs tasks itself. A node "
+           "that shuts down registers a last time, with `leaving`, and is then `offline`.",
        .body = Body::json("NodeRegistration"),
        .success = {.status = 201, .schema = "Node", .or_existing = true},
        .errors = {409},
@@ -315,7 +316,7 @@ void add_node_endpoints(Endpoints& endpoints) {
   endpoints.define("Heartbeat", request_schema("", protocol::Heartbeat{}));
   endpoints.define(
       "Telemetry",
-      response_schema("What the node measured on its machine; null for values it does not have.",
+      response_schema("Measurements from the node's machine; unavailable values are null.",
                       protocol::Telemetry{}));
   endpoints.define("HeartbeatReply",
                    response_schema("", protocol::HeartbeatReply{}, Empty::left_out));

@@ -46,7 +46,7 @@ void describe(Visitor& visit, const NodeResponse& r) {
   visit(node.disputed, {.name = "disputed"});
   visit(node.valid_in_a_row,
         {.name = "confirmed_in_a_row",
-         .help = "Results in a row that other nodes or the coordinator have confirmed. This and "
+         .help = "Consecutive results that other nodes or the coordinator have confirmed. This and "
                  "the three counts above are 0 in responses to the node itself."});
   visit(r.token,
         {.name = "node_token",

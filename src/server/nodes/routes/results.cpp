@@ -161,7 +161,7 @@ void add_result_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/tasks/{id}/result",
                  .roles = kNodes,
                  .summary = "Report the result of a lease; 409 if the lease is no longer live",
-                 .detail = "Sending the same result twice is fine. Whatever happens to the task, "
+                 .detail = "Sending the same result twice is safe. Whatever happens to the task, "
                            "the node is told `completed`, or `pending` after `handed_back`, so "
                            "that it cannot learn which results are verified.",
                  .parameters = {kTaskId},
@@ -175,7 +175,7 @@ void add_result_endpoints(Endpoints& endpoints) {
                  .summary = "Report a result with the files that the program left in `/out`",
                  .detail = "The body is the result as a line of JSON (`TaskResultReport`), "
                            "followed by the bytes of its `files`, one after another. 409 if the "
-                           "lease is no longer live; sending the same result twice is fine.",
+                           "lease is no longer live; sending the same result twice is safe.",
                  .parameters = {kTaskId},
                  .body = Body::bytes(endpoints.limits().blob_bytes + kMaxResultBytes, {kBytes}),
                  .success = {.schema = "TaskResultAnswer"},

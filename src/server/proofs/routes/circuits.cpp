@@ -172,7 +172,8 @@ void add_circuit_endpoints(Endpoints& endpoints) {
   endpoints.define("CircuitRegistration", circuit_registration_schema());
   endpoints.define("SnarkjsKey", snarkjs_key_schema());
   endpoints.define("Circuit",
-                   response_schema("Nodes can prove a snarkjs circuit that has both of its files.",
+                   response_schema("Nodes can generate proofs for a snarkjs circuit once its "
+                                   "proving key and witness generator have been uploaded.",
                                    CircuitResponse{.circuit = {}}));
   endpoints.define("CircuitFile", response_schema("", StoredFile{}));
   endpoints.define("CircuitList", list_schema("Circuit"));

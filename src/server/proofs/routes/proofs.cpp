@@ -290,7 +290,7 @@ void add_proof_endpoints(Endpoints& endpoints) {
                  .roles = kSubmitters,
                  .summary = "Verify a proof",
                  .detail = "A proof that is wrong in any way gives `valid: false` and the reason. "
-                           "Only JSON of the wrong shape and undecodable bytes are 422.",
+                           "422 is returned only for JSON of the wrong shape or undecodable bytes.",
                  .body = Body::json("ProofVerification", endpoints.limits().body_bytes),
                  .success = {.schema = "ProofVerdict"},
                  .handler = post_proof});

@@ -23,7 +23,7 @@ Schema problem_schema() {
       .required("message", Schema::string().help("The same as `detail`, for older clients."))
       .optional("open_round",
                 Schema::integer().or_null().help(
-                    "Only if a job rejects an update with 409: the round that is open."));
+                    "The open round. Present only when a job rejects an update with 409."));
 }
 
 }  // namespace

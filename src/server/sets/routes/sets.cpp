@@ -71,7 +71,8 @@ void describe(Visitor& visit, const SetResponse& r) {
   visit(set.failed, {.name = "failed"});
   visit(set.cancelled, {.name = "cancelled"});
   visit(left ? std::optional(static_cast<double>(left->count()) / 1'000) : std::nullopt,
-        {.name = "seconds_left", .help = "Assuming the pace so far; null until a task has ended."});
+        {.name = "seconds_left",
+         .help = "Estimated from the rate so far; null until a task has ended."});
   visit(set.given_up, {.name = "given_up",
                        .help = "Why the remaining tasks were cancelled, if they were.",
                        .empty = Empty::left_out});
@@ -287,7 +288,7 @@ void add_set_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/sets",
                  .roles = kSubmitters,
                  .summary = "Create a set",
-                 .detail = "Then submit its tasks like any others, with its id as `set_id`.",
+                 .detail = "To add tasks to the set, submit them with its id as `set_id`.",
                  .body = Body::json("SetRequest"),
                  .success = {.status = 201, .schema = "Set"},
                  .handler = post_set});

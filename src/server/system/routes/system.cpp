@@ -183,7 +183,7 @@ void add_system_endpoints(Endpoints& endpoints) {
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/cluster/stats",
                  .roles = kReaders,
-                 .summary = "Numbers of nodes and tasks",
+                 .summary = "Node and task counts",
                  .success = {.schema = "Statistics"},
                  .handler = get_statistics});
   endpoints.add({.method = Method::get,

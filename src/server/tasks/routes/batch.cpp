@@ -199,9 +199,10 @@ void add_batch_endpoints(Endpoints& endpoints) {
                  .roles = kSubmitters,
                  .summary = "Submit many tasks, one per line",
                  .detail =
-                     "Returns a line for each task in the same order, once it is on disk: `index`, "
-                     "which numbers the non-blank lines from 0, with `task_id` or `problem`. An "
-                     "invalid line does not affect the others. Line endings may be LF or CRLF.",
+                     "Returns one line per task, in request order, once the task is on disk. Each "
+                     "line has `index` (the position among the non-blank lines, from 0) and either "
+                     "`task_id` or `problem`. An invalid line does not affect the others. Line "
+                     "endings may be LF or CRLF.",
                  .body = Body::json_lines("TaskSubmission", endpoints.limits().batch_bytes),
                  .success = {.schema = "SubmissionOutcome", .media_type = kJsonLines},
                  .idempotency_key = true,

@@ -117,11 +117,12 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
          .help = "While nodes are being reserved for a task that needs several: how many are "
                  "reserved so far.",
          .empty = Empty::left_out});
-  visit(preparing, {.name = "preparing",
-                    .help = "Nodes that have the task but are still downloading or compiling. Its "
-                            "time limit has not started there. Left out if there are none.",
-                    .empty = Empty::left_out,
-                    .schema = "NodeId"});
+  visit(preparing,
+        {.name = "preparing",
+         .help = "Nodes that have the task but are still downloading or compiling. Its time limit "
+                 "has not started on those nodes. Left out if there are none.",
+         .empty = Empty::left_out,
+         .schema = "NodeId"});
   visit(r.task.refusals, {.name = "refused_by",
                           .help = "Nodes that can never run the task. They do not count as "
                                   "eligible. Left out if there are none.",

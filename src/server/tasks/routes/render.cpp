@@ -222,7 +222,7 @@ void describe(Visitor& visit, const TaskResponse& r) {
          .empty = Empty::left_out});
   visit(task.next ? &*task.next : nullptr,
         {.name = "next_segment",
-         .help = "The task that continues this one. It has the files.",
+         .help = "The task that continues this one and holds its files.",
          .empty = Empty::left_out,
          .schema = "TaskId"});
   visit(spec.set ? &spec.set->set : nullptr,

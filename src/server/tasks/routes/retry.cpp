@@ -43,7 +43,7 @@ Async<Result<server::SubmitTask>> prepare_retry(State& api, const Request& reque
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
   if (task->spec->training) {
-    co_return fail(Code::conflict, "only its job can repeat a training task");
+    co_return fail(Code::conflict, "a training task can only be retried by its job");
   }
   if (task->next) {
     co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");

@@ -62,7 +62,8 @@ Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
   if (spec.borrowed)
     return fail(Code::conflict, "the task has not received all of its input files");
   if (task->next && !spec.keep_state && spec.set->index > 0) {
-    return fail(Code::conflict, "the run has continued, so the state of this segment is gone");
+    return fail(Code::conflict,
+                "the run has continued, so the state of this segment is no longer kept");
   }
   return ChosenFiles{.task = task, .files = spec.files ? &*spec.files : &kNoFiles};
 }

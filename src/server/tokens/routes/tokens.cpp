@@ -50,16 +50,16 @@ void describe(Visitor& visit, const TokenResponse& r) {
   visit(token.created_at, {.name = "created_at"});
   visit(token.expires_at, {.name = "expires_at"});
   visit(token.node, {.name = "node_id",
-                     .help = "Only in the token of a node.",
+                     .help = "Present only for node tokens.",
                      .empty = Empty::left_out,
                      .schema = "NodeId"});
   visit(token.fl, {.name = "fl",
-                   .help = "Only in the token of an FL client.",
+                   .help = "Present only for FL client tokens.",
                    .empty = Empty::left_out,
                    .schema = "FlClient"});
-  visit(
-      token.max_nodes,
-      {.name = "max_nodes", .help = "Only if the token has this limit.", .empty = Empty::left_out});
+  visit(token.max_nodes, {.name = "max_nodes",
+                          .help = "Present only if the token has this limit.",
+                          .empty = Empty::left_out});
 }
 
 std::string render(const Token& token, std::string_view secret = {}) {

@@ -136,8 +136,8 @@ Async<Handled> delete_fl_job(State& api, Request& request) {
 }
 
 constexpr std::string_view kTrainer =
-    "Lets nodes of the mesh take part. In each round, as many of them as are still needed run this "
-    "module, a `wasi-command`. It reads the global model from standard input and the node's data "
+    "Lets mesh nodes take part. In each round, as many nodes as are still needed run this module, "
+    "a `wasi-command`. It reads the global model from standard input and the node's data "
     "from /data. Its output is the update, with `num_samples` in the metadata.";
 
 constexpr std::string_view kPrivacy =

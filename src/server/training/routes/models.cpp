@@ -99,15 +99,16 @@ Async<Result<ReceivedModel>> receive_model(State& api, Exchange& exchange, const
 
 void add_fl_model_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::training);
-  endpoints.add({.method = Method::put,
-                 .path = "/api/v1/fl/jobs/{id}/model",
-                 .roles = kSubmitters,
-                 .summary = "Upload the first global model and open round 1; a second one is 409",
-                 .parameters = {kFlJobId},
-                 .body = Body::bytes(endpoints.limits().fl_model_bytes, {kSafetensors, kBytes}),
-                 .success = {.status = 201, .schema = "FlJob"},
-                 .errors = {409},
-                 .handler = put_fl_model});
+  endpoints.add(
+      {.method = Method::put,
+       .path = "/api/v1/fl/jobs/{id}/model",
+       .roles = kSubmitters,
+       .summary = "Upload the first global model and open round 1; 409 if it already has one",
+       .parameters = {kFlJobId},
+       .body = Body::bytes(endpoints.limits().fl_model_bytes, {kSafetensors, kBytes}),
+       .success = {.status = 201, .schema = "FlJob"},
+       .errors = {409},
+       .handler = put_fl_model});
   endpoints.add(
       {.method = Method::get,
        .path = "/api/v1/fl/jobs/{id}/model",

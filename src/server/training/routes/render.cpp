@@ -65,8 +65,8 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(terms.trainer, {.name = "client", .schema = "FlTrainer"});
   visit(Cohort{.accepted = r.view.accepted, .least = terms.least(), .target = terms.target()},
         {.name = "cohort",
-         .help = "How many updates the open round has, how many it needs by its timeout, and how "
-                 "many close it immediately."});
+         .help = "The number of updates in the open round, the minimum required by its timeout, "
+                 "and the number that closes it immediately."});
   visit(r.privacy,
         {.name = "privacy",
          .help = "As submitted, with the `noise_multiplier` in use and this round's `clip`."});
@@ -75,8 +75,8 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(plan ? plan->budget() : std::nullopt, {.name = "epsilon_budget"});
   visit(plan ? std::optional(plan->affordable_rounds()) : std::nullopt,
         {.name = "affordable_rounds",
-         .help = "For a private job: how many rounds fit in its budget. The job is completed after "
-                 "them."});
+         .help = "For a private job: how many rounds fit in its budget. The job completes after "
+                 "that many rounds."});
   visit(is_open ? std::optional(job.opened_at) : std::nullopt, {.name = "opened_at"});
   visit(runs ? std::optional(job.closes_at) : std::nullopt, {.name = "closes_at"});
   visit(job.extended,
@@ -148,7 +148,7 @@ void describe(Visitor& visit, const FlRoundResponse& r) {
   visit(clients, {.name = "clients", .empty = Empty::left_out});
   visit(is_private ? nullptr : &round.metrics,
         {.name = "metrics",
-         .help = "What clients reported, averaged over samples.",
+         .help = "The metrics reported by clients, averaged over samples.",
          .empty = Empty::left_out});
   visit(mu == parameters.end() ? std::nullopt : std::optional(mu->second),
         {.name = "mu",

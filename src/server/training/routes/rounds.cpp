@@ -274,10 +274,11 @@ void add_fl_round_endpoints(Endpoints& endpoints) {
        .summary = "Send a client's update for a round",
        .detail = "The file must have the same tensors as the round's model, with only finite "
                  "values; those that are not averaged may be left out. `num_samples` and `kind` "
-                 "can be in its metadata instead. `loss` and `accuracy` there, as decimal numbers, "
-                 "are averaged over samples and kept for the round, unless the job is private. "
-                 "Returns 200 if the same update was already accepted. 409, with `open_round`, if "
-                 "the round is closed, full or not open yet, the job is paused or completed, or "
+                 "can be in its metadata instead. If the metadata has `loss` and `accuracy` as "
+                 "decimal numbers, they are averaged over samples and kept for the round, unless "
+                 "the job is private. Returns 200 if the same update was already accepted. 409, "
+                 "with `open_round`, if the round is closed, full or not open yet, the job is "
+                 "paused or completed, or "
                  "the client already sent a different update.",
        .parameters = {kFlJobId, kRoundNumber, kClientId, kNumSamples, kUpdateKind},
        .body = Body::bytes(endpoints.limits().fl_model_bytes, {kSafetensors, kBytes}),
