@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "records/keys.hpp"
 #include "records/records.hpp"
 
 namespace vcp::rest {

@@ -11,6 +11,7 @@
 #include "postgresql/libpq/probe.hpp"
 #include "postgresql/libpq/schema.hpp"
 #include "replica.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/store/shared.hpp"

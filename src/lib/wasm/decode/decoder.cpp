@@ -384,7 +384,7 @@ std::optional<std::uint32_t> DecodedModule::find_function(std::string_view name)
 }
 
 std::vector<std::uint32_t> DecodedModule::ElementSegment::functions(
-    std::span<const std::uint64_t> globals) const {
+    std::span<const std::uint64_t> global_values) const {
   std::vector<std::uint32_t> references(count);
   Reader in(elements);
   for (std::uint32_t& reference : references) {
