@@ -14,6 +14,7 @@
 #include "json/exact.hpp"
 #include "proofs/commitments.hpp"
 #include "submit/task_files.hpp"
+#include "text_option.hpp"
 #include "trust.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"
@@ -75,15 +76,17 @@ void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
   verb.add_option("--module", asked.module_id, "the module's file, or its id")
       ->type_name("MODULE")
       ->check(check_local_module);
-  add_text(verb, "--function", asked.function, "the function that was called");
+  add_text(verb, "--function", asked.function, "the function that was called")->check(check_utf8);
   verb.add_option("--args", asked.args, "JSON array of the function's arguments")
       ->type_name("JSON")
       ->check(check_json_option);
   verb.add_option("--argv,ARGS", asked.argv,
                   "the program's arguments; put any that begin with - after --")
+      ->check(check_utf8)
       ->allow_extra_args(false);
   verb.add_option("--env", asked.env, "an environment variable, as K=V; can be repeated")
       ->check(is_pair)
+      ->check(check_utf8)
       ->allow_extra_args(false);
   CLI::Option* const input =
       verb.add_option("--input", asked.input, "file with the input, or - for standard input")

@@ -8,10 +8,10 @@
 
 #include "count_option.hpp"
 #include "json/text.hpp"
+#include "text_option.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
-#include "vcp/base/text/utf8_text.hpp"
 
 namespace vcp::cli {
 
@@ -64,24 +64,6 @@ void add_shortest(Json::object_t& object, const char* name, std::optional<double
   std::string text;
   json::Writer(text).number(*value);
   object.emplace_back(name, raw_json(text));
-}
-
-/// Replaces each malformed byte in names and strings with U+FFFD. nlohmann/json would replace a
-/// truncated sequence as a whole, which changes the task's arguments and so its reuse key.
-Json with_valid_utf8(Json value) {
-  if (auto* const text = value.get_ptr<std::string*>()) {
-    if (!is_utf8(*text)) *text = valid_utf8(*text);
-  } else if (auto* const members = value.get_ptr<Json::object_t*>()) {
-    Json::object_t valid;
-    valid.reserve(members->size());
-    for (auto& [name, member] : *members) {
-      valid.emplace_back(valid_utf8(name), with_valid_utf8(std::move(member)));
-    }
-    return valid;
-  } else if (value.is_array()) {
-    for (Json& element : value) element = with_valid_utf8(std::move(element));
-  }
-  return value;
 }
 
 void add_call(Json::object_t& body, const Submission& submission, const Input& input) {
@@ -174,6 +156,7 @@ void declare(CLI::App& app, Submission& task) {
                      ->type_name("FILE");
   app.add_option("--argv,ARGS", task.argv,
                  "the program's arguments; put any that begin with - after --")
+      ->check(check_utf8)
       ->allow_extra_args(false);
   app.add_option("--circuit", task.circuit,
                  "prove the input with this circuit, instead of running a module")
@@ -194,10 +177,10 @@ void declare_options(CLI::App& app, Submission& task) {
                                "file to use as the program's input, or - for standard input")
                     ->type_name("FILE");
   app.add_option("--inputs", task.inputs, "JSON to use as the program's input")->excludes(input);
-  app.add_option("--function", task.function, "exported function to call");
+  app.add_option("--function", task.function, "exported function to call")->check(check_utf8);
   app.add_option("--args", task.args, "JSON array of the function's arguments")->type_name("JSON");
   auto add_list = [&app](const char* name, std::vector<std::string>& list, const char* help) {
-    app.add_option(name, list, help)->allow_extra_args(false);
+    app.add_option(name, list, help)->check(check_utf8)->allow_extra_args(false);
   };
   add_list("--env", task.env, "an environment variable for the program, as K=V; can be repeated");
   app.add_option("--verify", task.verify, "how the result is verified")
@@ -232,7 +215,7 @@ void declare_options(CLI::App& app, Submission& task) {
   add_count(app, "--priority", task.priority, "priority from 0 to 9; higher runs first")
       ->check(CLI::Range(0, 9));
   add_count(app, "--max-retries", task.max_retries, "maximum number of times to retry the task");
-  app.add_option("--name", task.name, "a name to find the task by");
+  app.add_option("--name", task.name, "a name to find the task by")->check(check_utf8);
   add_list("--tag", task.tags, "a tag to find the task by, as K=V; can be repeated");
   add_list("--after", task.after, "wait for this task or set to end first; can be repeated");
   app.add_option("--after-failure", task.after_failure,
@@ -295,7 +278,7 @@ std::string submission_body(const Submission& submission, const std::string& mod
   add_if_set(body, "parameters",
              Json::object_t(submission.parameters.begin(), submission.parameters.end()));
   add_if_set(body, "salt", submission.salt);
-  return to_text(with_valid_utf8(std::move(body)));
+  return to_text(std::move(body));
 }
 
 }  // namespace vcp::cli

@@ -21,6 +21,7 @@
 #include "sweep_checks.hpp"
 #include "sweep_paths.hpp"
 #include "sweep_submitter.hpp"
+#include "text_option.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/config/config.hpp"
@@ -168,6 +169,7 @@ void add_set_submit(CLI::App& sets, Commands& commands) {
                    "WebAssembly file, binary or text, or a module's name or id")
       ->type_name("FILE");
   run_app->add_option("--argv", arguments->pattern.argv, "the program's arguments")
+      ->check(check_utf8)
       ->allow_extra_args(false);
   run_app
       ->add_option("--parameters-file", arguments->table,

@@ -69,11 +69,6 @@ TEST(Submission, WritesNumbersInTheirShortestForm) {
                 R"("max_latency_ms":0.5,"min_memory_gb":2})"));
 }
 
-TEST(Submission, ReplacesEachByteOfATruncatedUtf8Sequence) {
-  EXPECT_THAT(submission_body({.argv = {"é\xe2\x82"}, .env = {"K\xe2\x82=\xe2\x82"}}, "m", {}),
-              HasSubstr("[\"é\uFFFD\uFFFD\"],\"env\":{\"K\uFFFD\uFFFD\":\"\uFFFD\uFFFD\"}"));
-}
-
 TEST(ResultRecord, ALineThatIsNotStrictJsonIsDamaged) {
   std::string line = result_record_line("a", Digest{});
   line.pop_back();

@@ -3,6 +3,7 @@
 
 import csv
 import json
+import os
 import signal
 import subprocess
 
@@ -135,3 +136,13 @@ def test_a_sweep_that_is_run_again_computes_only_what_is_new(vcp, sweep, server)
     found = server.admin.items(f"sets/{of}/tasks")
     assert ["reused_from" in task for task in found] == [True, True, False]
     assert vcp("receipts", "replay", found[0]["task_id"]).returncode == 0
+
+
+@pytest.mark.parametrize("flag", ["--argv", "--env", "--function", "--name", "--tag", "--label",
+                                  "--region", "--file-from"])
+def test_text_that_is_not_utf8_is_refused(vcp, sweep, wat, flag):
+    for command in (["submit", wat(modules.echo())], ["sets", "submit", sweep("")]):
+        run = vcp(*command, flag, os.fsdecode(b"a=\xff"))
+        assert run.returncode == 2 and not run.stdout, run
+        assert rf"{flag}: 'a=\xff' is not UTF-8".encode() in run.stderr, run
+        assert b"--input or --file" in run.stderr, run

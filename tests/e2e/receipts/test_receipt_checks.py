@@ -2,6 +2,7 @@
 """The checks of `vcp receipts`: against the request, the result, the chain and the witnesses."""
 
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -429,3 +430,11 @@ def test_each_verb_requires_k_of_n_witnesses(make_daemon, vcp, tmp_path):
     finally:
         up.end()
         down.end()
+
+
+# --- Mistakes in the arguments
+
+@pytest.mark.parametrize("flags", [[], ["--argv"], ["--env"], ["--function"]])
+def test_text_that_is_not_utf8_is_not_compared(vcp, flags):
+    run = vcp("receipts", "verify", "receipt.json", *flags, os.fsdecode(b"city=Z\xe4rich"))
+    assert run.returncode == 2 and rb"'city=Z\xe4rich' is not UTF-8" in run.stderr, run
