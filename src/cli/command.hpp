@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "session.hpp"
@@ -19,7 +20,14 @@ enum class Exit : int { success = 0, failure = 1, usage = 2 };
 struct Command {
   CLI::App* app;
   std::function<Result<Exit>(Session&)> run;
+  bool is_offline = false;  ///< if true, it sends no requests, so no credentials are read for it
 };
+
+/// Makes a command that works without a coordinator.
+[[nodiscard]] inline Command offline_command(CLI::App* app, std::function<Result<Exit>()> run) {
+  return {
+      .app = app, .run = [run = std::move(run)](Session&) { return run(); }, .is_offline = true};
+}
 
 using Commands = std::vector<Command>;
 

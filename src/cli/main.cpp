@@ -32,8 +32,8 @@ constexpr unsigned kCompletionSeconds = 3;
 
 struct Settings {
   std::string server = "http://127.0.0.1:8080";
-  std::string token_file;
-  std::string ca_file;
+  std::string token_file = {};
+  std::string ca_file = {};
 };
 
 void declare(CLI::App& app, Settings& settings) {
@@ -67,7 +67,10 @@ vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& set
   const char* const variable = std::getenv("VCP_TOKEN");
   vcp::Result<std::string> token = vcp::client::find_token(variable == nullptr ? "" : variable);
   if (!settings.token_file.empty()) token = vcp::client::read_token_file(settings.token_file);
-  VCP_TRY(token);
+  if (!token) {
+    return vcp::fail(token.error().code,
+                     "--token-file or VCP_TOKEN_FILE: " + token.error().message);
+  }
   return vcp::cli::Session::open({.server = settings.server,
                                   .ca_file = settings.ca_file,
                                   .token = *token,
@@ -97,7 +100,8 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
     std::cerr << app.help();  // Lists the subcommands of the last command that was parsed.
     return Exit::usage;
   }
-  VCP_TRY_ASSIGN(auto session, open_session(settings, vcp::client::SessionOptions().attempts));
+  const Settings needed = command->is_offline ? Settings{.server = settings.server} : settings;
+  VCP_TRY_ASSIGN(auto session, open_session(needed, vcp::client::SessionOptions().attempts));
   VCP_TRY(vcp::cli::complete_ids(*session, *command->app, compiler));
   return command->run(*session);
 }

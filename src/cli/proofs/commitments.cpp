@@ -183,11 +183,11 @@ void add_commit(CLI::App& proofs, Commands& commands) {
           "file for the commitment and its salt, readable only by you; a new salt is generated "
           "unless you give one")
       ->type_name("FILE");
-  commands.push_back({verb, [arguments](Session&) {
-                        return files_of_commit(*arguments).run([&arguments] {
-                          return commit_to_arguments(*arguments);
-                        });
-                      }});
+  commands.push_back(offline_command(verb, [arguments] {
+    return files_of_commit(*arguments).run([&arguments] {
+      return commit_to_arguments(*arguments);
+    });
+  }));
 }
 
 }  // namespace vcp::cli

@@ -90,7 +90,7 @@ void add_compile(CLI::App& circuits, Commands& commands) {
           "compiler revision: 1 produces the same circuits as vcp 0.2.0, 2 often smaller ones "
           "(default: 1 if that is sufficient, otherwise 2)")
       ->check(CLI::Range(1U, 2U));
-  commands.push_back({verb, [arguments](Session&) { return compile(*arguments); }});
+  commands.push_back(offline_command(verb, [arguments] { return compile(*arguments); }));
 }
 
 }  // namespace vcp::cli

@@ -212,7 +212,7 @@ void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& 
   verify->add_option("--allow-withdrawn", arguments->allowed,
                      "accept receipts of a withdrawn release, such as 'risc0 2.0'");
   verify->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back({verify, [arguments](Session&) { return verify_proof(*arguments); }});
+  commands.push_back(offline_command(verify, [arguments] { return verify_proof(*arguments); }));
   add_get(*group, commands);
   add_commit(*group, commands);
   add_proving(*group, commands, compiler);

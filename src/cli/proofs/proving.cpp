@@ -129,7 +129,7 @@ void add_witness(CLI::App& proofs, Commands& commands, const wasm::CompilerProgr
       ->check(CLI::Range(1U, 4096U))
       ->capture_default_str();
   commands.push_back(
-      {verb, [arguments, program](Session&) { return run_witness(*arguments, program); }});
+      offline_command(verb, [arguments, program] { return run_witness(*arguments, program); }));
 }
 
 void add_prove(CLI::App& proofs, Commands& commands) {
@@ -144,7 +144,7 @@ void add_prove(CLI::App& proofs, Commands& commands) {
   verb->add_option("--threads", arguments->threads, "maximum number of threads")
       ->check(CLI::Range(1U, 1024U))
       ->capture_default_str();
-  commands.push_back({verb, [arguments](Session&) { return run_prove(*arguments); }});
+  commands.push_back(offline_command(verb, [arguments] { return run_prove(*arguments); }));
 }
 
 }  // namespace

@@ -117,7 +117,7 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   setup->add_option("--ptau", arguments->ptau, "powers of tau from snarkjs, prepared for phase 2")
       ->required();
   add_threads(*setup, *arguments);
-  commands.push_back({setup, [arguments](Session&) { return run_set_up(*arguments); }});
+  commands.push_back(offline_command(setup, [arguments] { return run_set_up(*arguments); }));
 
   CLI::App* contribution = circuits.add_subcommand(
       "contribute", "Contribute a secret to a proving key and print the contribution's hash");
@@ -125,13 +125,14 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   contribution->add_option("OUT", arguments->out, "file for the new .zkey")->required();
   contribution->add_option("--name", arguments->name, "name of the contributor, which is public");
   add_threads(*contribution, *arguments);
-  commands.push_back({contribution, [arguments](Session&) { return run_contribute(*arguments); }});
+  commands.push_back(
+      offline_command(contribution, [arguments] { return run_contribute(*arguments); }));
 
   CLI::App* exported = circuits.add_subcommand(
       "export-key", "Write a proving key's verification key, as snarkjs does");
   exported->add_option("ZKEY", arguments->in, "the proving key")->required();
   exported->add_option("JSON", arguments->out, "file for the verification key")->required();
-  commands.push_back({exported, [arguments](Session&) { return run_export_key(*arguments); }});
+  commands.push_back(offline_command(exported, [arguments] { return run_export_key(*arguments); }));
 }
 
 }  // namespace vcp::cli

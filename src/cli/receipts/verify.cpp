@@ -218,7 +218,9 @@ void add_receipts_verify(CLI::App& group, Commands& commands) {
   verb->add_flag("--json", arguments->json, "print the receipt");
   declare_expectation(*verb, arguments->expectation);
   commands.push_back(
-      {verb, [arguments](Session& session) { return verify_saved_receipt(session, *arguments); }});
+      {.app = verb,
+       .run = [arguments](Session& session) { return verify_saved_receipt(session, *arguments); },
+       .is_offline = true});
 }
 
 }  // namespace vcp::cli

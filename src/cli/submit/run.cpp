@@ -161,7 +161,8 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->capture_default_str();
   add_count(*verb, "--max-time-sec", arguments->max_time_sec, "time limit in seconds")
       ->capture_default_str();
-  commands.push_back({verb, [arguments, compiler](Session&) { return run(*arguments, compiler); }});
+  commands.push_back(
+      offline_command(verb, [arguments, compiler] { return run(*arguments, compiler); }));
 }
 
 }  // namespace vcp::cli

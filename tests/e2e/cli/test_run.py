@@ -126,3 +126,17 @@ def test_a_limit_with_an_exponent_has_its_value(run):
     assert run(modules.echo(), "--output-bytes", "1e1", stdin=b"x" * 10).returncode == 0
     refused = run(modules.echo(), "--output-bytes", "1e1", stdin=b"x" * 11)
     assert refused.returncode == 1 and b"output_too_large" in refused.stderr, refused
+
+
+def test_only_commands_that_send_requests_read_the_credentials(programs, server, wat, tmp_path):
+    def vcp(*arguments):
+        return programs.run("vcp", "--server", server.url, *arguments, cwd=tmp_path, stdin=b"text",
+                            env={"VCP_TOKEN_FILE": "lost.token", "VCP_CA_FILE": "lost.pem",
+                                 "XDG_CACHE_HOME": str(tmp_path / "cache")})
+
+    ran = vcp("run", wat(modules.echo()), "--input", "-")
+    assert (ran.returncode, ran.stdout) == (0, b"text"), ran
+    assert b"--key is required" in vcp("receipts", "verify", "receipt.json").stderr
+    listed = vcp("tasks")
+    assert listed.returncode == 1 and b"--token-file or VCP_TOKEN_FILE: " in listed.stderr, listed
+    assert b"lost.token" in listed.stderr, listed
