@@ -327,3 +327,21 @@ def test_a_refereed_quorum_and_a_gang_are_checked(server, start_node, mesh):
     assert mesh.run(ECHO, verify="refereed").receipt.check().weakest == "refereed"
     gang = mesh.run(ECHO, input="part", requirements={"min_nodes": 2})
     assert (gang.text, gang.receipt.check().not_compared) == ("partpart", UNKNOWABLE)
+
+
+def test_listed_tasks_have_receipts_and_files(mesh, tmp_path):
+    sweep = mesh.sets.submit(WRITES, args=[[]], **KEEPS_FILES)
+    [early] = mesh.sets.tasks(sweep.id)
+    mesh.sets.wait(sweep.id)
+    for number, task in enumerate([early, *mesh.sets.tasks(sweep.id), *mesh.tasks()]):
+        assert mesh.receipt(task).check().weakest_task == task.id
+        saved = mesh.save(task, tmp_path / str(number))
+        assert [path.read_bytes() for path in saved] == [b"aaaaa", b"bbbbb"]
+        assert mesh.file(task, "a") == b"aaaaa"
+
+
+def test_a_listed_task_that_failed_has_no_files(mesh, tmp_path):
+    sweep = mesh.sets.wait(mesh.sets.submit(modules.trapping().encode(), args=[[]]).id)
+    [task] = mesh.sets.tasks(sweep.id)
+    with pytest.raises(ambient_vcp.TaskFailed):
+        mesh.save(task, tmp_path)

@@ -247,7 +247,7 @@ class Mesh:
     log = _streaming(AsyncMesh.log)
     request = _blocking(AsyncMesh.request)
 
-    def receipt(self, /, answer: Answer | Task[Any] | str) -> Receipt:
+    def receipt(self, /, answer: Answer | Task[Any] | TaskInfo | str) -> Receipt:
         """Returns the receipt of an answer or a task, such as a function call. Also fetches the
         receipts that it depends on, and waits a limited time for the required witnesses."""
         own = answer._task if isinstance(answer, Task) else answer

@@ -286,34 +286,51 @@ class AsyncMesh:
         """Returns the mesh's nodes, such as `nodes(status="online")`."""
         return Table([NodeInfo.read(item) async for item in self._items("/nodes", filters, limit)])
 
-    async def receipt(self, /, answer: Answer | AsyncTask[Any] | str) -> Receipt:
+    async def receipt(self, /, answer: Answer | AsyncTask[Any] | TaskInfo | str) -> Receipt:
         """Returns the receipt of an answer, a task (such as a function call) or a task id. Also
         fetches the receipts that it depends on, and waits a limited time for the required
         witnesses."""
+        return await self._receipts.receipt(await self._answer_of(answer))
+
+    async def _answer_of(self, answer: Answer | AsyncTask[Any] | TaskInfo | str) -> Answer:
+        """Returns a task's answer, and waits for it if necessary. Raises TaskFailed."""
+        if isinstance(answer, TaskInfo):
+            # A receipt must be compared with the result that the caller has read, if there is one.
+            has_result = "output" in (answer.data.get("result") or {})
+            if answer.status == "completed" and has_result:
+                return self._answer(answer)
+            answer = answer.id
         if isinstance(answer, str):
             answer = await self.task(answer)
         if isinstance(answer, AsyncTask):
             result = await asyncio.shield(answer)
             assert answer._completed is not None
             answer = result if isinstance(result, Answer) else Answer.read(answer._completed)
-        return await self._receipts.receipt(answer)
+        return answer
 
-    async def file(self, /, answer: Answer, path: str) -> bytes:
+    async def file(self, /, answer: Answer | TaskInfo, path: str) -> bytes:
         """Fetches a file that the program wrote below `/out`. Raises ReceiptError if its hash
         differs from the hash listed in the answer."""
+        answer = await self._answer_of(answer)
         content = (await self.request("GET", _path_of(answer, path))).content
         listed = answer._listed_by_path.get(path)
         answer._check_file(listed, {"path": path, **described(content)})
         return content
 
     async def save(
-        self, /, answer: Answer, folder: str | os.PathLike[str], *, remove_earlier: bool = False
+        self,
+        /,
+        answer: Answer | TaskInfo,
+        folder: str | os.PathLike[str],
+        *,
+        remove_earlier: bool = False,
     ) -> list[Path]:
         """Saves all output files in a folder and returns their paths.
 
         Never writes through a link. Warns about other files in the folder. With `remove_earlier`,
         also removes unchanged files that an earlier process saved there.
         """
+        answer = await self._answer_of(answer)
         results = ResultFolder.at(folder)
         paths = [saved_path(file["path"]) for file in answer.listed_files]
         for file, path in zip(answer.listed_files, paths, strict=True):
