@@ -345,3 +345,10 @@ def test_a_listed_task_that_failed_has_no_files(mesh, tmp_path):
     [task] = mesh.sets.tasks(sweep.id)
     with pytest.raises(ambient_vcp.TaskFailed):
         mesh.save(task, tmp_path)
+
+
+def test_an_option_of_none_is_not_set(mesh):
+    answer = mesh.run(ECHO, input="text", name=None, seed=None, limits=None, requirements=None)
+    assert (answer.text, answer.task.name) == ("text", None)
+    assert answer.receipt.check().not_compared == mesh.run(ECHO).receipt.check().not_compared
+    assert mesh.sets.wait(mesh.sets.submit(ECHO, [[]], name=None, seed=None).id).completed == 1

@@ -74,7 +74,7 @@ def side_by_side(columns: Mapping[str, Iterable[Any]]) -> Iterator[tuple[Any, ..
 def warn_of_replicates(tasks: Iterable[T], options: Mapping[str, Any]) -> Iterator[T]:
     """Yields the tasks, and warns if `reuse` gives several of them the same random numbers."""
     for index, task in enumerate(tasks):
-        if index == 1 and options.get("reuse") and "seed" not in options:
+        if index == 1 and options.get("reuse") and options.get("seed") is None:
             warn(
                 "with reuse=True, all these tasks draw the same random numbers; let replicates "
                 "seed themselves from an argument, and pass seed=0 to silence this warning"

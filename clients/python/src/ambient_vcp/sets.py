@@ -72,7 +72,7 @@ class AsyncSets:
         args: Iterable[Sequence[Any]] | None = None,
         *,
         inputs: Iterable[Input] | None = None,
-        name: str = "",
+        name: str | None = None,
         on_failure: str = "continue",
         function: str | None = None,
         time_limit: int = 3600,
@@ -87,7 +87,7 @@ class AsyncSets:
             (submission(module, function, each, time_limit, options), input)
             for each, input in warn_of_replicates(tasks, options)
         )
-        terms = {"name": name, "tasks": len(tasks), "on_failure": on_failure}
+        terms = {"name": name or "", "tasks": len(tasks), "on_failure": on_failure}
         answer = await self._mesh.request("POST", "/sets", json=terms, headers=once())
         id = answer.json()["set_id"]
         try:

@@ -158,6 +158,7 @@ class Work:
         options = {
             name: deepcopy(value) if name != "files" and isinstance(value, (dict, list)) else value
             for name, value in options.items()
+            if value is not None or name == "inputs"  # None means "not set", but null is an input.
         }
         if options.get("files") is None:
             return options
