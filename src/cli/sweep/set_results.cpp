@@ -179,7 +179,8 @@ void declare(CLI::App& app, SetTarget& target) {
       app.add_option("--csv", target.csv, "write the outputs to this CSV file, one row per task")
           ->type_name("FILE");
   app.add_option("-o,--out", target.folder,
-                 "write the outputs, and the files that the program writes, to this folder")
+                 "write the outputs to this folder, with the files of tasks that were submitted "
+                 "with --out-mb")
       ->type_name("FOLDER")
       ->excludes(csv);
   app.add_flag("--raw", target.raw,

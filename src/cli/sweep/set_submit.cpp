@@ -144,6 +144,9 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   if (arguments.no_wait) return print(set + "\n");
   const auto exit = wait_for_set(session, set);
   VCP_TRY(exit);
+  if (*exit == Exit::failure && !arguments.target.folder.empty() && !arguments.pattern.out_mb) {
+    print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
+  }
   arguments.target.inputs = std::move(submitted.sources);
   if (const Result<> collected = collect(session, set, arguments.target); !collected) {
     return fail(collected.error().code,

@@ -146,3 +146,12 @@ def test_text_that_is_not_utf8_is_refused(vcp, sweep, wat, flag):
         assert run.returncode == 2 and not run.stdout, run
         assert rf"{flag}: 'a=\xff' is not UTF-8".encode() in run.stderr, run
         assert b"--input or --file" in run.stderr, run
+
+
+def test_a_failed_sweep_without_out_mb_mentions_it(vcp, sweep, wat, tmp_path):
+    file = sweep("")
+    wat(modules.writing("a"))
+    run = vcp("sets", "submit", file, "--out", tmp_path / "without")
+    assert run.returncode == 1 and b"add --out-mb" in run.stderr, run
+    run = vcp("sets", "submit", file, "--out", tmp_path / "with", "--out-mb", "1")
+    assert run.returncode == 0 and b"--out-mb" not in run.stderr, run
