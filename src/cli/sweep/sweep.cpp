@@ -85,14 +85,17 @@ std::optional<NumberFormat> parse_format(std::string_view text) {
   return format;
 }
 
-/// Formats a number. Returns nullopt if the value is not a number or, for `d`, not an integer.
-std::optional<std::string> format_number(const std::string& value, const NumberFormat& format) {
-  if (!is_plain_number(value)) return std::nullopt;
+/// Formats a number. An error's message continues a sentence that begins with the value.
+Result<std::string> format_number(const std::string& value, const NumberFormat& format) {
+  const char* const wrong_kind = format.type == 'd' ? "is not a whole number" : "is not a number";
+  if (!is_plain_number(value)) return fail(Code::invalid, wrong_kind);
   // A long double represents every 64-bit integer exactly.
   const long double whole = std::strtold(value.c_str(), nullptr);
   const double real = std::strtod(value.c_str(), nullptr);
-  const bool is_whole = whole == std::trunc(whole) && std::abs(whole) < 0x1p64L;
-  if (format.type == 'd' ? !is_whole : !std::isfinite(real)) return std::nullopt;
+  if (format.type == 'd' && whole != std::trunc(whole)) return fail(Code::invalid, wrong_kind);
+  if (format.type == 'd' ? std::abs(whole) >= 0x1p64L : !std::isfinite(real)) {
+    return fail(Code::invalid, "is too large for this format");
+  }
   std::string text;
   if (format.type == 'd') {
     text = (whole < 0 ? "-" : "") + std::to_string(static_cast<std::uint64_t>(std::abs(whole)));
@@ -181,8 +184,7 @@ Result<std::string> fill_text(std::string_view text, const Parameters& parameter
     if (!shown) {
       return fail(Code::invalid,
                   std::string(text.substr(braces->begin, braces->end - braces->begin)) + ": '" +
-                      value + "' is not a " + (braces->format->type == 'd' ? "whole " : "") +
-                      "number");
+                      value + "' " + shown.error().message);
     }
     inserted += value.size();
     if (inserted > kMaxInsertedBytes) {

@@ -126,6 +126,8 @@ TEST(FillIn, FormatsNumbersAsPythonDoes) {
             "0.12 000.125 1.2e-01 1e+06 0");
   EXPECT_EQ(fill_in("{a:03d}", parameters, 0).error().message,
             "{a:03d}: '0.125' is not a whole number");
+  EXPECT_EQ(fill_in("{n:d}", {{"n", "1e30"}}, 0).error().message,
+            "{n:d}: '1e30' is too large for this format");
   EXPECT_FALSE(fill_in("{dd:03d}", parameters, 0));
   EXPECT_EQ(fill_in("{d:3} {top:0} {d:{d}}", parameters, 0).value(), "{d:3} {top:0} {d:-7}");
 }
