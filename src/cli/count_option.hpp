@@ -2,6 +2,9 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
+#include <cstdlib>
+#include <limits>
 #include <optional>
 #include <string>
 
@@ -9,20 +12,32 @@
 
 namespace vcp::cli {
 
-/// Rewrites a whole number such as 1e13 in plain digits. Returns any other text unchanged, so that
-/// the option's own conversion refuses it.
-inline std::string to_digits(const std::string& text) {
+/// Rewrites a whole number such as 1e13 in plain digits, or returns an error if it exceeds `most`.
+/// Leaves any other text unchanged, so that the option's own conversion refuses it.
+inline std::string to_digits(std::string& text, std::uint64_t most) {
   json::Document document;
   const auto value = document.parse(text);
-  const auto count = value ? value->as_uint64() : std::nullopt;
-  return count ? std::to_string(*count) : text;
+  if (!value || !value->is(json::Kind::number)) return {};
+  const auto count = value->as_uint64();
+  if (count ? *count > most : std::strtod(text.c_str(), nullptr) >= 0x1p64) {
+    return "'" + text + "' is too large";
+  }
+  if (count) text = std::to_string(*count);
+  return {};
 }
+
+template <class Count>
+inline constexpr std::uint64_t kMaxCount = std::numeric_limits<Count>::max();
+
+template <class Count>
+inline constexpr std::uint64_t kMaxCount<std::optional<Count>> = kMaxCount<Count>;
 
 /// Adds an option whose value is a whole number, which may be written like 1e13.
 template <class Count>
 CLI::Option* add_count(CLI::App& app, const std::string& name, Count& count,
                        const std::string& help) {
-  return app.add_option(name, count, help)->transform(to_digits);
+  const auto rewrite = [](std::string& text) { return to_digits(text, kMaxCount<Count>); };
+  return app.add_option(name, count, help)->transform(CLI::Validator(rewrite, ""));
 }
 
 }  // namespace vcp::cli

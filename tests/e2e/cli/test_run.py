@@ -140,3 +140,10 @@ def test_only_commands_that_send_requests_read_the_credentials(programs, server,
     listed = vcp("tasks")
     assert listed.returncode == 1 and b"--token-file or VCP_TOKEN_FILE: " in listed.stderr, listed
     assert b"lost.token" in listed.stderr, listed
+
+
+@pytest.mark.parametrize("flag, number", [("--gas", "1e30"), ("--gas", "1e400"),
+                                          ("--seed", "9" * 30), ("--max-time-sec", "1e10")])
+def test_a_count_that_does_not_fit_is_too_large(vcp, wat, flag, number):
+    refused = vcp("submit", wat(modules.echo()), flag, number)
+    assert refused.returncode == 2 and f"{flag}: '{number}' is too large" in refused.stderr.decode()
