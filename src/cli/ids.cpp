@@ -81,7 +81,12 @@ Result<std::string> resolve_id(Session& session, const IdKind& kind, const std::
     auto id = string_member(session.get("/modules/" + client::percent_encode(typed)), "module_id");
     if (id) return id;
   }
-  return find_id(session, kind, typed);
+  Result<std::string> id = find_id(session, kind, typed);
+  if (!id && id.error().code == Code::not_found &&
+      std::filesystem::is_regular_file(typed, ignored)) {
+    id.error().message += "; this command takes a " + name_of(kind) + " id, not a file";
+  }
+  return id;
 }
 
 }  // namespace

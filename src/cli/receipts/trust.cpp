@@ -56,6 +56,8 @@ Result<std::vector<Key>> read_keys_option(std::string_view flag, const std::stri
     keys = parse_public_keys(text, parse);
     where += value + ": ";
   } else if (keys.error().code == Code::malformed) {
+    // Every key has a plus sign. A damaged one may be long or secret, so it is not repeated.
+    if (!value.contains('+')) where += "'" + terminal::strip_controls(value) + "' is ";
     where += "neither a file nor a key: ";
   }
   if (!keys) keys.error().message.insert(0, where);

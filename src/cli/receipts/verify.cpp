@@ -182,6 +182,10 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
   json::Document document;
   const auto object = read(document, saved);
   if (!object) return fail(Code::invalid, "evidence: " + object.error().message);
+  if (!object->is(json::Kind::object)) {
+    return fail(Code::invalid,
+                "evidence: " + arguments.file + " is not a receipt: it must hold a JSON object");
+  }
   const json::Value receipt = object->find("receipt").value_or(*object);
   const SavedChain chain = read_saved_chain(*object);
   VCP_TRY_ASSIGN(const auto expectation, read_expectation(given, receipt));

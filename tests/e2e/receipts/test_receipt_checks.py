@@ -438,3 +438,12 @@ def test_each_verb_requires_k_of_n_witnesses(make_daemon, vcp, tmp_path):
 def test_text_that_is_not_utf8_is_not_compared(vcp, flags):
     run = vcp("receipts", "verify", "receipt.json", *flags, os.fsdecode(b"city=Z\xe4rich"))
     assert run.returncode == 2 and rb"'city=Z\xe4rich' is not UTF-8" in run.stderr, run
+
+
+def test_a_wrong_file_is_named(server, vcp, tmp_path):
+    (tmp_path / "r.json").write_text("null")
+    fails(vcp("receipts", "verify", "r.json", "--key", key_of(server), cwd=tmp_path),
+          "evidence: r.json is not a receipt")
+    fails(vcp("receipts", "verify", "r.json", "--key", "log.pbu", cwd=tmp_path),
+          "--key: 'log.pbu' is neither a file nor a key")
+    fails(vcp("receipts", "replay", "r.json", cwd=tmp_path), "takes a task id, not a file")
