@@ -222,7 +222,8 @@ bool ends_with_sums(const Csv& csv) {
       sum += std::strtod(csv.rows[row][column].c_str(), nullptr);
     }
     const double stated = std::strtod(last[column].c_str(), nullptr);
-    if (std::abs(sum - stated) > kTolerance * std::abs(stated)) return false;
+    if (!std::isfinite(stated) || std::abs(sum - stated) > kTolerance * std::abs(stated))
+      return false;
     has_sum = has_sum || stated != 0;
   }
   return has_sum;

@@ -86,6 +86,10 @@ TEST(FindOddRows, WarnsOfTotalsAndKeepsThem) {
   expect_table("a;b\nx;0,1\ny;0,2\nz;0,4\nyht.;0,7\n", "x|y|z|yht.|", "line 5: 'yht.' looks like");
 }
 
+TEST(FindOddRows, AHugeNumberIsNoTotal) {
+  expect_table("a,b\nBern,1\nBasel,2\nGenf,5\nChur,1e400\n", "Bern|Basel|Genf|Chur|");
+}
+
 TEST(FindOddRows, TakesOrdinaryRowsAsTheyAre) {
   expect_table("a,b\n1,10\n2,20\n3,30\n", "1|2|3|");
   expect_table("a,b\nmean,1\nsum,1\nmax,1\n", "mean|sum|max|");
