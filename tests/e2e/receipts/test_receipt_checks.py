@@ -80,12 +80,13 @@ def test_the_vectors_are_what_their_generator_prints():
 @pytest.mark.parametrize("how", ["unsigned", "signed"])
 def test_a_vector_alters_every_member_that_the_server_writes(how):
     # Read the members from the source, which covers kinds of task that no test here runs.
-    source = (ROOT / "src/server/receipts/receipt.cpp").read_text()
-    written = set(re.findall(r'\b(?:member|key)\(\s*"(\w+)"', source))
+    files = ["src/server/receipts/receipt.cpp", "include/vcp/model/run.hpp"]
+    source = "".join((ROOT / file).read_text() for file in files)
+    written = set(re.findall(r'(?:\b(?:member|key)\(|\.name =)\s*"(\w+)"', source))
     vectors = json.loads((VECTORS / "receipts.json").read_text())["vectors"]
     names = [each["name"] for each in vectors]
     altered = {token for name in names if name.startswith(f"{how} /") for token in name.split("/")}
-    assert {"answers", "previous", "rechecked", "sources_omitted"} <= written
+    assert {"answers", "previous", "rechecked", "seed", "sources_omitted"} <= written
     assert written - altered == set()
 
 
