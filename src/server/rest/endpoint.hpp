@@ -140,7 +140,7 @@ class Handler {
     }
   }
 
-  static const http::Request& request_of(const http::Request& request) { return request; }
+  static const http::Request& request_of(http::Request& request) { return request; }
   static const http::Request& request_of(http::Exchange& exchange) { return exchange.request(); }
 
   /// Runs the handler of an exchange, and sends the response or error that it returns.
