@@ -388,10 +388,11 @@ std::vector<std::uint32_t> DecodedModule::ElementSegment::functions(
   std::vector<std::uint32_t> references(count);
   Reader in(elements);
   for (std::uint32_t& reference : references) {
-    reference = has_expressions
-                    ? static_cast<std::uint32_t>(
-                          read_constant_expression(in).evaluate(globals).value_or(kNullFunction))
-                    : in.u32();
+    reference =
+        has_expressions
+            ? static_cast<std::uint32_t>(
+                  read_constant_expression(in).evaluate(global_values).value_or(kNullFunction))
+            : in.u32();
   }
   return references;
 }
