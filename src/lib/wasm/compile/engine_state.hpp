@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "run/linear_memory.hpp"
+#include "memory/linear_memory.hpp"
 #include "run/ticker.hpp"
 #include "vcp/wasm/engine.hpp"
 #include "wasmtime_api.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "linear_memory.hpp"
+#include "memory/linear_memory.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/invocation.hpp"
 #include "wasi/state.hpp"
