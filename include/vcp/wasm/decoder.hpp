@@ -61,6 +61,7 @@ struct DecodedModule {
   struct ElementSegment {
     std::uint32_t table = 0;
     std::optional<ConstantExpression> offset = {};  ///< set only for an active segment
+    bool is_passive = false;
     bool has_expressions = false;  ///< whether the elements are expressions rather than indices
     std::uint32_t count = 0;
     std::string_view elements = {};  ///< still encoded
@@ -88,7 +89,7 @@ struct DecodedModule {
   std::vector<ElementSegment> elements;
   std::vector<Reader> bodies;  ///< one for each function that is not imported
   std::vector<DataSegment> data;
-  std::vector<std::size_t> throws;  ///< the offsets of all throw instructions, in ascending order
+  bool throws = false;  ///< whether any function has a throw instruction
 
   [[nodiscard]] const FunctionType& function_type(std::size_t index) const {
     return types[functions[index]];
@@ -101,6 +102,9 @@ struct DecodedModule {
   /// Returns the index of an exported function, or nullopt if there is no such function.
   [[nodiscard]] std::optional<std::uint32_t> find_function(std::string_view name) const;
 };
+
+/// Returns limits that admit any module, for decoding one whose shape has already been judged.
+[[nodiscard]] ShapeLimits any_shape();
 
 /// Decodes a binary in one linear pass. This is the first half of `inspect`, and fails as it does,
 /// except that it does not judge the imports and exports.
@@ -117,16 +121,16 @@ struct InterfaceError {
 [[nodiscard]] std::expected<ModuleInfo, InterfaceError> check_interface(
     const DecodedModule& module, std::span<const Import> host = {});
 
-/// An instruction with its immediates. The immediates of vector instructions and the handlers of a
-/// `try_table` are not kept.
+/// An instruction with its main immediates.
 struct Instruction {
   std::uint16_t opcode = 0;  ///< opcodes with the prefix 0xfc are numbered from 0xfc00
   std::uint32_t offset = 0;  ///< the byte offset in the module
-  /// A constant, an index or a memory offset. For br_table, the index of its first label.
+  /// A constant, an index or a memory offset. For br_table and try_table, the index of the first
+  /// label. For a vector instruction, the opcode that follows the prefix 0xfd.
   std::uint64_t immediate = 0;
-  /// For a block or an else, the index of the matching end. For br_table, the number of labels
-  /// before the default. For call_indirect, the table index.
+  /// For a block or an else, the index of the matching end. For call_indirect, the table index.
   std::uint32_t end = 0;
+  std::uint32_t label_count = 0;  ///< for br_table, including the default, and for try_table
   std::uint32_t else_index = 0;  ///< for an if, the index of its else, or of its end if it has none
   std::uint16_t params = 0;      ///< the number of parameters of a block
   std::uint16_t results = 0;
@@ -136,11 +140,22 @@ struct DecodedFunction {
   const FunctionType* type = nullptr;
   std::vector<ValueType> locals = {};      ///< excludes the parameters
   std::vector<Instruction> code = {};      ///< the last instruction is always an end
-  std::vector<std::uint32_t> labels = {};  ///< the labels of all br_tables, concatenated
+  std::vector<std::uint32_t> labels = {};  ///< those of all br_tables and try_tables, in order
+  std::string_view binary = {};            ///< the whole module
+
+  [[nodiscard]] std::span<const std::uint32_t> labels_of(const Instruction& instruction) const {
+    if (instruction.label_count == 0) return {};
+    return std::span(labels).subspan(instruction.immediate, instruction.label_count);
+  }
+
+  [[nodiscard]] std::string_view encoding_of(std::size_t index) const {
+    const std::size_t begin = code[index].offset;
+    return binary.substr(begin, index + 1 < code.size() ? code[index + 1].offset - begin : 1);
+  }
 };
 
-/// Decodes the body of a function that is not imported. The module must have passed type checking
-/// and be within the default limits, and must outlive the result.
+/// Decodes the body of a function that is not imported. The module must have passed type checking,
+/// and must outlive the result.
 [[nodiscard]] DecodedFunction decode_function(const DecodedModule& module, std::uint32_t index);
 
 /// Returns the value of an exported function whose body is a single i32 constant, or nullopt if

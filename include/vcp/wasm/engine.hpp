@@ -14,9 +14,9 @@ namespace vcp::wasm {
 
 class CompiledModule;
 
-/// The sandbox: Wasmtime, configured so that a module and its input give the same bytes
-/// and the same gas on every machine. Create one per process, because it has a thread
-/// for deadlines and installs signal handlers. Thread-safe. Modules may outlive it.
+/// The sandbox. It runs modules that the Compiler has rewritten, so that a module and its input
+/// give the same bytes and the same gas on every machine. Create one per process, because it has a
+/// thread for deadlines and installs signal handlers. Thread-safe. Modules may outlive it.
 class Engine {
  public:
   /// Fails with `unavailable` if Wasmtime cannot run on this machine.
@@ -25,9 +25,9 @@ class Engine {
   Engine& operator=(Engine&&) noexcept;
   ~Engine();
 
-  /// Returns a name that identifies the version, configuration and instruction set, such as
-  /// "wasmtime-48.0.11/1f2e3d4c5b6a7988/x86_64+avx2+bmi2". Engines with the same name run the same
-  /// machine code.
+  /// Returns a name that identifies the version, configuration, instruction set and rules, such as
+  /// "wasmtime-48.0.11/1f2e3d4c5b6a7988/x86_64+avx2+bmi2/rules-1". Engines with the same name run
+  /// the same machine code, and engines with the same rules give the same results and gas.
   [[nodiscard]] const std::string& name() const;
 
   /// Loads an artifact from Compiler::compile. `info` is the result of `inspect` for the same
@@ -36,7 +36,7 @@ class Engine {
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load(ModuleInfo info,
                                                                    std::string_view artifact) const;
 
-  /// Runs one call in a new instance on the calling thread, which needs 1 MiB of stack. All
+  /// Runs one call in a new instance on the calling thread. All
   /// failures are reported in the outcome.
   [[nodiscard]] Outcome execute(const CompiledModule& module, const Invocation& invocation) const;
 
@@ -58,7 +58,7 @@ class CompiledModule {
 
   [[nodiscard]] const ModuleInfo& info() const;
 
-  /// Returns the size of the machine code in memory.
+  /// Returns the size of the machine code and the initial memory.
   [[nodiscard]] std::size_t image_bytes() const;
 
  private:

@@ -8,7 +8,7 @@
 
 #include "vcp/wasm/reader.hpp"
 
-/// Tools for finding and rewriting the sections of a binary (Core 2.0, sections 5.2 and 5.5).
+/// Tools for finding and writing the sections of a binary (Core 2.0, sections 5.2 and 5.5).
 namespace vcp::wasm {
 
 /// The size of the magic number and the version, which precede the sections.
@@ -37,7 +37,7 @@ inline void append_unsigned(std::string& out, std::uint64_t value) {
   out.push_back(static_cast<char>(value));
 }
 
-inline void append_signed(std::string& out, std::int32_t value) {
+inline void append_signed(std::string& out, std::int64_t value) {
   for (;; value >>= 7) {
     const auto digit = static_cast<std::uint8_t>(value & 0x7f);
     const bool last = (value >> 6) == 0 || (value >> 6) == -1;
@@ -84,20 +84,6 @@ inline void append_section(std::string& out, Section id, std::string_view conten
   out.push_back(static_cast<char>(id));
   append_unsigned(out, content.size());
   out.append(content);
-}
-
-/// Returns a copy of the binary with the content of an existing section replaced.
-inline std::string replace_section(std::string_view binary, Section wanted,
-                                   std::string_view content) {
-  std::string whole(binary.substr(0, kHeaderBytes));
-  for_each_section(binary, [&](Section id, Reader, std::string_view encoding) {
-    if (id == wanted) {
-      append_section(whole, id, content);
-    } else {
-      whole.append(encoding);
-    }
-  });
-  return whole;
 }
 
 }  // namespace vcp::wasm

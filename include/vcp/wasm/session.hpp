@@ -23,8 +23,8 @@ struct HostFunction {
 };
 
 /// An instance of an Abi::hosted module whose functions are called one at a time, under a single
-/// set of limits. Once a trap, a limit or `stop` has ended the session, every call fails. Not
-/// thread-safe; needs 1 MiB of stack.
+/// set of limits. Once a trap, a limit or `stop` has ended the session, every call fails. The
+/// module must outlive the session. Not thread-safe.
 class Session {
  public:
   /// `functions` must match the imports passed to `inspect`. Errors are reported by `finish`.

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The checks of a module's binary, and of calls to what they accept; and what is done to it before
-// it is compiled.
+// The checks of a module's binary, and of calls to what they accept.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <string_view>
 
-#include "decode/data_segments.hpp"
 #include "vcp/wasm/module_info.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -20,7 +18,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto checked = vcp::wasm::check_call(*info, item.name, R"([1, -2.5, "NaN"])");
     if (!checked && checked.error().fields.empty()) std::abort();
   }
-  const auto joined = vcp::wasm::join_data_segments(binary);
-  if (joined && !vcp::wasm::inspect(*joined)) std::abort();
   return 0;
 }

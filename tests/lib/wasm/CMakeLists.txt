@@ -9,7 +9,8 @@ vcp_test(
   files/beneath_test.cpp
   compile/cache_test.cpp
   compile/compiler_test.cpp
-  decode/data_segments_test.cpp
+  memory/memory_image_test.cpp
+  run/call_depth_test.cpp
   run/determinism_test.cpp
   wasi/escape_test.cpp
   run/exceptions_test.cpp

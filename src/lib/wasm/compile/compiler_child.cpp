@@ -16,9 +16,9 @@
 #include <string_view>
 #include <utility>
 
+#include "artifact.hpp"
 #include "configuration.hpp"
-#include "decode/data_segments.hpp"
-#include "decode/throws.hpp"
+#include "rewrite/rewrite.hpp"
 #include "run/stack.hpp"
 #include "vcp/base/system/cgroup.hpp"
 
@@ -94,45 +94,59 @@ std::string read_exactly(std::size_t size) {
   return bytes;
 }
 
-/// Wasmtime reports a failed system call or allocation in the same way as an invalid module. An
-/// error can quote names from the module, so its text is trusted only if the module validates.
-void check_compiled(wasmtime_error_t* error, wasm_engine_t* engine, std::string_view binary) {
+/// Wasmtime reports a failed system call or allocation in the same way as a module that it cannot
+/// compile. The module has been validated, so the error does not quote any names from it.
+void check_compiled(wasmtime_error_t* error) {
   if (error == nullptr) return;
   const std::string reason = message(*error);
   const bool is_system_error = reason.contains("(os error ") || reason.contains("out of memory");
-  if (is_system_error) check(wasmtime_module_validate(engine, as_bytes(binary), binary.size()));
   exit_with(is_system_error ? EXIT_FAILURE : kRefusedExitCode, reason);
 }
 
-void compile(wasm_engine_t* engine, std::string_view binary) {
-  const auto joined = join_data_segments(binary);
-  if (joined) binary = *joined;
-  const auto charged = charge_for_throws(binary);
-  if (!charged) exit_with(kRefusedExitCode, charged.error().message);
-  if (*charged) binary = **charged;
-  wasmtime_module_t* module = nullptr;
-  check_compiled(wasmtime_module_new(engine, as_bytes(binary), binary.size(), &module), engine,
-                 binary);
-  ByteVector artifact;
-  check_compiled(wasmtime_module_serialize(module, artifact.get()), engine, binary);
-  write_or_exit(STDOUT_FILENO, artifact.view());
-}
-
-void run(const ChildOptions& options, std::string_view input) {
-  if (options.task == CompilerTask::wat_to_wasm) {
-    ByteVector binary;
-    check(wasmtime_wat2wasm(input.data(), input.size(), binary.get()));
-    return write_or_exit(STDOUT_FILENO, binary.view());
-  }
-  ConfigPtr config = make_configuration(options.layout);
+/// Returns an engine that lives until the process exits.
+wasm_engine_t* start_engine([[maybe_unused]] const ChildOptions& options, ConfigPtr config) {
 #ifdef WASMTIME_FEATURE_PARALLEL_COMPILATION
   wasmtime_config_parallel_compilation_set(config.get(), options.parallel);
 #endif
-  wasm_engine_t* engine = wasm_engine_new_with_config(config.release());
-  if (options.task == CompilerTask::validate) {
-    check(wasmtime_module_validate(engine, as_bytes(input), input.size()));
-  } else {
-    compile(engine, input);
+  return wasm_engine_new_with_config(config.release());
+}
+
+void validate(const ChildOptions& options, std::string_view binary) {
+  wasm_engine_t* engine = start_engine(options, make_configuration(options.layout));
+  check(wasmtime_module_validate(engine, as_bytes(binary), binary.size()));
+}
+
+void compile(const ChildOptions& options, std::string_view binary) {
+  validate(options, binary);  // After rewriting, a bad index could name what the pass has added.
+  const auto rewritten = rewrite(binary);
+  if (!rewritten) exit_with(kRefusedExitCode, rewritten.error().message);
+
+  ConfigPtr config = make_configuration(options.layout);
+  allow_rewritten_modules(*config);
+  wasmtime_module_t* module = nullptr;
+  check_compiled(wasmtime_module_new(start_engine(options, std::move(config)),
+                                     as_bytes(rewritten->binary), rewritten->binary.size(),
+                                     &module));
+  ByteVector machine_code;
+  check_compiled(wasmtime_module_serialize(module, machine_code.get()));
+  write_or_exit(STDOUT_FILENO, artifact_header(*rewritten));
+  write_or_exit(STDOUT_FILENO, machine_code.view());
+}
+
+void translate_text(std::string_view text) {
+  ByteVector binary;
+  check(wasmtime_wat2wasm(text.data(), text.size(), binary.get()));
+  write_or_exit(STDOUT_FILENO, binary.view());
+}
+
+void run(const ChildOptions& options, std::string_view input) {
+  switch (options.task) {
+    case CompilerTask::compile:
+      return compile(options, input);
+    case CompilerTask::validate:
+      return validate(options, input);
+    case CompilerTask::wat_to_wasm:
+      return translate_text(input);
   }
 }
 

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "rewrite/counters.hpp"
+#include "run/wasm_stack.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
@@ -22,9 +24,10 @@ struct Setting {
 
 /// All boolean settings. Each is set explicitly, because defaults change between versions.
 constexpr std::array kSettings{
-    Setting{"fuel", true, wasmtime_config_consume_fuel_set},
-    Setting{"epochs", true, wasmtime_config_epoch_interruption_set},
-    Setting{"nan-canonicalization", true, wasmtime_config_cranelift_nan_canonicalization_set},
+    // The rewritten module does the work of these three.
+    Setting{"fuel", false, wasmtime_config_consume_fuel_set},
+    Setting{"epochs", false, wasmtime_config_epoch_interruption_set},
+    Setting{"nan-canonicalization", false, wasmtime_config_cranelift_nan_canonicalization_set},
     Setting{"relaxed-simd-deterministic", true,
             wasmtime_config_wasm_relaxed_simd_deterministic_set},
     Setting{"simd", true, wasmtime_config_wasm_simd_set},
@@ -55,8 +58,8 @@ constexpr std::array kSettings{
     Setting{"memory-may-move", false, wasmtime_config_memory_may_move_set},
 };
 
-/// Increment this when a change to the host functions affects a program's behaviour or gas.
-constexpr int kHostRevision = 2;
+/// Increment this when the machine code or the artifact changes without a change in the rules.
+constexpr int kArtifactRevision = 1;
 
 struct CpuFeature {
   std::string_view name;
@@ -99,7 +102,7 @@ std::string instruction_set() {
 
 /// Probes the address space, which some kernels and emulators keep small without reporting a limit.
 bool can_reserve_memory() {
-  constexpr std::size_t kBytes = 2 * (kMemoryReservationBytes + kMemoryGuardBytes);
+  constexpr std::size_t kBytes = 3 * reserved_bytes_per_memory(MemoryLayout::reserved);
   void* range = mmap(nullptr, kBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (range == MAP_FAILED) return false;
   munmap(range, kBytes);
@@ -120,7 +123,9 @@ ConfigPtr make_configuration(MemoryLayout layout) {
   const bool compact = layout == MemoryLayout::compact;
   ConfigPtr config(wasm_config_new());
   for (const Setting& setting : kSettings) setting.set(config.get(), setting.on);
-  wasmtime_config_max_wasm_stack_set(config.get(), kWasmStackBytes);
+  wasmtime_config_max_wasm_stack_set(config.get(), wasm_stack_bytes());
+  // No call is asynchronous, but Wasmtime refuses a stack limit above this setting.
+  wasmtime_config_async_stack_size_set(config.get(), wasm_stack_bytes());
   wasmtime_config_memory_reservation_set(config.get(), compact ? 0 : kMemoryReservationBytes);
   wasmtime_config_memory_guard_size_set(config.get(), compact ? 0 : kMemoryGuardBytes);
   if (compact) wasmtime_config_memory_may_move_set(config.get(), true);
@@ -129,16 +134,20 @@ ConfigPtr make_configuration(MemoryLayout layout) {
   return config;
 }
 
+void allow_rewritten_modules(wasm_config_t& config) {
+  wasmtime_config_wasm_multi_memory_set(&config, true);
+  wasmtime_config_wasm_custom_page_sizes_set(&config, true);
+}
+
 std::string engine_name(MemoryLayout layout) {
-  std::string configuration =
-      fmt::format("host={} stack={} reservation={} guard={}", kHostRevision, kWasmStackBytes,
-                  kMemoryReservationBytes, kMemoryGuardBytes);
+  std::string configuration = fmt::format("artifact={} reservation={} guard={}", kArtifactRevision,
+                                          kMemoryReservationBytes, kMemoryGuardBytes);
   for (const Setting& setting : kSettings) {
     configuration += fmt::format(" {}={}", setting.name, setting.on);
   }
   if (layout == MemoryLayout::compact) configuration += " compact";
-  return fmt::format("wasmtime-{}/{}/{}", VCP_WASMTIME_VERSION,
-                     sha256(configuration).hex().substr(0, 16), instruction_set());
+  return fmt::format("wasmtime-{}/{}/{}/rules-{}", VCP_WASMTIME_VERSION,
+                     sha256(configuration).hex().substr(0, 16), instruction_set(), kRulesVersion);
 }
 
 }  // namespace vcp::wasm

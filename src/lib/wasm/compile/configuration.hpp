@@ -9,8 +9,6 @@
 
 namespace vcp::wasm {
 
-inline constexpr std::size_t kWasmStackBytes = 512 * 1024;
-
 /// The address space reserved for one memory, and the guard region after it that static offsets can
 /// reach. Together they make out-of-bounds accesses fault, so the code needs no bounds checks.
 inline constexpr std::uint64_t kMemoryReservationBytes = std::uint64_t{4} << 30;
@@ -22,11 +20,18 @@ enum class MemoryLayout : std::uint8_t {
   compact,   ///< each memory maps only its size and may move as it grows; accesses are checked
 };
 
+[[nodiscard]] constexpr std::size_t reserved_bytes_per_memory(MemoryLayout layout) {
+  return layout == MemoryLayout::compact ? 0 : kMemoryReservationBytes + kMemoryGuardBytes;
+}
+
 /// Returns the layout of this process: `compact` if its address space is limited.
 [[nodiscard]] MemoryLayout memory_layout();
 
-/// Creates the Wasmtime configuration, which the compiler process and the engine share.
+/// Creates a Wasmtime configuration that accepts exactly the features that users' modules may use.
 [[nodiscard]] ConfigPtr make_configuration(MemoryLayout layout);
+
+/// Enables the features that `rewrite` adds. Never validate a user's module with the result.
+void allow_rewritten_modules(wasm_config_t& config);
 
 /// Returns the value of Engine::name. Layouts have different names, so they are cached separately.
 [[nodiscard]] std::string engine_name(MemoryLayout layout);

@@ -3,10 +3,12 @@
 
 #include <utility>
 
+#include "artifact.hpp"
 #include "compiler_child.hpp"
 #include "configuration.hpp"
 #include "engine_state.hpp"
 #include "run/assembly_script.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
 #include "wasi/wasi.hpp"
 
@@ -15,17 +17,18 @@ namespace {
 
 EnginePtr make_engine(MemoryPool& memories) {
   ConfigPtr config = make_configuration(memory_layout());
+  allow_rewritten_modules(*config);
   memories.install(*config);
   return EnginePtr(wasm_engine_new_with_config(config.release()));
 }
 
 }  // namespace
 
-Engine::State::State()
-    : memories(memory_layout()),
+Runtime::Runtime()
+    : counters(memory_layout()),
+      memories(memory_layout()),
       engine(make_engine(memories)),
       linker(wasmtime_linker_new(engine.get())),
-      ticker(*engine),
       name(engine_name(memory_layout())) {
   define_wasi(*linker);
   define_abort(*linker);
@@ -49,17 +52,21 @@ const std::string& Engine::name() const { return state_->name; }
 
 Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
                                                            std::string_view artifact) const {
+  VCP_TRY_ASSIGN(const Artifact parts, read_artifact(artifact));
   wasmtime_module_t* module = nullptr;
-  if (const ErrorPtr error(wasmtime_module_deserialize(state_->engine.get(), as_bytes(artifact),
-                                                       artifact.size(), &module));
+  if (const ErrorPtr error(wasmtime_module_deserialize(
+          state_->engine.get(), as_bytes(parts.machine_code), parts.machine_code.size(), &module));
       error != nullptr) {
     return fail(Code::internal,
                 with_limit_hint("the machine code cannot be loaded: " + message(*error)));
   }
   auto state = std::make_unique<CompiledModule::State>();
-  state->engine = state_;
+  state->runtime = state_;
   state->info = std::move(info);
   state->module.reset(module);
+  state->instantiation_gas = parts.instantiation_gas;
+  state->image = MemoryImage(parts.initial_memory, memory_layout());
+  state->offsets = OffsetMap(std::string(parts.offsets));
 
   if (state->info.abi == Abi::hosted) {  // a Session links it later
     return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));
@@ -83,7 +90,8 @@ std::size_t CompiledModule::image_bytes() const {
   void* begin = nullptr;
   void* end = nullptr;
   wasmtime_module_image_range(state_->module.get(), &begin, &end);
-  return static_cast<std::size_t>(static_cast<char*>(end) - static_cast<char*>(begin));
+  return static_cast<std::size_t>(static_cast<char*>(end) - static_cast<char*>(begin)) +
+         state_->image.size() + state_->offsets.encoding().size();
 }
 
 }  // namespace vcp::wasm

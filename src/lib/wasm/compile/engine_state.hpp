@@ -4,28 +4,40 @@
 #include <memory>
 #include <string>
 
+#include "memory/counter_pool.hpp"
 #include "memory/linear_memory.hpp"
-#include "run/ticker.hpp"
+#include "memory/memory_image.hpp"
+#include "rewrite/offset_map.hpp"
+#include "run/watchdog.hpp"
 #include "vcp/wasm/engine.hpp"
 #include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
 
-struct Engine::State {
-  State();
+/// Everything that the calls of one process share.
+struct Runtime {
+  Runtime();
 
+  CounterPool counters;
   MemoryPool memories;  // must outlive `engine`, which must outlive the members below
   EnginePtr engine;
   LinkerPtr linker;
-  Ticker ticker;
+  Watchdog watchdog;
   std::string name;
 };
 
-struct CompiledModule::State {
-  std::shared_ptr<Engine::State> engine;
+/// A module in machine code, with everything that its calls need.
+struct Program {
+  std::shared_ptr<Runtime> runtime;
   ModuleInfo info;
   ModulePtr module;
   InstancePrePtr instance_pre;  // null for a hosted module
+  std::uint64_t instantiation_gas = 0;
+  MemoryImage image;
+  OffsetMap offsets;
 };
+
+struct Engine::State : Runtime {};
+struct CompiledModule::State : Program {};
 
 }  // namespace vcp::wasm

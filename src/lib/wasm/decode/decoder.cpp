@@ -31,7 +31,8 @@ class SectionDecoder {
     if (module_.bodies.size() != module_.functions.size() - module_.imported_functions) {
       reader_.malformed("functions without bodies");
     }
-    if (!module_.throws.empty() && module_.memory_min_bytes() == 0) {
+    // Nodes of release 0.2.0 cannot run such a module, and would disagree with the others.
+    if (module_.throws && module_.memory_min_bytes() == 0) {
       refuse("a module that throws exceptions needs an initial memory of at least one page");
     }
     return std::move(module_);
@@ -236,6 +237,7 @@ class SectionDecoder {
     if (flags > 7) in.malformed("an unknown kind of element segment");
     const bool active = (flags & 1U) == 0;
     DecodedModule::ElementSegment& segment = module_.elements.emplace_back();
+    segment.is_passive = (flags & 3U) == 1;
     segment.has_expressions = (flags & 4U) != 0;
     if (active && (flags & 2U) != 0) segment.table = in.u32();
     if (active) segment.offset = read_constant_expression(in);
@@ -358,6 +360,33 @@ class SectionDecoder {
 };
 
 }  // namespace
+
+ShapeLimits any_shape() {
+  constexpr std::size_t kAny = SIZE_MAX;
+  return {.module_bytes = kAny,
+          .types = kAny,
+          .params = kAny,
+          .results = kAny,
+          .functions = kAny,
+          .function_bytes = kAny,
+          .locals = kAny,
+          .br_table_targets = kAny,
+          .call_values = kAny,
+          .call_handlers = kAny,
+          .nesting = kAny,
+          .nesting_locals = kAny,
+          .loop_locals = kAny,
+          .imports = kAny,
+          .exports = kAny,
+          .globals = kAny,
+          .tables = kAny,
+          .table_elements = kAny,
+          .data_segments = kAny,
+          .element_segments = kAny,
+          .segment_elements = kAny,
+          .name_bytes = kAny,
+          .memory_bytes = kAny};
+}
 
 Result<DecodedModule> decode(std::string_view binary, const ShapeLimits& limits) {
   if (binary.size() > limits.module_bytes) {

@@ -38,8 +38,8 @@ void read_memory_index(Reader& in) {
   if (opcode == 12 || opcode == 14) in.u32();              // table.init, table.copy
 }
 
-/// Reads the rest of an instruction with the prefix 0xfd.
-void skip_vector_instruction(Reader& in) {
+/// Reads the rest of an instruction with the prefix 0xfd, and returns its opcode.
+std::uint32_t read_vector_instruction(Reader& in) {
   const std::uint32_t opcode = in.u32();
   if (opcode <= 0x0b || opcode == 0x5c || opcode == 0x5d) {
     read_memory_argument(in);
@@ -53,6 +53,7 @@ void skip_vector_instruction(Reader& in) {
   } else if (opcode > 0x113) {  // the highest relaxed SIMD opcode
     in.malformed(fmt::format("unknown instruction 0xfd {:#x}", opcode));
   }
+  return opcode;
 }
 
 [[noreturn]] void refuse_opcode(const Reader& in, std::uint8_t opcode) {
@@ -95,9 +96,9 @@ void skip_vector_instruction(Reader& in) {
 }
 
 /// Decodes a function body (Core 2.0, section 5.4) and enforces the limits on its shape. Passes the
-/// locals, the labels of each br_table and the instructions to `Sink`, in the order of the binary.
-/// Every function that fills in an Instruction is inlined, so that the members that the sink
-/// ignores are never stored.
+/// locals, the labels of each instruction and the instructions to `Sink`, in the order of the
+/// binary. Every function that fills in an Instruction is inlined, so that the members that the
+/// sink ignores are never stored.
 template <class Sink>
 class BodyDecoder {
  public:
@@ -167,12 +168,13 @@ class BodyDecoder {
         return enter_block(next);
       case 0x1f:  // try_table
         enter_block(next);
-        return read_handlers();
+        next.label_count = read_handlers();
+        return;
       case 0x08:  // throw
         next.immediate = in_.u32();
         [[fallthrough]];
       case 0x0a:  // throw_ref
-        sink_.note_throw(next.offset);
+        sink_.note_throw();
         return note_handlers();
       case 0x0b:  // end
         return end_block();
@@ -182,7 +184,7 @@ class BodyDecoder {
         next.immediate = in_.u32();
         return;
       case 0x0e:  // br_table
-        next.end = read_labels();
+        next.label_count = read_labels();
         return;
       case 0x10:  // call
       case 0x12:  // return_call
@@ -213,7 +215,8 @@ class BodyDecoder {
       case 0xfc:
         return read_prefixed_instruction(in_, next);
       case 0xfd:
-        return skip_vector_instruction(in_);
+        next.immediate = read_vector_instruction(in_);
+        return;
       default:
         refuse_opcode(in_, opcode);
     }
@@ -245,16 +248,18 @@ class BodyDecoder {
   }
 
   /// Reads the exception handlers of a `try_table`, which stay in scope until the end of the block.
-  void read_handlers() {
+  /// Returns their number.
+  std::uint32_t read_handlers() {
     const std::uint32_t count = in_.count("handlers in a try_table", limits_.nesting, 2);
     for (std::uint32_t i = 0; i < count; ++i) {
       const std::uint8_t kind = in_.byte();
       if (kind > 3) in_.malformed("an unknown kind of handler");
       if (kind < 2) in_.u32();  // the tag
-      in_.u32();                // the label
+      sink_.add_label(in_.u32());
     }
     blocks_.back().handlers = count;
     handlers_ += count;
+    return count;
   }
 
   void end_block() {
@@ -263,7 +268,7 @@ class BodyDecoder {
     blocks_.pop_back();
   }
 
-  /// Reads the labels of a br_table, and returns their number, excluding the default.
+  /// Reads the labels of a br_table, and returns their number.
   std::uint32_t read_labels() {
     const std::uint32_t targets = in_.u32();
     targets_ += targets;
@@ -273,7 +278,7 @@ class BodyDecoder {
           in_.offset(), limits_.br_table_targets));
     }
     for (std::uint64_t i = 0; i <= targets; ++i) sink_.add_label(in_.u32());
-    return targets;
+    return targets + 1;
   }
 
   /// Counts the handlers in scope: an instruction that can throw is compiled with an edge to each.
@@ -329,14 +334,14 @@ class BodyDecoder {
   std::uint64_t call_handlers_ = 0;
 };
 
-/// A sink that keeps only the offsets of throw instructions.
+/// A sink that notes only whether there is a throw instruction.
 struct ThrowSink {
-  std::vector<std::size_t>& throws;
+  bool& throws;
 
   void add_locals(std::uint32_t, ValueType) {}
   void add_label(std::uint32_t) {}
   void add(const Instruction&) {}
-  void note_throw(std::size_t offset) { throws.push_back(offset); }
+  void note_throw() { throws = true; }
 };
 
 /// A sink that keeps everything, and links each block to its else and its end.
@@ -348,14 +353,14 @@ struct FunctionSink {
     function.locals.insert(function.locals.end(), count, type);
   }
   void add_label(std::uint32_t label) { function.labels.push_back(label); }
-  void note_throw(std::size_t) {}
+  void note_throw() {}
 
   void add(Instruction next) {
     const auto here = static_cast<std::uint32_t>(function.code.size());
     if ((next.opcode >= 0x02 && next.opcode <= 0x04) || next.opcode == 0x1f) open.push_back(here);
     if (next.opcode == 0x05 && !open.empty()) function.code[open.back()].else_index = here;
     if (next.opcode == 0x0b && !open.empty()) close_block(here);
-    if (next.opcode == 0x0e) next.immediate = function.labels.size() - next.end - 1;
+    if (next.label_count > 0) next.immediate = function.labels.size() - next.label_count;
     function.code.push_back(next);
   }
 
@@ -379,8 +384,8 @@ void check_function_body(DecodedModule& module, std::size_t index, const ShapeLi
 }
 
 DecodedFunction decode_function(const DecodedModule& module, std::uint32_t index) {
-  FunctionSink sink{.function = {.type = &module.function_type(index)}};
-  BodyDecoder(module, index, ShapeLimits(), sink).run();
+  FunctionSink sink{.function = {.type = &module.function_type(index), .binary = module.binary}};
+  BodyDecoder(module, index, any_shape(), sink).run();
   return std::move(sink.function);
 }
 

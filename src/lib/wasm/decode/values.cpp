@@ -96,6 +96,12 @@ ConstantExpression read_constant_expression(Reader& in) {
   return {in.since(begin)};
 }
 
+std::uint64_t count_constant_instructions(Reader& in) {
+  std::uint64_t count = 0;
+  visit_constant_expression(in, [&count](std::uint8_t, std::uint64_t) { ++count; });
+  return count;
+}
+
 std::optional<std::int32_t> ConstantExpression::literal() const {
   Reader in(encoding);
   if (in.byte() != 0x41) return std::nullopt;

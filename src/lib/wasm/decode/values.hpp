@@ -27,4 +27,7 @@ void read_reference_type(Reader& in);
 
 ConstantExpression read_constant_expression(Reader& in);
 
+/// Reads a constant expression, and returns the number of instructions before its `end`.
+std::uint64_t count_constant_instructions(Reader& in);
+
 }  // namespace vcp::wasm

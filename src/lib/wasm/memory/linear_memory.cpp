@@ -14,7 +14,7 @@
 namespace vcp::wasm {
 namespace {
 
-constexpr std::size_t kSlotBytes = kMemoryReservationBytes + kMemoryGuardBytes;
+constexpr std::size_t kSlotBytes = reserved_bytes_per_memory(MemoryLayout::reserved);
 constexpr std::size_t kMaxFreeSlots = 64;
 
 /// The part of a free slot that stays accessible, to speed up the next call of a small module. Kept
@@ -58,10 +58,11 @@ struct LinearMemory {
   MemoryPool* pool;
   MemoryUse* use;
   MemoryPool::Slot slot;
+  const MemoryImage* image = nullptr;
 
   ~LinearMemory() {
     if (is_program_memory()) use->base = nullptr, use->size = 0;
-    pool->release(slot);
+    pool->release(slot, image);
   }
 
   [[nodiscard]] bool is_program_memory() const { return use->program_memory == this; }
@@ -74,9 +75,10 @@ struct LinearMemory {
 
   /// Returns true if `bytes` is within this memory's limit. Otherwise records the violation.
   [[nodiscard]] bool check_limit(std::size_t bytes) const {
-    const bool within = bytes <= (is_program_memory() ? use->limit_bytes : kMaxExceptionBytes);
-    if (!within) (is_program_memory() ? use->over_limit : use->over_exceptions) = true;
-    return within;
+    if (bytes <= (is_program_memory() ? use->limit_bytes : kMaxExceptionBytes)) return true;
+    (is_program_memory() ? use->over_limit : use->over_exceptions) = true;
+    if (use->over_exceptions) use->counters->interrupt();
+    return false;
   }
 };
 
@@ -93,6 +95,7 @@ wasmtime_error_t* grow_memory(void* env, std::size_t new_size) {
     return wasmtime_error_new("the task's memory limit is exceeded");
   if (!memory->pool->grow(memory->slot, new_size)) {
     memory->use->host_failed = true;
+    memory->use->counters->interrupt();
     return wasmtime_error_new("the system cannot provide more memory");
   }
   memory->publish();
@@ -101,20 +104,37 @@ wasmtime_error_t* grow_memory(void* env, std::size_t new_size) {
 
 void delete_memory(void* env) { delete static_cast<LinearMemory*>(env); }
 
+std::uint8_t* get_counters(void* env, std::size_t* size, std::size_t* capacity) {
+  *size = *capacity = sizeof(Counters);
+  return static_cast<std::uint8_t*>(env);
+}
+
+wasmtime_error_t* grow_counters(void*, std::size_t) {
+  return wasmtime_error_new("the counters cannot grow");
+}
+
 wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t minimum, std::size_t,
                              std::size_t reserved, std::size_t guard,
                              wasmtime_linear_memory_t* out) {
   auto* pool = static_cast<MemoryPool*>(env);
   VCP_CHECK(current_use != nullptr &&
-            reserved + guard == (pool->layout() == MemoryLayout::compact ? 0 : kSlotBytes));
+            reserved + guard == reserved_bytes_per_memory(pool->layout()));
+  if (minimum == sizeof(Counters)) {  // Any other memory has whole pages.
+    *out = {current_use->counters, get_counters, grow_counters, nullptr};
+    return nullptr;
+  }
   const MemoryPool::Slot slot = pool->acquire(minimum);
-  if (slot.base == nullptr) {
+  auto memory =
+      slot.base == nullptr ? nullptr : std::make_unique<LinearMemory>(pool, current_use, slot);
+  // The exception heap begins empty, so only the program's memory can take the image.
+  VCP_CHECK(current_use->size == 0);
+  if (memory != nullptr && minimum > 0) memory->image = current_use->image;
+  if (memory == nullptr || (memory->image != nullptr && !memory->image->place(slot.base))) {
     current_use->host_failed = true;
     return wasmtime_error_new("the system cannot provide memory");
   }
-  auto memory = std::make_unique<LinearMemory>(pool, current_use, slot);
   // The engine creates the program's memory after the exception heap, and before any code runs.
-  if (current_use->has_memory) current_use->program_memory = memory.get();
+  if (current_use->image != nullptr) current_use->program_memory = memory.get();
   memory->publish();
   *out = {memory.release(), get_memory, grow_memory, delete_memory};
   return nullptr;
@@ -158,13 +178,14 @@ MemoryPool::Slot MemoryPool::acquire(std::size_t bytes) {
   return {};
 }
 
-void MemoryPool::release(Slot slot) {
+void MemoryPool::release(Slot slot, const MemoryImage* image) {
   if (layout_ == MemoryLayout::compact) {
     munmap(slot.base, mapped_bytes(slot.accessible));
     return;
   }
   const bool cleared =
-      slot.accessible == 0 || madvise(slot.base, slot.accessible, MADV_DONTNEED) == 0;
+      (image == nullptr || image->remove(slot.base)) &&
+      (slot.accessible == 0 || madvise(slot.base, slot.accessible, MADV_DONTNEED) == 0);
   if (cleared && resize_reserved(slot, std::min(slot.accessible, kKeptBytes))) {
     const std::lock_guard lock(mutex_);
     if (free_.size() < kMaxFreeSlots) {

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "compile/configuration.hpp"
+#include "memory_image.hpp"
+#include "rewrite/counters.hpp"
 #include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
@@ -17,7 +19,8 @@ inline constexpr std::size_t kMaxExceptionBytes = std::size_t{1} << 20;
 /// The memory of a running call: its location, its limit, and any allocation failures. `base` and
 /// `size` change when it grows.
 struct MemoryUse {
-  bool has_memory = true;  ///< false if the program has none, leaving only the exception heap
+  const MemoryImage* image = nullptr;  ///< null if the program has no memory
+  Counters* counters = nullptr;        ///< interrupted when the call must not continue
   std::uint64_t limit_bytes = 0;
   std::uint8_t* base = nullptr;
   std::size_t size = 0;
@@ -59,7 +62,9 @@ class MemoryPool {
 
   /// Returns a slot with exactly `bytes` accessible, all zero. On failure its `base` is null.
   [[nodiscard]] Slot acquire(std::size_t bytes);
-  void release(Slot slot);
+
+  /// Takes a slot back. `image` is the one that was placed in it, if any.
+  void release(Slot slot, const MemoryImage* image);
 
   /// Makes `bytes` accessible, which may move a compact slot. Returns false on failure.
   [[nodiscard]] bool grow(Slot& slot, std::size_t bytes) const;

@@ -9,40 +9,30 @@
 namespace vcp::wasm {
 namespace {
 
-/// Low enough that the limit plus one still fits in Wasmtime's fuel counter.
+/// Low enough that the count cannot overflow between two checks.
 constexpr std::uint64_t kMaxGas = std::uint64_t{1} << 62;
 
-wasmtime_error_t* on_epoch(wasmtime_context_t*, void* data, std::uint64_t* ticks,
-                           wasmtime_update_deadline_kind_t* kind) {
-  auto* call = static_cast<Call*>(data);
-  call->check_time();
-  if (call->stopped()) return wasmtime_error_new("stopped");
-  *ticks = 1;
-  *kind = WASMTIME_UPDATE_DEADLINE_CONTINUE;
-  return nullptr;
+CounterPool::Pointer start_counting(CounterPool& pool, std::uint64_t gas_limit) {
+  CounterPool::Pointer counters = pool.acquire();
+  counters->gas_limit = gas_limit;
+  return counters;
 }
 
 }  // namespace
 
-Call::Call(const Invocation& call)
+Call::Call(const Program& program, const Invocation& call)
     : invocation(call),
       wasi(call.seed),
       log(call.limits.log_bytes),
       gas_limit_(std::min(call.limits.gas, kMaxGas)),
-      deadline_(Clock::now() + call.limits.time) {
+      deadline_(Clock::now() + call.limits.time),
+      counters_(start_counting(program.runtime->counters, gas_limit_)),
+      watch_(program.runtime->watchdog, deadline_, *counters_),
+      on_cancel_(call.stop, Interrupt{counters_.get()}) {
+  memory.image = program.info.has_memory ? &program.image : nullptr;
+  memory.counters = counters_.get();
   memory.limit_bytes = call.limits.memory_bytes;
   wasi.clock.advance_to(call.clock_ns);
-}
-
-void Call::arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t tables) {
-  // MemoryPool enforces the real memory limit, because it can detect when the limit is hit.
-  constexpr std::int64_t kMemoryBytes = std::int64_t{4} << 30;
-  wasmtime_store_limiter(&store, kMemoryBytes, static_cast<std::int64_t>(table_elements), 1,
-                         static_cast<std::int64_t>(tables), 1);
-  context_ = wasmtime_store_context(&store);
-  const ErrorPtr error(wasmtime_context_set_fuel(context_, gas_limit_ + 1));
-  wasmtime_context_set_epoch_deadline(context_, 1);
-  wasmtime_store_epoch_deadline_callback(&store, on_epoch, this, nullptr);
 }
 
 void Call::stop(RunStatus status, std::string detail) {
@@ -65,17 +55,11 @@ void Call::check_time() {
 }
 
 bool Call::charge(std::uint64_t gas) {
-  const std::uint64_t left = fuel_left();
-  const bool enough = left > gas;
-  const ErrorPtr error(wasmtime_context_set_fuel(context_, enough ? left - gas : 0));
+  std::uint64_t& used = counters_->gas_used;
+  const bool enough = used <= gas_limit_ && gas <= gas_limit_ - used;
+  used = enough ? used + gas : gas_limit_ + 1;
   if (!enough) stop(RunStatus::out_of_gas, {});
   return enough;
-}
-
-std::uint64_t Call::fuel_left() const {
-  std::uint64_t fuel = 0;
-  const ErrorPtr error(wasmtime_context_get_fuel(context_, &fuel));
-  return fuel;
 }
 
 std::uint8_t* Call::memory_at(std::uint32_t pointer, std::uint64_t size) const {

@@ -5,10 +5,11 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
-#include "memory/linear_memory.hpp"
+#include "compile/engine_state.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/invocation.hpp"
 #include "wasi/state.hpp"
@@ -22,17 +23,14 @@ class Call {
  public:
   using Clock = std::chrono::steady_clock;
 
-  explicit Call(const Invocation& invocation);
+  Call(const Program& program, const Invocation& invocation);
 
-  /// Applies all limits to a fresh store. Must be called before any of the module's code runs.
-  void arm(wasmtime_store_t& store, std::size_t table_elements, std::size_t tables);
-
-  /// Ends the call at the engine's next check. Only the first reason is kept.
+  /// Ends the call when the host function that is running returns. Only the first reason is kept.
   void stop(RunStatus status, std::string detail);
   [[nodiscard]] bool stopped() const { return stop_status_.has_value(); }
 
   /// Stops the call if it has timed out, was cancelled, holds too many exceptions or ran out of
-  /// host memory. Called at each epoch, and periodically by long-running host functions.
+  /// host memory. Called after an interruption, and periodically by long-running host functions.
   void check_time();
 
   /// Returns the maximum gas that the call may use.
@@ -41,8 +39,7 @@ class Call {
   /// Charges gas for work done by the host. If the gas runs out, stops the call and returns false.
   [[nodiscard]] bool charge(std::uint64_t gas);
 
-  /// Returns the remaining gas plus one, so that 0 means out of gas.
-  [[nodiscard]] std::uint64_t fuel_left() const;
+  [[nodiscard]] const Counters& counters() const { return *counters_; }
 
   /// Returns the `size` bytes at `pointer` in the program's memory, or null if any are out of
   /// bounds. The result is valid only until the program resumes, because its memory may grow.
@@ -58,9 +55,16 @@ class Call {
   [[nodiscard]] std::string& stop_detail() { return stop_detail_; }
 
  private:
-  wasmtime_context_t* context_ = nullptr;
+  struct Interrupt {
+    Counters* counters;
+    void operator()() const { counters->interrupt(); }
+  };
+
   std::uint64_t gas_limit_;
   Clock::time_point deadline_;
+  CounterPool::Pointer counters_;
+  Watchdog::Watch watch_;
+  std::stop_callback<Interrupt> on_cancel_;
   std::optional<RunStatus> stop_status_;
   std::string stop_detail_;
 };

@@ -9,7 +9,6 @@
 #include "compile/engine_state.hpp"
 #include "run.hpp"
 #include "scalar.hpp"
-#include "stack.hpp"
 #include "vcp/wasm/engine.hpp"
 #include "wasi/wasi.hpp"
 
@@ -19,11 +18,10 @@ namespace {
 /// Runs one invocation according to the module's ABI.
 class Execution {
  public:
-  Execution(wasm_engine_t& engine, const ModuleInfo& info, wasmtime_instance_pre_t& instance_pre,
-            const Invocation& invocation)
-      : info_(info),
-        instance_pre_(instance_pre),
-        run_(engine, info, invocation),
+  Execution(const Program& program, const Invocation& invocation)
+      : info_(program.info),
+        instance_pre_(*program.instance_pre),
+        run_(program, invocation),
         call_(run_.state()) {}
 
   Outcome run() {
@@ -150,11 +148,7 @@ Outcome Engine::execute(const CompiledModule& module, const Invocation& invocati
   const CompiledModule::State& compiled = *module.state_;
   if (auto refused = check_preconditions(compiled.info, invocation)) return std::move(*refused);
   const auto start = Call::Clock::now();
-  const Ticker::Running ticking(compiled.engine->ticker);
-  Outcome outcome = with_enough_stack([&] {
-    return Execution(*compiled.engine->engine, compiled.info, *compiled.instance_pre, invocation)
-        .run();
-  });
+  Outcome outcome = Execution(compiled, invocation).run();
   outcome.execution_time =
       std::chrono::duration_cast<std::chrono::microseconds>(Call::Clock::now() - start);
   return outcome;

@@ -9,6 +9,7 @@
 #include "trap.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/process_limits.hpp"
+#include "wasm_stack.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -21,20 +22,41 @@ bool is_failed_allocation(wasmtime_trap_code_t code) {
 
 }  // namespace
 
-Run::Run(wasm_engine_t& engine, const ModuleInfo& info, const Invocation& invocation)
-    : call_(invocation),
-      store_(wasmtime_store_new(&engine, &call_, nullptr)),
+Run::Run(const Program& program, const Invocation& invocation)
+    : program_(program),
+      call_(program, invocation),
+      store_(wasmtime_store_new(program.runtime->engine.get(), &call_, nullptr)),
       context_(wasmtime_store_context(store_.get())) {
-  call_.memory.has_memory = info.has_memory;
+  // MemoryPool enforces the real memory limit, because it can detect when the limit is hit.
+  constexpr std::int64_t kMemoryBytes = std::int64_t{4} << 30;
+  constexpr std::int64_t kMemories = 2;  // the program's and the counters
   const ShapeLimits shape;
-  call_.arm(*store_, shape.table_elements, shape.tables);
+  wasmtime_store_limiter(store_.get(), kMemoryBytes,
+                         static_cast<std::int64_t>(shape.table_elements), 1,
+                         static_cast<std::int64_t>(shape.tables), kMemories);
+}
+
+/// Calls `enter`, which runs code of the module. Returns true on success, and otherwise records the
+/// reason. Stopping the call also produces a trap, in which case the original reason is kept.
+template <class Enter>
+bool Run::succeeds(Enter enter) {
+  ErrorPtr error;
+  wasm_trap_t* trap = nullptr;
+  if (!on_wasm_stack([&] { error.reset(enter(&trap)); })) {
+    call_.memory.host_failed = true;
+    call_.check_time();
+  }
+  const TrapPtr failure(trap);
+  if (call_.stopped()) return false;
+  if (error != nullptr) call_.stop(RunStatus::node_error, message(*error));
+  if (failure != nullptr) classify(*failure);
+  return !call_.stopped();
 }
 
 bool Run::instantiate(wasmtime_instance_pre_t& instance_pre) {
-  wasm_trap_t* trap = nullptr;
-  const ErrorPtr error(
-      wasmtime_instance_pre_instantiate(&instance_pre, context_, &instance_, &trap));
-  return succeeded(error.get(), TrapPtr(trap));
+  return call_.charge(program_.instantiation_gas) && succeeds([&](wasm_trap_t** trap) {
+           return wasmtime_instance_pre_instantiate(&instance_pre, context_, &instance_, trap);
+         });
 }
 
 bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
@@ -45,43 +67,47 @@ bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
     call_.stop(RunStatus::node_error, fmt::format("the engine cannot find the function {}", name));
     return false;
   }
-  wasm_trap_t* trap = nullptr;
-  const ErrorPtr error(
-      wasmtime_func_call_unchecked(context_, &item.of.func, values.data(), values.size(), &trap));
-  return succeeded(error.get(), TrapPtr(trap));
-}
-
-/// Returns true on success, and otherwise records the reason. Stopping the call also produces a
-/// trap, in which case the original reason is kept.
-bool Run::succeeded(const wasmtime_error_t* error, const TrapPtr& failure) {
-  if (error == nullptr && failure == nullptr) return !call_.stopped();
-  if (call_.stopped()) return false;
-  if (error != nullptr) {
-    call_.stop(RunStatus::node_error, message(*error));
-  } else {
-    classify(*failure);
-  }
-  return false;
+  return succeeds([&](wasm_trap_t** trap) {
+    return wasmtime_func_call_unchecked(context_, &item.of.func, values.data(), values.size(),
+                                        trap);
+  });
 }
 
 void Run::classify(const wasm_trap_t& failure) {
   wasmtime_trap_code_t code = 0;
   const bool known = wasmtime_trap_code(&failure, &code);  // false for an uncaught exception
-  gas_exact_ = !known || gas_is_exact(code);
-  if (known && code == WASMTIME_TRAP_CODE_OUT_OF_FUEL) {
-    call_.stop(RunStatus::out_of_gas, {});
-  } else if (known && code == WASMTIME_TRAP_CODE_STACK_OVERFLOW) {
-    call_.stop(RunStatus::stack_overflow, describe(failure));
+  const bool is_unreachable = known && code == WASMTIME_TRAP_CODE_UNREACHABLE_CODE_REACHED;
+  if (is_unreachable && call_.counters().program_trapped == 0)
+    return classify_failed_check(failure);
+  // The module does not save its count before an instruction that the processor may refuse.
+  gas_exact_ = !known || is_unreachable;
+  if (known && code == WASMTIME_TRAP_CODE_STACK_OVERFLOW) {
+    call_.stop(RunStatus::node_error,
+               fmt::format("this machine's stack of {} bytes is full{}, before the limit of {} "
+                           "nested calls",
+                           wasm_stack_bytes(), name_function(failure), kMaxCallDepth));
   } else if (call_.memory.over_limit && (!known || is_failed_allocation(code))) {
     call_.stop(RunStatus::out_of_memory,
                fmt::format("{}, after the program hit its memory limit of {} bytes",
-                           describe(failure), call_.memory.limit_bytes));
+                           describe(failure, program_.offsets), call_.memory.limit_bytes));
   } else {
-    call_.stop(RunStatus::trap, describe(failure));
+    call_.stop(RunStatus::trap, describe(failure, program_.offsets));
   }
 }
 
+/// Finds out which of the checks that were added to the module has trapped.
+void Run::classify_failed_check(const wasm_trap_t& failure) {
+  const Counters& counters = call_.counters();
+  if (counters.gas_used >= call_.gas_limit()) return call_.stop(RunStatus::out_of_gas, {});
+  if (counters.gas_limit == 0) return call_.check_time();
+  gas_exact_ = false;
+  call_.stop(RunStatus::stack_overflow,
+             fmt::format("call stack exhausted{}: calls may nest {} deep", name_function(failure),
+                         kMaxCallDepth));
+}
+
 Outcome Run::finish() {
+  trim_wasm_stack();
   Outcome outcome;
   outcome.status = call_.stop_status().value_or(RunStatus::ok);
   outcome.detail = std::move(call_.stop_detail());
@@ -129,17 +155,17 @@ void Run::take_files(Outcome& outcome) {
   }
 }
 
-/// Computes the gas used. The engine was given the limit plus one, so no fuel left means out of
-/// gas, regardless of how the program ended. If the engine undercounted, the whole limit is
+/// Computes the gas used. The module checks the limit only at some instructions, so a count above
+/// it means out of gas, however the program ended. If the count is not exact, the whole limit is
 /// charged.
 void Run::settle_gas(Outcome& outcome) {
   const std::uint64_t limit = call_.gas_limit();
-  const std::uint64_t left = call_.fuel_left();
-  outcome.gas_used = !gas_exact_ || left == 0 ? limit : limit + 1 - left;
+  const bool is_over = call_.counters().gas_used > limit;
+  outcome.gas_used = !gas_exact_ || is_over ? limit : call_.counters().gas_used;
   const bool ended_by_program =
       outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code ||
       outcome.status == RunStatus::trap || outcome.status == RunStatus::out_of_memory;
-  if (outcome.status == RunStatus::out_of_gas || (left == 0 && gas_exact_ && ended_by_program)) {
+  if (outcome.status == RunStatus::out_of_gas || (is_over && gas_exact_ && ended_by_program)) {
     outcome.status = RunStatus::out_of_gas;
     outcome.detail = fmt::format("the gas limit of {} is used up", limit);
     outcome.gas_used = limit;

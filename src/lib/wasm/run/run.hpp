@@ -5,15 +5,14 @@
 #include <string_view>
 
 #include "call.hpp"
-#include "vcp/wasm/module_info.hpp"
 
 namespace vcp::wasm {
 
 /// One instance running under its limits, from store creation to outcome. Not thread-safe.
 class Run {
  public:
-  /// Creates a run of the module described by `info`. `invocation` must outlive the run.
-  Run(wasm_engine_t& engine, const ModuleInfo& info, const Invocation& invocation);
+  /// Both arguments must outlive the run.
+  Run(const Program& program, const Invocation& invocation);
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
 
@@ -30,11 +29,14 @@ class Run {
   Outcome finish();
 
  private:
-  bool succeeded(const wasmtime_error_t* error, const TrapPtr& failure);
+  template <class Enter>
+  bool succeeds(Enter enter);
   void classify(const wasm_trap_t& failure);
+  void classify_failed_check(const wasm_trap_t& failure);
   void settle_gas(Outcome& outcome);
   void take_files(Outcome& outcome);
 
+  const Program& program_;
   Call call_;
   StorePtr store_;
   wasmtime_context_t* context_;

@@ -19,6 +19,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
+#include "wasm_stack.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -117,7 +118,8 @@ Result<> test_sandbox(const Engine& engine, const Compiler& compiler, const Sand
 std::uint64_t memory_for_tasks_mb(std::uint64_t wanted_mb, std::uint32_t threads) {
   const auto spare = spare_memory_bytes();
   if (!spare) return wanted_mb;
-  const std::uint64_t stacks = std::uint64_t{threads + kOtherThreads} * kThreadStackBytes;
+  const std::uint64_t stacks =
+      std::uint64_t{threads + kOtherThreads} * kThreadStackBytes + threads * wasm_stack_bytes();
   // A quarter is left for machine code, inputs and outputs.
   const std::uint64_t room_mb = ((*spare - std::min(*spare, stacks)) >> 20) * 3 / 4;
   if (room_mb >= wanted_mb) return wanted_mb;

@@ -10,7 +10,6 @@
 
 #include "compile/engine_state.hpp"
 #include "run.hpp"
-#include "stack.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -67,12 +66,11 @@ wasm_trap_t* run_host_function(void* environment, wasmtime_caller_t* caller,
 struct Session::State {
   State(const CompiledModule::State& compiled, const CallLimits& limits, std::stop_token stop,
         std::vector<HostFunction> host_functions)
-      : engine(compiled.engine),
+      : runtime(compiled.runtime),
         info(compiled.info),
         invocation{.limits = limits, .stop = std::move(stop)},
-        ticking(engine->ticker),
-        linker(wasmtime_linker_new(engine->engine.get())),
-        run(*engine->engine, compiled.info, invocation) {
+        linker(wasmtime_linker_new(runtime->engine.get())),
+        run(compiled, invocation) {
     for (HostFunction& function : host_functions) {
       bindings.push_back({.function = std::move(function), .ready = &ready});
     }
@@ -82,7 +80,7 @@ struct Session::State {
                                    info.memory_min_bytes, limits.memory_bytes));
     } else {
       define();
-      with_enough_stack([&] { instantiate(*compiled.module); });
+      instantiate(*compiled.module);
     }
   }
 
@@ -118,12 +116,11 @@ struct Session::State {
     return memory != nullptr && call.charge(size) ? memory : nullptr;
   }
 
-  std::shared_ptr<Engine::State> engine;
+  std::shared_ptr<Runtime> runtime;
   const ModuleInfo& info;
   std::vector<Binding> bindings;
   bool ready = false;
   Invocation invocation;
-  Ticker::Running ticking;
   LinkerPtr linker;
   Run run;
 };
@@ -148,7 +145,7 @@ std::optional<std::int32_t> Session::call(std::string_view function,
   std::array<wasmtime_val_raw_t, kMaxParameters> values{};
   std::ranges::transform(arguments, values.begin(),
                          [](std::int32_t value) { return wasmtime_val_raw_t{.i32 = value}; });
-  if (!with_enough_stack([&] { return run.call(function, values); })) return std::nullopt;
+  if (!run.call(function, values)) return std::nullopt;
   return type->results.empty() ? 0 : values[0].i32;
 }
 

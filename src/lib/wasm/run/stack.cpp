@@ -4,7 +4,6 @@
 #include <pthread.h>
 #include <unistd.h>
 
-#include "compile/configuration.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
@@ -18,7 +17,7 @@ void set_thread_stacks() {
 }
 
 bool has_enough_stack() {
-  constexpr std::size_t kEnoughBytes = 4 * kWasmStackBytes;
+  constexpr std::size_t kEnoughBytes = std::size_t{2} << 20;
   static thread_local const bool kEnough =
       gettid() != getpid() || limit_on(Resource::stack).value_or(kEnoughBytes) >= kEnoughBytes;
   return kEnough;

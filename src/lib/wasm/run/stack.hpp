@@ -11,7 +11,7 @@ inline constexpr std::size_t kThreadStackBytes = std::size_t{8} << 20;
 /// Gives all threads started from now on kThreadStackBytes of stack, regardless of `ulimit -s`.
 void set_thread_stacks();
 
-/// Returns false on the main thread if `ulimit -s` leaves too little room for WebAssembly's stack.
+/// Returns false on the main thread if `ulimit -s` leaves too little room for the compiler.
 [[nodiscard]] bool has_enough_stack();
 
 /// Calls `work` and returns its result. Uses a new thread if this one has too little stack.

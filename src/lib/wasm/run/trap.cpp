@@ -12,8 +12,6 @@ namespace {
 /// stored in the witness generator, whose hash must not change.
 std::string_view describe(wasmtime_trap_code_t code) {
   switch (code) {
-    case WASMTIME_TRAP_CODE_STACK_OVERFLOW:
-      return "call stack exhausted";
     case WASMTIME_TRAP_CODE_MEMORY_OUT_OF_BOUNDS:
       return "memory access out of bounds";
     case WASMTIME_TRAP_CODE_TABLE_OUT_OF_BOUNDS:
@@ -37,23 +35,25 @@ std::string_view describe(wasmtime_trap_code_t code) {
 
 }  // namespace
 
-std::string describe(const wasm_trap_t& trap) {
+std::string describe(const wasm_trap_t& trap, const OffsetMap& offsets) {
   wasmtime_trap_code_t code = 0;
   std::string text(wasmtime_trap_code(&trap, &code) ? describe(code) : "uncaught exception");
+  text += name_function(trap);
+  constexpr std::size_t kUnknown = SIZE_MAX;
   const FramePtr frame(wasm_trap_origin(&trap));
-  if (frame == nullptr) return text;
-  text += fmt::format(" in function {}", wasm_frame_func_index(frame.get()));
+  const std::size_t offset = frame == nullptr ? kUnknown : wasm_frame_module_offset(frame.get());
+  return offset == kUnknown ? text : text + fmt::format(" at byte {}", offsets.original_of(offset));
+}
+
+std::string name_function(const wasm_trap_t& trap) {
+  const FramePtr frame(wasm_trap_origin(&trap));
+  if (frame == nullptr) return {};
+  std::string text = fmt::format(" in function {}", wasm_frame_func_index(frame.get()));
   if (const wasm_name_t* name = wasmtime_frame_func_name(frame.get()); name != nullptr) {
     constexpr std::size_t kShown = 200;
     text += fmt::format(" ({})", utf8_prefix({name->data, name->size}, kShown));
   }
-  const std::size_t offset = wasm_frame_module_offset(frame.get());
-  constexpr std::size_t kUnknown = SIZE_MAX;
-  return offset == kUnknown ? text : text + fmt::format(" at byte {}", offset);
-}
-
-bool gas_is_exact(wasmtime_trap_code_t code) {
-  return code == WASMTIME_TRAP_CODE_UNREACHABLE_CODE_REACHED;
+  return text;
 }
 
 }  // namespace vcp::wasm

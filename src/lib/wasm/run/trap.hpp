@@ -3,15 +3,15 @@
 
 #include <string>
 
+#include "rewrite/offset_map.hpp"
 #include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
 
-/// Returns a message that describes a trap and the function in which it occurred.
-[[nodiscard]] std::string describe(const wasm_trap_t& trap);
+/// Returns a message that describes a trap and its place in the module as the user submitted it.
+[[nodiscard]] std::string describe(const wasm_trap_t& trap, const OffsetMap& offsets);
 
-/// Returns true if the engine saves its gas count before this kind of trap. After a hardware trap,
-/// such as an out-of-bounds access or a division by zero, the saved count is too low.
-[[nodiscard]] bool gas_is_exact(wasmtime_trap_code_t code);
+/// Returns words such as " in function 7 (main)", or nothing if the trap was in no function.
+[[nodiscard]] std::string name_function(const wasm_trap_t& trap);
 
 }  // namespace vcp::wasm

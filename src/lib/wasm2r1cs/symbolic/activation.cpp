@@ -263,8 +263,9 @@ State Activation::where(State from, Bit condition) {
 void Activation::branch_table(const Instruction& next) {
   const Word index = pop_settled();
   const std::uint32_t* labels = &function_.labels[next.immediate];
-  const auto last = static_cast<std::uint64_t>(std::min(
-      machine_.words_.upper_bound(index), Integer{next.end}));  // the index of the default label
+  const auto last = static_cast<std::uint64_t>(
+      std::min(machine_.words_.upper_bound(index),
+               Integer{next.label_count - 1}));  // the index of the default label
   if (!index.known()) {
     machine_.network_.count_steps(kStepsToCompare * last);
     const Linear number = machine_.words_.number(index);

@@ -83,7 +83,7 @@ TEST(Determinism, ModuleOutlivesItsEngine) {
 
 TEST(Engine, NameHasVersionConfigurationAndInstructionSet) {
   EXPECT_THAT(engine().name(),
-              testing::MatchesRegex("wasmtime-48\\.[0-9.]+/[0-9a-f]+/[a-z0-9_.+]+"));
+              testing::MatchesRegex("wasmtime-48\\.[0-9.]+/[0-9a-f]+/[a-z0-9_.+]+/rules-1"));
   EXPECT_EQ(Engine::create().value().name(), engine().name());
 }
 

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "compile/configuration.hpp"
+#include "files/descriptor.hpp"
+#include "rewrite/instantiation.hpp"
+
+namespace vcp::wasm {
+
+/// The initial contents of a module's memory. A large image is kept in an anonymous file and mapped
+/// copy-on-write, so that a call pays only for the pages that it touches. Immutable.
+class MemoryImage {
+ public:
+  MemoryImage() = default;
+  MemoryImage(std::span<const MemoryPiece> pieces, MemoryLayout layout);
+
+  /// Puts the image into a memory of zeros that is large enough. Returns false on failure.
+  [[nodiscard]] bool place(std::uint8_t* base) const;
+
+  /// Undoes the mapping that `place` made, if any. Returns false on failure.
+  [[nodiscard]] bool remove(std::uint8_t* base) const;
+
+  /// Returns the memory that the image itself may occupy.
+  [[nodiscard]] std::size_t size() const { return end_ - begin_; }
+
+ private:
+  [[nodiscard]] bool is_mapped() const { return file_.get() >= 0; }
+  bool write_file(std::span<const MemoryPiece> pieces);
+
+  Descriptor file_{-1};
+  std::size_t begin_ = 0;  ///< the range of addresses that the file covers, or 0 and the size
+  std::size_t end_ = 0;
+  std::vector<std::pair<std::uint32_t, std::string>> copied_;
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "code_writer.hpp"
+#include "float_effects.hpp"
+#include "vcp/wasm/decoder.hpp"
+
+namespace vcp::wasm {
+
+/// Makes one function behave as if every NaN that it computes were replaced by the canonical NaN.
+///
+/// Arithmetic and comparisons cannot tell one NaN from another, so a value that only they use is
+/// left as the processor computed it. To carry this across statements, a local gets a *shadow* that
+/// holds the same value with any NaN. Arithmetic reads the shadow, everything else reads the local,
+/// and the engine drops whichever of the two is never read. A NaN that is only copied never
+/// changes.
+class CanonicalNans {
+ public:
+  /// Analyses the function, and adds the locals that it needs to `code`.
+  CanonicalNans(const DecodedFunction& function, CodeWriter& code);
+
+  /// Initializes the shadows of the parameters.
+  void at_entry();
+
+  /// Writes an instruction, or the instructions that replace it.
+  void write(std::size_t index);
+
+ private:
+  /// An instruction, and the fate of the value that it produces.
+  struct Step {
+    FloatEffect effect = {};
+    std::optional<std::uint32_t> consumer = {};  ///< unset if the value leaves straight-line code
+    Precision tolerated = no_precision;          ///< any NaN of this precision will do
+  };
+
+  /// For each precision, the index of a local or 0 for none. No added local has the index 0.
+  using ByPrecision = std::array<std::uint32_t, 3>;
+
+  void find_consumers();
+  void find_tolerances();
+  void add_shadows();
+  void add_temporaries();
+
+  void write_arithmetic(std::size_t index);
+  void write_assignment(std::size_t index);
+  void write_read(std::size_t index);
+  void canonicalize(Precision precision, std::uint32_t temporary);
+
+  [[nodiscard]] std::uint32_t shadow_or_local(std::uint32_t local, Precision precision) const;
+  [[nodiscard]] std::uint32_t local_of(std::size_t index) const;
+  [[nodiscard]] bool is_assignment(std::size_t index) const;
+  [[nodiscard]] bool is_read(std::size_t index) const;
+  [[nodiscard]] bool is_assigned_to_shadow(std::size_t index) const;
+
+  const DecodedFunction& function_;
+  CodeWriter& code_;
+  std::vector<Step> steps_;
+  std::uint8_t computed_ = no_precision;  ///< the set of precisions that the function computes in
+  std::vector<ByPrecision> shadows_;      ///< for each local of the program
+  ByPrecision scalar_temporaries_{};
+  std::uint32_t vector_temporary_ = 0;
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "opcodes.hpp"
+#include "vcp/wasm/decoder.hpp"
+#include "vcp/wasm/sections.hpp"
+
+namespace vcp::wasm {
+
+/// The encoding of a block type without parameters or results.
+inline constexpr std::uint8_t kEmptyBlock = 0x40;
+
+[[nodiscard]] std::uint8_t encoding_of(ValueType type);
+
+/// Appends a function body to a binary. Locals can be added until `begin` is called.
+class CodeWriter {
+ public:
+  CodeWriter(std::string& out, const DecodedFunction& function);
+
+  /// Adds a local after those of the program, which therefore cannot name it. Returns its index.
+  std::uint32_t add_local(ValueType type);
+
+  [[nodiscard]] std::size_t local_count() const { return locals_.size(); }
+  [[nodiscard]] ValueType local_type(std::size_t index) const { return locals_[index]; }
+
+  /// Writes the declarations of the locals, which precede the instructions.
+  void begin();
+
+  void copy(std::string_view encoding) { out_.append(encoding); }
+  void byte(unsigned value) { out_.push_back(static_cast<char>(value)); }
+
+  void get(std::uint32_t local) { with_index(op::local_get, local); }
+  void set(std::uint32_t local) { with_index(op::local_set, local); }
+  void tee(std::uint32_t local) { with_index(op::local_tee, local); }
+  void vector(std::uint8_t opcode) { with_index(op::vector, opcode); }
+
+  void with_index(unsigned opcode, std::uint32_t index) {
+    byte(opcode);
+    append_unsigned(out_, index);
+  }
+
+  void with_signed(unsigned opcode, std::int64_t value) {
+    byte(opcode);
+    append_signed(out_, value);
+  }
+
+ private:
+  std::string& out_;
+  std::size_t parameters_;
+  std::vector<ValueType> locals_;  ///< includes the parameters
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "counter_code.hpp"
+
+#include "counters.hpp"
+
+namespace vcp::wasm {
+namespace {
+
+constexpr std::size_t kGasUsed = offsetof(Counters, gas_used);
+constexpr std::size_t kGasLimit = offsetof(Counters, gas_limit);
+constexpr std::size_t kDepth = offsetof(Counters, depth);
+constexpr std::size_t kProgramTrapped = offsetof(Counters, program_trapped);
+
+}  // namespace
+
+CounterCode::CounterCode(CodeWriter& code, std::uint32_t memory)
+    : code_(code),
+      memory_(memory),
+      gas_(code.add_local(ValueType::i64)),
+      depth_(code.add_local(ValueType::i32)),
+      length_(code.add_local(ValueType::i32)) {}
+
+void CounterCode::load_and_check_gas() {
+  load(op::i64_load, kGasUsed);
+  code_.tee(gas_);
+  load(op::i64_load, kGasLimit);
+  trap_if(op::i64_ge_u);
+}
+
+void CounterCode::load_gas() {
+  load(op::i64_load, kGasUsed);
+  code_.set(gas_);
+}
+
+void CounterCode::save_gas(std::uint64_t pending) {
+  push_address();
+  push_gas(pending);
+  access(op::i64_store, kGasUsed);
+}
+
+void CounterCode::add_gas(std::int64_t amount) {
+  code_.get(gas_);
+  code_.with_signed(op::i64_const, amount);
+  code_.byte(op::i64_add);
+  code_.set(gas_);
+}
+
+void CounterCode::add_length_to_gas() {
+  code_.tee(length_);
+  code_.get(length_);
+  code_.byte(op::i64_extend_i32_u);
+  code_.get(gas_);
+  code_.byte(op::i64_add);
+  code_.set(gas_);
+}
+
+// The store has a second purpose. Without it Cranelift would assume that this memory does not
+// change within a loop, and would never load the limit again.
+void CounterCode::save_and_check_gas(std::uint64_t pending) {
+  save_gas(pending);
+  push_gas(pending);
+  load(op::i64_load, kGasLimit);
+  trap_if(op::i64_gt_u);
+}
+
+void CounterCode::check_depth() {
+  load(op::i32_load, kDepth);
+  code_.with_signed(op::i32_const, kMaxCallDepth);
+  trap_if(op::i32_ge_u);
+}
+
+void CounterCode::check_and_raise_depth() {
+  push_address();
+  load(op::i32_load, kDepth);
+  code_.with_signed(op::i32_const, 1);
+  code_.byte(op::i32_add);
+  code_.tee(depth_);
+  access(op::i32_store, kDepth);
+  code_.get(depth_);
+  code_.with_signed(op::i32_const, kMaxCallDepth);
+  trap_if(op::i32_gt_u);
+}
+
+// Loading the depth again is cheaper than keeping the local alive across the function's calls.
+void CounterCode::lower_depth() {
+  push_address();
+  load(op::i32_load, kDepth);
+  code_.with_signed(op::i32_const, -1);
+  code_.byte(op::i32_add);
+  access(op::i32_store, kDepth);
+}
+
+// After an exception the saved count is right, and after a branch the local is. The other one is
+// older, and gas only grows, so the larger of the two is right in both cases.
+void CounterCode::recover_from_exception() {
+  load(op::i64_load, kGasUsed);
+  code_.get(gas_);
+  load(op::i64_load, kGasUsed);
+  code_.get(gas_);
+  code_.byte(op::i64_gt_s);  // The local is negative if more is pending than has been used.
+  code_.byte(op::select);
+  code_.set(gas_);
+
+  push_address();
+  code_.get(depth_);
+  access(op::i32_store, kDepth);
+}
+
+void CounterCode::mark_program_trap() {
+  push_address();
+  code_.with_signed(op::i32_const, 1);
+  access(op::i32_store, kProgramTrapped);
+}
+
+void CounterCode::push_gas(std::uint64_t pending) {
+  code_.get(gas_);
+  if (pending == 0) return;
+  code_.with_signed(op::i64_const, static_cast<std::int64_t>(pending));
+  code_.byte(op::i64_add);
+}
+
+void CounterCode::push_address() { code_.with_signed(op::i32_const, 0); }
+
+void CounterCode::access(unsigned opcode, std::size_t member) {
+  constexpr std::uint32_t kHasMemoryIndex = 0x40;
+  code_.with_index(opcode, kHasMemoryIndex);
+  code_.byte(memory_);
+  code_.byte(static_cast<unsigned>(member));
+}
+
+void CounterCode::load(unsigned opcode, std::size_t member) {
+  push_address();
+  access(opcode, member);
+}
+
+// A check that called the host and could return would force the values of a loop onto the stack.
+void CounterCode::trap_if(unsigned comparison) {
+  code_.byte(comparison);
+  code_.byte(op::if_then);
+  code_.byte(kEmptyBlock);
+  code_.byte(op::unreachable);
+  code_.byte(op::end);
+}
+
+}  // namespace vcp::wasm

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+namespace vcp::wasm {
+
+/// The version of the rules that decide a run's gas, call depth and NaNs. Runs under the same rules
+/// agree exactly on every machine, so increment it with any change that a program could observe,
+/// also in a host function.
+inline constexpr int kRulesVersion = 1;
+
+/// The number of functions that may be active at once. Release 0.2.0 had room for at most 16,384.
+inline constexpr std::uint32_t kMaxCallDepth = 20'000;
+
+/// The state that a rewritten module shares with its host. The module sees it as an extra memory.
+/// It exactly fills a cache line, because a running module writes to it in every loop.
+struct alignas(64) Counters {
+  std::uint64_t gas_used = 0;                ///< Exact whenever control leaves the module.
+  std::atomic<std::uint64_t> gas_limit = 0;  ///< The module traps once `gas_used` is higher.
+  std::uint32_t depth = 0;
+  /// Nonzero if the program executed `unreachable`. The added checks trap without setting it.
+  std::uint32_t program_trapped = 0;
+
+  /// Makes the module trap at its next check. Any thread may call this.
+  void interrupt() { gas_limit.store(0); }
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "metering.hpp"
+
+namespace vcp::wasm {
+namespace {
+
+/// A throw takes microseconds, so it costs this much in addition to its own unit.
+constexpr std::uint64_t kThrowGas = 4'100;
+
+bool is_free(std::uint16_t opcode) {
+  return opcode == op::nop || opcode == op::drop || opcode == op::block || opcode == op::loop ||
+         opcode == op::unreachable || opcode == op::return_now || opcode == op::if_else ||
+         opcode == op::end;
+}
+
+bool opens_block(std::uint16_t opcode) {
+  return opcode == op::block || opcode == op::loop || opcode == op::if_then ||
+         opcode == op::try_table;
+}
+
+bool is_call(std::uint16_t opcode) { return opcode == op::call || opcode == op::call_indirect; }
+
+bool never_continues(std::uint16_t opcode) {
+  return opcode == op::br || opcode == op::br_table || opcode == op::unreachable ||
+         opcode == op::return_now || opcode == op::return_call ||
+         opcode == op::return_call_indirect || opcode == op::throw_tag || opcode == op::throw_ref;
+}
+
+}  // namespace
+
+Metering::Metering(const DecodedFunction& function, CounterCode& counters)
+    : function_(function), counters_(counters), uses_(function.code.size()) {
+  find_label_uses();
+}
+
+void Metering::find_label_uses() {
+  std::vector<std::size_t> blocks{uses_.size() - 1};
+  for (std::size_t i = 0; i < function_.code.size(); ++i) {
+    const Instruction& instruction = function_.code[i];
+    for (const std::uint32_t label : function_.labels_of(instruction)) {
+      LabelUse& use = uses_[blocks[blocks.size() - 1 - label]];
+      (instruction.opcode == op::br_table ? use.in_table : use.catches) = true;
+    }
+    if (is_call(instruction.opcode) || instruction.opcode == op::try_table) is_leaf_ = false;
+    if (opens_block(instruction.opcode)) blocks.push_back(i);
+    if (instruction.opcode == op::end) blocks.pop_back();
+  }
+}
+
+// Gas is checked first, so the host knows that a trap with gas left is a stack overflow.
+void Metering::at_entry() {
+  counters_.load_and_check_gas();
+  pending_ = 1;
+  if (is_leaf_) {
+    counters_.check_depth();
+  } else {
+    counters_.check_and_raise_depth();
+  }
+  open(uses_.size() - 1);
+}
+
+void Metering::before(std::size_t index) {
+  const Instruction& instruction = function_.code[index];
+  if (!is_free(instruction.opcode)) ++pending_;
+  if (opens_block(instruction.opcode)) return open(index);
+  if (!is_reachable_) return;
+  switch (instruction.opcode) {
+    case op::if_else:
+    case op::end:
+      if (labels_.back().opcode != op::loop) arrive_at(labels_.back());
+      return;
+    case op::br:
+    case op::br_if:
+      return arrive_at(labels_[labels_.size() - 1 - instruction.immediate]);
+    case op::br_table:
+      return settle(0);
+    case op::call:
+    case op::call_indirect:
+      return counters_.save_gas(pending_);
+    case op::return_now:
+    case op::return_call:
+    case op::return_call_indirect:
+      return leave_function();
+    case op::unreachable:
+      counters_.save_gas(pending_);
+      return counters_.mark_program_trap();
+    case op::throw_tag:
+    case op::throw_ref:
+      return counters_.save_and_check_gas(pending_ + kThrowGas);
+    case op::memory_grow:
+      if (!constant_operand(index)) counters_.save_and_check_gas(pending_);
+      return;
+    case op::memory_init:
+    case op::memory_copy:
+    case op::memory_fill:
+    case op::table_init:
+    case op::table_copy:
+    case op::table_grow:
+    case op::table_fill:
+      return charge_length(index);
+    default:
+      return;
+  }
+}
+
+void Metering::after(std::size_t index) {
+  const std::uint16_t opcode = function_.code[index].opcode;
+  if (opcode == op::end) {
+    close();
+  } else if (opcode == op::if_else) {
+    pending_ = labels_.back().pending_at_if;
+    is_reachable_ = true;
+  } else if (never_continues(opcode)) {
+    is_reachable_ = false;
+  } else if (opcode == op::loop) {
+    if (labels_.back().catches) counters_.recover_from_exception();
+    counters_.save_and_check_gas(0);
+  } else if (is_call(opcode)) {
+    counters_.load_gas();
+    pending_ = 0;
+  }
+}
+
+void Metering::at_exit() {
+  if (is_reachable_) leave_function();
+}
+
+void Metering::open(std::size_t index) {
+  const Instruction& opener = function_.code[index];
+  const LabelUse use = uses_[index];
+  Label& label = labels_.emplace_back(Label{.opcode = opener.opcode, .catches = use.catches});
+  const bool is_loop = opener.opcode == op::loop;
+  if (is_loop || use.in_table || use.catches) label.pending = 0;
+  const bool is_if_without_else = opener.opcode == op::if_then && opener.else_index == opener.end;
+  if (is_loop || is_if_without_else) arrive_at(label);
+  label.pending_at_if = pending_;
+}
+
+void Metering::close() {
+  const Label label = labels_.back();
+  labels_.pop_back();
+  if (label.opcode == op::loop || !label.pending) return;
+  pending_ = *label.pending;
+  is_reachable_ = true;
+  if (label.catches) counters_.recover_from_exception();
+}
+
+/// Makes the pending amount that of the label. The first path to arrive chooses it.
+void Metering::arrive_at(Label& label) {
+  if (!label.pending) label.pending = pending_;
+  settle(*label.pending);
+}
+
+void Metering::settle(std::uint64_t pending) {
+  if (pending != pending_) counters_.add_gas(static_cast<std::int64_t>(pending_ - pending));
+  pending_ = pending;
+}
+
+void Metering::charge_length(std::size_t index) {
+  const std::optional<std::uint64_t> length = constant_operand(index);
+  if (length) {
+    pending_ += *length;
+  } else {
+    counters_.add_length_to_gas();
+  }
+  if (!length || *length > kSmallBulkLength) counters_.save_and_check_gas(pending_);
+}
+
+void Metering::leave_function() {
+  counters_.save_gas(pending_);
+  if (!is_leaf_) counters_.lower_depth();
+}
+
+/// Returns the last operand of an instruction, if a constant directly precedes the instruction.
+std::optional<std::uint64_t> Metering::constant_operand(std::size_t index) const {
+  if (index == 0 || function_.code[index - 1].opcode != op::i32_const) return std::nullopt;
+  return function_.code[index - 1].immediate;
+}
+
+}  // namespace vcp::wasm

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "counter_code.hpp"
+#include "vcp/wasm/decoder.hpp"
+
+namespace vcp::wasm {
+
+/// A bulk operation with a constant length up to this is charged without checking the limit.
+inline constexpr std::uint64_t kSmallBulkLength = 128;
+
+/// Adds the counting of gas and call depth to one function. The costs, and the places at which the
+/// limit is checked, are those of Wasmtime 48's fuel, which earlier releases used.
+///
+/// Most blocks need no addition at run time. Their cost stays pending, and is added only where
+/// paths with different pending amounts meet.
+class Metering {
+ public:
+  Metering(const DecodedFunction& function, CounterCode& counters);
+
+  /// Each of these writes the code that belongs at the place that it names. The caller must wrap
+  /// the body in a block, so that branches out of the function also arrive at its exit.
+  void at_entry();
+  void before(std::size_t index);
+  void after(std::size_t index);
+  void at_exit();
+
+ private:
+  /// The ways in which a label is used that leave no room for an addition on the way to it.
+  struct LabelUse {
+    bool in_table = false;
+    bool catches = false;
+  };
+
+  struct Label {
+    std::uint16_t opcode = 0;
+    bool catches = false;
+    std::optional<std::uint64_t> pending = {};  ///< the amount pending on every path to the label
+    std::uint64_t pending_at_if = 0;
+  };
+
+  void find_label_uses();
+  void open(std::size_t index);
+  void close();
+  void arrive_at(Label& label);
+  void settle(std::uint64_t pending);
+  void charge_length(std::size_t index);
+  void leave_function();
+  [[nodiscard]] std::optional<std::uint64_t> constant_operand(std::size_t index) const;
+
+  const DecodedFunction& function_;
+  CounterCode& counters_;
+  /// Indexed by the instruction that opens a block. The function's own label uses the last entry.
+  std::vector<LabelUse> uses_;
+  bool is_leaf_ = true;  ///< A function that neither calls nor catches need not raise the depth.
+  std::vector<Label> labels_;
+  std::uint64_t pending_ = 0;
+  bool is_reachable_ = true;  ///< May also be true for code that cannot be reached.
+};
+
+}  // namespace vcp::wasm

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "offset_map.hpp"
+
+#include "vcp/wasm/sections.hpp"
+
+namespace vcp::wasm {
+
+void OffsetMap::add(std::size_t rewritten, std::size_t original) {
+  if (rewritten - rewritten_ == original - original_) return;
+  append_unsigned(encoding_, rewritten - std::exchange(rewritten_, rewritten));
+  append_unsigned(encoding_, original - std::exchange(original_, original));
+}
+
+std::size_t OffsetMap::original_of(std::size_t rewritten) const {
+  std::size_t original = 0;
+  for (Reader in(encoding_); !in.at_end();) {
+    const std::size_t step = in.u64();
+    if (step > rewritten) break;
+    rewritten -= step;
+    original += in.u64();
+  }
+  return original + rewritten;
+}
+
+}  // namespace vcp::wasm

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+
+/// The opcodes that the pass looks for or writes, numbered as in Instruction::opcode.
+namespace vcp::wasm::op {
+
+enum : std::uint16_t {
+  unreachable = 0x00,
+  nop = 0x01,
+  block = 0x02,
+  loop = 0x03,
+  if_then = 0x04,
+  if_else = 0x05,
+  throw_tag = 0x08,
+  throw_ref = 0x0a,
+  end = 0x0b,
+  br = 0x0c,
+  br_if = 0x0d,
+  br_table = 0x0e,
+  return_now = 0x0f,
+  call = 0x10,
+  call_indirect = 0x11,
+  return_call = 0x12,
+  return_call_indirect = 0x13,
+  drop = 0x1a,
+  select = 0x1b,
+  try_table = 0x1f,
+  local_get = 0x20,
+  local_set = 0x21,
+  local_tee = 0x22,
+  global_get = 0x23,
+  i32_load = 0x28,
+  i64_load = 0x29,
+  i32_store = 0x36,
+  i64_store = 0x37,
+  memory_grow = 0x40,
+  i32_const = 0x41,
+  i64_const = 0x42,
+  f32_const = 0x43,
+  f64_const = 0x44,
+  i32_gt_u = 0x4b,
+  i32_ge_u = 0x4f,
+  i64_gt_s = 0x55,
+  i64_gt_u = 0x56,
+  i64_ge_u = 0x5a,
+  f32_ge = 0x60,
+  f64_ge = 0x66,
+  i32_add = 0x6a,
+  i64_add = 0x7c,
+  i64_extend_i32_u = 0xad,
+  vector = 0xfd,
+  memory_init = 0xfc08,
+  memory_copy = 0xfc0a,
+  memory_fill = 0xfc0b,
+  table_init = 0xfc0c,
+  table_copy = 0xfc0e,
+  table_grow = 0xfc0f,
+  table_fill = 0xfc11,
+};
+
+/// The opcodes that follow the prefix `vector`.
+enum : std::uint8_t {
+  i8x16_shuffle = 0x0d,
+  f32x4_splat = 0x13,
+  f64x2_splat = 0x14,
+  f32x4_eq = 0x41,
+  f64x2_eq = 0x47,
+  v128_bitselect = 0x52,
+};
+
+}  // namespace vcp::wasm::op

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "instantiation.hpp"
+#include "offset_map.hpp"
+#include "vcp/base/result.hpp"
+
+namespace vcp::wasm {
+
+/// Limits on the result of rewriting. The first is the largest function that engines accept.
+inline constexpr std::size_t kMaxRewrittenFunctionBytes = 7'654'321;
+inline constexpr std::size_t kMaxRewrittenBytes = std::size_t{256} << 20;
+
+/// A module that counts its own gas and call depth, and whose NaNs are canonical. Its last memory
+/// holds the Counters. Before it is instantiated, the host must charge `instantiation_gas`, and
+/// must put `initial_memory` into the program's memory.
+struct RewrittenModule {
+  std::string binary;
+  std::uint64_t instantiation_gas = 0;
+  std::vector<MemoryPiece> initial_memory;  ///< points into the original binary
+  OffsetMap offsets;
+};
+
+/// Rewrites a module that has passed `inspect` and validation. Validation is what keeps the program
+/// away from the added locals, types and memory: all indices that it uses are below theirs.
+/// Fails with `invalid` if the result would be too large.
+[[nodiscard]] Result<RewrittenModule> rewrite(std::string_view binary);
+
+}  // namespace vcp::wasm
