@@ -43,6 +43,9 @@ class File {
 
   [[nodiscard]] Result<std::uint64_t> size() const;
 
+  /// Frees the disk space of `length` bytes at `offset`. Not all file systems can do that.
+  [[nodiscard]] Result<> punch_hole(std::uint64_t offset, std::uint64_t length);
+
   /// Returns once the contents are on disk.
   [[nodiscard]] Result<> sync();
 

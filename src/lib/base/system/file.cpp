@@ -127,6 +127,14 @@ Result<std::uint64_t> File::size() const {
   return static_cast<std::uint64_t>(status.st_size);
 }
 
+Result<> File::punch_hole(std::uint64_t offset, std::uint64_t length) {
+  if (::fallocate(descriptor_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                  static_cast<off_t>(offset), static_cast<off_t>(length)) != 0) {
+    return system_failure(errno, "free space in", path_);
+  }
+  return {};
+}
+
 Result<> File::sync() {
   if (::fsync(descriptor_) != 0) return system_failure(errno, "sync", path_);
   return {};

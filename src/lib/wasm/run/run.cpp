@@ -150,7 +150,8 @@ void Run::take_files(Outcome& outcome) {
   if (written) {
     outcome.files = std::make_shared<const OutputFiles>(std::move(*written));
   } else {
-    outcome.status = RunStatus::output_too_large;
+    const bool is_too_large = written.error().code == Code::too_large;
+    outcome.status = is_too_large ? RunStatus::output_too_large : RunStatus::node_error;
     outcome.detail = std::move(written.error().message);
   }
 }

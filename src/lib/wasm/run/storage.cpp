@@ -41,6 +41,17 @@ Result<std::uint32_t> Storage::take_block() {
   return block;
 }
 
+void Storage::discard_free_blocks() {
+  std::ranges::sort(free_);
+  for (auto first = free_.begin(); first != free_.end();) {
+    const auto has_gap = [](std::uint32_t block, std::uint32_t next) { return block + 1 != next; };
+    auto last = std::adjacent_find(first, free_.end(), has_gap);
+    if (last == free_.end()) --last;
+    if (!file_.punch_hole(*first * kBlockBytes, (*last - *first + 1) * kBlockBytes)) return;
+    first = last + 1;
+  }
+}
+
 StoredFile::~StoredFile() {
   free_blocks_from(0);
   set_size(0);

@@ -28,6 +28,9 @@ class Storage {
   /// Returns the total size of all stored files.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
+  /// Returns the blocks that no file uses to the host's file system, if it supports that.
+  void discard_free_blocks();
+
  private:
   friend class StoredFile;
   explicit Storage(File file) : file_(std::move(file)) {}
