@@ -19,9 +19,9 @@ static const char PRELUDE[] =
     "console.error = console.warn =\n"
     "  (...values) => std.err.puts(values.map(String).join(' '), '\\n');\n";
 
-// The limit on a script's stack in linear memory. Calls use over three times as much of the
-// sandbox's native stack, which has 512 KiB, and a script cannot catch an overflow of that stack.
-static const size_t STACK_BYTES = 140000;
+// The limit on a script's stack in linear memory. It is reached before the sandbox's limit on the
+// call depth, whose trap a script could not catch.
+static const size_t STACK_BYTES = 900000;
 
 static void fail(const char* what, const char* why) {
   fprintf(stderr, "js: %s: %s\n", what, why);

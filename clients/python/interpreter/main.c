@@ -34,5 +34,6 @@ int main(int argc, char** argv) {
     PyConfig_Clear(&config);
   }
   if (PyStatus_Exception(status)) Py_ExitStatusException(status);
+  Py_SetRecursionLimit(1000);  // as on other platforms; the default for WASI is 600
   return Py_RunMain();
 }

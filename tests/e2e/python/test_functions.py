@@ -42,6 +42,20 @@ def test_a_function_runs_on_nodes(mesh):
     assert areas.submit([1], digits=0).result() == [3.0]
 
 
+def test_recursion_through_c_code_reaches_the_usual_limit(mesh):
+    @mesh.function
+    def depth(levels):
+        def descend(n):
+            return n and 1 + sum(map(descend, [n - 1]))
+
+        try:
+            return descend(levels)
+        except RecursionError:
+            return "too deep"
+
+    assert list(depth.map([950, 100_000])) == [950, "too deep"]
+
+
 def test_a_function_is_mapped(mesh):
     @mesh.function
     def most(text, number, least=0):

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from .errors import MeshError
 
-SHA256 = "4f28363984742d1272ed9ecad688a0f6ea15c097b6edac5dcabc392922cad4f0"
+SHA256 = "f92684395d55d77dddffe907550f5704d1d0cc5b43913ccd5cfc30ef1d1db1e8"
 FILE = Path(__file__).parent / "python.wasm"  # shipped in wheels; built by interpreter/build
 
 
