@@ -104,6 +104,21 @@ void warm_command(benchmark::State& state) {
 }
 BENCHMARK(warm_command);
 
+/// Starts a module with as much data as a snapshot of an interpreter, and changes `pages` of it.
+void start_from_27mb(benchmark::State& state) {
+  const std::string wat =
+      "(module (memory 512) (data (i32.const 0) \"" + std::string(27'000'000, 'x') + R"(")
+    (func (export "touch") (param $pages i32)
+      (loop $again
+        (i32.store (i32.mul (local.get $pages) (i32.const 65536)) (i32.const 1))
+        (br_if $again (local.tee $pages (i32.sub (local.get $pages) (i32.const 1))))))))";
+  const auto module = load(must(
+      Compiler(CompilerProgram::at("/proc/self/exe"), {.wat_bytes = 1 << 30}).wat_to_wasm(wat)));
+  run_calls(state, *module,
+            {.function = "touch", .args = "[" + std::to_string(state.range()) + "]"});
+}
+BENCHMARK(start_from_27mb)->ArgName("pages")->Arg(1)->Arg(400)->Unit(benchmark::kMicrosecond);
+
 constexpr const char* kPart = R"((if (i32.gt_u (local.get 0) (i32.const @))
   (then
     (local.set 3 (i64.add (local.get 1) (i64.load offset=@ (local.get 2))))
