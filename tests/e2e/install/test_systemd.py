@@ -290,7 +290,8 @@ def test_purging_one_service_leaves_the_other_working(mesh):
 
     mesh.machine.run(f"{APT} purge vcp-node")
 
-    assert not [name for name in mesh.files() if "node" in name]
+    manual = "/usr/share/doc/vcpd/"  # It belongs to the coordinator, and has pages about nodes.
+    assert not [name for name in mesh.files() if "node" in name and not name.startswith(manual)]
     mesh.machine.run("sudo systemctl restart vcpd")
     assert output_of(ok(mesh.alice.get(f"tasks/{before['task_id']}"))) == output_of(before)
 
