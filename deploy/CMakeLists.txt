@@ -36,6 +36,9 @@ install(FILES completion/vcp.bash DESTINATION "${share}/bash-completion/completi
         COMPONENT vcp)
 install(FILES completion/_vcp DESTINATION "${share}/zsh/vendor-completions" COMPONENT vcp)
 install(FILES completion/vcp.fish DESTINATION "${share}/fish/vendor_completions.d" COMPONENT vcp)
+# Debian's clang searches this directory when it compiles for WASI.
+install(FILES "${CMAKE_SOURCE_DIR}/clients/c/vcp_matrix.h"
+        DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/wasm32-wasi" COMPONENT vcp)
 install(DIRECTORY "${CMAKE_SOURCE_DIR}/docs/" DESTINATION "${doc}" COMPONENT vcpd
         FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN *.svg)
 if(VCP_WITH_SYSTEMD AND VCP_WITH_POSTGRESQL)

@@ -105,6 +105,9 @@ struct ShapeLimits {
 [[nodiscard]] Result<ModuleInfo> inspect(std::string_view binary, const ShapeLimits& limits = {},
                                          std::span<const Import> host = {});
 
+/// Returns true if the module imports the host's matrix product, which older nodes lack.
+[[nodiscard]] bool imports_matrix_product(const ModuleInfo& info);
+
 /// Returns true if `bytes` begin with the magic number of a WebAssembly module or component.
 [[nodiscard]] bool is_binary(std::string_view bytes);
 

@@ -20,6 +20,9 @@ vcp_test(
   run/gas_test.cpp
   run/hostile_test.cpp
   decode/inspect_test.cpp
+  matrix/arguments_test.cpp
+  matrix/import_test.cpp
+  matrix/product_test.cpp
   wasi/own_files_test.cpp
   run/scalar_test.cpp
   run/session_test.cpp
@@ -30,7 +33,7 @@ target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 if(NOT VCP_SANITIZED)
   add_test(NAME unit.wasm_compact
            COMMAND sh -c "ulimit -v 8000000 && exec \"$@\"" sh $<TARGET_FILE:test_wasm> --gtest_brief=1
-                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*)
+                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:MatrixProduct*)
   set_tests_properties(unit.wasm_compact PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
 endif()
 
@@ -60,4 +63,10 @@ endif()
 vcp_fuzz(wasm_module ../../fuzz/lib/wasm_module.cpp LINKS vcp::wasm)
 if(TARGET fuzz_wasm_module)
   target_include_directories(fuzz_wasm_module PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+endif()
+
+vcp_fuzz(matrix_arguments ../../fuzz/lib/matrix_arguments.cpp LINKS vcp::wasm)
+if(TARGET fuzz_matrix_arguments)
+  target_include_directories(fuzz_matrix_arguments PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm"
+                                                           "${CMAKE_SOURCE_DIR}/tests")
 endif()

@@ -7,6 +7,7 @@
 #include "compiler_child.hpp"
 #include "configuration.hpp"
 #include "engine_state.hpp"
+#include "matrix/import.hpp"
 #include "run/assembly_script.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
@@ -32,6 +33,7 @@ Runtime::Runtime()
       name(engine_name(memory_layout())) {
   define_wasi(*linker);
   define_abort(*linker);
+  define_matrix_product(*linker);
 }
 
 Engine::Engine(std::shared_ptr<State> state) : state_(std::move(state)) {}

@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "matrix/import.hpp"
 #include "run/assembly_script.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/decoder.hpp"
@@ -75,8 +76,17 @@ ModuleInfo interface_of(const DecodedModule& module) {
   return info;
 }
 
-/// Checks the imports against `host`, or against WASI if that is empty. Reports all unavailable
-/// imports together, so that one attempt reveals them all.
+/// Returns the type of the function that the sandbox provides under the import's name, if any.
+std::optional<FunctionType> provided_type(const Import& item) {
+  const Import& product = matrix_product_import();
+  if (item.module == product.module && item.name == product.name) return product.type;
+  if (is_abort(item)) return item.type;
+  const WasiSignature* wasi = item.module == kWasiModule ? find_wasi_signature(item.name) : nullptr;
+  return wasi == nullptr ? std::nullopt : std::optional(function_type(*wasi));
+}
+
+/// Checks the imports against `host`, or against the sandbox's functions if that is empty. Reports
+/// all unavailable imports together, so that one attempt reveals them all.
 std::expected<void, InterfaceError> check_imports(const DecodedModule& module,
                                                   const ModuleInfo& info,
                                                   std::span<const Import> host) {
@@ -87,17 +97,15 @@ std::expected<void, InterfaceError> check_imports(const DecodedModule& module,
     unavailable.push_back(fmt::format("{}.{} ({})", from, name, to_string(kind)));
   }
   for (const Import& item : info.imports) {
-    const WasiSignature* wasi =
-        item.module == kWasiModule ? find_wasi_signature(item.name) : nullptr;
     if (!host.empty()) {
       if (std::ranges::find(host, item) != host.end()) continue;
       unavailable.push_back(
           fmt::format("{}.{} of type {}", item.module, item.name, to_string(item.type)));
-    } else if (wasi == nullptr) {
-      if (!is_abort(item)) unavailable.push_back(fmt::format("{}.{}", item.module, item.name));
-    } else if (const FunctionType expected = function_type(*wasi); item.type != expected) {
+    } else if (const auto expected = provided_type(item); !expected) {
+      unavailable.push_back(fmt::format("{}.{}", item.module, item.name));
+    } else if (item.type != *expected) {
       mistyped.push_back(fmt::format("{} as {} instead of {}", item.name, to_string(item.type),
-                                     to_string(expected)));
+                                     to_string(*expected)));
     }
   }
   if (!unavailable.empty()) {
@@ -108,7 +116,7 @@ std::expected<void, InterfaceError> check_imports(const DecodedModule& module,
     return failure;
   }
   if (mistyped.empty()) return {};
-  return unusable("WASI functions imported with the wrong type: " + list_names(mistyped));
+  return unusable("functions imported with the wrong type: " + list_names(mistyped));
 }
 
 bool has_function(const ModuleInfo& info, std::string_view name, const FunctionType& type) {
@@ -130,11 +138,12 @@ std::expected<Abi, InterfaceError> find_abi(const ModuleInfo& info) {
     if (has_function(info, "_start", {})) return Abi::wasi_command;
     return unusable("_start must have no parameters and no results");
   }
-  if (imports_wasi(info)) {
+  const auto wasi = std::ranges::find(info.imports, kWasiModule, &Import::module);
+  if (wasi != info.imports.end()) {
     auto failure = unusable(
         fmt::format("the module imports {} but exports no _start: only a WASI command may have "
                     "imports, not a reactor or scalar module",
-                    info.imports.front().name));
+                    wasi->name));
     failure.error().lacks_start = true;
     return failure;
   }
