@@ -30,10 +30,12 @@ namespace vcp::model {
 
 inline constexpr std::string_view kFilesFeature = "files";
 inline constexpr std::string_view kProvedCallsFeature = "proved_calls";
+inline constexpr std::string_view kMatrixProductFeature = "matrix_product";
 
 /// The features that nodes of this release declare. Nodes of release 0.1.0 declare none.
-inline constexpr auto kFeatures = std::to_array<std::string_view>(
-    {kFilesFeature, "output_files", "seed", kProvedCallsFeature, "segments"});
+inline constexpr auto kFeatures =
+    std::to_array<std::string_view>({kFilesFeature, "output_files", "seed", kProvedCallsFeature,
+                                     "segments", kMatrixProductFeature});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {
