@@ -72,7 +72,7 @@ class AsyncSets:
         args: Iterable[Sequence[Any]] | None = None,
         *,
         inputs: Iterable[Input] | None = None,
-        name: str | None = None,
+        name: str | None = "",
         on_failure: str = "continue",
         function: str | None = None,
         time_limit: int = 3600,

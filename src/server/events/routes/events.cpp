@@ -106,7 +106,7 @@ void append_gap(std::string& out, std::uint64_t after, std::uint64_t first) {
       .begin_object()
       .member("after", after)
       .member("next", first)
-      .member("detail", "the events in between are no longer stored")
+      .member("detail", "what happened between is not kept any more")
       .end_object();
   append_block(out, "gap", data);
 }

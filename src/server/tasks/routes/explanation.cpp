@@ -104,7 +104,7 @@ std::string running(const Task& task, const scheduler::WaitStatus& wait_status) 
   for (const model::Lease& lease : task.leases) {
     (is_preparing(wait_status, lease) ? preparing : running).push_back(lease.node.value);
   }
-  std::string runs = "it is running on " + list(running);
+  std::string runs = "it runs on " + list(running);
   if (preparing.empty()) return runs;
   const std::string waits = list(preparing) + (preparing.size() == 1 ? " is" : " are") +
                             " still downloading and compiling what it needs";

@@ -50,7 +50,7 @@ TEST(Explanation, TellsNodesThatPrepareFromThoseThatRun) {
   shared.leases[1].epoch = Epoch{2};
   WaitStatus wait_status{.waiting_for = WaitReason::result, .preparing = {Epoch{2}}};
   EXPECT_EQ(explain(shared, wait_status, {}),
-            "it is running on a; b is still downloading and compiling what it needs");
+            "it runs on a; b is still downloading and compiling what it needs");
   wait_status.preparing = {Epoch{1}, Epoch{2}};
   EXPECT_EQ(explain(shared, wait_status, {}),
             "a, b are still downloading and compiling what it needs");
